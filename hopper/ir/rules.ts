@@ -12,7 +12,10 @@ export const rules1: Rules = { number: 1, costs: costTable };
 /** Types of published modules may name values. All else is as under rules 1. */
 export const rules2: Rules = { number: 2, costs: costTable };
 
-const known: readonly Rules[] = [rules1, rules2];
+/** A stricter checker, checks of assets at run time, bounded work, and signers' authority alone: docs/hopper/rules.md. */
+export const rules3: Rules = { number: 3, costs: costTable };
+
+const known: readonly Rules[] = [rules1, rules2, rules3];
 
 /** The newest rules that this program knows, by number. */
 export const newestRules: number = known.length;

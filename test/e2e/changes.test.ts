@@ -31,8 +31,8 @@ test("clients, keys and nodes change while a cluster runs", async (t) => {
   // Its types name values.
   const early = await run(1, "contract", "publish", "std/money");
   t.regex(early.stderr, /types that name values need rules 2/);
-  const unknown = await run(2, "rules", "3");
-  t.regex(unknown.stderr, /would stop: install a version of Juno there that knows rules 3/);
+  const unknown = await run(2, "rules", "4");
+  t.regex(unknown.stderr, /would stop: install a version of Juno there that knows rules 4/);
   await run(0, "rules", "2");
   t.is((await run(0, "rules")).stdout, "rules 2 are in force\n");
   await run(0, "contract", "publish", "std/money");
