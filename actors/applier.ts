@@ -6,7 +6,7 @@
  * Out   `results` to sender, one list for each client; `queryResponse` to sender and `queried` to receiver for each
  *       query; `applied` to consensus, if it asks for progress
  * Owns  the state machine, request windows, results, queries, checkpoints
- * Rule  docs/protocol.md, Clients, Checkpoints
+ * Rule  docs/internals/consensus.md, Clients, Checkpoints
  */
 import type { Effect, RepeatedCommand } from "../consensus/protocol.ts";
 import type { Segment } from "../wire/entries.ts";

@@ -5,7 +5,7 @@
  * Out   `send` to sender: votes once they are durable, and committed entries for nodes that catch up; `configured` to
  *       sender; at the start of the node its host sends `replay` to applier and `replayed` to consensus
  * Owns  the SQLite file
- * Rule  docs/protocol.md, Rules: written and synced before any message that depends on it leaves
+ * Rule  docs/internals/consensus.md, Rules: written and synced before any message that depends on it leaves
  *
  * Writes that arrive together share one sync: load makes these batches larger, and an idle node adds no delay.
  */

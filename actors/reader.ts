@@ -4,7 +4,7 @@
  * In    `request` from the receiver's host, with a valid signature; `later` from its own
  * Out   frames for the connections that brought the requests
  * Owns  a read-only connection to the store, and the snapshots' files
- * Rule  docs/architecture.md, Readers: neither votes nor the log's writes wait for them
+ * Rule  docs/internals/flow-control.md, Readers: neither votes nor the log's writes wait for them
  *
  * It keeps the newest request of each client, and answers one at a time. Requests that are dropped are no loss: a client
  * without an answer asks another node.

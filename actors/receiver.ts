@@ -5,7 +5,7 @@
  *       `term` from consensus; `certified` from commit tracker; `queried` from applier; `reply` from sender
  * Out   votes to commit tracker, queries to applier, all other verified messages to consensus
  * Owns  listening sockets, lanes, limits, the owner of each connection
- * Rule  docs/architecture.md, Lanes and back-pressure: a flood of commands costs latency, but neither memory nor
+ * Rule  docs/internals/flow-control.md, Lanes and back-pressure: a flood of commands costs latency, but neither memory nor
  *       votes
  *
  * There are three lanes: votes, appends and commands. A lane has few batches at the verifier; meanwhile the next

@@ -5,7 +5,7 @@
  * Out   frames to the transport; this node's own votes and `configured` to commit tracker and consensus; `reply` to
  *       receiver, which has the clients' connections
  * Owns  the signing key, the outgoing links
- * Rule  docs/protocol.md, Messages; `guard` below refuses to sign a vote for a lower term, or two votes in one term
+ * Rule  docs/internals/consensus.md, Messages; `guard` below refuses to sign a vote for a lower term, or two votes in one term
  */
 
 import type { Outgoing, Recipients } from "../consensus/protocol.ts";

@@ -6,7 +6,7 @@
  * In    connections that open and close, answers (CFG!), the time
  * Out   requests (CFG?)
  * Owns  the newest configuration that is proven
- * Rule  docs/protocol.md, Changes of the configuration
+ * Rule  docs/internals/reconfiguration.md
  */
 import type { Hash } from "../wire/chain.ts";
 import type { ChangeChecks } from "../wire/change-members.ts";

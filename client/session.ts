@@ -4,7 +4,7 @@
  * In    connections, frames and ticks
  * Out   commands, repeats and queries to validators; receipts to jobs
  * Owns  the requests under way
- * Rule  docs/protocol.md, Clients
+ * Rule  docs/internals/consensus.md, Clients
  */
 import type { TlsOptions } from "../cluster/nng/credentials.ts";
 import { checksFor } from "../pools/change-checks.ts";

@@ -1,7 +1,7 @@
 /**
  * Limits answers that are much larger than their questions: a NACK or a SYNC request has a hundred bytes, an answer up
  * to a frame of log. Each answer uses up a part of the peer's share, and the next question has to wait for it.
- * Source: docs/protocol.md, Catching up.
+ * Source: docs/internals/catching-up.md.
  */
 import { commandsPerMessageMax } from "../wire/limits.ts";
 import type { NodeId, SyncRequest } from "../wire/types.ts";

@@ -1,4 +1,4 @@
-/** The configuration that a committed change creates. Source: docs/protocol.md, Changes of the configuration. */
+/** The configuration that a committed change creates. Source: docs/internals/reconfiguration.md. */
 import { type InForce, isConfigurationCommand } from "../wire/configuration.ts";
 import { digestAt, type Entries, lastOf, payloadAt, type Segment } from "../wire/entries.ts";
 import { nextConfiguration } from "../wire/next-configuration.ts";

@@ -1,6 +1,6 @@
 /**
  * A leader's view of followers that cannot follow its log. One that is far behind gets no entries: it could not use
- * them, but would have to check their signatures. Source: docs/protocol.md, Catching up.
+ * them, but would have to check their signatures. Source: docs/internals/catching-up.md.
  */
 import type { LogIndex, Nack } from "../wire/types.ts";
 import type { Recipients } from "./protocol.ts";

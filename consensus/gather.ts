@@ -1,7 +1,7 @@
 /**
  * Collects a SYNC answer that comes in parts, because its certificate covers more than one frame. Nothing proves the
  * parts until they reach the certificate's hash. Only parts of the node that was asked count, since false ones of
- * another node would spoil them. Source: docs/protocol.md, Catching up.
+ * another node would spoil them. Source: docs/internals/catching-up.md.
  */
 import { commandBytes, digestAt, type Entries, lastOf, type Segment } from "../wire/entries.ts";
 import { commandBytesMax, gatheredBytesMax } from "../wire/limits.ts";

@@ -3,7 +3,7 @@
  *
  * In    answers of nodes, failures, time, the nodes that can be asked, and whether its caller has room for more
  * Out   requests to one node after the other, committed entries, changes of the configuration, nodes that lied
- * Rule  docs/protocol.md, Learners: an answer counts if it continues the chain and ends in a certificate
+ * Rule  docs/internals/catching-up.md: an answer counts if it continues the chain and ends in a certificate
  *
  * Each certificate is checked with the configuration in force, so a change is the last entry that it covers. No node is trusted: a false chunk is dropped, and its sender is asked again only after a while. Each answer comes from
  * another node than the one before, so that no node can hold the learner back for long.

@@ -1,4 +1,4 @@
-/** The nodes that a learner asks for the log. Source: docs/protocol.md, Learners. */
+/** The nodes that a learner asks for the log. Source: docs/internals/catching-up.md. */
 import { removedNodes } from "../wire/configuration.ts";
 import type { Configuration, LogIndex, NodeId } from "../wire/types.ts";
 

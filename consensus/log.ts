@@ -1,6 +1,6 @@
 /**
  * All changes of the core's log: entries are chained, appended, displaced and committed only here.
- * Source: docs/protocol.md, Append, Displaced suffix and Commit.
+ * Source: docs/internals/consensus.md, Append, Displaced suffix and Commit.
  */
 import type { Write } from "../wire/durable.ts";
 import { digestAt, type Entries, type Segment, sliceSegment } from "../wire/entries.ts";

@@ -1,6 +1,6 @@
 /**
  * The interface of the consensus core: the events that it handles and the effects that it returns. step.ts explains the
- * loop around it. Source: docs/protocol.md.
+ * loop around it. Source: docs/internals/consensus.md.
  */
 import type { InForce } from "../wire/configuration.ts";
 import type { Write } from "../wire/durable.ts";

@@ -1,7 +1,7 @@
 /**
  * Detects that peers show messages that this node signed but does not remember: its store is an old backup, or another
  * process has its key. Everything that a node signs is durable first, so certificates with its signature never go
- * beyond its state. Source: docs/protocol.md, Restart.
+ * beyond its state. Source: docs/internals/consensus.md, Restart.
  */
 import type { Certificate, ElectionProof, Endorsement } from "../wire/types.ts";
 import type { Event } from "./protocol.ts";

@@ -1,6 +1,6 @@
 /**
  * Answers nodes that catch up, with committed entries from the ledger or with the log up to this node's lock.
- * Source: docs/protocol.md, Catching up.
+ * Source: docs/internals/catching-up.md.
  */
 import type { Certificate, LogIndex, SyncRequest } from "../wire/types.ts";
 import { chargeAnswer, holdQuestion, mayAnswer, removeDueQuestions } from "./answers.ts";

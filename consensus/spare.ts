@@ -4,7 +4,7 @@
  * their commit. If that does not come soon, they vote like the others, for a while.
  *
  * This saves work where nodes share processors: there, votes that are not needed delay those that are.
- * Source: docs/protocol.md, Spare validators.
+ * Source: docs/internals/consensus.md, Spare validators.
  */
 import type { Digest, LogIndex, NodeId } from "../wire/types.ts";
 import type { State } from "./state.ts";

@@ -22,7 +22,7 @@
  * - `repeat`, `credit`, `note` and the new commit index are for those who answer clients, admit commands, and count votes;
  * - `halt`: stop the node.
  *
- * docs/protocol.md has the rules, each in a file of its own in this folder; test/consensus/example-loop.ts is a loop.
+ * docs/internals/consensus.md has the rules, each in a file of its own in this folder; test/consensus/example-loop.ts is a loop.
  */
 import type { Entries } from "../wire/entries.ts";
 import { applierIsBehind, removeApplied } from "./backlog.ts";

@@ -1,4 +1,4 @@
-/** Makes the proof that an entry is committed, for `checkProof` in sdk/. Source: docs/wire-format.md, Hash chain. */
+/** Makes the proof that an entry is committed, for `checkProof` in sdk/. Source: docs/reference/wire-format.md, Hash chain. */
 import { sha256 } from "../pools/sha256.ts";
 import type { Proof } from "../sdk/check-proof.ts";
 import { chainer, leafHash } from "../wire/chain.ts";

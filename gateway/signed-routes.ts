@@ -26,7 +26,8 @@ export function signedRoutes(guests: Guests): readonly Route[] {
         },
       },
       body: {
-        about: "The envelope of the command, and the client's HELLO to each validator: see docs/wire-format.md.",
+        about:
+          "The envelope of the command, and the client's HELLO to each validator: see docs/reference/wire-format.md.",
         schema: {
           type: "object",
           required: ["signed", "greetings"],

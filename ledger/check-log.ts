@@ -1,4 +1,4 @@
-/** Recomputes the log's hash chain from the stored bytes. Source: docs/protocol.md, The log. */
+/** Recomputes the log's hash chain from the stored bytes. Source: docs/internals/consensus.md, The log. */
 
 import { sha256 } from "../pools/sha256.ts";
 import { chainer, leafHash } from "../wire/chain.ts";

@@ -1,4 +1,4 @@
-/** Chooses the part of the log that a node gets at a time while it catches up. Source: docs/protocol.md, Catching up. */
+/** Chooses the part of the log that a node gets at a time while it catches up. Source: docs/internals/catching-up.md. */
 import type { Segment } from "../wire/entries.ts";
 import { commandsPerMessageMax, entriesBytesMax, partBytesMax, partEntriesMax } from "../wire/limits.ts";
 import type { Certificate, Digest, LogIndex } from "../wire/types.ts";

@@ -3,7 +3,7 @@
  * highest lock of the newest configuration if that is further.
  *
  * Each node that voted for a commit had locked it first, and later locks extend earlier ones. So with n-Q+1 honest validators of the
- * newest configuration, one of them has a lock that covers every commit. Source: docs/protocol.md, Why it is safe.
+ * newest configuration, one of them has a lock that covers every commit. Source: docs/internals/consensus.md, Why it is safe.
  */
 import { sha256 } from "../pools/sha256.ts";
 import { rowChainer } from "../wire/chain.ts";

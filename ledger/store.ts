@@ -2,7 +2,7 @@
  * The durable store of one node: its promises and its log, in one SQLite file.
  *
  * Written data is on the disk when `write` returns. Everything that is read back is checked before it is used, from the
- * clients' signed bytes to the validators' certificates. Source: docs/protocol.md, Rules; the tables are in schema.ts.
+ * clients' signed bytes to the validators' certificates. Source: docs/internals/consensus.md, Rules; the tables are in schema.ts.
  */
 import assert from "node:assert/strict";
 import { existsSync, statSync } from "node:fs";

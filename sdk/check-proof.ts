@@ -5,7 +5,7 @@
  *     const checked = checkProof(genesis, await ledger.proof(38008));
  *     if (checked.ok) console.log(checked.value.command, checked.value.signers);
  *
- * It does not prove the command's result. Source: docs/wire-format.md, Certificates and Hash chain.
+ * It does not prove the command's result. Source: docs/reference/wire-format.md, Certificates and Hash chain.
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";

@@ -28,7 +28,7 @@ export class StillPending extends Error {
   }
 }
 
-/** The gateway refused the request. `code` keeps its meaning in later versions; docs/api.md lists all codes. */
+/** The gateway refused the request. `code` keeps its meaning in later versions; docs/clients/http.md lists all codes. */
 export class GatewayError extends Error {
   readonly status: number;
   readonly code: string;

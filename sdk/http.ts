@@ -4,7 +4,7 @@ import { GatewayError } from "./errors.ts";
 export type Gateway = {
   /** Rejects with `GatewayError` if the gateway refuses the request, and as `fetch` does if it cannot be reached. */
   readonly request: (path: string, options?: RequestOptions) => Promise<Response>;
-  /** The same for an answer in JSON; `T` is its type by docs/api.md. */
+  /** The same for an answer in JSON; `T` is its type by docs/clients/http.md. */
   readonly json: <T>(path: string, options?: RequestOptions) => Promise<T>;
 };
 

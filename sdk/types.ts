@@ -1,4 +1,4 @@
-/** The JSON that a gateway sends. All numbers are below 2^53. Source: docs/api.md. */
+/** The JSON that a gateway sends. All numbers are below 2^53. Source: docs/clients/http.md. */
 
 /** One row that a command changed; null if the row did not exist before or does not after. */
 export type Change = { readonly key: string; readonly before: string | null; readonly after: string | null };

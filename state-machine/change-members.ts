@@ -1,7 +1,7 @@
 /**
  * Who may act in the state machine, and what a change of them does to the state.
  *
- * Rule   docs/protocol.md, Changes of the configuration
+ * Rule   docs/internals/reconfiguration.md
  */
 import type { Machine } from "../hopper/run/machine.ts";
 import type { OwnTables } from "../hopper/run/own-tables.ts";

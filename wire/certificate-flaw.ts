@@ -1,4 +1,4 @@
-/** Checks certificates against the validators of their configuration. Source: docs/protocol.md, Messages. */
+/** Checks certificates against the validators of their configuration. Source: docs/internals/consensus.md, Messages. */
 import { type Proof, statementBytes } from "./certificate.ts";
 import { quorumOf } from "./quorum.ts";
 import type { Digest, Member, VerifySignature } from "./types.ts";

@@ -4,7 +4,7 @@
  *   leaf_i = SHA-256("juno/cmd" || signed command)
  *   hash_i = SHA-256("juno/entry" || hash_{i-1} || u64 i || u64 term_i || leaf_i),  hash_0 = SHA-256(genesis)
  *
- * Integers are big-endian. Source: docs/protocol.md, The log.
+ * Integers are big-endian. Source: docs/internals/consensus.md, The log.
  */
 import { entryTag, leafTag } from "./domain.ts";
 import type { Entries, Segment } from "./entries.ts";

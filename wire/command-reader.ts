@@ -4,7 +4,7 @@
  * hashing it.
  *
  * Accepts exactly what `open` accepts: the canonical envelope of a command of this cluster, signed by its client.
- * Source: docs/wire-format.md.
+ * Source: docs/reference/wire-format.md.
  */
 import { clientTag, commandTag, payloadTag, requestTag, signatureTag, signedTag, signerTag } from "./command-tags.ts";
 import { type Cursor, enterBytes, readNumber } from "./fields.ts";

@@ -1,6 +1,6 @@
 /**
  * The state that a node must never forget, as plain data. Consensus decides what to write, the ledger stores it.
- * Source: docs/protocol.md, Rules.
+ * Source: docs/internals/consensus.md, Rules.
  */
 import type { InForce } from "./configuration.ts";
 import type { Segment } from "./entries.ts";

@@ -2,7 +2,7 @@
  * The signed envelope. Encodes messages, and turns untrusted bytes into a message whose form, domain, cluster and
  * sender are checked, but not yet its signature. Malformed input is reported as a value, never thrown.
  *
- * The signer, the message's type and the cluster are part of the signed bytes. Source: docs/wire-format.md.
+ * The signer, the message's type and the cluster are part of the signed bytes. Source: docs/reference/wire-format.md.
  */
 import { envelopeShape, isCanonical, signedShape } from "./canonical.ts";
 import { type Carried, findCarried, nothingCarried } from "./carried.ts";

@@ -3,7 +3,7 @@
  * With them a follower checks signatures at less cost, and no verdict depends on them.
  *
  * They follow the envelope as a field that is not signed. Only nodes that ask for hints in their greeting get them.
- * Source: docs/wire-format.md, Hints.
+ * Source: docs/reference/wire-format.md, Hints.
  */
 import { signatureTag, signedTag } from "./command-tags.ts";
 import { bytesFieldBytes, type Cursor, enterBytes, putBytes } from "./fields.ts";

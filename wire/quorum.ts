@@ -1,4 +1,4 @@
-/** Quorum sizes for n validators of which at most f are Byzantine. Source: docs/protocol.md, Model. */
+/** Quorum sizes for n validators of which at most f are Byzantine. Source: docs/internals/consensus.md, Model. */
 
 /** How many validators may be Byzantine: floor((n-1)/3). */
 export function faultyMax(validators: number): number {

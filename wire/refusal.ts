@@ -3,7 +3,7 @@
  * below its client's window, or that is not accepted now. Such a result has no log index. Clients of older versions know
  * only `void` and ignore the others.
  *
- * Source: docs/wire-format.md, CommandResponse.
+ * Source: docs/reference/wire-format.md, CommandResponse.
  */
 import { concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { type Digest, sameBytes } from "./types.ts";

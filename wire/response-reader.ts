@@ -2,7 +2,7 @@
  * Reads answers to clients in place: finds the offsets of their results without creating objects. Every validator
  * answers every command, and f+1 answers are enough, so of most results a client needs only the request number.
  *
- * Accepts every CommandResponse with results that `open` accepts, and nothing else. Source: docs/wire-format.md.
+ * Accepts every CommandResponse with results that `open` accepts, and nothing else. Source: docs/reference/wire-format.md.
  */
 import { signatureTag, signedTag, signerTag } from "./command-tags.ts";
 import { type Cursor, enterBytes, readNumber } from "./fields.ts";

@@ -1,6 +1,6 @@
 /**
  * Field tags of a CommandResponse, for the hand-written codecs: field number * 8 + wire type, one byte each.
- * Source: docs/wire-format.md, wire/juno.proto.
+ * Source: docs/reference/wire-format.md, wire/juno.proto.
  */
 
 /** The response in the signed message, after the signer (command-tags.ts). */

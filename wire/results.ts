@@ -2,7 +2,7 @@
  * Encodes results once: the applier stores each result in its wire form, and an answer to a client is a run of these
  * bytes between a few fields. The output is the canonical form of a `CommandResponse`.
  *
- * Source: docs/wire-format.md, CommandResponse.
+ * Source: docs/reference/wire-format.md, CommandResponse.
  */
 import { signerTag } from "./command-tags.ts";
 import { bytesFieldBytes, numberFieldBytes, putBytes, putNumber, putVarint, varintBytes } from "./fields.ts";

@@ -9,7 +9,7 @@
  * are signed as they are, so that certificates can be checked from their fields alone.
  *
  * An input of one kind is never valid for the other, since signed bytes begin with the tag 0x0a.
- * Source: docs/wire-format.md.
+ * Source: docs/reference/wire-format.md.
  */
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import type { Hash } from "./chain.ts";

@@ -2,7 +2,7 @@
  * A fast codec for AERs and CVs, which are most of the messages between nodes. It writes exactly what the schema's
  * codec writes, and reads exactly what `open` accepts.
  *
- * Source: docs/wire-format.md, wire/juno.proto.
+ * Source: docs/reference/wire-format.md, wire/juno.proto.
  */
 import { signatureTag, signedTag, signerTag } from "./command-tags.ts";
 import {

@@ -1,6 +1,6 @@
 /**
  * Founds a successor of a cluster that has lost its quorum forever: new validators, and the log, state, clients and admins of the
- * cluster before. Source: docs/guide.md, Recovery.
+ * cluster before. Source: docs/operating/recovery.md.
  */
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

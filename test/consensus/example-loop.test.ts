@@ -1,4 +1,4 @@
-/** The loop that docs/protocol.md points to runs a cluster of one. */
+/** The loop that docs/internals/consensus.md points to runs a cluster of one. */
 import test from "ava";
 import type { Event, Outgoing } from "../../consensus/protocol.ts";
 import type { NodeId } from "../../wire/types.ts";

@@ -12,14 +12,14 @@ export const protobufPackage = "juno.v1";
 export const protobufFileName = "juno.proto";
 
 /**
- * Juno's wire format, version 1. The public contract for other languages: docs/wire-format.md explains it.
+ * Juno's wire format, version 1. The public contract for other languages: docs/reference/wire-format.md explains it.
  *
  * Every message is an Envelope: the exact bytes of a Signed, and the signer's Ed25519 signature over those bytes.
  * Encoding is canonical: fields in order of number, defaults left out, shortest varints, nothing unknown. A receiver
  * refuses every other form, so equal meaning is equal bytes. Digests are 32 bytes, signatures 64.
  */
 
-/** In a frame with an AE, an unsigned third field may follow: docs/wire-format.md, Hints. */
+/** In a frame with an AE, an unsigned third field may follow: docs/reference/wire-format.md, Hints. */
 export interface Envelope {
   /** a Signed */
   readonly signed: Uint8Array;

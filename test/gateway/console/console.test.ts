@@ -1,5 +1,5 @@
 /**
- * The gateway of `juno up` in front of four real nodes, as people use it: the console in Chromium, and the examples of docs/api.md. All
+ * The gateway of `juno up` in front of four real nodes, as people use it: the console in Chromium, and the examples of docs/clients/http.md. All
  * tests share the cluster and the page.
  */
 import { type ChildProcess, spawn } from "node:child_process";
@@ -59,8 +59,10 @@ test.after.always(async () => {
   folder.remove();
 });
 
-test.serial("every example of docs/api.md runs", async (t) => {
-  const examples = await runExamples("docs/api.md", url, folder.path, (name) => t.log(`${name} is not installed`));
+test.serial("every example of docs/clients/http.md runs", async (t) => {
+  const examples = await runExamples("docs/clients/http.md", url, folder.path, (name) =>
+    t.log(`${name} is not installed`),
+  );
   t.true(examples.length >= 6);
   for (const { text, code, output } of examples) {
     t.is(code, 0, `${text}\n${output}`);
