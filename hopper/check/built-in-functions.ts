@@ -1,5 +1,6 @@
 /** The functions of builtins.ts as entries for name lookup. */
 
+import { checkerRules } from "../core/checker-rules.ts";
 import { builtInSource } from "./builtins.ts";
 import { readSignature } from "./declare.ts";
 import { type FunctionEntry, startNames } from "./names.ts";
@@ -10,7 +11,7 @@ let entries: readonly FunctionEntry[] | null = null;
 
 export function builtInFunctions(): readonly FunctionEntry[] {
   entries ??= readEntries();
-  return entries;
+  return checkerRules() >= 3 ? entries : entries.filter(({ name }) => name !== "evidence");
 }
 
 function readEntries(): readonly FunctionEntry[] {

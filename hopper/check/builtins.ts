@@ -43,4 +43,5 @@ fn atLeast (count : Nat, of : List(Principal)) -> Principal = "principalAtLeast"
 fn role (org : Principal, name : Text) -> Principal = "principalRole"
 fn signer (who : Principal) -> Bool = "signer"
 fn quorum (count : Nat, of : List(Principal)) -> Maybe(Auth) = "quorum"
+fn evidence (who : Principal) -> Maybe(Auth) = "evidence"
 `;

@@ -26,7 +26,11 @@ import { unify } from "./unify.ts";
 import { valueIn } from "./values.ts";
 
 /** Primitives that depend on the running command. */
-const asksCommand: ReadonlySet<string> = new Set(["signer", "quorum"]);
+const asksCommand: ReadonlySet<string> = new Set(["signer", "quorum", "evidence"]);
+
+function makesEvidence({ primitive }: FunctionEntry): boolean {
+  return primitive === "quorum" || primitive === "evidence";
+}
 
 export function inferCall(body: Body, expr: Extract<Expr, { kind: "call" }>, want: Type | null): Typed {
   // Here too, a local hides a module of the same name.
@@ -103,7 +107,7 @@ function callFunction(
     primitive === null
       ? { kind: "call", ref, args, span: expr.span }
       : { kind: "primitive", name: primitive, args, span: expr.span };
-  if (primitive === "quorum" && body.names.dependent !== null) return { term, type: quorumOf(body, args) };
+  if (makesEvidence(entry) && body.names.dependent !== null) return { term, type: evidenceType(body, entry, args) };
   return { term, type: result };
 }
 
@@ -112,13 +116,13 @@ function hinted(result: Type, holes: readonly Hole[]): Type {
   return holes.length === 0 ? result : mapType(result, (t) => (holes.some((hole) => hole === t) ? wrong : null));
 }
 
-/** `quorum(k, ps)` is evidence of `atLeast(k, ps)`. */
-function quorumOf(body: Body, args: readonly Term[]): Type {
-  const who: Type = {
-    kind: "result",
-    of: primitiveCallee("principalAtLeast"),
-    args: args.map((arg) => valueIn(body, arg)),
-  };
+/** `quorum(k, ps)` is evidence of `atLeast(k, ps)`, and `evidence(p)` of `p`. */
+function evidenceType(body: Body, { primitive }: FunctionEntry, args: readonly Term[]): Type {
+  const values = args.map((arg) => valueIn(body, arg));
+  const who: Type =
+    primitive === "quorum"
+      ? { kind: "result", of: primitiveCallee("principalAtLeast"), args: values }
+      : (values[0] ?? wrong);
   return { kind: "data", data: maybeData, args: [{ kind: "data", data: authData, args: [who] }] };
 }
 
@@ -129,11 +133,11 @@ function refuseForm(body: Body, entry: FunctionEntry, span: Span): void {
     body.report.error("not-pure", span, `\`${entry.name}\` is a proc, and only a proc or a command may call it`, {
       hint,
     });
-  } else if (entry.primitive === "quorum" && body.form !== "command") {
+  } else if (makesEvidence(entry) && body.form !== "command") {
     // If procs could create evidence, any module that a command calls could use everything that its signers own together.
     const hint = actElsewhere(body, "take it as a parameter, `by : Auth`");
     const details = body.form === "pure" || body.form === "look" ? {} : { hint };
-    body.report.error("no-auth", span, "`quorum` makes evidence, and only a command may", details);
+    body.report.error("no-auth", span, `\`${entry.name}\` makes evidence, and only a command may`, details);
   } else if (entry.primitive !== null && asksCommand.has(entry.primitive) && !mayAct) {
     const details = body.form === "value" ? { hint: actElsewhere(body, "") } : {};
     body.report.error("not-pure", span, `\`${entry.name}\` is known only to a proc or a command`, details);

@@ -21,4 +21,6 @@ export type CheckedModule = {
   readonly used: readonly CheckedModule[];
   /** True if types of this module or of one that it uses name values, which needs rules 2. */
   readonly isDependent: boolean;
+  /** The number of the rules under which it was checked. */
+  readonly rules: number;
 };

@@ -1,7 +1,9 @@
 /** Checks the source of a module. The result is a checked module, or all its errors. */
+
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { dependentBudget, plainBudget, withinBudget } from "../core/budget.ts";
+import { checkerRules, underRules } from "../core/checker-rules.ts";
 import { encodeModule } from "../core/encode.ts";
 import { readKind } from "../core/kind.ts";
 import type { CoreFunction, CoreModule, Effects } from "../core/module.ts";
@@ -32,10 +34,14 @@ export type Checked =
  * module that checks without that is the same under all rules, and so is its hash.
  */
 export function checkModule(source: string, name: string, imports: Imports, rules = 1): Checked {
+  return underRules(rules, () => checkSource(source, name, imports));
+}
+
+function checkSource(source: string, name: string, imports: Imports): Checked {
   const parsed = parseModule(source);
   if (parsed.diagnostics.length > 0) return { ok: false, diagnostics: parsed.diagnostics };
   const check = (isDependent: boolean): Checked => checkParsed(parsed.tree, name, imports, isDependent);
-  if (rules < 2) return check(false);
+  if (checkerRules() < 2) return check(false);
   const { declarations, uses } = parsed.tree;
   const isDependent = uses.some(({ path, hash }) => imports(path.name, hash?.name ?? null)?.isDependent === true);
   if (isDependent || declarations.some(takesValues)) return check(true);
@@ -144,7 +150,7 @@ function checkTree(tree: Module, report: Reporter, findModule: Imports, isDepend
   const authority: Term | null = tree.authority === null ? null : checkAuthority(names, report, tree.authority);
   const imports = imported.map((m) => m.hash);
   const core: CoreModule = { owner, imports, authority, types, tables, events, functions, commands };
-  const rest = { tests, laws, migrations, used: imported, isDependent };
+  const rest = { tests, laws, migrations, used: imported, isDependent, rules: checkerRules() };
   if (report.found.length > 0) return { ...unnamed, ...rest, path: owner.path, core, effects };
   return seal(core, entries, rest);
 }
@@ -171,7 +177,7 @@ const unnamed = {
 function seal(
   core: CoreModule,
   entries: readonly FunctionEntry[],
-  rest: Pick<CheckedModule, "tests" | "laws" | "migrations" | "used" | "isDependent">,
+  rest: Pick<CheckedModule, "tests" | "laws" | "migrations" | "used" | "isDependent" | "rules">,
 ): CheckedModule {
   const bytes = encodeModule(core, rest.migrations);
   const hash = bytesToHex(sha256(bytes));

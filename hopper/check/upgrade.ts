@@ -1,5 +1,7 @@
 /** Checks whether one version of a module may replace another, without breaking stored state or callers. */
+
 import { dependentBudget, withinBudget } from "../core/budget.ts";
+import { underRules } from "../core/checker-rules.ts";
 import { sameValue } from "../core/facts.ts";
 import type { CoreModule, Named, Table } from "../core/module.ts";
 import { noFacts } from "../core/normal.ts";
@@ -15,10 +17,11 @@ import type { Diagnostic } from "./report.ts";
  * declarations, to its first line.
  */
 export function checkUpgrade(old: CheckedModule, next: CheckedModule): readonly Diagnostic[] {
-  if (!old.isDependent && !next.isDependent) return compareVersions(old, next);
+  const compare = (): readonly Diagnostic[] => underRules(next.rules, () => compareVersions(old, next));
+  if (!old.isDependent && !next.isDependent) return compare();
   const message = "comparing its types with those of the version before takes too long";
   // Types that name values may compute them.
-  return withinBudget(() => compareVersions(old, next), dependentBudget) ?? [{ ...tooLong, message }];
+  return withinBudget(compare, dependentBudget) ?? [{ ...tooLong, message }];
 }
 
 const tooLong = { code: "too-long", span: { start: 0, end: 0 }, related: [] };

@@ -265,7 +265,7 @@ export const resultData: DataType = declare(3, "Result", [one, { name: "E", boun
   ["Ok", [{ name: null, type: param(0, "A") }]],
   ["Err", [{ name: null, type: param(1, "E") }]],
 ]);
-/** Evidence that a principal has signed the running command. Only `signed by`, `quorum` and `selfAuth` create it. */
+/** Evidence that a principal has signed the running command. Only `signed by`, `evidence`, `quorum` and `selfAuth` create it. */
 export const authData: DataType = declare(
   4,
   "Auth",

@@ -242,6 +242,7 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
   ["principalAtLeast", (_, count, of) => [principal.atLeast, count, of]],
   ["principalRole", (_, org, name) => [principal.role, org, name]],
   ["signer", (execution, who) => execution.hasSigned(who as Data)],
+  ["evidence", (execution, who) => (execution.hasSigned(who as Data) ? just([0, who]) : nothing)],
   [
     "quorum",
     (execution, count, of) => {
