@@ -2,7 +2,6 @@
 import type { ClientId, LogIndex } from "../wire/types.ts";
 import type { Checkpoint, Checkpoints, Hashes, Sink } from "./checkpoints.ts";
 import type { Pace } from "./encode-state.ts";
-import type { HeldAnswers } from "./held-answers.ts";
 import type { Counters, Post } from "./mailbox.ts";
 import type { Queries } from "./queries.ts";
 import type { ReportedStates } from "./reported-states.ts";
@@ -76,7 +75,6 @@ export type State = {
   readonly clients: Map<number, Client>;
   /** The clients that may have queued answers. */
   readonly owed: Map<ClientId, ResultsKept>;
-  readonly held: HeldAnswers;
   readonly queries: Queries;
   readonly checkpoints: Checkpoints;
   readonly hashes: StateHashes;

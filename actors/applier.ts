@@ -8,7 +8,7 @@
  * Owns  the state machine, request windows, results, queries, checkpoints
  * Rule  docs/internals/consensus.md, Clients, Checkpoints
  */
-import type { Effect, RepeatedCommand } from "../consensus/protocol.ts";
+import type { RepeatedCommand } from "../consensus/protocol.ts";
 import type { Segment } from "../wire/entries.ts";
 import type { LogIndex, Query } from "../wire/types.ts";
 import { addOrDropQuery, answerQueries } from "./answer-queries.ts";
@@ -16,7 +16,6 @@ import type { Config, Io, State } from "./applier-state.ts";
 import { applySegment, repeatAnswer } from "./apply-segment.ts";
 import { addOwnHash, createCheckpoints } from "./checkpoints.ts";
 import { compare, createPace, encode, encodeWait } from "./encode-state.ts";
-import { createHeldAnswers, heldMs, mayHold, release } from "./held-answers.ts";
 import { type Post, tally, unreachable } from "./mailbox.ts";
 import { createQueries, msUntilDue } from "./queries.ts";
 import { dropAnswers, removeAnswers } from "./results-kept.ts";
@@ -28,7 +27,7 @@ export type { Config, Io, State, StateMachine } from "./applier-state.ts";
 
 export type Mail =
   /** With `tell`, consensus gets `applied` when this is done, with the time that it took. */
-  | Extract<Effect, { kind: "apply" }>
+  | { readonly kind: "apply"; readonly segments: readonly Segment[]; readonly tell?: true }
   /** From log, at the start of the node: entries applied and answered before the restart. */
   | { readonly kind: "replay"; readonly segments: readonly Segment[] }
   | { readonly kind: "repeat"; readonly requests: readonly RepeatedCommand[] }
@@ -52,7 +51,6 @@ export function start({ restored, checkpointEvery }: Config, io: Io): State {
     counters: {},
     clients,
     owed: new Map(),
-    held: createHeldAnswers(),
     queries: createQueries(),
     checkpoints,
     hashes: createStateHashes(),
@@ -69,7 +67,6 @@ export function receive(state: State, mail: Mail): readonly Post[] {
   switch (mail.kind) {
     case "apply":
       for (const segment of mail.segments) applySegment(state, segment);
-      state.held.isSpare = mail.mayWait === true;
       state.pace.appliedAt = state.io.now();
       spendOn(state.spent, undefined, state.pace.appliedAt);
       compare(state);
@@ -83,10 +80,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       state.owed.clear();
       return [];
     case "repeat":
-      for (const repeated of mail.requests) {
-        repeatAnswer(state, repeated);
-        release(state.held, repeated.client);
-      }
+      for (const repeated of mail.requests) repeatAnswer(state, repeated);
       return [];
     case "query":
       tally(state.counters, "queries");
@@ -119,14 +113,10 @@ function applied({ appliedIndex: index, spent }: State): Post {
 }
 
 function answer(state: State): Post[] {
-  const posts: Post[] = [];
-  const now = state.io.now();
-  for (const [client, kept] of state.owed) {
-    if (mayHold(state.held, client, kept, now)) continue;
-    for (const results of removeAnswers(kept)) posts.push({ to: "sender", mail: { kind: "results", client, results } });
-    state.owed.delete(client);
-  }
-  if (state.owed.size > 0) state.io.later(heldMs);
+  const posts = [...state.owed].flatMap(([client, kept]) =>
+    removeAnswers(kept).map((results): Post => ({ to: "sender", mail: { kind: "results", client, results } })),
+  );
+  state.owed.clear();
   return posts;
 }
 

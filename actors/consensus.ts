@@ -15,7 +15,6 @@ import { enterNext } from "../consensus/next-core.ts";
 import type { Effect, Event } from "../consensus/protocol.ts";
 import type { RequestWindow } from "../consensus/request-window.ts";
 import { forgottenIn } from "../consensus/rolled-back.ts";
-import { isSpare } from "../consensus/spare.ts";
 import { type State as Core, type Config as CoreConfig, commitIndexOf, createState } from "../consensus/state.ts";
 import { step } from "../consensus/step.ts";
 import { knownIndex } from "../consensus/sync.ts";
@@ -54,8 +53,8 @@ export type State = {
   readonly io: Io;
   readonly counters: Counters;
   readonly held: HeldWrites;
-  /** What the receiver knows: it drops messages of earlier terms and other leaders, and votes that nobody needs. */
-  reported: { readonly term: Term; readonly leader: NodeId | undefined; readonly holdsBack: boolean };
+  /** The term and leader last reported to the receiver, which drops messages of earlier terms and other leaders. */
+  reported: { readonly term: Term; readonly leader: NodeId | undefined };
 };
 
 export function start(config: Config, io: Io): State {
@@ -69,7 +68,7 @@ export function start(config: Config, io: Io): State {
   };
 }
 
-const noLeader = { term: 0 as Term, leader: undefined, holdsBack: false };
+const noLeader = { term: 0 as Term, leader: undefined };
 
 /** Throws if the core halts: a node that is not sure of its state must not vote. */
 export function receive(state: State, mail: Mail): readonly Post[] {
@@ -106,11 +105,9 @@ function enterConfiguration(state: State): readonly Post[] {
 function reportTerm(state: State): readonly Post[] {
   const { term } = state.core;
   const leader = leaderOf(state.core);
-  const holdsBack = isSpare(state.core);
-  const { reported } = state;
-  if (term === reported.term && leader === reported.leader && holdsBack === reported.holdsBack) return [];
-  state.reported = { term, leader, holdsBack };
-  return [{ to: "receiver", mail: { kind: "term", ...state.reported } }];
+  if (term === state.reported.term && leader === state.reported.leader) return [];
+  state.reported = { term, leader };
+  return [{ to: "receiver", mail: { kind: "term", term, leader } }];
 }
 
 function leaderOf({ role, config }: Core): NodeId | undefined {

@@ -1,6 +1,6 @@
 /**
- * Writes that no message of this node depends on: commit certificates, which other nodes have too, and entries on which
- * this node does not vote. They wait to share the sync of a later write. Of the certificates, only the newest is written.
+ * Commit certificates that wait to share the sync of a later write: no message of this node depends on them, and other
+ * nodes have them too. Of certificates that are close together, only the newest is written.
  */
 import type { Effect } from "../consensus/protocol.ts";
 
@@ -27,23 +27,21 @@ export function createHeldWrites(): HeldWrites {
 
 /** Holds a write back if it may wait; returns false if it may not. */
 export function hold(held: HeldWrites, effect: LogWrite): boolean {
-  const isCommit = isOnlyCommit(effect);
-  if (!isCommit && effect.mayWait !== true) return false;
-  if (isCommit && (effect.write.commit?.index ?? 0) <= held.commitIndex + entriesApartMax)
-    held.writes = held.writes.filter((one) => !isOnlyCommit(one));
+  if (!isOnlyCommit(effect)) return false;
+  if ((effect.write.commit?.index ?? 0) <= held.commitIndex + entriesApartMax) held.writes = [];
   held.writes.push(effect);
   return true;
 }
 
 /** Removes and returns the writes that have to come before another one, or should share its sync. */
 export function releaseBefore(held: HeldWrites, { write }: LogWrite): readonly LogWrite[] {
-  const isEarly = held.ticks < aloneTicksMin && held.writes.every(isOnlyCommit);
+  const isEarly = held.ticks < aloneTicksMin;
   return isEarly && write.commit === undefined ? [] : releaseAll(held);
 }
 
 export function releaseAll(held: HeldWrites): readonly LogWrite[] {
   const { writes } = held;
-  held.commitIndex = writes.findLast(isOnlyCommit)?.write.commit?.index ?? held.commitIndex;
+  held.commitIndex = writes.at(-1)?.write.commit?.index ?? held.commitIndex;
   held.writes = [];
   held.ticks = 0;
   return writes;

@@ -4,7 +4,7 @@
  */
 import type { VoteKind } from "../consensus/evidence-book.ts";
 import { type LogIndex, type NodeId, type Term, textOfBytes } from "../wire/types.ts";
-import { isPointVote, type PointVoteBody } from "../wire/vote-codec.ts";
+import { isPointVote } from "../wire/vote-codec.ts";
 import type { Admitted } from "./admission.ts";
 import { rowCount } from "./command-rows.ts";
 
@@ -12,9 +12,8 @@ type Point = { readonly term: Term; readonly index: LogIndex };
 
 /** The receiver's knowledge of votes and terms. */
 export type KnownVotes = {
-  readonly quorum: number;
-  /** This node holds back its votes, and needs others' commit votes only. */
-  holdsBack: boolean;
+  /** The number of other nodes' votes that make a certificate together with this node's own. */
+  readonly othersNeeded: number;
   committedUpTo: LogIndex;
   /** The newest points that have a certificate of each kind. */
   readonly certified: Record<VoteKind, Point>;
@@ -32,8 +31,7 @@ const pointsMax = 4096;
 export function createKnownVotes(quorum: number, commitIndex: LogIndex): KnownVotes {
   const nothing = { term: 0 as Term, index: commitIndex };
   return {
-    quorum,
-    holdsBack: false,
+    othersNeeded: quorum - 1,
     committedUpTo: commitIndex,
     certified: { replication: nothing, commit: nothing },
     votesOn: new Map(),
@@ -91,15 +89,9 @@ export function isSpare(known: KnownVotes, { opened }: Admitted): boolean {
   if (known.votesOn.size >= pointsMax) known.votesOn.clear();
   known.votesOn.set(point, votes);
   if (votes.signers.has(opened.signer)) return false;
-  if (votes.signers.size >= othersNeeded(known, body)) return true;
+  if (votes.signers.size >= known.othersNeeded) return true;
   votes.signers.add(opened.signer);
   return false;
-}
-
-/** How many votes of others make a certificate, together with this node's own. */
-function othersNeeded({ quorum, holdsBack }: KnownVotes, { $case }: PointVoteBody): number {
-  if (!holdsBack) return quorum - 1;
-  return $case === "commitVote" ? quorum : 0;
 }
 
 function isSame(newest: Point, vote: Point): boolean {

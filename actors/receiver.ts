@@ -54,8 +54,8 @@ export type Mail =
   /** A new interval for peers begins (see `io.later`); `passedMs` since the last one. */
   | { readonly kind: "later"; readonly passedMs: number }
   | { readonly kind: "committedUpTo"; readonly index: LogIndex }
-  /** This node has entered a term, learned its leader, or begins or ends to hold back its votes. */
-  | { readonly kind: "term"; readonly term: Term; readonly leader: NodeId | undefined; readonly holdsBack?: boolean }
+  /** This node has entered a term, or learned its leader. */
+  | { readonly kind: "term"; readonly term: Term; readonly leader: NodeId | undefined }
   /** Q votes on this point are counted: further ones are not needed. */
   | { readonly kind: "certified"; readonly of: VoteKind; readonly term: Term; readonly index: LogIndex }
   /** A query of this client was answered or dropped. */
@@ -114,7 +114,6 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     case "term":
       state.votes.term = mail.term;
       state.votes.leader = mail.leader;
-      state.votes.holdsBack = mail.holdsBack === true;
       return [];
     case "later":
       state.isAheadChecked = false;

@@ -55,8 +55,8 @@ export type Mail =
 export type Io = {
   /** Signs `input`, which stands for the message `signed` (see wire/signature-input.ts). Only tests use `signed`. */
   readonly sign: (input: Uint8Array, signed: Uint8Array) => Uint8Array;
-  /** Queues a frame for a peer; if the queue is full, the oldest frames are dropped. With `mayWait`, it may leave with the next one. */
-  readonly transmit: (to: NodeId, frame: Uint8Array, mayWait: boolean) => void;
+  /** Queues a frame for a peer; if the queue is full, the oldest frames are dropped. */
+  readonly transmit: (to: NodeId, frame: Uint8Array) => void;
 };
 
 export type State = {
@@ -161,9 +161,7 @@ function sendOut(state: State, message: Outgoing): Post[] {
     return [];
   }
   const hinted = hintedFrame(state, message, frame);
-  const later = message.kind === "body" || message.kind === "append" ? message.later : undefined;
-  for (const node of recipients(state, message.to))
-    state.io.transmit(node, state.hinted.has(node) ? hinted : frame, later?.includes(node) === true);
+  for (const node of recipients(state, message.to)) state.io.transmit(node, state.hinted.has(node) ? hinted : frame);
   return includesSelf(state, message.to) ? ownVote(body, signature) : [];
 }
 

@@ -9,7 +9,6 @@ import { enterTerm } from "./election.ts";
 import { propose } from "./lead.ts";
 import { commitTo, holds } from "./log.ts";
 import type { Effect, Outgoing } from "./protocol.ts";
-import { isHoldingBack } from "./spare.ts";
 import { commitIndexOf, comparePoints, pointOf, type State } from "./state.ts";
 import { hashAt, lastHash, lastIndex } from "./tail.ts";
 import { acknowledgement, commitVote } from "./votes.ts";
@@ -18,7 +17,7 @@ import { acknowledgement, commitVote } from "./votes.ts";
 export function onReplicated(state: State, certificate: Certificate): Effect[] {
   if (certificate.term < state.term || certificate.index <= commitIndexOf(state)) return [];
   const effects = certificate.term > state.term ? enterTerm(state, certificate.term, undefined) : [];
-  if (!holds(state, certificate) || isHoldingBack(state)) {
+  if (!holds(state, certificate)) {
     const pending = state.pendingReplication;
     if (pending === undefined || comparePoints(certificate, pending) > 0) state.pendingReplication = certificate;
     return effects;

@@ -38,7 +38,6 @@ export function enterTerm(state: State, term: Term, certificate: TimeoutCertific
   state.timeoutCertificate = certificate;
   state.enteredTick = state.tick;
   state.heldVotes.clear();
-  state.spare.sinceTick = undefined;
   state.pendingReplication = undefined;
   restartTimer(state);
   const text = `entered term ${term}${led ? ", no longer leading" : ""}`;

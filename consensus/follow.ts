@@ -15,7 +15,6 @@ import { adopt, chainEntries, displaceFrom, divergence, endHashOf } from "./log.
 import type { AppendHeader, Effect } from "./protocol.ts";
 import { relayWaiting } from "./relay.ts";
 import { doubleVotes } from "./shown-lies.ts";
-import { endPatience, expectCommit, isHoldingBack, type Spare } from "./spare.ts";
 import {
   commitIndexOf,
   commitTermOf,
@@ -101,11 +100,7 @@ function followLeader(
   role.agreedIndex = Math.max(role.agreedIndex, endIndex) as LogIndex;
   const isKnown = role.accepted.some((ae) => ae.prevIndex <= prevIndex && endIndex <= ae.endIndex);
   if (entries.count > 0 && !isKnown) role.accepted.push({ prevIndex, endIndex, frame });
-  if (entries.count > 0) expectCommit(state);
-  const effects =
-    entries.count > 0 && isHoldingBack(state)
-      ? holdBack(state, { index: endIndex, hash: endHash }, written)
-      : acknowledge(state, role, term, endIndex, written);
+  const effects = acknowledge(state, role, term, endIndex, written);
   if (entries.count === 0) effects.push(...onHeartbeat(state));
   return [...effects, ...retryPending(state)];
 }
@@ -176,24 +171,6 @@ function extendsLock(state: State, index: LogIndex, lockHash: Uint8Array): boole
   if (index <= commitIndexOf(state)) return true;
   const hash = hashAt(state.tail, index);
   return hash !== undefined && sameBytes(hash, lockHash);
-}
-
-/** Writes the leader's entries later, and does not vote on them for now. */
-function holdBack({ spare }: State, end: NonNullable<Spare["held"]>, write: Write | undefined): Effect[] {
-  spare.held = end;
-  return write === undefined ? [] : [{ kind: "write", write, release: [], mayWait: true }];
-}
-
-/** Votes on entries for which this node held its votes back. */
-export function voteIfNeeded(state: State): Effect[] {
-  const { role, spare, term } = state;
-  const isHeld = isHoldingBack(state);
-  const { held } = spare;
-  if (!endPatience(state) || !isHeld || role.kind !== "follower") return [];
-  // The log may have changed since, by what others committed or locked.
-  const own = held && hashAt(state.tail, held.index);
-  if (held === undefined || own === undefined || !sameBytes(own, held.hash)) return [];
-  return [...acknowledge(state, role, term, held.index, undefined), ...retryPending(state)];
 }
 
 /**

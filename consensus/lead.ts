@@ -22,8 +22,7 @@ import { oldestSince, removeBatch } from "./command-pool.ts";
 import { shouldGrow } from "./flood.ts";
 import { behind, inStep, recordComplaint, recordFarBehind } from "./followers.ts";
 import { adopt, chainEntries, displaceFrom, endHashOf } from "./log.ts";
-import type { AppendHeader, Effect, Outgoing, Recipients } from "./protocol.ts";
-import { expectCommit, sparesOf } from "./spare.ts";
+import type { AppendHeader, Effect, Recipients } from "./protocol.ts";
 import { commitIndexOf, endOfSegments, type State } from "./state.ts";
 import { atHand, hashAtHand, lastHash, lastIndex } from "./tail.ts";
 import { acknowledgement } from "./votes.ts";
@@ -111,10 +110,8 @@ export function propose(state: State): Effect[] {
     Object.assign(state.flood, { cutTick: state.tick, batchCommands: rows.length });
     addProposed(state.backlog, index, work);
     role.sentTick = state.tick;
-    expectCommit(state);
     // Followers may get the batch before it is on this node's disk: this node's own AER waits for the disk like theirs.
-    const extras = { hints: gatherHints(rows), later: sparesOf(state) };
-    effects.push(sendAppend(state, inStep(state, role), prevIndex, prevHash, segment, undefined, extras), {
+    effects.push(sendAppend(state, inStep(state, role), prevIndex, prevHash, segment, undefined, gatherHints(rows)), {
       kind: "write",
       write: { ...write, acknowledged: { term, index } },
       release: [acknowledgement(state, index, lastHash(state.tail))],
@@ -183,9 +180,9 @@ function sendAppend(
   prevHash: Digest,
   segment: Segment | undefined,
   proof: ElectionProof | undefined,
-  extras: Pick<Extract<Outgoing, { kind: "append" }>, "hints" | "later"> = {},
+  hints?: Uint8Array,
 ): Effect {
   const endHash = segment === undefined ? prevHash : endHashOf(segment, prevHash);
   const header: AppendHeader = { term: state.term, leader: state.config.self, prevIndex, prevHash, endHash, proof };
-  return { kind: "send", message: { kind: "append", to, header, entries: segment?.entries, ...extras } };
+  return { kind: "send", message: { kind: "append", to, header, entries: segment?.entries, hints } };
 }

@@ -7,10 +7,9 @@ import { digestAt, type Entries, type Segment, sliceSegment } from "../wire/entr
 import type { Certificate, Digest, LogIndex, Point } from "../wire/types.ts";
 import { sameBytes } from "../wire/types.ts";
 import { addCommitted } from "./backlog.ts";
-import { configuredBy } from "./change.ts";
 import { markCommitted, markDisplaced, markLogged } from "./command-pool.ts";
+import { configuredBy } from "./committed-change.ts";
 import type { Effect } from "./protocol.ts";
-import { mayAnswerLate, onProgress } from "./spare.ts";
 import { commitIndexOf, endOfSegments, followerOf, type State } from "./state.ts";
 import { advance, append, hashAt, lastIndex, slice, truncateAfter } from "./tail.ts";
 import { resetTimeouts } from "./timers.ts";
@@ -108,13 +107,11 @@ export function restoreLockChain(state: State): Write[] {
 
 /** Moves the commit index up to a certificate's point, which the log must hold. */
 export function commitTo(state: State, certificate: Certificate): Effect[] {
-  const answersMayWait = mayAnswerLate(state);
   const segments = advance(state.tail, certificate.index);
   state.commit = certificate;
   state.fetchFailures = 0;
-  onProgress(state);
   for (const segment of segments) markCommitted(state.pool, segment.entries);
-  const configured = configuredBy(state, segments);
+  const configured = configuredBy(state.configuration, segments);
   if (configured !== undefined) {
     state.successor = configured;
     state.role = followerOf(undefined, undefined);
@@ -133,12 +130,9 @@ export function commitTo(state: State, certificate: Certificate): Effect[] {
   resetTimeouts(state);
   return [
     { kind: "write", write, release: [] },
-    {
-      kind: "apply",
-      segments,
-      ...(addCommitted(state.backlog, state.pool, segments) ? { tell: true } : {}),
-      ...(answersMayWait ? { mayWait: true } : {}),
-    },
+    addCommitted(state.backlog, state.pool, segments)
+      ? { kind: "apply", segments, tell: true }
+      : { kind: "apply", segments },
     { kind: "committedUpTo", index: certificate.index },
     ...(configured === undefined ? [] : [{ kind: "configured", ...configured } as const]),
   ];

@@ -78,13 +78,7 @@ export type Recipients = "everyone" | "others" | readonly NodeId[];
 
 /** A message to be signed and sent. */
 export type Outgoing =
-  | {
-      readonly kind: "body";
-      readonly to: Recipients;
-      readonly body: Body;
-      /** Recipients for which it may wait until the next message. */
-      readonly later?: readonly NodeId[];
-    }
+  | { readonly kind: "body"; readonly to: Recipients; readonly body: Body }
   | {
       readonly kind: "append";
       readonly to: Recipients;
@@ -92,7 +86,6 @@ export type Outgoing =
       readonly entries: Entries | undefined;
       /** For followers that check signatures with them. */
       readonly hints?: Uint8Array | undefined;
-      readonly later?: readonly NodeId[];
     }
   | { readonly kind: "relay"; readonly to: readonly NodeId[]; readonly entries: Entries }
   | {
@@ -110,18 +103,9 @@ export type RepeatedCommand = { readonly client: ClientId; readonly request: Req
 export type Effect =
   | { readonly kind: "send"; readonly message: Outgoing }
   /** Make `write` durable, after all earlier writes, and only then send `release`. */
-  | {
-      readonly kind: "write";
-      readonly write: Write;
-      readonly release: readonly Outgoing[];
-      /** No message depends on it: it may wait to share the sync of a later write. */
-      readonly mayWait?: true;
-    }
-  /**
-   * Apply committed entries, which follow the ones applied before. With `tell`, an `applied` event must follow. With
-   * `mayWait`, other validators answer the clients at once.
-   */
-  | { readonly kind: "apply"; readonly segments: readonly Segment[]; readonly tell?: true; readonly mayWait?: true }
+  | { readonly kind: "write"; readonly write: Write; readonly release: readonly Outgoing[] }
+  /** Apply committed entries, which follow the ones applied before. With `tell`, an `applied` event must follow. */
+  | { readonly kind: "apply"; readonly segments: readonly Segment[]; readonly tell?: true }
   /**
    * Requests that were sent again after they took effect: answer with the stored results, or report that the number
    * belongs to another command.

@@ -27,7 +27,6 @@ import { createFlood, type Flood } from "./flood.ts";
 import type { FollowerView } from "./followers.ts";
 import type { Gathered } from "./gather.ts";
 import { createLeaderWatch, type LeaderWatch } from "./leader-watch.ts";
-import { createSpare, type Spare } from "./spare.ts";
 import { createTail, lastIndex, type Tail } from "./tail.ts";
 import { restartTimer } from "./timers.ts";
 
@@ -56,8 +55,6 @@ export type Config = {
   /** The receiver must use the same function. Without it, all commands count alike. */
   readonly workOf?: ExpectedWork;
   readonly allocate: Allocate;
-  /** Holds back votes that nobody needs (spare.ts). */
-  readonly holdsBack?: boolean;
   /** Seed of the random part of election timeouts. */
   readonly seed: number;
 };
@@ -150,7 +147,6 @@ export type State = {
   failedTerms: number;
   /** This node's measurements of its leader. */
   readonly watch: LeaderWatch;
-  readonly spare: Spare;
   fairnessTick: number;
   /** The newest certificates for entries that this node does not have. */
   pendingReplication: Certificate | undefined;
@@ -229,7 +225,6 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
     backoff: 0,
     failedTerms: 0,
     watch: createLeaderWatch(),
-    spare: createSpare(),
     fairnessTick: tick,
     pendingReplication: undefined,
     pendingCommit: undefined,

@@ -32,7 +32,7 @@ import { addCommands } from "./command-pool.ts";
 import { candidacyIfDue, decideHeldVotes, onRequestVote, onRequestVoteResponse, repeatCandidacy } from "./election.ts";
 import { updateOldest, watchFairness } from "./fairness.ts";
 import { fadeArrivals } from "./flood.ts";
-import { onAppendEntries, onInvalidAppend, voteIfNeeded } from "./follow.ts";
+import { onAppendEntries, onInvalidAppend } from "./follow.ts";
 import { heartbeatIfDue, onNack, propose } from "./lead.ts";
 import { stepPassively } from "./next-core.ts";
 import type { Effect, Event } from "./protocol.ts";
@@ -113,7 +113,6 @@ function onTick(state: State, missed: number): Effect[] {
   }
   effects.push(
     ...propose(state),
-    ...voteIfNeeded(state),
     ...answerHeld(state),
     ...fetchIfDue(state),
     ...askIfStalled(state),

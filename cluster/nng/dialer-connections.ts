@@ -68,8 +68,6 @@ export type DialerState = {
   trying: Link | undefined;
   /** Until the next attempt. */
   timer: NodeJS.Timeout | undefined;
-  /** Until frames leave that may wait for others. */
-  later: NodeJS.Timeout | undefined;
   /** Sockets that are not closed yet. */
   sockets: number;
   /** A frame has come from the peer since the timer was set. */

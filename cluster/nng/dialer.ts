@@ -37,18 +37,14 @@ export type Dialer = {
   /**
    * Queues a frame, connected or not; the frame must not change until it is sent. A full queue drops its oldest frames. Returns false
    * if this frame is not accepted: it is larger than the queue, a write under way leaves no room, or the dialer is closed.
-   * With `mayWait`, the frame may leave with the next one, up to `laterMs` later: together they cost one write.
    */
-  send(frame: Uint8Array, mayWait?: boolean): boolean;
+  send(frame: Uint8Array): boolean;
   /** As in the statistics, which cost more. */
   isConnected(): boolean;
   stats(): DialerStats;
   /** Waits up to `drainMs` milliseconds (0: not at all) until queued frames are sent; resolves with no handle left. */
   close(drainMs: number): Promise<void>;
 };
-
-/** How long a frame may wait for the next one. */
-const laterMs = 20;
 
 /**
  * Starts to dial, and never gives up until closed. Each frame is sent whole or not at all; frames of a write that a broken
@@ -67,7 +63,6 @@ export function dial(config: DialerConfig): Dialer {
     active: undefined,
     trying: undefined,
     timer: undefined,
-    later: undefined,
     sockets: 0,
     heard: false,
     awaySince: performance.now(),
@@ -84,26 +79,20 @@ export function dial(config: DialerConfig): Dialer {
   };
   connect(state);
   return {
-    send: (frame, mayWait = false) => send(state, frame, mayWait),
+    send: (frame) => send(state, frame),
     isConnected: () => isConnected(state),
     stats: () => statsOf(state),
     close: (drainMs) => close(state, drainMs),
   };
 }
 
-function send(state: DialerState, frame: Uint8Array, mayWait: boolean): boolean {
+function send(state: DialerState, frame: Uint8Array): boolean {
   assert(state.config.protocol !== "pull", "a pull socket sends nothing");
   if (state.closing !== undefined) return false;
   const accepted = state.outbox.offer(frame);
-  if (mayWait) state.later ??= setTimeout(wakeLater, laterMs, state).unref();
-  else state.active?.link.wake();
+  state.active?.link.wake();
   expectAnswer(state);
   return accepted;
-}
-
-function wakeLater(state: DialerState): void {
-  state.later = undefined;
-  state.active?.link.wake();
 }
 
 function close(state: DialerState, drainMs: number): Promise<void> {

@@ -88,7 +88,6 @@ function coreConfig(setup: NodeSetup): CoreConfig {
     batchDelayTicks: setup.batchDelayMs === 0 ? 0 : ticks(setup.batchDelayMs),
     batchCommandsMax: setup.batchCommandsMax,
     batchBytesMax: setup.batchBytesMax,
-    holdsBack: setup.layout === "single",
     hash: sha256,
     chain: createEntryChain(),
     workOf: expectedWork,

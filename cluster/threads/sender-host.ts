@@ -24,10 +24,7 @@ export async function host({ setup, ports, notes }: Boot): Promise<SenderControl
     },
     warn: (text) => notes.postMessage({ level: "warn", text, facts: {} }),
   });
-  const io = {
-    sign,
-    transmit: (to: NodeId, frame: Uint8Array, mayWait: boolean) => links.byNode.get(to)?.dialer.send(frame, mayWait),
-  };
+  const io = { sign, transmit: (to: NodeId, frame: Uint8Array) => links.byNode.get(to)?.dialer.send(frame) };
   let state: State | undefined;
   const behaviour = {
     receive: (mail: Mailbox["sender"]) => {

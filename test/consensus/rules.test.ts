@@ -432,16 +432,3 @@ test("a single validator is its own quorum", (t) => {
   step(state, timeout(1, 0));
   t.is(state.role.kind, "candidate");
 });
-
-test("a spare validator votes on what its leader sent, not on older entries behind that", (t) => {
-  const state = core({ holdsBack: true });
-  step(state, append(state, 1, 1, [], { proof: proof(1, 1) }));
-  step(state, append(state, 1, 1, [1, 2, 3]));
-  t.deepEqual(messages(ticks(state, 1)), []);
-  const prevHash = hashAt(state.tail, 1 as LogIndex);
-  if (prevHash === undefined) throw new Error("no entry 1");
-  const again = { prevIndex: 1, prevHash, proof: proof(5, 1), entryTerm: 1 };
-  t.deepEqual(messages(step(state, append(state, 5, 1, [2], again))), []);
-  t.is(Number(lastIndex(state.tail)), 3);
-  t.deepEqual(messages(ticks(state, 2)), ["AER(5, 2) to everyone, once durable"]);
-});

@@ -76,8 +76,6 @@ export type Options = {
   readonly changeEveryMs: number;
   /** Mean time between partitions of the present validators and all other nodes, in runs with changes. */
   readonly formerCutEveryMs: number;
-  /** Whether spare validators hold back their votes. */
-  readonly holdsBack: boolean;
 
   /** Whether up to f nodes stay cut off in the heal phase. */
   readonly coreOnly: boolean;
@@ -155,7 +153,6 @@ export const calm: Options = {
   burst: 0,
   changeEveryMs: 0,
   formerCutEveryMs: 0,
-  holdsBack: false,
   coreOnly: false,
   totalRestart: false,
 };
@@ -205,7 +202,6 @@ export function swarm(choose: Random, given: Partial<Options> = {}): Options {
     totalRestart: choose.chance(0.25),
     changeEveryMs: maybe(from(100, 1_500)),
     formerCutEveryMs: maybe(from(150, 1_500)),
-    holdsBack: choose.chance(0.3),
   };
   return { ...drawn, ...given };
 }
@@ -221,7 +217,6 @@ export function milder(options: Options): Options[] {
     { replay: 0 },
     { bandwidth: 0 },
     { corrupt: 0 },
-    { holdsBack: false },
     { cutEveryMs: 0, cuts: [] },
     { crashEveryMs: 0 },
     { crashAtPoint: 0 },

@@ -94,7 +94,6 @@ type TimingOrSize =
   | "electionTimeoutTicksMax"
   | "candidateDelayTicks"
   | "fairnessTimeoutTicks"
-  | "holdsBack"
   | "windowBatches"
   | "batchDelayTicks"
   | "batchCommandsMax";

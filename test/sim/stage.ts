@@ -236,7 +236,6 @@ function coreOf(options: Options): Surroundings["core"] {
     windowBatches: options.windowBatches,
     batchDelayTicks: 1,
     batchCommandsMax: options.batchCommandsMax,
-    holdsBack: options.holdsBack,
   };
 }
 

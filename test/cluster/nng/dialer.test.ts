@@ -58,20 +58,6 @@ test("frames given before the peer is there go out in order when it comes", asyn
   t.like(dialer.stats(), { connected: true, queuedFrames: 0, queuedBytes: 0, sent: 3, dropped: 0, reconnects: 0 });
 });
 
-test("a frame that may wait leaves with the next one, or by itself a moment later", async (t) => {
-  const { frames, listener } = await pull(t, address("tcp://127.0.0.1:0"));
-  const dialer = link(t, listener.address);
-  await waitUntil("connected", () => dialer.isConnected());
-  dialer.send(Buffer.from("one"), true);
-  await new Promise(setImmediate);
-  t.like(dialer.stats(), { sent: 0, queuedFrames: 1 });
-  send(dialer, "two");
-  await waitUntil("both came", () => frames.length === 2);
-  dialer.send(Buffer.from("three"), true);
-  await waitUntil("the last came", () => frames.length === 3);
-  t.deepEqual(frames, ["one", "two", "three"]);
-});
-
 test("a greeting is the first frame on each connection, before all that waits", async (t) => {
   const at = address(`ipc://${temporaryFolder(t)}/n.sock`);
   const dialer = link(t, at, { greeting: Buffer.from("hello") });

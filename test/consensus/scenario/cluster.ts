@@ -50,13 +50,8 @@ export type Cluster = {
 };
 
 /** A cluster that has just been started; `tell` is given each thing that happens, as one line. */
-export function createCluster(
-  crypto: SimCrypto,
-  count: number,
-  tell: (line: string) => void,
-  holdsBack: boolean,
-): Cluster {
-  const state = { ...createState(crypto, count, tell), holdsBack };
+export function createCluster(crypto: SimCrypto, count: number, tell: (line: string) => void): Cluster {
+  const state = createState(crypto, count, tell);
   const { world, words, network, applied, client, heldDisks } = state;
   const { nodes } = world;
   for (const node of nodes) start(state, node);
@@ -98,7 +93,7 @@ export function createCluster(
   };
 }
 
-function createState(crypto: SimCrypto, count: number, tell: (line: string) => void): Omit<State, "holdsBack"> {
+function createState(crypto: SimCrypto, count: number, tell: (line: string) => void): State {
   const members = scenarioMembers(crypto, count);
   const words = createWords(members.cluster);
   const network = createNetwork();

@@ -20,8 +20,7 @@ export function runCommand(stage: Stage, text: string): void {
   const [verb = "", ...words] = text.split(/\s+/);
   if (verb === "nodes") {
     if (stage.cluster !== undefined) throw new Error("the cluster has its nodes already");
-    const holdsBack = words[1] === "sparing";
-    stage.cluster = createCluster(stage.crypto, whole(words[0], 1, nodesMax), stage.tell, holdsBack);
+    stage.cluster = createCluster(stage.crypto, whole(words[0], 1, nodesMax), stage.tell);
     return;
   }
   const command = commands[verb];

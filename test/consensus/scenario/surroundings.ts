@@ -13,8 +13,6 @@ import type { Words } from "./words.ts";
 export type State = {
   readonly world: World;
   readonly invariants: readonly Invariant[];
-  /** Spare validators hold back their votes. */
-  readonly holdsBack: boolean;
   readonly words: Words;
   readonly network: Network;
   readonly narrator: Narrator;
@@ -47,7 +45,6 @@ export function surroundingsOf(state: State, id: NodeId): Surroundings {
       windowBatches: 3,
       batchDelayTicks: 1,
       batchCommandsMax: 4,
-      holdsBack: state.holdsBack,
     },
     chunkCommandsMax: 5,
     remember: (durable) => durable,

@@ -96,7 +96,7 @@ export const changeMutants: readonly Mutant[] = [
     file: "consensus/log.ts",
     find: "  return { ...write, append: part };\n",
     replace:
-      "  state.successor = configuredBy(state, [part]);\n  return { ...write, append: part, ...(state.successor && { configured: state.successor }) };\n",
+      "  state.successor = configuredBy(state.configuration, [part]);\n  return { ...write, append: part, ...(state.successor && { configured: state.successor }) };\n",
   },
   {
     ...changing,

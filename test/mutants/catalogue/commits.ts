@@ -94,7 +94,7 @@ export const commitMutants: readonly Mutant[] = [
     name: "certified-without-holding",
     breaks: "a node votes to commit what it has not got",
     file: "consensus/certify.ts",
-    find: "  if (!holds(state, certificate) || isHoldingBack(state)) {\n    const pending = state.pendingReplication;",
+    find: "  if (!holds(state, certificate)) {\n    const pending = state.pendingReplication;",
     replace: "  if (certificate.index < 0) {\n    const pending = state.pendingReplication;",
   },
   {
