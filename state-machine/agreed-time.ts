@@ -21,7 +21,7 @@ export function agreedTime(clocks: Table, faulty: number): number {
   return Math.max(shown[faulty] ?? 0, lastReportedTime(clocks, reachedRow) ?? 0);
 }
 
-/** To be called before clocks are removed: the agreed time must not go back. */
+/** To be called before clocks are removed or f grows: the agreed time must not go back. */
 export function keepReachedTime(clocks: Table, now: number): void {
   if (now > 0) clocks.set(reachedRow, now);
 }
@@ -45,7 +45,7 @@ export function asksTime({ functions }: IrModule): boolean {
   for (let at = open.pop(); at !== undefined; at = open.pop()) {
     if (typeof at !== "object" || at === null) continue;
     if ("op" in at && at.op === "primitive" && "name" in at && at.name === "now") return true;
-    open.push(...Object.values(at).filter((part) => typeof part === "object"));
+    for (const part of Object.values(at)) if (typeof part === "object") open.push(part);
   }
   return false;
 }

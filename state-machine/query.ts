@@ -8,9 +8,11 @@ import type { CheckedModule } from "../hopper/check/checked-module.ts";
 import { checkModule, type Imports } from "../hopper/check/module.ts";
 import type { IrCommand, IrModule } from "../hopper/ir/ir.ts";
 import { lowerWithinBudget } from "../hopper/lower/lower-module.ts";
+import { weight } from "../hopper/run/compare.ts";
 import type { Linked } from "../hopper/run/execution.ts";
 import { interpret } from "../hopper/run/interpret.ts";
 import { attempt, moduleNamed } from "../hopper/run/machine.ts";
+import { cutAfter } from "../hopper/run/show.ts";
 import { decodeUtf8 } from "../hopper/run/utf8.ts";
 import { compareCodePoints } from "./code-points.ts";
 import type { Contracts } from "./contracts.ts";
@@ -21,6 +23,8 @@ export type Question = { readonly module: string; readonly expression: string };
 
 /** A tenth of what a command may use. */
 const queryGas = 1_000_000;
+/** Under rules 1 and 2, a message of the checker may be longer than a frame. */
+const messageLettersMax = 10_000;
 
 /** Undefined if the bytes are not a question. */
 export function decodeQuestion(bytes: Uint8Array): Question | undefined {
@@ -40,10 +44,14 @@ export function answerQuestion(contracts: Contracts, question: Question, now: nu
   if ("refused" in asked) return failed(asked.refused);
   const { linked, command } = asked;
   const circumstances = { signers: new Set<string>(), now, gasLimit: queryGas };
-  const ran = attempt(machine, circumstances, false, (execution) => interpret(linked, command.body, [], execution));
-  if (ran.failure !== undefined || ran.value === undefined) return failed(faultText(ran));
-  const value = shownValue(machine, ran.value, command.result, linked.ir.shapes);
-  return { ok: true, text: `${value} for ${ran.gasUsed} gas`, diff: [] };
+  const ran = attempt(machine, circumstances, false, (execution) => {
+    const value = interpret(linked, command.body, [], execution);
+    // Weighing and printing fault where a command could not return the value.
+    weight(value);
+    return shownValue(machine, value, command.result, linked.ir.shapes);
+  });
+  if (ran.failure !== undefined) return failed(faultText(ran));
+  return { ok: true, text: `${ran.value} for ${ran.gasUsed} gas`, diff: [] };
 }
 
 type Asked = { readonly linked: Linked; readonly command: IrCommand } | { readonly refused: string };
@@ -88,7 +96,8 @@ function compile(contracts: Contracts, published: Linked, expression: string): A
   if (!result.ok) {
     const [first] = result.diagnostics;
     const at = Math.max(0, Math.min((first?.span.start ?? 0) - before.length, expression.length));
-    return { refused: `Error: the query does not check at ${placeOf(expression, at)}: ${first?.message}` };
+    const message = cutAfter(messageLettersMax, first?.message ?? "");
+    return { refused: `Error: the query does not check at ${placeOf(expression, at)}: ${message}` };
   }
   const ir = lowerWithinBudget(result.module, machine.rules);
   if (ir === null) return { refused: "Error: the query's types grow too large" };

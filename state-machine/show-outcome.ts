@@ -6,6 +6,7 @@ import type { Emitted } from "../hopper/run/execution.ts";
 import type { Change, Form } from "../hopper/run/journal.ts";
 import type { Machine, Outcome as Ran } from "../hopper/run/machine.ts";
 import { hexOf, showKeyUpTo, showUpTo } from "../hopper/run/show.ts";
+import { utf8Size } from "../hopper/run/utf8.ts";
 import type { Value } from "../hopper/run/value.ts";
 import { compareCodePoints } from "./code-points.ts";
 import type { Outcome } from "./outcome.ts";
@@ -27,6 +28,11 @@ const textLettersMax = 100_000;
 /** The limit for all rows of an outcome, unless each has only `sideLettersMin`. With both limits an outcome fits into a wire frame. */
 const rowsLettersMax = 300_000;
 const sideLettersMin = 80;
+/** From rules 3 on, rows with more bytes than this are shortened again: they have long names, or letters of three bytes. */
+const rowsBytesMax = 2_300_000;
+const shortSideLetters = 24;
+/** Fewer rows never have that many bytes. */
+const manyRows = 1000;
 
 /** A command's result in the text of its outcome. */
 export function shownValue(machine: Machine, value: Value, shape: Shape, shapes: readonly NamedShape[]): string {
@@ -72,6 +78,18 @@ function shownEvent(machine: Machine, { module, event, fields }: Emitted): strin
 /** Rows before and after the command, in the order of the outcome's keys. */
 export function shownChanges(machine: Machine, changes: readonly Change[]): Outcome["diff"][number][] {
   const most = Math.max(sideLettersMin, Math.floor(rowsLettersMax / (3 * changes.length)));
+  const rows = shownRows(machine, changes, most);
+  if (machine.rules.number < 3) return rows;
+  const fits = rows.length < manyRows || bytesOfRows(rows) <= rowsBytesMax;
+  // A migration may change a row and not its text, as when it reorders constructors. Clients refuse an outcome with such a row.
+  return (fits ? rows : shownRows(machine, changes, shortSideLetters)).filter(({ before, after }) => before !== after);
+}
+
+function bytesOfRows(rows: Outcome["diff"]): number {
+  return rows.reduce((sum, { key, before, after }) => sum + utf8Size(key + (before ?? "") + (after ?? "")), 0);
+}
+
+function shownRows(machine: Machine, changes: readonly Change[], most: number): Outcome["diff"][number][] {
   const rows = changes.map(({ table, key, before, after, forms }) => {
     const { shape, shapes } = table;
     const now = { shape: shape.value, shapes };

@@ -12,7 +12,7 @@ import type { FrozenState } from "../hopper/run/freeze.ts";
 import type { Evaluator } from "../hopper/run/machine.ts";
 import { freezeMachine } from "../hopper/run/state-bytes.ts";
 import { agreedState, lastReport, type ReportedState } from "./agreed-state.ts";
-import { agreedTime, asksTime, lastReportedTime } from "./agreed-time.ts";
+import { agreedTime, asksTime, keepReachedTime, lastReportedTime } from "./agreed-time.ts";
 import { forgetValidators, type KeyChange, type Members, replaceKey } from "./change-members.ts";
 import { isContractCommand } from "./contract-command.ts";
 import {
@@ -133,21 +133,22 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
     changeRules: (next) => {
       hash = undefined;
       changeContractRules(contracts, next);
+      if (next.number >= 3) now = agreedTime(own.clocks, present.members.faulty);
     },
     changeMembers: (next, replaced) => {
       hash = undefined;
       for (const keys of replaced) replaceKey(contracts.machine, keys, now);
       forgetValidators(own, present.members, next, now);
+      // Under rules 1 and 2 the time stays as it is until a validator's next command, and may then go back.
+      if (contracts.machine.rules.number >= 3) {
+        if (next.faulty > present.members.faulty) keepReachedTime(own.clocks, now);
+        now = agreedTime(own.clocks, next.faulty);
+      }
       present = inForce(next, sha256);
     },
     query: (bytes) => {
       home.openRows.trim();
-      const question = decodeQuestion(bytes);
-      const outcome =
-        question === undefined
-          ? failed("Error: not a question for contracts")
-          : answerQuestion(contracts, question, now);
-      return encodeOutcomeInPlace(outcome);
+      return answerBytes(contracts, bytes, now);
     },
     clockShown: (validator) => (needsTime() ? (lastReportedTime(own.clocks, validator) ?? 0) : undefined),
     snapshot: () => exportContracts(contracts),
@@ -160,6 +161,19 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
     },
   };
 }
+
+/** A query changes nothing, so even after an error in Juno itself the node can go on. */
+function answerBytes(contracts: Contracts, bytes: Uint8Array, now: number): Uint8Array {
+  const question = decodeQuestion(bytes);
+  if (question === undefined) return encodeOutcomeInPlace(failed("Error: not a question for contracts"));
+  try {
+    return encodeOutcomeInPlace(answerQuestion(contracts, question, now));
+  } catch {
+    return encodeOutcomeInPlace(failed(unansweredText));
+  }
+}
+
+export const unansweredText = "Error: a bug in Juno keeps this query from being answered; please report the query";
 
 /** Returns a function that tells whether any module uses the time. Modules are never removed, so it looks only at new ones. */
 function timeWatcher(modules: Contracts["machine"]["modules"]): () => boolean {

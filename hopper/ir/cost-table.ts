@@ -74,3 +74,31 @@ export const limits: Limits = {
   integerBits: 65_536,
   diffEntries: 4096,
 };
+
+/** Limits that differ between rules. They bound the work and the memory that gas does not pay for. */
+export type Bounds = {
+  /** Nested parts of a map's key, including the keys of maps inside it. */
+  readonly keyNesting: number;
+  /** Different keys that a command looks up in tables. */
+  readonly usedRows: number;
+  /** The weight of those keys and their rows: any of them may have to be decoded, and later encoded again. */
+  readonly usedBytes: number;
+  /** The weight of the keys and values that a command leaves in tables, each row counted once. */
+  readonly writtenBytes: number;
+};
+
+/** Rules 1 and 2. Versions 0.1 and 0.2 ran out of stack with keys of this depth, so no ledger has an outcome beyond it. */
+export const looseBounds: Bounds = {
+  keyNesting: 30_000,
+  usedRows: Number.POSITIVE_INFINITY,
+  usedBytes: Number.POSITIVE_INFINITY,
+  writtenBytes: Number.POSITIVE_INFINITY,
+};
+
+/** From rules 3 on. A command can write a value of the largest size, or a full diff with 512 bytes in each row. */
+export const tightBounds: Bounds = {
+  keyNesting: limits.valueNesting,
+  usedRows: 8 * limits.diffEntries,
+  usedBytes: 4 * limits.valueBytes,
+  writtenBytes: 2 * limits.valueBytes,
+};

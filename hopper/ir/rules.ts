@@ -3,17 +3,17 @@
  * results. Costs are data here; other differences are written where they matter, as `if (rules.number >= 2)`.
  * Shapes, tables and the numbers of functions are the same under all rules, since stored rows refer to them.
  */
-import { type CostTable, costTable, limits } from "./cost-table.ts";
+import { type Bounds, type CostTable, costTable, limits, looseBounds, tightBounds } from "./cost-table.ts";
 
-export type Rules = { readonly number: number; readonly costs: CostTable };
+export type Rules = { readonly number: number; readonly costs: CostTable; readonly bounds: Bounds };
 
-export const rules1: Rules = { number: 1, costs: costTable };
+export const rules1: Rules = { number: 1, costs: costTable, bounds: looseBounds };
 
 /** Types of published modules may name values. All else is as under rules 1. */
-export const rules2: Rules = { number: 2, costs: costTable };
+export const rules2: Rules = { number: 2, costs: costTable, bounds: looseBounds };
 
 /** A stricter checker, checks of assets at run time, bounded work, and signers' authority alone: docs/hopper/rules.md. */
-export const rules3: Rules = { number: 3, costs: costTable };
+export const rules3: Rules = { number: 3, costs: costTable, bounds: tightBounds };
 
 const known: readonly Rules[] = [rules1, rules2, rules3];
 
@@ -30,8 +30,9 @@ export function rulesOf(number: number): Rules {
 }
 
 /** The costs and the limits, one on each line, in ASCII. From rules 2 on, the first line is the number of the rules. */
-export function costTableText({ number, costs }: Rules = rules1): string {
-  const lines = [...Object.entries(costs), ...Object.entries(limits)].map(([name, value]) => `${name} ${value}\n`);
+export function costTableText({ number, costs, bounds }: Rules = rules1): string {
+  const tables = number >= 3 ? [costs, limits, bounds] : [costs, limits];
+  const lines = tables.flatMap((table) => Object.entries(table)).map(([name, value]) => `${name} ${value}\n`);
   return `${number === 1 ? "" : `rules ${number}\n`}${lines.join("")}`;
 }
 

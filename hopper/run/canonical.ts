@@ -6,6 +6,7 @@
 import { limits } from "../ir/cost-table.ts";
 import type { IrFunction, IrModule, NamedShape, Shape } from "../ir/ir.ts";
 import { weight } from "./compare.ts";
+import { hasDeepKey, postpone, withDeepKeys } from "./deep-keys.ts";
 import { fault } from "./fault.ts";
 import { straightWeigher, straightWeigherOfAll, straightWriter } from "./straight.ts";
 import { bytesAtOnce, textOf, utf8, utf8Size } from "./utf8.ts";
@@ -42,7 +43,7 @@ export function encoderOf(shape: Shape, shapes: readonly NamedShape[]): Encoder 
   const encoder: Encoder = (value) => {
     // A shape with few parts bounds the size of its values.
     if (open) weight(value);
-    const bytes = write(value);
+    const bytes = open ? withDeepKeys(() => write(value), limits.valueBytes) : write(value);
     if (bytes.length > limits.valueBytes) fault("TooLarge");
     return bytes;
   };
@@ -131,7 +132,7 @@ function writerOf(shape: Shape, making: Making, lead: string): Encoder {
     case "Principal":
       return principalWriter(lead);
     case "list": {
-      const write = writerOf(shape.item, making, "");
+      const write = lazyWriter(shape.item, making, "");
       return (value) => {
         const { items } = value as List;
         let text = lead + head(4, items.length);
@@ -141,12 +142,13 @@ function writerOf(shape: Shape, making: Making, lead: string): Encoder {
     }
     case "map": {
       // Entries are sorted by `order`, which only adds a tag to each part of these bytes, so their order is the same.
-      const writeKey = writerOf(shape.key, making, "\x82");
-      const write = writerOf(shape.value, making, "");
+      const writeKey = lazyWriter(shape.key, making, "\x82");
+      const write = lazyWriter(shape.value, making, "");
       return (value) => {
         const { entries } = value as Dictionary;
         let text = lead + head(4, entries.length);
-        for (const { key, value: of } of entries) text += writeKey(key) + write(of);
+        for (const entry of entries)
+          text += (hasDeepKey(entry) ? postpone(() => writeKey(entry.key)) : writeKey(entry.key)) + write(entry.value);
         return text;
       };
     }
@@ -168,6 +170,15 @@ function writerOf(shape: Shape, making: Making, lead: string): Encoder {
     case "function":
       return (value) => lead + encodeClosure(value as Closure);
   }
+}
+
+/** Built for its first value: types may be far larger and deeper than any value. */
+function lazyWriter(shape: Shape, making: Making, lead: string): Encoder {
+  let write: Encoder | undefined;
+  return (value) => {
+    write ??= writerOf(shape, making, lead);
+    return write(value);
+  };
 }
 
 function straightWriterOf(shape: Shape, { shapes }: Making, lead: string): Encoder | undefined {
@@ -209,7 +220,7 @@ const partWriters = {
 
 /** Special cases for one and two fields, which most constructors and keys of tables have. */
 function fieldsWriter(lead: string, fields: readonly Shape[], making: Making): Encoder {
-  const writers = fields.map((field, i) => writerOf(field, making, i === 0 ? lead : ""));
+  const writers = fields.map((field, i) => lazyWriter(field, making, i === 0 ? lead : ""));
   const [first, second] = writers;
   if (first === undefined) return () => lead;
   if (second === undefined) return (value) => first(at(value as Data, 0));
@@ -357,7 +368,7 @@ export function encodeFree(value: Value): string {
   if ("items" in value) return `\x82\x05${head(4, value.items.length)}${value.items.map(encodeFree).join("")}`;
   if ("entries" in value && !Array.isArray(value)) {
     const entries = (value as Dictionary).entries;
-    return `\x82\x06${head(4, entries.length)}${entries.map((one) => `\x82${encodeFree(one.key)}${encodeFree(one.value)}`).join("")}`;
+    return `\x82\x06${head(4, entries.length)}${entries.map((one) => `\x82${one.order}${encodeFree(one.value)}`).join("")}`;
   }
   if ("captured" in value) {
     const { module, index, captured } = value;

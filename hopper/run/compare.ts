@@ -5,7 +5,7 @@ import { bytesOf, compareInt } from "./integer.ts";
 import { isSurrogate, utf8Size } from "./utf8.ts";
 import type { Bytes, Data, Dictionary, List, Rat, Value } from "./value.ts";
 
-/** Both values have the same data type and were weighed. Each value has one form, so values are equal if their parts are. */
+/** Both values were weighed. Each value has one form, so values are equal if their parts are. A migration compares two types. */
 export function equal(a: Value, b: Value): boolean {
   if (a === b) return true;
   if (typeof a !== "object" || typeof b !== "object") return false;
@@ -21,8 +21,8 @@ export function equal(a: Value, b: Value): boolean {
       equalItems(a.captured, b.captured)
     );
   }
-  const [x, y] = [(a as Dictionary).entries, (b as Dictionary).entries];
-  if (x.length !== y.length) return false;
+  const [x, y] = [(a as Dictionary).entries, (b as Partial<Dictionary>).entries];
+  if (y === undefined || x.length !== y.length) return false;
   return x.every((entry, i) => {
     const other = y[i];
     return other !== undefined && entry.order === other.order && equal(entry.value, other.value);
@@ -107,4 +107,22 @@ function weightOfAll(items: readonly Value[], depth: number): number {
     if (sum > limits.valueBytes) fault("TooLarge");
   }
   return sum;
+}
+
+/** The depth of a weighed value, including the keys of its maps. */
+export function nestingOfValue(value: Value): number {
+  if (typeof value !== "object") return 0;
+  if (Array.isArray(value)) return nestingOfAll(value as Data);
+  if (isBytes(value) || "n" in value) return 1;
+  if ("items" in value) return nestingOfAll(value.items);
+  if ("captured" in value) return nestingOfAll(value.captured);
+  let most = 0;
+  for (const entry of (value as Dictionary).entries) most = Math.max(most, entry.nesting, nestingOfValue(entry.value));
+  return 1 + most;
+}
+
+function nestingOfAll(items: readonly Value[]): number {
+  let most = 0;
+  for (const item of items) most = Math.max(most, nestingOfValue(item));
+  return 1 + most;
 }

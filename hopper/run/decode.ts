@@ -4,13 +4,14 @@
  */
 import { limits } from "../ir/cost-table.ts";
 import type { NamedShape, Shape } from "../ir/ir.ts";
-import { encodeFree } from "./canonical.ts";
+import { bytesOfText, encodeFree } from "./canonical.ts";
+import { nestingOfValue } from "./compare.ts";
 import type { Linked } from "./execution.ts";
 import { Fault } from "./fault.ts";
 import { canonical, gcd, isNegative } from "./integer.ts";
 import { isSameShape } from "./same-shape.ts";
 import { hexOf } from "./show.ts";
-import { isAscii } from "./utf8.ts";
+import { decodeUtf8, isAscii } from "./utf8.ts";
 import {
   type Bytes,
   type Closure,
@@ -31,9 +32,27 @@ class Refused extends Error {}
 /** Finds the module of a stored function by its hash in hex. */
 export type FindModule = (hash: string) => Linked | undefined;
 
-type Source = { readonly text: string; at: number; depth: number; readonly modules: FindModule | undefined };
+type OpenEntry = { -readonly [name in keyof MapEntry]: MapEntry[name] };
 
-/** `text` has a character below 256 for each byte. Without `modules` functions are refused, since clients must not send them. */
+type Source = {
+  readonly text: string;
+  at: number;
+  depth: number;
+  readonly depthMax: number;
+  readonly modules: FindModule | undefined;
+  /** The entries of each map, outer maps first. Their order is computed at the end, when all keys are read. */
+  readonly maps: OpenEntry[][];
+  /** Each reads a key that lies too deep for recursion (see deep-keys.ts). */
+  readonly postponed: (() => void)[];
+};
+
+/** A stored value may have a map at its deepest place, with a key that is as deep again, and principals count twice here. */
+const storedNestingMax = 2 * limits.valueNesting + 2;
+
+/**
+ * `text` has a character below 256 for each byte. `modules` is given for values that the machine has stored. Without it functions are
+ * refused, since clients must not send them.
+ */
 export function decode(
   text: string,
   shape: Shape,
@@ -41,11 +60,13 @@ export function decode(
   bytesMax: number = limits.valueBytes,
   modules?: FindModule,
 ): Decoded {
-  const source: Source = { text, at: 0, depth: 0, modules };
+  const depthMax = modules === undefined ? limits.valueNesting : storedNestingMax;
+  const source: Source = { text, at: 0, depth: 0, depthMax, modules, maps: [], postponed: [] };
   if (text.length > bytesMax) return { ok: false, reason: "too large", at: 0 };
   try {
     const value = read(source, shape, shapes);
     if (source.at !== text.length) return { ok: false, reason: "bytes are left over", at: source.at };
+    if (source.maps.length > 0) finishMaps(source);
     return { ok: true, value };
   } catch (error) {
     // A number may have one bit too many.
@@ -63,7 +84,7 @@ const flat: ReadonlySet<Shape["of"]> = new Set(["Int", "Nat", "Time", "Duration"
 
 function read(source: Source, shape: Shape, shapes: readonly NamedShape[]): Value {
   if (flat.has(shape.of)) return readInner(source, shape, shapes);
-  if (++source.depth > limits.valueNesting) refuse("nested too deeply");
+  if (++source.depth > source.depthMax) refuse("nested too deeply");
   const value = readInner(source, shape, shapes);
   source.depth--;
   return value;
@@ -158,16 +179,50 @@ function readFields(source: Source, tag: number, fields: readonly Shape[], shape
 
 function readMap(source: Source, shape: Extract<Shape, { of: "map" }>, shapes: readonly NamedShape[]): Dictionary {
   const count = readHead(source, 4);
-  const entries: MapEntry[] = [];
+  const entries: OpenEntry[] = [];
+  if (count > 0) source.maps.push(entries);
   for (let i = 0; i < count; i++) {
     if (readByte(source) !== 0x82) refuse("a pair was expected");
-    const key = read(source, shape.key, shapes);
-    const bytes = encodeFree(key);
-    const before = entries.at(-1);
-    if (before !== undefined && before.order >= bytes) refuse("keys out of order");
-    entries.push({ order: bytes, key, value: read(source, shape.value, shapes) });
+    const entry: OpenEntry = { order: "", nesting: 0, key: 0, value: 0 };
+    if (source.depth <= limits.valueNesting) entry.key = read(source, shape.key, shapes);
+    else postponeKey(source, entry, shape.key, shapes);
+    entry.value = read(source, shape.value, shapes);
+    entries.push(entry);
   }
   return { entries };
+}
+
+function postponeKey(source: Source, entry: OpenEntry, shape: Shape, shapes: readonly NamedShape[]): void {
+  const { at } = source;
+  source.postponed.push(() => {
+    source.at = at;
+    entry.key = read(source, shape, shapes);
+  });
+  skipItem(source);
+}
+
+function skipItem(source: Source): void {
+  for (let left = 1; left > 0; left--) {
+    const major = source.text.charCodeAt(source.at) >> 5;
+    const argument = Number(readArgument(source, major));
+    if (major === 2 || major === 3) source.at += argument;
+    else if (major === 4) left += argument;
+    else if (major === 6) left++;
+  }
+}
+
+/** Inner maps come first, since the order of a key includes that of the keys inside it. */
+function finishMaps({ postponed, maps }: Source): void {
+  for (const readKey of postponed) readKey();
+  for (const entries of maps.reverse()) {
+    let before = "";
+    for (const entry of entries) {
+      entry.order = encodeFree(entry.key);
+      entry.nesting = nestingOfValue(entry.key);
+      if (before >= entry.order) refuse("keys out of order");
+      before = entry.order;
+    }
+  }
 }
 
 function readByte(source: Source): number {
@@ -227,7 +282,9 @@ function readRat(source: Source): Value {
     refuse("a fraction was expected");
   const n = readInt(source);
   const d = readInt(source);
-  if (d === 0 || isNegative(d) || gcd(n, d) !== 1) refuse("a fraction that is not reduced");
+  // The machine stores only reduced fractions, and the gcd of long numbers takes more time than reading a row is charged for.
+  const isChecked = source.modules === undefined || (typeof n === "number" && typeof d === "number");
+  if (d === 0 || isNegative(d) || (isChecked && gcd(n, d) !== 1)) refuse("a fraction that is not reduced");
   return { n, d };
 }
 
@@ -241,6 +298,9 @@ function readBytes(source: Source): Bytes {
 /** A slice of this length keeps the whole text in memory. */
 const sliceBytesMin = 13;
 
+/** From this length on TextDecoder is faster than the loop. */
+const longTextBytes = 64;
+
 /** Strict UTF-8. Written out, since for short texts this takes less than half the time of TextDecoder. */
 function readText(source: Source): string {
   const length = readHead(source, 3);
@@ -249,6 +309,11 @@ function readText(source: Source): string {
   if (short !== "" && isAscii(short)) {
     source.at = end;
     return short;
+  }
+  if (length >= longTextBytes) {
+    const decoded = decodeUtf8(bytesOfText(source.text.slice(source.at, end)));
+    source.at = end;
+    return decoded.ok ? decoded.text : refuse("not UTF-8");
   }
   let text = "";
   while (source.at < end) {
@@ -270,7 +335,7 @@ function readText(source: Source): string {
 }
 
 function readPrincipal(source: Source): Data {
-  if (++source.depth > limits.valueNesting) refuse("nested too deeply");
+  if (++source.depth > source.depthMax) refuse("nested too deeply");
   const count = readHead(source, 4);
   const tag = readHead(source, 0);
   const wanted = tag === principal.key || tag === principal.module ? 2 : 3;

@@ -1,6 +1,8 @@
 /** Immutable dictionaries, sorted by the canonical bytes of their keys. */
+import { looseBounds } from "../ir/cost-table.ts";
 import { encodeFree } from "./canonical.ts";
-import { weight } from "./compare.ts";
+import { nestingOfValue, weight } from "./compare.ts";
+import { fault } from "./fault.ts";
 import { type Dictionary, just, type List, type MapEntry, nothing, type Value } from "./value.ts";
 
 export const emptyDictionary: Dictionary = { entries: [] };
@@ -29,10 +31,18 @@ export function lookup({ entries }: Dictionary, key: Value): Value {
   return found === undefined ? nothing : just(found.value);
 }
 
-export function insert({ entries }: Dictionary, key: Value, value: Value): Dictionary {
+/** Faults with DepthExceeded if the key is nested more deeply than `nestingMax`. */
+export function insert(
+  { entries }: Dictionary,
+  key: Value,
+  value: Value,
+  nestingMax: number = looseBounds.keyNesting,
+): Dictionary {
   const bytes = orderOf(key);
   const place = find(entries, bytes);
-  const entry = { order: bytes, key, value };
+  const nesting = nestingOfValue(key);
+  if (nesting > nestingMax) fault("DepthExceeded");
+  const entry = { order: bytes, nesting, key, value };
   return { entries: place >= 0 ? entries.with(place, entry) : entries.toSpliced(-1 - place, 0, entry) };
 }
 

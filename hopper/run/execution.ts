@@ -75,7 +75,7 @@ export class Execution {
   circumstances: Circumstances;
   /** False for a query, where writing faults. */
   mayWrite: boolean;
-  readonly journal: Journal = new Journal();
+  readonly journal: Journal;
   events: Emitted[] = noEvents;
   promises: Promised[] = nonePromised;
   /** How often each row is charged for comparing it with all `moves`. */
@@ -89,6 +89,7 @@ export class Execution {
 
   constructor(ground: Ground, circumstances: Circumstances, mayWrite: boolean) {
     this.ground = ground;
+    this.journal = new Journal(ground.rules.bounds);
     this.costs = ground.rules.costs;
     this.circumstances = circumstances;
     this.mayWrite = mayWrite;

@@ -1,5 +1,5 @@
 /** The changes of one command: rolled back if it fails, reported as its diff if it succeeds. */
-import { limits } from "../ir/cost-table.ts";
+import { type Bounds, limits } from "../ir/cost-table.ts";
 import type { NamedShape, Shape } from "../ir/ir.ts";
 import { equal } from "./compare.ts";
 import { fault } from "./fault.ts";
@@ -30,22 +30,43 @@ type Touched = Omit<Change, "after" | "forms"> & {
 /** All journals share this empty list, to which nothing is ever added. */
 const noneTouched: Touched[] = [];
 
+/** Numbers the commands of all journals. Numbers are only compared for equality, so no outcome depends on them. */
+let commands = 0;
+
 /** The journal of one command at a time; after `settle` or `rollBack` it serves the next one. */
 export class Journal {
   /** In the order of the first write to each row. */
   #touched: Touched[] = noneTouched;
   /** Places that had no row when they were looked up. */
   #empty: Row[] = [];
+  readonly #bounds: Bounds;
+  #command = ++commands;
+  /** Running totals for the bounds of the same names. */
+  #usedRows = 0;
+  #usedBytes = 0;
+  #writtenBytes = 0;
+
+  constructor(bounds: Bounds) {
+    this.#bounds = bounds;
+  }
 
   /** Returns a row's place, which it adds to the table if it is missing: equal keys have to find the same place. */
   find(table: Table, key: Value): Row {
     const row = table.place(key);
-    if (row.value === undefined && !row.isTouched) this.#empty.push(row);
+    if (row.usedBy === this.#command) return row;
+    row.usedBy = this.#command;
+    if (row.value === undefined) this.#empty.push(row);
+    this.#usedBytes += row.bytes.length + row.weight;
+    if (++this.#usedRows > this.#bounds.usedRows) fault("TooLarge", "TooManyRowsUsed");
+    if (this.#usedBytes > this.#bounds.usedBytes) fault("TooLarge", "TooManyBytesUsed");
     return row;
   }
 
   /** `key` is the key of the row. */
   set(row: Row, key: Value, value: Value | undefined, weight: number): void {
+    if (row.isTouched && row.value !== undefined) this.#writtenBytes -= row.bytes.length + row.weight;
+    if (value !== undefined) this.#writtenBytes += row.bytes.length + weight;
+    if (this.#writtenBytes > this.#bounds.writtenBytes) fault("TooLarge", "TooManyBytesWritten");
     if (!row.isTouched) {
       const touched = this.#touched;
       if (touched.length >= limits.diffEntries) fault("TooLarge");
@@ -95,14 +116,19 @@ export class Journal {
 
   /** Ends the command and keeps its changes. */
   settle(): void {
-    for (const { row } of this.#touched) {
+    for (const { row, weightBefore } of this.#touched) {
       row.isTouched = false;
       if (row.value === undefined) row.table.remove(row);
+      else if (row.weight !== weightBefore) row.table.reweigh(row);
     }
     // A page finds the row that was added last at once.
     for (const row of this.#empty.reverse()) if (row.value === undefined) row.table.remove(row);
     if (this.#empty.length > 0) this.#empty = [];
     this.#touched = noneTouched;
+    this.#command = ++commands;
+    this.#usedRows = 0;
+    this.#usedBytes = 0;
+    this.#writtenBytes = 0;
   }
 }
 

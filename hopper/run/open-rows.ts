@@ -1,18 +1,24 @@
 /**
- * Bounds the number of rows that are objects, over all tables of a machine: the platform's collection of garbage stops the thread for longer the
+ * Bounds the number and weight of rows that are objects, over all tables of a machine: the platform's collection of garbage stops the thread for longer the
  * more objects there are.
  */
 import type { Page } from "./page.ts";
 import type { Pages } from "./pages.ts";
+import type { Row } from "./row.ts";
 
 /** With four times as many, collecting garbage stops the thread for up to three times as long, where a flood always uses other rows. */
 export const openRowsMax = 16_384;
-/** Pages packed after a command, which takes up to half a millisecond. */
+/** As objects, rows take some ten times their weight in memory. */
+export const openWeightMax: number = 16 * 1024 * 1024;
+/** Pages packed after a small command, which takes up to half a millisecond. */
 const pagesAtOnce = 2;
 
 export class OpenRows {
   max: number;
   count = 0;
+  weight = 0;
+  /** Rows that were opened or grew since the last `trim`. */
+  #grown = 0;
   /** Pages with open rows; those that have had some for the longest time come first. */
   readonly #pages = new Map<Page, Pages>();
 
@@ -21,14 +27,24 @@ export class OpenRows {
   }
 
   /** Counts a row that was added to the page's open ones. */
-  added(pages: Pages, page: Page): void {
+  added(pages: Pages, page: Page, row: Row): void {
     this.count++;
+    this.reweigh(row);
     if (page.open.length === 1) this.#pages.set(page, pages);
   }
 
+  /** Counts the weight that an open row has now. */
+  reweigh(row: Row): void {
+    const weight = row.bytes.length + row.weight;
+    if (weight > row.counted) this.#grown++;
+    this.weight += weight - row.counted;
+    row.counted = weight;
+  }
+
   /** Counts rows that are no longer among the page's open ones. */
-  removed(page: Page, rows = 1): void {
-    this.count -= rows;
+  removed(page: Page, rows: readonly Row[]): void {
+    this.count -= rows.length;
+    for (const { counted } of rows) this.weight -= counted;
     if (page.open.length === 0) this.#pages.delete(page);
   }
 
@@ -38,15 +54,20 @@ export class OpenRows {
     if (second.open.length > 0) this.#pages.set(second, pages);
   }
 
-  /** To be called between commands, which hold rows while they run. */
+  /** To be called between commands, which hold rows while they run. It may pack a page for each row that the last one opened. */
   trim(): void {
-    if (this.count <= this.max) return;
-    let left = pagesAtOnce;
+    let left = Math.max(pagesAtOnce, this.#grown);
+    this.#grown = 0;
+    if (this.#isWithinBounds()) return;
     for (const [page, pages] of this.#pages) {
-      if (this.count <= this.max || left-- === 0) return;
+      if (this.#isWithinBounds() || left-- === 0) return;
       // A page that cannot be packed now has its next turn after all others.
       this.#pages.delete(page);
       if (!pages.pack(page)) this.#pages.set(page, pages);
     }
+  }
+
+  #isWithinBounds(): boolean {
+    return this.count <= this.max && this.weight <= openWeightMax;
   }
 }

@@ -78,13 +78,11 @@ export function placeOf(packed: Packed, key: string): number {
   return place;
 }
 
-/** Takes a row out and returns its value's bytes. */
-export function takeOut(packed: Packed, place: number): string {
+export function takeOut(packed: Packed, place: number): void {
   const key = lengthAt(packed.bytes, startOf(packed, place) + 1);
   packed.starts[place] = (packed.starts[place] ?? 0) | 1;
   packed.left--;
   packed.keyBytes -= key;
-  return valueAt(packed, place);
 }
 
 /** Puts a row back into the place from which it was taken, with another value; returns false if that does not fit. */
@@ -115,7 +113,7 @@ export function keyAt(packed: Packed, place: number): string {
   return textOfBytes(bytes.subarray(start, start + lengthAt(bytes, at)));
 }
 
-function valueAt(packed: Packed, place: number): string {
+export function valueAt(packed: Packed, place: number): string {
   const { bytes } = packed;
   const key = startOf(packed, place) + 1;
   const at = afterHead(bytes, key) + lengthAt(bytes, key);

@@ -6,7 +6,7 @@
  * that is still unread saves its value.
  */
 import type { OpenRows } from "./open-rows.ts";
-import { keyAt, type Packed, placeOf, type Run, rowsIn, takeOut } from "./packed.ts";
+import { keyAt, type Packed, placeOf, type Run, rowsIn, takeOut, valueAt } from "./packed.ts";
 import {
   byBytes,
   type Held,
@@ -76,7 +76,9 @@ export class Pages {
     const { packed } = page;
     const place = packed.left === 0 ? -1 : placeOf(packed, bytes);
     if (place < 0) return undefined;
-    const opened = this.#form.open(bytes, takeOut(packed, place));
+    // Decoded first: if that throws in a query, the node goes on and the row has to be there still.
+    const opened = this.#form.open(bytes, valueAt(packed, place));
+    takeOut(packed, place);
     opened.packed = packed;
     opened.place = place;
     return this.#addOpen(page, opened, name);
@@ -86,7 +88,7 @@ export class Pages {
     this.#open[name] = row;
     page.open.push(row);
     page.openKeyBytes += row.bytes.length;
-    this.#openRows.added(this, page);
+    this.#openRows.added(this, page, row);
     return row;
   }
 
@@ -107,7 +109,7 @@ export class Pages {
     // Mostly the command has just looked it up in vain.
     page.open.splice(page.open.lastIndexOf(row), 1);
     page.openKeyBytes -= bytes.length;
-    this.#openRows.removed(page);
+    this.#openRows.removed(page, [row]);
     this.#size--;
     this.#keyBytes -= bytes.length;
     this.#dropIfEmpty(page);
@@ -170,7 +172,7 @@ export class Pages {
       page.openKeyBytes -= bytes.length;
     }
     page.open = page.open.slice(rows.length);
-    this.#openRows.removed(page, rows.length);
+    this.#openRows.removed(page, rows);
     if (isTooLarge(page)) this.#split(page);
     return isWhole;
   }
@@ -255,6 +257,7 @@ export class Pages {
       if (isOlderFreeze) this.save(row);
       row.value = value;
       row.weight = weight;
+      this.#openRows.reweigh(row);
     }
     return page;
   }

@@ -210,7 +210,7 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
     (execution, map, key, value) => {
       spendItems(execution, (map as Dictionary).entries.length);
       execution.spend(weight(key));
-      return insert(map as Dictionary, key, value);
+      return insert(map as Dictionary, key, value, execution.ground.rules.bounds.keyNesting);
     },
   ],
   [

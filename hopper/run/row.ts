@@ -13,6 +13,10 @@ export class Row {
   weight: number;
   /** Whether the running command has changed it. */
   isTouched = false;
+  /** The number of the last command that looked it up (journal.ts). */
+  usedBy = 0;
+  /** Its share of the weight of all open rows (open-rows.ts). */
+  counted = 0;
   /** False after the row became bytes between two commands: its table has to be asked for it again. */
   isOpen = true;
   /** The bytes from which the row was taken, and its place there. */

@@ -8,7 +8,8 @@ import type { NamedShape, Shape } from "../ir/ir.ts";
 export type ShapeOf = { readonly shape: Shape; readonly shapes: readonly NamedShape[] };
 
 export function isSameShape(a: ShapeOf, b: ShapeOf): boolean {
-  // Pairs in progress count as equal. If that is wrong, the whole comparison fails anyway.
+  // A list instead of recursion, since types may be nested deeply. Each pair of named shapes is listed once.
+  const open: (readonly [Shape, Shape])[] = [[a.shape, b.shape]];
   const pairs = new Set<string>();
   const sameNamed = (i: number, j: number): boolean => {
     const pair = `${i} ${j}`;
@@ -19,15 +20,17 @@ export function isSameShape(a: ShapeOf, b: ShapeOf): boolean {
     return x.length === y.length && x.every(({ fields }, k) => sameAll(fields, y[k]?.fields ?? []));
   };
   const sameAll = (xs: readonly Shape[], ys: readonly Shape[]): boolean => {
-    return xs.length === ys.length && xs.every((x, i) => same(x, ys[i] ?? x));
+    for (const [i, x] of xs.entries()) open.push([x, ys[i] ?? x]);
+    return xs.length === ys.length;
   };
   const same = (x: Shape, y: Shape): boolean => {
     if (x.of === "named") return y.of === "named" && sameNamed(x.index, y.index);
-    if (x.of === "list") return y.of === "list" && same(x.item, y.item);
-    if (x.of === "map") return y.of === "map" && same(x.key, y.key) && same(x.value, y.value);
+    if (x.of === "list") return y.of === "list" && sameAll([x.item], [y.item]);
+    if (x.of === "map") return y.of === "map" && sameAll([x.key, x.value], [y.key, y.value]);
     if (x.of === "tuple") return y.of === "tuple" && sameAll(x.items, y.items);
     if (x.of !== "function") return x.of === y.of;
-    return y.of === "function" && x.once === y.once && sameAll(x.params, y.params) && same(x.result, y.result);
+    return y.of === "function" && x.once === y.once && sameAll(x.params, y.params) && sameAll([x.result], [y.result]);
   };
-  return same(a.shape, b.shape);
+  for (let next = open.pop(); next !== undefined; next = open.pop()) if (!same(...next)) return false;
+  return true;
 }

@@ -1,5 +1,6 @@
 /** Prints values by their shapes, in the notation of Hopper. */
 import type { NamedShape, Shape } from "../ir/ir.ts";
+import { hasDeepKey, postpone, withDeepKeys } from "./deep-keys.ts";
 import {
   type Bytes,
   type Closure,
@@ -15,12 +16,22 @@ export type Shown = { readonly text: string; readonly whole: boolean };
 
 /** Cuts the text after `most` letters: names of constructors may be long, and values repeat them. */
 export function showUpTo(most: number, value: Value, shape: Shape, shapes: readonly NamedShape[]): Shown {
+  const text = withDeepKeys(() => written(most, value, shape, shapes), most);
+  return { text: cutAfter(most, text), whole: text.length <= most };
+}
+
+/** A longer text ends with "…". */
+export function cutAfter(most: number, text: string): string {
+  if (text.length <= most) return text;
+  // Do not cut a surrogate pair.
+  const last = text.charCodeAt(most - 1);
+  return `${text.slice(0, last >= 0xd800 && last <= 0xdbff ? most - 1 : most)}…`;
+}
+
+function written(most: number, value: Value, shape: Shape, shapes: readonly NamedShape[]): string {
   const page: Page = { text: "", most, shapes };
   write(page, value, shape);
-  if (page.text.length <= most) return { text: page.text, whole: true };
-  // Do not cut a surrogate pair.
-  const last = page.text.charCodeAt(most - 1);
-  return { text: `${page.text.slice(0, last >= 0xd800 && last <= 0xdbff ? most - 1 : most)}…`, whole: false };
+  return page.text;
 }
 
 /** A table's key as in a `get`: the parts of a tuple without parentheses. */
@@ -53,7 +64,7 @@ function write(page: Page, value: Value, shape: Shape): void {
       return;
     case "Bytes":
     case "Id":
-      page.text += `0x"${hexOf(value as Bytes)}"`;
+      page.text += `0x"${hexOf({ bytes: (value as Bytes).bytes.slice(0, page.most) })}"`;
       return;
     case "Principal":
       writePrincipal(page, value as Data);
@@ -62,10 +73,12 @@ function write(page: Page, value: Value, shape: Shape): void {
       writeAll(page, "[", (value as List).items, "]", (item) => write(page, item, shape.item));
       return;
     case "map":
-      writeAll(page, "{", (value as Dictionary).entries, "}", ({ key, value: of }) => {
-        write(page, key, shape.key);
+      writeAll(page, "{", (value as Dictionary).entries, "}", (entry) => {
+        const { most, shapes } = page;
+        if (hasDeepKey(entry)) page.text += postpone(() => written(most, entry.key, shape.key, shapes));
+        else write(page, entry.key, shape.key);
         page.text += ": ";
-        write(page, of, shape.value);
+        write(page, entry.value, shape.value);
       });
       return;
     case "tuple":
@@ -157,8 +170,10 @@ function writePrincipal(page: Page, [tag, first, second]: Data): void {
   }
 }
 
+const hexDigits: readonly string[] = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+
 export function hexOf({ bytes }: Bytes): string {
   let text = "";
-  for (let i = 0; i < bytes.length; i++) text += bytes.charCodeAt(i).toString(16).padStart(2, "0");
+  for (let i = 0; i < bytes.length; i++) text += hexDigits[bytes.charCodeAt(i)];
   return text;
 }

@@ -3,7 +3,7 @@
 import { limits } from "../ir/cost-table.ts";
 import type { IrTable, NamedShape, Shape } from "../ir/ir.ts";
 import { bytesOfText, type Encoder, encoderOf, textOfBytes, type Weigher, weigherFor } from "./canonical.ts";
-import { type Decoded, decode } from "./decode.ts";
+import { decode } from "./decode.ts";
 import type { Home } from "./home.ts";
 import { isWellFormed, packedFrom, type Run, rowsIn } from "./packed.ts";
 import { type Held, type NewValue, pageRowsMax } from "./page.ts";
@@ -134,14 +134,13 @@ export class Table {
   }
 
   #open(bytes: string, value: string): Row {
-    const { shape, shapes } = this;
-    const decoded = checked(decode(value, shape.value, shapes, limits.valueBytes, this.#home.findModule), this.id);
+    const decoded = this.#decode(value, this.#shape.value);
     return new Row(this, bytes, decoded, this.weigh(decoded));
   }
 
   /** Adds the next rows of a state to the table, above all others; returns where they end. Throws if they are not in their form. */
   load(state: Uint8Array, at: number, rows: number): number {
-    const { shape, shapes } = this;
+    const { shape } = this;
     let next = at;
     let last: string | undefined;
     for (let left = rows; left > 0; left -= loadedRows) {
@@ -150,8 +149,8 @@ export class Table {
       for (const { bytes, value } of rowsIn(packed)) {
         if (last !== undefined && last >= bytes) throw new Error(`rows of ${this.id} are not in order`);
         last = bytes;
-        checked(decode(bytes, shape.key, shapes), this.id);
-        checked(decode(value, shape.value, shapes, limits.valueBytes, this.#home.findModule), this.id);
+        this.#decode(bytes, shape.key);
+        this.#decode(value, shape.value);
       }
       this.#rows.append(packed);
       next += packed.bytes.length;
@@ -161,7 +160,19 @@ export class Table {
 
   /** The key with these canonical bytes. */
   keyOf(bytes: string): Value {
-    return checked(decode(bytes, this.#shape.key, this.#shapes), this.id);
+    return this.#decode(bytes, this.#shape.key);
+  }
+
+  #decode(bytes: string, shape: Shape): Value {
+    const decoded = decode(bytes, shape, this.#shapes, limits.valueBytes, this.#home.findModule);
+    if (!decoded.ok)
+      throw new Error(`a row of ${this.id} is not in its form: ${decoded.reason}, at byte ${decoded.at}`);
+    return decoded.value;
+  }
+
+  /** To be called after a command has changed a row's weight. */
+  reweigh(row: Row): void {
+    this.#home.openRows.reweigh(row);
   }
 
   /** Has to be called before a row is changed or removed, since a freeze may still need its value. */
@@ -233,11 +244,6 @@ export class Table {
     this.#writeKey ??= encoderOf(this.#shape.key, this.#shapes);
     return this.#writeKey(key);
   }
-}
-
-function checked(decoded: Decoded, table: string): Value {
-  if (!decoded.ok) throw new Error(`a row of ${table} is not in its form: ${decoded.reason}, at byte ${decoded.at}`);
-  return decoded.value;
 }
 
 /** A table at one moment. */

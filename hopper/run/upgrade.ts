@@ -55,8 +55,8 @@ function* rowsLeft({ steps, at }: Upgrade): Generator<{ readonly row: Row; reado
 }
 
 /**
- * Computes the new values of the next rows, as many as fit into a diff and into half of the gas. It changes nothing, and faults if a
- * migration does.
+ * Computes the new values of the next rows, as many as fit into a diff, half of the gas and half of `usedBytes`. It changes nothing, and
+ * faults if a migration does.
  */
 export function migrateRows(
   machine: Machine,
@@ -67,9 +67,11 @@ export function migrateRows(
   const { linked, steps } = upgrade;
   const reserve = Math.floor(execution.gasLeft / 2);
   const more: MigratedRow[] = [];
+  let bytesLeft = machine.rules.bounds.usedBytes / 2;
   for (const { row, step } of rowsLeft(upgrade).take(most)) {
     const how = steps[step];
-    if (how === undefined || execution.gasLeft < reserve) break;
+    if (how === undefined || execution.gasLeft < reserve || bytesLeft < 0) break;
+    bytesLeft -= row.weight;
     const { shape, weigh } = how;
     const value = run(machine, linked, how.function, [row.value as Value], execution);
     const weight = weigh(value);

@@ -14,7 +14,7 @@ import { signatures } from "./step-contracts.ts";
 
 /** Rules with other prices. */
 const costs = Object.fromEntries(Object.entries(rules1.costs).map(([name, cost]) => [name, cost + 1]));
-const rules2: Rules = { number: 2, costs: costs as typeof rules1.costs };
+const rules2: Rules = { ...rules1, number: 2, costs: costs as typeof rules1.costs };
 
 const lib = `module lib
 pub fn adder (by : Nat) -> (Nat) -> Nat = (n) => n + by * 3

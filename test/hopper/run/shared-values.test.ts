@@ -59,7 +59,7 @@ const samples: Readonly<Record<string, readonly Value[]>> = {
   V: [3],
   "List(A)": [{ items: [3, 1, 2] }, { items: [] }],
   "List(Principal)": [{ items: [ann, ann] }],
-  "Map(K, V)": [{ entries: [{ order: encode(2, { of: "Nat" }, []), key: 2, value: 5 }] }],
+  "Map(K, V)": [{ entries: [{ order: encode(2, { of: "Nat" }, []), nesting: 0, key: 2, value: 5 }] }],
 };
 for (const values of Object.values(samples)) for (const value of values) freeze(value);
 
