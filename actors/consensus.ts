@@ -9,6 +9,8 @@
  * Owns  term, vote, lock, role, the uncommitted log, the leader's batches and windows
  * Rule  docs/internals/consensus.md, all of it
  */
+
+import { knownIndex } from "../consensus/catch-up/sync.ts";
 import { isActive } from "../consensus/change.ts";
 import { markCommitted, restoreCommitted } from "../consensus/command-pool.ts";
 import { enterNext } from "../consensus/next-core.ts";
@@ -17,7 +19,6 @@ import type { RequestWindow } from "../consensus/request-window.ts";
 import { forgottenIn } from "../consensus/rolled-back.ts";
 import { type State as Core, type Config as CoreConfig, commitIndexOf, createState } from "../consensus/state.ts";
 import { step } from "../consensus/step.ts";
-import { knownIndex } from "../consensus/sync.ts";
 import { lastIndex } from "../consensus/tail.ts";
 import type { Durable } from "../wire/durable.ts";
 import type { Segment } from "../wire/entries.ts";

@@ -6,11 +6,20 @@
  *     const next = await operator.submit(payload, AbortSignal.timeout(30_000));
  *     await operator.close();
  */
+
+import { openLinks } from "../cluster/links.ts";
 import type { TlsOptions } from "../cluster/nng/credentials.ts";
 import { checksFor } from "../pools/change-checks.ts";
 import { opensslEngine } from "../pools/openssl.ts";
 import { sha256 } from "../pools/sha256.ts";
 import { clientsUrlOf, type InForce } from "../wire/configuration.ts";
+import {
+  askNode,
+  createFollower,
+  type NodeReport,
+  receiveConfiguration,
+  removeNode,
+} from "../wire/configuration-poll.ts";
 import {
   type ClientId,
   type Configuration,
@@ -19,9 +28,7 @@ import {
   type RequestId,
   sameBytes,
 } from "../wire/types.ts";
-import { askNode, createFollower, type NodeReport, receiveConfiguration, removeNode } from "./configuration.ts";
 import { createIdentity } from "./identity.ts";
-import { openLinks } from "./links.ts";
 
 /** Under which client id a member signs, and its secret key. */
 export type Signer = { readonly client: ClientId; readonly secretSeed: Uint8Array };

@@ -6,15 +6,23 @@
  * Owns  the requests under way
  * Rule  docs/internals/consensus.md, Clients
  */
+
+import { type Links, openLinks } from "../cluster/links.ts";
 import type { TlsOptions } from "../cluster/nng/credentials.ts";
 import { checksFor } from "../pools/change-checks.ts";
 import { clientsUrlOf, type InForce } from "../wire/configuration.ts";
+import {
+  addNode,
+  askNext,
+  createFollower,
+  type Follower,
+  receiveConfiguration,
+  removeNode,
+} from "../wire/configuration-poll.ts";
 import type { NodeId } from "../wire/types.ts";
 import { adoptConfiguration, repeatTo, urlsOf } from "./adopt-configuration.ts";
-import { addNode, askNext, createFollower, type Follower, receiveConfiguration, removeNode } from "./configuration.ts";
 import type { Identity } from "./identity.ts";
 import { ConflictingChanges } from "./job.ts";
-import { type Links, openLinks } from "./links.ts";
 import { type Agreement, createMatching, type Matching, type MatchingConfig, matchFrame } from "./matching.ts";
 import {
   addNumberSource,

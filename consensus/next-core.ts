@@ -5,13 +5,13 @@
 import { isConfigurationCommand, signersOf } from "../wire/configuration.ts";
 import { sameBytes } from "../wire/types.ts";
 import { removeApplied } from "./backlog.ts";
+import { answerHeld, onSyncRequest } from "./catch-up/serve.ts";
+import { onLearned } from "./catch-up/sync.ts";
 import { isActive, mayCommand } from "./change.ts";
 import { addCommands, dropWaiting } from "./command-pool.ts";
 import type { Effect, Event } from "./protocol.ts";
 import { relayToAny } from "./relay.ts";
-import { answerHeld, onSyncRequest } from "./serve.ts";
 import { createState, type State } from "./state.ts";
-import { onLearned } from "./sync.ts";
 
 /** After so many requests without a useful answer, a validator also asks as a learner: its peers may all have been replaced. */
 const failuresMin = 3;

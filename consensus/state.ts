@@ -20,12 +20,12 @@ import {
 } from "../wire/types.ts";
 import { type Backlog, createBacklog } from "./backlog.ts";
 import type { Bounds } from "./bounds.ts";
+import type { Gathered } from "./catch-up/gather.ts";
 import type { ExpectedWork } from "./command-cost.ts";
 import { type CommandPool, createCommandPool, markLogged } from "./command-pool.ts";
 import type { Oldest } from "./fairness.ts";
 import { createFlood, type Flood } from "./flood.ts";
 import type { FollowerView } from "./followers.ts";
-import type { Gathered } from "./gather.ts";
 import { createLeaderWatch, type LeaderWatch } from "./leader-watch.ts";
 import { createTail, lastIndex, type Tail } from "./tail.ts";
 import { restartTimer } from "./timers.ts";

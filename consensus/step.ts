@@ -26,6 +26,8 @@
  */
 import type { Entries } from "../wire/entries.ts";
 import { applierIsBehind, removeApplied } from "./backlog.ts";
+import { answerHeld, onSyncRequest } from "./catch-up/serve.ts";
+import { askAhead, askIfStalled, fetchIfDue, onAnswerArriving, onLearned, onSyncResponse } from "./catch-up/sync.ts";
 import { onCommitted, onReplicated, repeatVotes } from "./certify.ts";
 import { isActive, mayCommand } from "./change.ts";
 import { addCommands } from "./command-pool.ts";
@@ -37,10 +39,8 @@ import { heartbeatIfDue, onNack, propose } from "./lead.ts";
 import { stepPassively } from "./next-core.ts";
 import type { Effect, Event } from "./protocol.ts";
 import { relayAgain, relayWaiting } from "./relay.ts";
-import { answerHeld, onSyncRequest } from "./serve.ts";
 import { watchLeader } from "./slow-leader.ts";
 import { hasUncommittedWork, type State } from "./state.ts";
-import { askAhead, askIfStalled, fetchIfDue, onAnswerArriving, onLearned, onSyncResponse } from "./sync.ts";
 import { joinOthers, onTimeout, onTimerFired } from "./timeouts.ts";
 import { pauseTimer, restartTimer } from "./timers.ts";
 

@@ -8,10 +8,10 @@
  * Rule  a guest that sends nothing for a while is disconnected
  */
 import { urlsOf } from "../client/adopt-configuration.ts";
-import { type Links, openLinks } from "../client/links.ts";
 import { type Agreement, createMatching, type Matching, matchFrame } from "../client/matching.ts";
 import { createPending, type Request } from "../client/pending.ts";
 import type { ClientConfig } from "../cluster/client-config.ts";
+import { type Links, openLinks } from "../cluster/links.ts";
 import type { TlsOptions } from "../cluster/nng/credentials.ts";
 import { readTls } from "../cluster/settings/tls-setting.ts";
 import { loadEngine } from "../pools/engine.ts";

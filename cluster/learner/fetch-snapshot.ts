@@ -8,13 +8,13 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { type Download, openDownload, unfinishedDownload } from "../../ledger/snapshot-download.ts";
 import { keepSnapshot } from "../../ledger/snapshot-files.ts";
+import { writeProofs } from "../../ledger/snapshot-proofs.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import { type Configuration, type LogIndex, type NodeId, sameBytes } from "../../wire/types.ts";
 import { type CheckedSnapshot, checkSnapshotHead } from "./check-snapshot.ts";
 import { followConfigurations } from "./follow-configurations.ts";
 import { type CallerOptions, type NodeCalls, openNodeCalls } from "./node-calls.ts";
-import { writeProofs } from "./snapshot-proofs.ts";
 
 export type FetchOptions = CallerOptions & {
   /** The node's data folder. */

@@ -1,5 +1,5 @@
 /**
- * Follows the committed log of a cluster: runs the learner (consensus/learner.ts) with a connection to each validator, also after
+ * Follows the committed log of a cluster: runs the learner (consensus/catch-up/learner.ts) with a connection to each validator, also after
  * the validators have changed.
  *
  *     const follower = followLog({ genesis, client, sign, verify, urls, from, onCommitted, onConflict });
@@ -13,7 +13,7 @@ import {
   type LearnerEffect,
   type LearnerEvent,
   learn,
-} from "../../consensus/learner.ts";
+} from "../../consensus/catch-up/learner.ts";
 import { flawOfPublicKey } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { type CommandReader, createCommandReader } from "../../wire/command-reader.ts";

@@ -1,5 +1,5 @@
 /** The last one of committed entries, which may be a change of the configuration: its certificate proves it. */
-import type { LearnerEffect } from "../../consensus/learner.ts";
+import type { LearnerEffect } from "../../consensus/catch-up/learner.ts";
 import { commandAt, digestAt } from "../../wire/entries.ts";
 import type { ConfigurationProof, Digest, Term } from "../../wire/types.ts";
 

@@ -2,10 +2,11 @@
  * Lets a node follow the log as a learner: while it is no validator, and while its peers answer no requests, since these may all
  * have been replaced. What it learns goes to consensus, which writes and applies it like what it has committed itself.
  */
+
+import { knownIndex } from "../../consensus/catch-up/sync.ts";
 import { isActive } from "../../consensus/change.ts";
 import { needsLearner } from "../../consensus/next-core.ts";
 import { type State as Core, commitIndexOf } from "../../consensus/state.ts";
-import { knownIndex } from "../../consensus/sync.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { standbyClientOf } from "../../wire/configuration.ts";
 import { decodeGenesis } from "../../wire/genesis.ts";

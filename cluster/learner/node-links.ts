@@ -4,7 +4,7 @@
  * They are connections of its own: a node of version 0.1 closes the one that brings a request for the log, and results of commands must
  * not wait behind entries.
  */
-import { logSources } from "../../consensus/log-sources.ts";
+import { logSources } from "../../consensus/catch-up/log-sources.ts";
 import { clientsUrlOf } from "../../wire/configuration.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import type { Configuration, NodeId } from "../../wire/types.ts";

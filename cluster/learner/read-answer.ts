@@ -1,5 +1,5 @@
 /** Decodes a node's answer to a client that follows the log, and hashes its commands. */
-import type { LogAnswer } from "../../consensus/learner.ts";
+import type { LogAnswer } from "../../consensus/catch-up/learner.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { Carried } from "../../wire/carried.ts";
 import { leafHash } from "../../wire/chain.ts";

@@ -8,9 +8,9 @@ import { Worker } from "node:worker_threads";
 import { threadMemory } from "../../pools/thread-memory.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { because } from "../files/because.ts";
+import { keptCheckpointIndex } from "../replica/checkpoint-files.ts";
 import type { ArchiveBoot, FromArchive } from "../threads/archive-thread.ts";
 import type { Controls, NodeSetup, Note } from "../threads/boot.ts";
-import { keptCheckpointIndex } from "../threads/checkpoint-files.ts";
 
 type Setup = Pick<NodeSetup, "name" | "cluster" | "dataFolder" | "storeFile" | "keepEntries">;
 

@@ -2,10 +2,11 @@
  * Starts the parts of a node in the order in which they depend on each other (store, replay, consensus, listeners), and stops them
  * again. If one part fails, the whole node stops: a node that is not sure of its state must not vote.
  */
+
+import { readProofs, removeProofs } from "../../ledger/snapshot-proofs.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import { type ChainPoint, committedPoint, type Durable } from "../../wire/durable.ts";
 import { type LogIndex, sameBytes } from "../../wire/types.ts";
-import { readProofs, removeProofs } from "../learner/snapshot-proofs.ts";
 import { statusOf } from "../status/collect-status.ts";
 import type { NodeStatus, Wanted } from "../status/node-status.ts";
 import type { NodeSetup, Note } from "../threads/boot.ts";

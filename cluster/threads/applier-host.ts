@@ -15,10 +15,10 @@ import { because } from "../files/because.ts";
 import { noteAgreement, noteDifference } from "../files/left-file.ts";
 import { createNodeStateMachine, type NodeStateMachine } from "../node/node-state-machine.ts";
 import { isOriginState } from "../recover/origin-state.ts";
+import { type CheckpointFiles, createCheckpointFiles, forgetCheckpoint } from "../replica/checkpoint-files.ts";
+import { createHashRequests, type HashRequests } from "../replica/state-hashes.ts";
 import type { ApplierControl, Boot } from "./boot.ts";
-import { type CheckpointFiles, createCheckpointFiles, forgetCheckpoint } from "./checkpoint-files.ts";
 import { watchLongCommands } from "./long-commands.ts";
-import { createHashRequests, type HashRequests } from "./state-hashes.ts";
 
 /** How long results may wait here while more entries are applied. */
 const turnMs = 5;

@@ -5,8 +5,14 @@ import test from "ava";
 import { type Io, type Question, receive, type State, start } from "../../actors/reader.ts";
 import { hasBegun, isReport, reportedCommitIndex } from "../../cluster/learner/node-reports.ts";
 import { readAnswer } from "../../cluster/learner/read-answer.ts";
+import {
+  createLearner,
+  type Learner,
+  type LearnerEffect,
+  type LearnerEvent,
+  learn,
+} from "../../consensus/catch-up/learner.ts";
 import { configuredBy } from "../../consensus/committed-change.ts";
-import { createLearner, type Learner, type LearnerEffect, type LearnerEvent, learn } from "../../consensus/learner.ts";
 import { createCheckpointWriter } from "../../ledger/checkpoint-file.ts";
 import { openLogReader } from "../../ledger/log-reader.ts";
 import { keepSnapshot, readSnapshotPart } from "../../ledger/snapshot-files.ts";

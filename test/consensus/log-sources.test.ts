@@ -1,6 +1,6 @@
 /** Which nodes a learner asks while the members change. */
 import test from "ava";
-import { logSources, nextSource, pause, sourcesOf } from "../../consensus/log-sources.ts";
+import { logSources, nextSource, pause, sourcesOf } from "../../consensus/catch-up/log-sources.ts";
 import type { NodeId } from "../../wire/types.ts";
 import { validatorsOf } from "./bench.ts";
 

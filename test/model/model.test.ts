@@ -31,7 +31,7 @@ test("the same seed explores the same worlds, another seed others", (t) => {
 const prefixSilences: Mutant = {
   name: "prefix-silences",
   breaks: "an honest node acknowledges nothing more under an honest leader",
-  file: "consensus/sync.ts",
+  file: "consensus/catch-up/sync.ts",
   find: "from <= Math.min(certificate.index, state.acknowledged, lastIndex(state.tail))",
   replace: "from <= Math.min(state.acknowledged, lastIndex(state.tail))",
 };

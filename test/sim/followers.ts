@@ -5,9 +5,15 @@
  */
 
 import type { Members } from "../../actors/members.ts";
+import {
+  createLearner,
+  knownCommitIndex,
+  type Learner,
+  type LearnerEvent,
+  learn,
+} from "../../consensus/catch-up/learner.ts";
+import { logSources } from "../../consensus/catch-up/log-sources.ts";
 import { isActive } from "../../consensus/change.ts";
-import { createLearner, knownCommitIndex, type Learner, type LearnerEvent, learn } from "../../consensus/learner.ts";
-import { logSources } from "../../consensus/log-sources.ts";
 import { needsLearner } from "../../consensus/next-core.ts";
 import { type State as Core, commitIndexOf } from "../../consensus/state.ts";
 import { encodeReady } from "../../wire/change.ts";

@@ -12,7 +12,7 @@ export const commitMutants: readonly Mutant[] = [
   {
     name: "acknowledges-after-displacing",
     breaks: "a node that acknowledged another log than the committed one acknowledges that, too",
-    file: "consensus/sync.ts",
+    file: "consensus/catch-up/sync.ts",
     find: "  state.acknowledged = nothingMore;\n",
     replace: "",
   },

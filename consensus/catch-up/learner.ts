@@ -8,12 +8,12 @@
  * Each certificate is checked with the configuration in force, so a change is the last entry that it covers. No node is trusted: a false chunk is dropped, and its sender is asked again only after a while. Each answer comes from
  * another node than the one before, so that no node can hold the learner back for long.
  */
-import { flawOfCertificate } from "../wire/certificate-flaw.ts";
-import { chained, type Hash } from "../wire/chain.ts";
-import type { InForce } from "../wire/configuration.ts";
-import { commandBytes, digestAt, type Entries, lastOf, type Segment } from "../wire/entries.ts";
-import { gatheredBytesMax } from "../wire/limits.ts";
-import { faultyMax } from "../wire/quorum.ts";
+import { flawOfCertificate } from "../../wire/certificate-flaw.ts";
+import { chained, type Hash } from "../../wire/chain.ts";
+import type { InForce } from "../../wire/configuration.ts";
+import { commandBytes, digestAt, type Entries, lastOf, type Segment } from "../../wire/entries.ts";
+import { gatheredBytesMax } from "../../wire/limits.ts";
+import { faultyMax } from "../../wire/quorum.ts";
 import {
   type Certificate,
   type Digest,
@@ -22,8 +22,8 @@ import {
   type NodeId,
   sameBytes,
   type VerifySignature,
-} from "../wire/types.ts";
-import { configuredBy, isChange } from "./committed-change.ts";
+} from "../../wire/types.ts";
+import { configuredBy, isChange } from "../committed-change.ts";
 import { type Failure, nextSource, pause, type Sources, sourcesOf } from "./log-sources.ts";
 
 export type LearnerConfig = {

@@ -3,13 +3,13 @@
  * parts until they reach the certificate's hash. Only parts of the node that was asked count, since false ones of
  * another node would spoil them. Source: docs/internals/catching-up.md.
  */
-import { commandBytes, digestAt, type Entries, lastOf, type Segment } from "../wire/entries.ts";
-import { commandBytesMax, gatheredBytesMax } from "../wire/limits.ts";
-import { type NodeId, sameBytes } from "../wire/types.ts";
-import { wireBounds } from "./bounds.ts";
-import type { SyncHeader } from "./protocol.ts";
-import { comparePoints, type State } from "./state.ts";
-import { bytesOf } from "./tail.ts";
+import { commandBytes, digestAt, type Entries, lastOf, type Segment } from "../../wire/entries.ts";
+import { commandBytesMax, gatheredBytesMax } from "../../wire/limits.ts";
+import { type NodeId, sameBytes } from "../../wire/types.ts";
+import { wireBounds } from "../bounds.ts";
+import type { SyncHeader } from "../protocol.ts";
+import { comparePoints, type State } from "../state.ts";
+import { bytesOf } from "../tail.ts";
 
 export type Gathered = { readonly node: NodeId; readonly segments: readonly Segment[]; readonly bytes: number };
 

@@ -8,9 +8,9 @@
  * Owns  the newest configuration that is proven
  * Rule  docs/internals/reconfiguration.md
  */
-import type { Hash } from "../wire/chain.ts";
-import type { ChangeChecks } from "../wire/change-members.ts";
-import type { InForce } from "../wire/configuration.ts";
+import type { Hash } from "./chain.ts";
+import type { ChangeChecks } from "./change-members.ts";
+import type { InForce } from "./configuration.ts";
 import {
   askFrom,
   conflictText,
@@ -20,9 +20,9 @@ import {
   type ProvenChanges,
   receiveProofs,
   wayTo,
-} from "../wire/proven-changes.ts";
-import { beginsWith, signedPrefix } from "../wire/signed-prefix.ts";
-import type { ConfigurationProof, ConfigurationResponse, LogIndex, NodeId } from "../wire/types.ts";
+} from "./proven-changes.ts";
+import { beginsWith, signedPrefix } from "./signed-prefix.ts";
+import type { ConfigurationProof, ConfigurationResponse, LogIndex, NodeId } from "./types.ts";
 
 /** What a node says of itself; nothing proves it. */
 export type NodeReport = Pick<ConfigurationResponse, "configurationIndex" | "commitIndex" | "version" | "rules">;

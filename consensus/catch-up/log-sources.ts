@@ -1,6 +1,6 @@
 /** The nodes that a learner asks for the log. Source: docs/internals/catching-up.md. */
-import { removedNodes } from "../wire/configuration.ts";
-import type { Configuration, LogIndex, NodeId } from "../wire/types.ts";
+import { removedNodes } from "../../wire/configuration.ts";
+import type { Configuration, LogIndex, NodeId } from "../../wire/types.ts";
 
 export type Source = {
   /** Failures in a row, and until when the node is not asked because of them. */

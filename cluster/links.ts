@@ -2,11 +2,12 @@
  * A client's connections, one to each validator. Each begins with a signed HELLO, so that the validator knows where to send this
  * client's answers. They are dialed forever; commands go to open connections only, and to the other validators by a retry.
  */
-import { addressAt, parseAddress } from "../cluster/nng/address.ts";
-import type { TlsOptions } from "../cluster/nng/credentials.ts";
-import { type Dialer, type DialerStats, dial } from "../cluster/nng/dialer.ts";
+
 import { frameBytesMax } from "../wire/limits.ts";
 import type { NodeId } from "../wire/types.ts";
+import { addressAt, parseAddress } from "./nng/address.ts";
+import type { TlsOptions } from "./nng/credentials.ts";
+import { type Dialer, type DialerStats, dial } from "./nng/dialer.ts";
 
 type LinksConfig = {
   /** Where each validator listens for clients, as URLs. */

@@ -4,9 +4,9 @@
  */
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { decode } from "../../wire/envelope.ts";
-import { ConfigurationResponse } from "../../wire/gen/juno.ts";
-import type { ConfigurationProof, LogIndex } from "../../wire/types.ts";
+import { decode } from "../wire/envelope.ts";
+import { ConfigurationResponse } from "../wire/gen/juno.ts";
+import type { ConfigurationProof, LogIndex } from "../wire/types.ts";
 
 const fileIn = (folder: string): string => join(folder, "proofs-of-checkpoint");
 

@@ -2,13 +2,13 @@
  * Answers nodes that catch up, with committed entries from the ledger or with the log up to this node's lock.
  * Source: docs/internals/catching-up.md.
  */
-import type { Certificate, LogIndex, SyncRequest } from "../wire/types.ts";
-import { chargeAnswer, holdQuestion, mayAnswer, removeDueQuestions } from "./answers.ts";
-import { answerOf, wireBounds } from "./bounds.ts";
-import { holds } from "./log.ts";
-import type { Effect } from "./protocol.ts";
-import { commitIndexOf, comparePoints, endOfSegments, type State } from "./state.ts";
-import { hashIn, partsBetween, slice } from "./tail.ts";
+import type { Certificate, LogIndex, SyncRequest } from "../../wire/types.ts";
+import { chargeAnswer, holdQuestion, mayAnswer, removeDueQuestions } from "../answers.ts";
+import { answerOf, wireBounds } from "../bounds.ts";
+import { holds } from "../log.ts";
+import type { Effect } from "../protocol.ts";
+import { commitIndexOf, comparePoints, endOfSegments, type State } from "../state.ts";
+import { hashIn, partsBetween, slice } from "../tail.ts";
 
 export function onSyncRequest(state: State, request: SyncRequest): Effect[] {
   const { node, fromIndex, want } = request;

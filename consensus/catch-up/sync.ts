@@ -3,8 +3,8 @@
  * signed. Every answer ends in a certificate, so its sender need not be trusted.
  * Source: docs/internals/consensus.md, Commit, Election.
  */
-import type { Write } from "../wire/durable.ts";
-import { type Entries, lastOf, type Segment } from "../wire/entries.ts";
+import type { Write } from "../../wire/durable.ts";
+import { type Entries, lastOf, type Segment } from "../../wire/entries.ts";
 import {
   type Certificate,
   type Digest,
@@ -14,19 +14,19 @@ import {
   type SyncRequest,
   sameBytes,
   type Term,
-} from "../wire/types.ts";
-import { conflictsWithCommit, retryPending } from "./certify.ts";
-import { isActive } from "./change.ts";
-import { enterTerm, raiseLock } from "./election.ts";
-import { entriesAbove } from "./follow.ts";
+} from "../../wire/types.ts";
+import { conflictsWithCommit, retryPending } from "../certify.ts";
+import { isActive } from "../change.ts";
+import { enterTerm, raiseLock } from "../election.ts";
+import { entriesAbove } from "../follow.ts";
+import { propose } from "../lead.ts";
+import { adopt, chainEntries, commitTo, divergence, endHashOf } from "../log.ts";
+import type { Effect, SyncHeader } from "../protocol.ts";
+import { contradictedLeader } from "../shown-lies.ts";
+import { commitIndexOf, comparePoints, endOfSegments, nothingMore, pointOf, type State } from "../state.ts";
+import { hashIn, lastIndex } from "../tail.ts";
+import { mayAsk } from "../timers.ts";
 import { keepParts, mayBePart, partsBefore } from "./gather.ts";
-import { propose } from "./lead.ts";
-import { adopt, chainEntries, commitTo, divergence, endHashOf } from "./log.ts";
-import type { Effect, SyncHeader } from "./protocol.ts";
-import { contradictedLeader } from "./shown-lies.ts";
-import { commitIndexOf, comparePoints, endOfSegments, nothingMore, pointOf, type State } from "./state.ts";
-import { hashIn, lastIndex } from "./tail.ts";
-import { mayAsk } from "./timers.ts";
 
 /**
  * After this many election timeouts without progress, a node asks whether others have made some. A single one may just
