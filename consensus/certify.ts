@@ -43,7 +43,7 @@ export function onCommitted(state: State, certificate: Certificate): Effect[] {
   const effects = certificate.term > state.term ? enterTerm(state, certificate.term, undefined) : [];
   if (holds(state, certificate)) return [...effects, ...commitTo(state, certificate), ...propose(state)];
   const pending = state.pendingCommit;
-  if (pending === undefined) state.fetchTick = state.tick;
+  if (pending === undefined) state.sync.fetchTick = state.tick;
   if (pending === undefined || certificate.index > pending.index) state.pendingCommit = certificate;
   return effects;
 }

@@ -157,12 +157,12 @@ export function onRequestVoteResponse(state: State, response: RequestVoteRespons
 
 /** Asks `node` for the log up to a lock that it showed. */
 function requestChain(state: State, node: NodeId, lock: Certificate): Effect {
-  state.askedNode = node;
-  state.fetchTick = state.tick;
-  state.fetchAttempts++;
-  state.fetchFailures++;
+  state.sync.askedNode = node;
+  state.sync.fetchTick = state.tick;
+  state.sync.fetchAttempts++;
+  state.sync.fetchFailures++;
   const fromIndex = (commitIndexOf(state) + 1) as LogIndex;
-  state.askedFrom = fromIndex;
+  state.sync.askedFrom = fromIndex;
   const value = { node: state.config.self, fromIndex, want: pointOf(state, lock) };
   return send({ kind: "body", to: [node], body: { $case: "syncRequest", value } });
 }
@@ -189,7 +189,7 @@ export function repeatCandidacy(state: State): Effect[] {
   const release = requestVote(state);
   const others = state.validators.filter((node) => node !== config.self);
   const effects: Effect[] = [{ kind: "write", write: {}, release }];
-  const node = others[state.fetchAttempts % Math.max(1, others.length)];
+  const node = others[state.sync.fetchAttempts % Math.max(1, others.length)];
   if (role.seeking === undefined || node === undefined || !mayAsk(state)) return effects;
   return [...effects, requestChain(state, node, role.seeking)];
 }

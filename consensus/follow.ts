@@ -72,7 +72,7 @@ function followLeader(
   const theirs = prevIndex >= commitIndex ? prevHash : digestAt(whole.hashes, commitIndex - whole.first);
   if (own === undefined || !sameBytes(own, theirs)) {
     if (prevIndex > commitIndex) {
-      if (own === undefined) state.aheadIndex = prevIndex;
+      if (own === undefined) state.sync.aheadIndex = prevIndex;
       return [nack(state, leader)];
     }
     // A leader of the commit's term or a later one knows what is committed; one of an earlier term cannot. This is a
@@ -80,7 +80,7 @@ function followLeader(
     const knows = commitTermOf(state) <= term;
     return knows ? refuse(state, leader, "entries that contradict a commit", [frame]) : [];
   }
-  state.aheadIndex = commitIndex;
+  state.sync.aheadIndex = commitIndex;
   const fresh = entriesAbove(whole, commitIndex);
   const flaw = contradictsLock(role, fresh, commitIndex);
   if (flaw !== undefined) return refuse(state, leader, flaw, [frame]);

@@ -109,7 +109,7 @@ export function restoreLockChain(state: State): Write[] {
 export function commitTo(state: State, certificate: Certificate): Effect[] {
   const segments = advance(state.tail, certificate.index);
   state.commit = certificate;
-  state.fetchFailures = 0;
+  state.sync.fetchFailures = 0;
   for (const segment of segments) markCommitted(state.pool, segment.entries);
   const configured = configuredBy(state.configuration, segments);
   if (configured !== undefined) {

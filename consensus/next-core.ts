@@ -18,9 +18,9 @@ const failuresMin = 3;
 
 /** Whether this node follows the log as a learner. A validator that began to do so goes on until there is a leader to follow. */
 export function needsLearner(state: State, isLearning: boolean): boolean {
-  const { role, fetchFailures } = state;
+  const { role, sync } = state;
   const hasLeader = role.kind === "leader" || (role.kind === "follower" && role.leader !== undefined);
-  return !isActive(state) || fetchFailures >= failuresMin || (isLearning && !hasLeader);
+  return !isActive(state) || sync.fetchFailures >= failuresMin || (isLearning && !hasLeader);
 }
 
 /**

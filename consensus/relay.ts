@@ -24,7 +24,7 @@ function relayTo({ config }: State, to: NodeId, rows: readonly Row[]): Effect[] 
  */
 export function relayToAny(state: State, rows: readonly Row[]): Effect[] {
   const { configuration, config, validators } = state;
-  const to = validators[state.fetchAttempts++ % validators.length];
+  const to = validators[state.sync.fetchAttempts++ % validators.length];
   if (to === undefined || !configuration.standbys.some(({ id }) => id === config.self)) return [];
   return relayTo(state, to, rows);
 }

@@ -20,7 +20,7 @@ import {
 } from "../wire/types.ts";
 import { type Backlog, createBacklog } from "./backlog.ts";
 import type { Bounds } from "./bounds.ts";
-import type { Gathered } from "./catch-up/gather.ts";
+import { createSync, type Sync } from "./catch-up/sync-state.ts";
 import type { ExpectedWork } from "./command-cost.ts";
 import { type CommandPool, createCommandPool, markLogged } from "./command-pool.ts";
 import type { Oldest } from "./fairness.ts";
@@ -151,28 +151,7 @@ export type State = {
   /** The newest certificates for entries that this node does not have. */
   pendingReplication: Certificate | undefined;
   pendingCommit: Certificate | undefined;
-  fetchTick: number;
-  /** The commit index when entries above it were last seen, and since when it has not moved. */
-  stalledAt: LogIndex;
-  stalledTick: number;
-  /** Number of SYNC requests, so that each goes to another peer, and how many since the last useful answer. */
-  fetchAttempts: number;
-  fetchFailures: number;
-  /** The peer that was asked last, until it answers. */
-  askedNode: NodeId | undefined;
-  /** The first entry of that question, and where the answer ends that is being verified. */
-  askedFrom: LogIndex;
-  arrivedUpTo: LogIndex;
-  /** Mean time until answers arrive, in ticks; newer ones count more. */
-  answerTicks: number;
-  /** The commit index at which this node last asked for more before it had verified the previous answer. */
-  earlyAt: LogIndex;
-  /** End of the leader's log when it was last ahead of this one. */
-  aheadIndex: LogIndex;
-  /** When this node last asked one that is in a later configuration. */
-  aheadTick: number;
-  /** Parts of an answer that has not reached its certificate. */
-  gathered: Gathered | undefined;
+  readonly sync: Sync;
   /** The newest SYNC request of each peer that came too early. */
   heldQuestions: ReadonlyMap<NodeId, SyncRequest>;
   /** The configuration that a committed entry created. From then on this core neither votes nor proposes. */
@@ -228,19 +207,7 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
     fairnessTick: tick,
     pendingReplication: undefined,
     pendingCommit: undefined,
-    fetchTick: tick,
-    stalledAt: committed.index,
-    stalledTick: tick,
-    fetchAttempts: 0,
-    fetchFailures: 0,
-    askedNode: undefined,
-    askedFrom: nothingMore,
-    arrivedUpTo: nothingMore,
-    answerTicks: 0,
-    earlyAt: nothingMore,
-    aheadIndex: committed.index,
-    aheadTick: tick,
-    gathered: undefined,
+    sync: createSync(tick, committed.index),
     heldQuestions: new Map(),
     successor: undefined,
   };

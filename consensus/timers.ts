@@ -42,9 +42,9 @@ const answerHeartbeatsMax = 20;
  */
 export function mayAsk(state: State): boolean {
   const { heartbeatTicks } = state.config;
-  const usual = Math.min(2 * state.answerTicks, answerHeartbeatsMax * heartbeatTicks);
-  const patience = Math.max(2 * heartbeatTicks, usual) * 2 ** Math.min(state.fetchFailures, backoffMax);
-  return state.tick - state.fetchTick >= patience;
+  const usual = Math.min(2 * state.sync.answerTicks, answerHeartbeatsMax * heartbeatTicks);
+  const patience = Math.max(2 * heartbeatTicks, usual) * 2 ** Math.min(state.sync.fetchFailures, backoffMax);
+  return state.tick - state.sync.fetchTick >= patience;
 }
 
 /** Mulberry32, in [0, 1). Only timers use it, so its quality matters little, but it has to be reproducible. */

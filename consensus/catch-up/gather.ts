@@ -14,7 +14,7 @@ import { bytesOf } from "../tail.ts";
 export type Gathered = { readonly node: NodeId; readonly segments: readonly Segment[]; readonly bytes: number };
 
 /** The earlier parts that this one continues; undefined if there are none. */
-export function partsBefore({ gathered }: State, header: SyncHeader): readonly Segment[] | undefined {
+export function partsBefore({ sync: { gathered } }: State, header: SyncHeader): readonly Segment[] | undefined {
   const last = gathered?.segments.at(-1);
   if (gathered === undefined || last === undefined || gathered.node !== header.node) return undefined;
   const follows = lastOf(last) === header.prevIndex;
@@ -26,8 +26,8 @@ export function partsBefore({ gathered }: State, header: SyncHeader): readonly S
 /** Stores the parts so far. Returns false if they are too large. */
 export function keepParts(state: State, node: NodeId, segments: readonly Segment[]): boolean {
   const bytes = bytesOf(segments);
-  state.gathered = bytes > gatheredBytesMax ? undefined : { node, segments, bytes };
-  return state.gathered !== undefined;
+  state.sync.gathered = bytes > gatheredBytesMax ? undefined : { node, segments, bytes };
+  return state.sync.gathered !== undefined;
 }
 
 /**

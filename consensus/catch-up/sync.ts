@@ -38,8 +38,8 @@ const silentTimeoutsMin = 2;
 const failuresForgiven = 2;
 
 /** The highest index up to which others have certainly or probably committed the log. */
-export function knownIndex({ tail, pendingCommit, aheadIndex }: State): number {
-  return Math.max(tail.base, pendingCommit?.index ?? 0, aheadIndex);
+export function knownIndex({ tail, pendingCommit, sync }: State): number {
+  return Math.max(tail.base, pendingCommit?.index ?? 0, sync.aheadIndex);
 }
 
 /** Asks one of the signers of a pending commit certificate, a different one each time. */
@@ -63,14 +63,14 @@ function fetch(state: State, pending: Certificate): Effect[] {
  * do not answer.
  */
 export function askIfStalled(state: State): Effect[] {
-  const isBehind = Math.max(lastIndex(state.tail), state.aheadIndex) > commitIndexOf(state);
+  const isBehind = Math.max(lastIndex(state.tail), state.sync.aheadIndex) > commitIndexOf(state);
   const waits = isBehind || state.backoff >= silentTimeoutsMin;
-  if (!waits || state.stalledAt !== commitIndexOf(state)) {
-    state.stalledAt = commitIndexOf(state);
-    state.stalledTick = state.tick;
+  if (!waits || state.sync.stalledAt !== commitIndexOf(state)) {
+    state.sync.stalledAt = commitIndexOf(state);
+    state.sync.stalledTick = state.tick;
     return [];
   }
-  if (state.tick - state.stalledTick < 2 * state.config.heartbeatTicks || !mayAsk(state)) return [];
+  if (state.tick - state.sync.stalledTick < 2 * state.config.heartbeatTicks || !mayAsk(state)) return [];
   return askOneOf(state, state.validators);
 }
 
@@ -79,25 +79,25 @@ export function askIfStalled(state: State): Effect[] {
  * would be asked later because of it.
  */
 export function askAhead(state: State, node: NodeId): Effect[] {
-  const { tick, config, aheadTick } = state;
-  if (tick - aheadTick < 2 * config.heartbeatTicks) return [];
-  state.aheadTick = tick;
+  const { tick, config, sync } = state;
+  if (tick - sync.aheadTick < 2 * config.heartbeatTicks) return [];
+  state.sync.aheadTick = tick;
   const value: SyncRequest = { node: config.self, fromIndex: (commitIndexOf(state) + 1) as LogIndex, want: undefined };
   return [{ kind: "send", message: { kind: "body", to: [node], body: { $case: "syncRequest", value } } }];
 }
 
 function askOneOf(state: State, nodes: readonly NodeId[]): Effect[] {
   const others = nodes.filter((node) => node !== state.config.self);
-  const node = others[state.fetchAttempts++ % Math.max(1, others.length)];
-  state.fetchFailures++;
+  const node = others[state.sync.fetchAttempts++ % Math.max(1, others.length)];
+  state.sync.fetchFailures++;
   if (node === undefined) return [];
   return ask(state, node, (commitIndexOf(state) + 1) as LogIndex, undefined);
 }
 
 function ask(state: State, node: NodeId, fromIndex: LogIndex, want: Point | undefined): Effect[] {
-  state.fetchTick = state.tick;
-  state.askedNode = node;
-  state.askedFrom = fromIndex;
+  state.sync.fetchTick = state.tick;
+  state.sync.askedNode = node;
+  state.sync.askedFrom = fromIndex;
   const value: SyncRequest = { node: state.config.self, fromIndex, want };
   return [{ kind: "send", message: { kind: "body", to: [node], body: { $case: "syncRequest", value } } }];
 }
@@ -107,19 +107,19 @@ function ask(state: State, node: NodeId, fromIndex: LogIndex, want: Point | unde
  * may be a lie, so this happens only once at each commit index.
  */
 export function onAnswerArriving(state: State, node: NodeId, index: LogIndex): Effect[] {
-  if (node !== state.askedNode || index < state.askedFrom) return [];
-  state.arrivedUpTo = index;
-  state.answerTicks = Math.ceil((state.answerTicks + state.tick - state.fetchTick) / 2);
+  if (node !== state.sync.askedNode || index < state.sync.askedFrom) return [];
+  state.sync.arrivedUpTo = index;
+  state.sync.answerTicks = Math.ceil((state.sync.answerTicks + state.tick - state.sync.fetchTick) / 2);
   return askEarly(state, node);
 }
 
 function askEarly(state: State, node: NodeId): Effect[] {
   const commitIndex = commitIndexOf(state);
-  if (state.earlyAt === commitIndex) return [];
-  state.earlyAt = commitIndex;
-  state.fetchTick = state.tick;
-  const known = Math.max(state.pendingCommit?.index ?? 0, state.aheadIndex);
-  return known > state.arrivedUpTo ? ask(state, node, (state.arrivedUpTo + 1) as LogIndex, undefined) : [];
+  if (state.sync.earlyAt === commitIndex) return [];
+  state.sync.earlyAt = commitIndex;
+  state.sync.fetchTick = state.tick;
+  const known = Math.max(state.pendingCommit?.index ?? 0, state.sync.aheadIndex);
+  return known > state.sync.arrivedUpTo ? ask(state, node, (state.sync.arrivedUpTo + 1) as LogIndex, undefined) : [];
 }
 
 export function onSyncResponse(state: State, header: SyncHeader, entries: Entries): Effect[] {
@@ -130,7 +130,7 @@ export function onSyncResponse(state: State, header: SyncHeader, entries: Entrie
   const endIndex = prevIndex + entries.count;
   const reaches = endIndex === certificate.index && sameBytes(endHashOf(whole, prevHash), certificate.hash);
   // Parts from other nodes are ignored, even if they are correct.
-  if (!reaches && endIndex < certificate.index && header.node !== state.askedNode) return [];
+  if (!reaches && endIndex < certificate.index && header.node !== state.sync.askedNode) return [];
   const before = prevIndex <= commitIndexOf(state) ? [] : partsBefore(state, header);
   if (before === undefined || (!reaches && !mayBePart(state, header, entries))) return [unusable(state, header)];
   if (endIndex <= commitIndexOf(state)) {
@@ -139,8 +139,8 @@ export function onSyncResponse(state: State, header: SyncHeader, entries: Entrie
   const fresh = aboveCommit(state, [...before, whole], before.length === 0 ? prevHash : state.tail.baseHash);
   if (fresh === undefined) return [unusable(state, header)];
   if (!reaches) return askOn(state, header, fresh);
-  state.gathered = undefined;
-  if (state.askedFrom <= endIndex) state.askedNode = undefined;
+  state.sync.gathered = undefined;
+  if (state.sync.askedFrom <= endIndex) state.sync.askedNode = undefined;
   return end.$case === "commit" ? adoptCommitted(state, certificate, fresh) : adoptLocked(state, certificate, fresh);
 }
 
@@ -184,20 +184,20 @@ function adoptCommitted(state: State, certificate: Certificate, fresh: readonly 
   writes.forEach((write, i) => {
     effects.push({ kind: "write", write: i === 0 ? { ...write, ...acknowledged } : write, release: [] });
   });
-  const { fetchFailures } = state;
+  const { fetchFailures } = state.sync;
   effects.push(...commitTo(state, certificate));
   if (!isActive(state)) return effects;
   effects.push(...retryPending(state), ...propose(state));
   // Keep some of the back-off: if answers take long, this node would request and verify the same entries several times.
-  state.fetchFailures = Math.max(0, fetchFailures - failuresForgiven);
-  const { askedNode, askedFrom, arrivedUpTo } = state;
+  state.sync.fetchFailures = Math.max(0, fetchFailures - failuresForgiven);
+  const { askedNode, askedFrom, arrivedUpTo } = state.sync;
   // The next chunk was asked for already.
   if (askedNode !== undefined && askedFrom === commitIndexOf(state) + 1) {
     if (arrivedUpTo >= askedFrom) effects.push(...askEarly(state, askedNode));
   }
   // More entries are known to be committed: ask for the next ones at once.
   else if (state.pendingCommit !== undefined) effects.push(...fetch(state, state.pendingCommit));
-  else if (state.aheadIndex > lastIndex(state.tail)) effects.push(...askOneOf(state, state.validators));
+  else if (state.sync.aheadIndex > lastIndex(state.tail)) effects.push(...askOneOf(state, state.validators));
   return effects;
 }
 
@@ -233,6 +233,6 @@ function adoptLocked(state: State, lock: Certificate, fresh: readonly Segment[])
 
 /** Earlier parts of the same node are dropped too: they may have been wrong already. */
 function unusable(state: State, { node }: SyncHeader): Effect {
-  if (state.gathered?.node === node) state.gathered = undefined;
+  if (state.sync.gathered?.node === node) state.sync.gathered = undefined;
   return { kind: "note", level: "warn", text: `node ${node} sent entries that its certificate does not cover` };
 }

@@ -92,7 +92,7 @@ test("a returning node gets and stores a log whose certificate covers more than 
       return body?.$case === "syncRequest" ? [body.value] : [];
     });
     // Only node 1 answers.
-    const answers = core.askedNode === helper ? questions.flatMap((question) => answer(theirs, question)) : [];
+    const answers = core.sync.askedNode === helper ? questions.flatMap((question) => answer(theirs, question)) : [];
     frames.push(...answers);
     effects = [
       ...answers.flatMap(arrive).flatMap((event) => step(core, event)),

@@ -96,7 +96,7 @@ test("parts that do not reach the certificate are dropped, and another node is a
   step(state, part(state, 1, 1, 4, end, 100));
   const wrong = part(state, 1, 5, 8, end);
   t.deepEqual(messages(step(state, wrong)), [], "does not follow on what it sent before");
-  t.is(state.gathered, undefined);
+  t.is(state.sync.gathered, undefined);
   t.deepEqual(
     messages(ticks(state, 100))
       .filter((text) => text.startsWith("SYNC?"))
@@ -108,7 +108,7 @@ test("parts that do not reach the certificate are dropped, and another node is a
     [5, 8],
     [9, 10],
   ] as const)
-    step(state, part(state, state.askedNode ?? 0, from, to, end));
+    step(state, part(state, state.sync.askedNode ?? 0, from, to, end));
   t.is(state.tail.base, 10 as LogIndex);
 });
 
@@ -116,10 +116,10 @@ test("parts are not kept if they are unrequested, small, or from two nodes", (t)
   const { state, end } = asking();
   t.deepEqual(step(state, part(state, 2, 1, 4, end)), [], "of a node that was not asked");
   step(state, part(state, 1, 1, 3, end));
-  t.is(state.gathered, undefined, "smaller than an honest one");
+  t.is(state.sync.gathered, undefined, "smaller than an honest one");
   step(state, part(state, 1, 1, 4, end));
   step(state, part(state, 2, 5, 8, end));
-  t.is(state.gathered?.segments.length, 1);
+  t.is(state.sync.gathered?.segments.length, 1);
 });
 
 test("the entries up to a lock also come in parts, from the log and from the displaced suffix", (t) => {

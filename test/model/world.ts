@@ -174,18 +174,18 @@ export function calm(core: State): State {
   Object.assign(core.watch, createLeaderWatch());
   core.fairnessTick = core.tick;
   core.oldest = new Map();
-  core.fetchTick = -1_000_000;
-  core.fetchAttempts = 0;
-  core.fetchFailures = 0;
-  core.stalledAt = core.tail.base;
-  core.stalledTick = core.tick;
+  core.sync.fetchTick = -1_000_000;
+  core.sync.fetchAttempts = 0;
+  core.sync.fetchFailures = 0;
+  core.sync.stalledAt = core.tail.base;
+  core.sync.stalledTick = core.tick;
   core.servedTick.clear();
-  core.askedNode = undefined;
-  core.askedFrom = core.tail.base;
-  core.arrivedUpTo = core.tail.base;
-  core.answerTicks = 0;
-  core.earlyAt = core.tail.base;
-  core.aheadIndex = core.tail.base;
+  core.sync.askedNode = undefined;
+  core.sync.askedFrom = core.tail.base;
+  core.sync.arrivedUpTo = core.tail.base;
+  core.sync.answerTicks = 0;
+  core.sync.earlyAt = core.tail.base;
+  core.sync.aheadIndex = core.tail.base;
   core.tail.recent = { from: core.tail.base, hash: core.tail.baseHash, parts: [] };
   core.answeredTick.clear();
   core.random = 1;
@@ -218,6 +218,7 @@ export function cloneCore(core: State): State {
   );
   return {
     ...core,
+    sync: { ...core.sync },
     pool: { ...pool, clients, turns: copyTurns(pool.turns) },
     backlog: createBacklog(),
     tail: { ...core.tail, segments: [...core.tail.segments] },

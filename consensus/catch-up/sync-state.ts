@@ -1,0 +1,49 @@
+/** The state of a validator's SYNC requests (sync.ts); times are in ticks. */
+import type { LogIndex, NodeId } from "../../wire/types.ts";
+import type { Gathered } from "./gather.ts";
+
+export type Sync = {
+  /** When the last request was sent. */
+  fetchTick: number;
+  /** The commit index when entries above it were last seen, and since when it has not moved. */
+  stalledAt: LogIndex;
+  stalledTick: number;
+  /** Number of SYNC requests, so that each goes to another peer, and how many since the last useful answer. */
+  fetchAttempts: number;
+  fetchFailures: number;
+  /** The peer that was asked last, until it answers. */
+  askedNode: NodeId | undefined;
+  /** The first entry of that question, and where the answer ends that is being verified. */
+  askedFrom: LogIndex;
+  arrivedUpTo: LogIndex;
+  /** Mean time until answers arrive, in ticks; newer ones count more. */
+  answerTicks: number;
+  /** The commit index at which this node last asked for more before it had verified the previous answer. */
+  earlyAt: LogIndex;
+  /** End of the leader's log when it was last ahead of this one. */
+  aheadIndex: LogIndex;
+  /** When this node last asked one that is in a later configuration. */
+  aheadTick: number;
+  /** Parts of an answer that has not reached its certificate. */
+  gathered: Gathered | undefined;
+};
+
+const noIndex = Number.MAX_SAFE_INTEGER as LogIndex;
+
+export function createSync(tick: number, commitIndex: LogIndex): Sync {
+  return {
+    fetchTick: tick,
+    stalledAt: commitIndex,
+    stalledTick: tick,
+    fetchAttempts: 0,
+    fetchFailures: 0,
+    askedNode: undefined,
+    askedFrom: noIndex,
+    arrivedUpTo: noIndex,
+    answerTicks: 0,
+    earlyAt: noIndex,
+    aheadIndex: commitIndex,
+    aheadTick: tick,
+    gathered: undefined,
+  };
+}
