@@ -12,21 +12,11 @@ export type Flood = {
   commitTicks: number;
 };
 
-/** The commands that wait for the next batch, and the batches in flight. */
-type Waiting = { readonly commands: number; readonly waitedTicks: number; readonly inFlight: number };
-
 type Batching = { readonly batchCommandsMax: number; readonly batchDelayTicks: number };
 
 const keptEachTick = 3 / 4;
 /** The part of a full batch that must have arrived lately: some 7000 commands a second with the default settings. */
 const floodPart = 1 / 8;
-/**
- * From this part on, some 2500 commands a second, a batch grows too, but only while another is in flight, and for at most
- * so many times the delay.
- */
-const busyPart = 1 / 20;
-const busyMin = 64;
-const busyDelays = 6;
 /** A few commands are no flood, however small the batches are. */
 const floodMin = 8;
 
@@ -44,16 +34,13 @@ export function fadeArrivals(flood: Flood): void {
  * batch is in flight, two more conditions must hold: the newest batch took long, so the cluster is busy, and more
  * commands are expected than wait now. Clients with few open requests send no more until they get answers.
  *
- * A batch becomes half full within some 120 ms: if commands arrive more slowly than that, it waits no longer either.
+ * A batch becomes half full within some 120 ms: if commands arrive more slowly than that, this returns false.
  */
 export function shouldGrow(
   { arrived, batchCommands, commitTicks }: Flood,
   { batchCommandsMax, batchDelayTicks }: Batching,
-  { commands, inFlight, waitedTicks }: Waiting,
+  { commands, inFlight }: { readonly commands: number; readonly inFlight: number },
 ): boolean {
-  if (batchDelayTicks === 0) return false;
-  if (arrived >= Math.max(floodMin, batchCommandsMax * floodPart))
-    return inFlight > 0 || (commitTicks > batchDelayTicks && commands < batchCommands);
-  const isBusy = arrived >= Math.max(busyMin, batchCommandsMax * busyPart);
-  return isBusy && inFlight > 0 && waitedTicks < busyDelays * batchDelayTicks;
+  if (batchDelayTicks === 0 || arrived < Math.max(floodMin, batchCommandsMax * floodPart)) return false;
+  return inFlight > 0 || (commitTicks > batchDelayTicks && commands < batchCommands);
 }

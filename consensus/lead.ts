@@ -65,9 +65,8 @@ function isDue(state: State, inFlight: number): boolean {
   if (pool.waitingCount === 0 || inFlight >= config.windowBatches || !hasRoom(state) || mustWait(backlog)) return false;
   if (endsInChange(state)) return false;
   if (pool.waitingCount * 2 >= config.batchCommandsMax) return true;
-  const waitedTicks = tick - (oldestSince(pool) ?? tick);
-  if (waitedTicks < inFlight * config.batchDelayTicks) return false;
-  return !shouldGrow(flood, config, { commands: pool.waitingCount, waitedTicks, inFlight });
+  if (tick - (oldestSince(pool) ?? tick) < inFlight * config.batchDelayTicks) return false;
+  return !shouldGrow(flood, config, { commands: pool.waitingCount, inFlight });
 }
 
 /** True if another full batch keeps the uncommitted log within its bound. One batch is always allowed. */

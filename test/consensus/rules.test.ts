@@ -319,16 +319,6 @@ test("in a flood a batch grows while another is in flight, and then to the size 
   t.deepEqual([send(15), commit(41)].flat(), ["AE(4, 41+15) to others"], "a fast commit: the cluster is not busy");
 });
 
-test("with thousands of commands a second, but no flood, a batch waits for the one in flight, and not for long", (t) => {
-  const { send, tick, commit } = batching({ batchDelayTicks: 2, batchCommandsMax: 2000 });
-  const flow = (ticks: number) => Array.from({ length: ticks }, () => [send(40), tick()]).flat(2);
-  t.deepEqual(send(240), ["AE(4, 0+240) to others"]);
-  t.deepEqual(flow(8), []);
-  t.deepEqual(commit(240), ["AE(4, 240+320) to others"]);
-  t.deepEqual(flow(11), []);
-  t.deepEqual(flow(1), ["AE(4, 560+480) to others"], "the oldest has waited for 12 ticks");
-});
-
 function hashOf(state: ReturnType<typeof core>, index: number) {
   const segment = state.tail.segments.find((one) => one.first === index);
   if (segment === undefined) throw new Error(`no batch starts at ${index}`);
