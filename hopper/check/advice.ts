@@ -1,6 +1,6 @@
 /** What would help where two types differ in a value. */
 import { type Facts, isSameForm, normal, unlessStuck } from "../core/normal.ts";
-import { isOpen, partsOf, resolve, showType, type Type } from "../core/type.ts";
+import { authData, isOpen, partsOf, resolve, showType, type Type } from "../core/type.ts";
 import { isValue } from "../core/value.ts";
 import type { Details } from "./report.ts";
 import { unify } from "./unify.ts";
@@ -18,6 +18,8 @@ export function adviceOn(want: Type, type: Type, facts: Facts): Details {
   if (isKnown(x, facts) && isKnown(y, facts)) return {};
   if ([a, b].some((one) => /(^|\W)_(\W|$)/.test(one)))
     return { hint: "types name values by their names: bind this one with a let, and use that" };
+  if (want.kind === "data" && want.data === authData && b.startsWith("atLeast("))
+    return { hint: `a command gets evidence of each signer with \`evidence(${a}) else NotSigned\`` };
   if (a === b) return { hint: `these are two values called ${a}: rename one` };
   return { hint: `if they are equal, put \`require ${a} == ${b} else …\` before this` };
 }

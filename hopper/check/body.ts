@@ -1,4 +1,5 @@
 /** The state of checking one body: locals, uses, and types still to be inferred. */
+
 import { anyKind, type Kind, kindFits, kindNames } from "../core/kind.ts";
 import type { Form } from "../core/module.ts";
 import { type Facts, noFacts } from "../core/normal.ts";
@@ -8,6 +9,7 @@ import type { Expr } from "../syntax/tree.ts";
 import { adviceOn } from "./advice.ts";
 import { close, type Fence, type Flow, forkFlow, type Local, meet, startFlow } from "./flow.ts";
 import type { Names } from "./names.ts";
+import { observer } from "./observer.ts";
 import type { Reporter } from "./report.ts";
 import type { Bound } from "./types.ts";
 import { accepts, type Known, unify } from "./unify.ts";
@@ -80,7 +82,9 @@ export function actElsewhere(body: Body, hint: string): string {
 /** Checks that an expression has a type, and returns its term. */
 export function check(body: Body, expr: Expr, want: Type): Term {
   const { term, type } = body.infer(body, expr, want);
-  expectType(body, expr.span, want, body.names.dependent === null ? type : evidenceFor(body, want, term, type));
+  const seen = body.names.dependent === null ? type : evidenceFor(body, want, term, type);
+  expectType(body, expr.span, want, seen);
+  observer()?.converted(body, term, seen, want);
   return term;
 }
 

@@ -1,4 +1,5 @@
 /** Checks calls, constructors and records. */
+
 import type { Named, Signature } from "../core/module.ts";
 import { primitive as primitiveCallee } from "../core/normal.ts";
 import type { Span, Term } from "../core/term.ts";
@@ -20,7 +21,9 @@ import type { Expr, FieldNode } from "../syntax/tree.ts";
 import { actElsewhere, type Body, findLocal, instantiate, type Typed } from "./body.ts";
 import { checkNamed, namesFrom, open } from "./named.ts";
 import { type FunctionEntry, findValue, nearest, qualifier } from "./names.ts";
+import { observer } from "./observer.ts";
 import { refusePrivate } from "./pattern.ts";
+import { inferUpdate } from "./record-update.ts";
 import { badMap } from "./types.ts";
 import { unify } from "./unify.ts";
 import { valueIn } from "./values.ts";
@@ -107,6 +110,7 @@ function callFunction(
     primitive === null
       ? { kind: "call", ref, args, span: expr.span }
       : { kind: "primitive", name: primitive, args, span: expr.span };
+  observer()?.inferred(body, term, types);
   if (makesEvidence(entry) && body.names.dependent !== null) return { term, type: evidenceType(body, entry, args) };
   return { term, type: result };
 }
@@ -174,6 +178,7 @@ export function nameFunction(body: Body, entry: FunctionEntry, span: Span, want:
   const args = params.map((_, i): Term => ({ kind: "local", level: level + i }));
   const inner: Term =
     primitive === null ? { kind: "call", ref, args, span } : { kind: "primitive", name: primitive, args, span };
+  observer()?.inferred(body, inner, types);
   return { term: { kind: "lambda", level, params, result, around, body: inner }, type };
 }
 
@@ -241,6 +246,7 @@ export function inferRecord(body: Body, expr: Extract<Expr, { kind: "record" }>,
     return { term: { kind: "tuple", items: [] }, type: wrong };
   }
   const made = value.constructor;
+  if (expr.old !== undefined) return inferUpdate(body, made, expr, expr.old, want);
   const { fields, holes, type } = startConstruct(body, made, expr.span, want);
   const declared = made.fields.map((field, i) => ({ name: field.name ?? "", type: fields[i] ?? wrong }));
   const args = checkFields(body, declared, expr.fields, made.name, expr.span, holes);

@@ -1,4 +1,6 @@
 /** Checks declarations without bodies: types, tables, events and signatures. */
+
+import { checkerRules } from "../core/checker-rules.ts";
 import { dataKind, kindNames, mayCopy, mayStore } from "../core/kind.ts";
 import type { Event, Named, Signature, Table } from "../core/module.ts";
 import type { Span } from "../core/term.ts";
@@ -17,6 +19,7 @@ import {
   type Type,
 } from "../core/type.ts";
 import type { Declaration, Param } from "../syntax/tree.ts";
+import { namesFrom } from "./named.ts";
 import { declareName, type Names } from "./names.ts";
 import type { Reporter } from "./report.ts";
 import { bindAt, readType, readTypeParams, readValueParams, startScope, type TypeScope } from "./types.ts";
@@ -24,12 +27,13 @@ import { bindAt, readType, readTypeParams, readValueParams, startScope, type Typ
 export type DataNode = Extract<Declaration, { kind: "data" }>;
 type Places = { readonly types: Map<string, Span>; readonly values: Map<string, Span> };
 
-/** Declares all types of a module at once, since they may refer to each other. */
+/** Declares all types of a module at once, since they may refer to each other. `nameFunctions` lets them call the module's `fn`s. */
 export function declareTypes(
   names: Names,
   report: Reporter,
   places: Places,
   nodes: readonly DataNode[],
+  nameFunctions: (quiet: Reporter) => void,
 ): readonly DataType[] {
   const declared = nodes.map((node, index): DataType => {
     const params = readTypeParams(names, report, node.params);
@@ -54,10 +58,24 @@ export function declareTypes(
   const quiet: Reporter = { ...report, error: () => {} };
   readConstructors(names, quiet, nodes, declared, false);
   settleKinds(declared);
-  if (names.dependent !== null) {
-    nodes.forEach((node, i) => {
-      readValueParams(startScope(names, report, declared[i]?.params), node.params);
-    });
+  const readAllParams = (reporter: Reporter): void => {
+    for (const [i, node] of nodes.entries())
+      readValueParams(startScope(names, reporter, declared[i]?.params), node.params);
+  };
+  if (names.dependent !== null && checkerRules() >= 3) {
+    // A declaration may name any other. The first round finds the types of parameters, the second the values in those types, and only
+    // then can a value be checked against the parameter that it is given for.
+    nameConstructors(names, declared);
+    for (let round = 0; round < 2; round++) {
+      readAllParams(quiet);
+      nameFunctions(quiet);
+    }
+    readConstructors(names, quiet, nodes, declared, true);
+    nameConstructors(names, declared);
+    readAllParams(report);
+    refuseLaterParams(report, nodes, declared);
+  } else if (names.dependent !== null) {
+    readAllParams(report);
     // Values in the types of fields may name constructors and fields of this module, so those are read before.
     nameConstructors(names, declared);
     readConstructors(names, quiet, nodes, declared, true);
@@ -74,6 +92,17 @@ export function declareTypes(
     checkData(report, node, data);
   });
   return declared;
+}
+
+/** Arguments of a type are read from left to right, so `(x : A, A : Data)` would check x against an unrelated A. */
+function refuseLaterParams(report: Reporter, nodes: readonly DataNode[], declared: readonly DataType[]): void {
+  for (const [i, node] of nodes.entries()) {
+    for (const [index, { name, of }] of (declared[i]?.params ?? []).entries()) {
+      if (of === undefined || !namesFrom(of, index)) continue;
+      const message = `the type of \`${name}\` names a parameter that comes after it`;
+      report.error("bad-value", node.params[index]?.span ?? node.span, message, { hint: "put that parameter first" });
+    }
+  }
 }
 
 function nameConstructors(names: Names, declared: readonly DataType[]): void {

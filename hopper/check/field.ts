@@ -69,7 +69,7 @@ function project(body: Body, of: Typed, expr: Extract<Expr, { kind: "field" }>):
       if (body.names.dependent === null || !namesFrom(field.type, type.data.params.length))
         return { term, type: substitute(field.type, type.args) };
       const value = valueIn(body, of.term);
-      const parts = only.fields.map((_, i) => partOf(value, only, i));
+      const parts = only.fields.map((_, i) => partOf(value, only, i, only.fields.length));
       return { term, type: substitute(field.type, [...type.args, ...parts]) };
     }
     const near = nearest(

@@ -98,7 +98,9 @@ function checkTree(tree: Module, report: Reporter, findModule: Imports, isDepend
     const module = importModule(names, report, places, use, findModule);
     if (module !== null) imported.push(module);
   }
-  const types = declareTypes(names, report, places, pick(tree, "data"));
+  const functionNodes = pick(tree, "function");
+  const nameFunctions = (quiet: Reporter): void => nameAhead(names, quiet, functionNodes, entries);
+  const types = declareTypes(names, report, places, pick(tree, "data"), nameFunctions);
 
   const tables = pick(tree, "table").map((node, index) => {
     const table = readTable(startScope(names, report), node);
@@ -110,11 +112,10 @@ function checkTree(tree: Module, report: Reporter, findModule: Imports, isDepend
     declareName(report, names.events, places.events, node.name, { event, index });
     return event;
   });
-  const functionNodes = pick(tree, "function");
   for (const [index, node] of functionNodes.entries()) {
     const entry = readEntry(names, report, node, index);
     declareName(report, names.values, places.values, node.name, entry);
-    entries.push(entry);
+    entries[index] = entry;
   }
   const commandNodes = pick(tree, "command");
   for (const [index, node] of commandNodes.entries()) {
@@ -153,6 +154,20 @@ function checkTree(tree: Module, report: Reporter, findModule: Imports, isDepend
   const rest = { tests, laws, migrations, used: imported, isDependent, rules: checkerRules() };
   if (report.found.length > 0) return { ...unnamed, ...rest, path: owner.path, core, effects };
   return seal(core, entries, rest);
+}
+
+/** Lets types call the module's functions before these are declared. A built-in name keeps its meaning until then, as under rules 2. */
+function nameAhead(
+  names: Names,
+  quiet: Reporter,
+  nodes: readonly Extract<Declaration, { kind: "function" }>[],
+  entries: FunctionEntry[],
+): void {
+  for (const [index, node] of nodes.entries()) {
+    const entry = readEntry(names, quiet, node, index);
+    if (names.values.get(entry.name) === entries[index]) names.values.set(entry.name, entry);
+    entries[index] = entry;
+  }
 }
 
 function readEntry(

@@ -16,6 +16,7 @@ import {
 import type { BinaryOperator, Expr } from "../syntax/tree.ts";
 import { type Body, branches, check, type Typed } from "./body.ts";
 import { isLiteral, readLiteral } from "./literal.ts";
+import { observer } from "./observer.ts";
 import { unify } from "./unify.ts";
 import { assume } from "./values.ts";
 
@@ -43,6 +44,7 @@ export function inferBinary(body: Body, expr: Binary, want: Type | null): Typed 
     );
     return { term: left.term, type: wrong };
   }
+  observer()?.converted(body, right.term, y, x);
   const args = [left.term, right.term];
   return { term: { kind: "primitive", name: found.name, args, span: expr.span }, type: found.type };
 }

@@ -1,4 +1,5 @@
 /** Checks patterns: the names that they bind, and whether they fit the value. */
+import { checkerRules } from "../core/checker-rules.ts";
 import { anyKind, mayCopy } from "../core/kind.ts";
 import type { Pattern as CorePattern, Literal, Span } from "../core/term.ts";
 import {
@@ -120,11 +121,21 @@ function construct(
   const given = body.names.dependent === null ? args : [...args, ...parts];
   const fields = made.fields.map((field, i) => {
     const pattern = patterns[i];
+    if (patterns.length === 0 && checkerRules() >= 3) refuseDropped(body, made, span, substitute(field.type, given));
     return pattern === undefined
       ? ({ kind: "any" } as const)
       : readPattern(body, pattern, substitute(field.type, given), parts[i] ?? wrong);
   });
   return { kind: "construct", constructor: made, fields };
+}
+
+/** A constructor without parentheses skips its fields. */
+function refuseDropped({ report }: Body, made: Constructor, span: Span, field: Type): void {
+  report.whenKnown(field, () => {
+    if (mayCopy(kindOf(field))) return;
+    const hint = `name its fields, and use them up: ${made.name}(…)`;
+    report.error("dropped", span, `this pattern would drop the ${showType(field)} in ${made.name}`, { hint });
+  });
 }
 
 /** What a part is called where types name it. */

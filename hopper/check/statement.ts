@@ -1,10 +1,12 @@
 /** Checks blocks of statements, of which the last may be the value. */
 
+import { checkerRules } from "../core/checker-rules.ts";
 import { mayCopy } from "../core/kind.ts";
 import type { Pattern as CorePattern, Term } from "../core/term.ts";
 import { base, kindOf, resolve, showType, type Type, unit } from "../core/type.ts";
 import type { Expr, Statement } from "../syntax/tree.ts";
 import { type Body, bindLocal, check, closeScope, type Typed } from "./body.ts";
+import { observer } from "./observer.ts";
 import { readPattern, refuseTwice, requireAll } from "./pattern.ts";
 import { checkEmit, checkMoves, checkPut, done } from "./table.ts";
 import { readType } from "./types.ts";
@@ -26,7 +28,8 @@ export function inferBlock(body: Body, block: Extract<Expr, { kind: "block" }>, 
   const result = want === null ? found : { ...found, type: seenHere(body, want, found) };
   body.depth = depth;
   body.facts = facts;
-  closeScope(body, level);
+  // Braces alone bind nothing. In a type, names become locals when they are first used, and have to keep their levels.
+  if (block.statements.length > 0 || checkerRules() < 3) closeScope(body, level);
   return { term: wraps.reduceRight((rest, wrap) => wrap(rest), result.term), type: result.type };
 }
 
@@ -34,7 +37,10 @@ export function inferBlock(body: Body, block: Extract<Expr, { kind: "block" }>, 
 function seenHere(body: Body, want: Type, { term, type }: Typed): Type {
   const { facts } = body;
   if (facts.rules.size === 0) return type;
-  return accepts(want, evidenceFor(body, want, term, type), { facts, later: null }) ? want : type;
+  const seen = evidenceFor(body, want, term, type);
+  if (!accepts(want, seen, { facts, later: null })) return type;
+  observer()?.converted(body, term, seen, want);
+  return want;
 }
 
 function checkStatement(body: Body, statement: Statement): Wrap {

@@ -12,7 +12,10 @@ import { unify } from "./unify.ts";
 
 /** `inPart`: only a field of the row is read. */
 export function inferTable(body: Body, expr: Extract<Expr, { kind: "take" | "get" }>, inPart = false): Typed {
-  const row = findRow(body, expr.kind, expr.table, expr.key, expr.span);
+  const row =
+    expr.module === undefined
+      ? findRow(body, expr.kind, expr.table, expr.key, expr.span)
+      : findImportedRow(body, expr, expr.module);
   if (row === null) return { term: { kind: "tuple", items: [] }, type: wrong };
   if (expr.kind === "get" && !inPart && kindOf(row.value) !== dataKind) {
     const hint = `take the row out, or read a field: get ${expr.table.name}[…].field`;
@@ -32,10 +35,11 @@ export function inferTable(body: Body, expr: Extract<Expr, { kind: "take" | "get
     ]);
     if (term !== undefined) instead = term;
   }
-  return { term: { kind: expr.kind, table: row.index, key: row.key, absent: instead, span }, type: row.value };
+  const home = row.module === undefined ? {} : { module: row.module };
+  return { term: { kind: expr.kind, ...home, table: row.index, key: row.key, absent: instead, span }, type: row.value };
 }
 
-type Row = { readonly index: number; readonly key: Term; readonly value: Type };
+type Row = { readonly module?: string; readonly index: number; readonly key: Term; readonly value: Type };
 
 function findRow(body: Body, what: string, table: Name, keys: readonly Expr[], span: Span): Row | null {
   requireAct(body, span, what);
@@ -47,8 +51,29 @@ function findRow(body: Body, what: string, table: Name, keys: readonly Expr[], s
     for (const key of keys) body.infer(body, key, null);
     return null;
   }
-  const { key, value } = found.table;
-  const columns = columnsOf(found.table);
+  return rowOf(body, found.table, found.index, keys, span);
+}
+
+function findImportedRow(body: Body, expr: Extract<Expr, { kind: "take" | "get" }>, alias: Name): Row | null {
+  const module = body.names.modules.get(alias.name);
+  const index = module?.core.tables.findIndex(({ name }) => name === expr.table.name) ?? -1;
+  const table = module?.core.tables[index];
+  if (module === undefined || table === undefined) {
+    body.report.error("unknown-table", expr.table.span, `there is no table \`${alias.name}.${expr.table.name}\``);
+    return null;
+  }
+  if (body.form !== "look" || expr.kind !== "get") {
+    const message = "a table of another module can only be read, by `check get` in a test";
+    body.report.error("foreign-table", expr.span, message, { hint: `call a \`pub proc\` of ${module.path}` });
+    return null;
+  }
+  const row = rowOf(body, table, index, expr.key, expr.span);
+  return row === null ? null : { ...row, module: module.hash };
+}
+
+function rowOf(body: Body, table: Table, index: number, keys: readonly Expr[], span: Span): Row | null {
+  const { key, value } = table;
+  const columns = columnsOf(table);
   if (keys.length !== columns.length) {
     const count = `${columns.length} key${columns.length === 1 ? "" : "s"}`;
     body.report.error("wrong-count", span, `\`${table.name}\` has ${count}, and here are ${keys.length}`, {
@@ -62,7 +87,7 @@ function findRow(body: Body, what: string, table: Name, keys: readonly Expr[], s
   });
   const [only] = terms;
   return {
-    index: found.index,
+    index,
     key: columns.length === 1 && only !== undefined ? only : { kind: "tuple", items: terms },
     value: substitute(value, given),
   };

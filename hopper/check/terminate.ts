@@ -3,6 +3,7 @@
  * value, the items of a loop, fields, and a Nat minus a positive number (which faults below 0). Functions that may loop are `rec fn`, and
  * no `fn` may refer to one.
  */
+import { checkerRules } from "../core/checker-rules.ts";
 import { childrenOf } from "../core/children.ts";
 import type { Pattern, Term } from "../core/term.ts";
 
@@ -87,5 +88,7 @@ function bind(pattern: Pattern, size: Size | null, sizes: Map<number, Size>): vo
         : pattern.kind === "list"
           ? [...pattern.items, ...(pattern.rest === null ? [] : [pattern.rest])]
           : [];
-  for (const part of parts) bind(part, smaller(size), sizes);
+  // The rest in `[..rest]` is the whole list.
+  const isWhole = checkerRules() >= 3 && pattern.kind === "list" && pattern.items.length === 0;
+  for (const part of parts) bind(part, isWhole ? size : smaller(size), sizes);
 }

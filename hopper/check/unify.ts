@@ -47,7 +47,7 @@ function sameForm({ by, args }: Made, other: Made): readonly Type[] | null {
 }
 
 function partsBy({ by, args }: Made, other: Type): readonly Type[] {
-  return args.map((_, i) => partOf(other, by === "list" ? "tuple" : by, i));
+  return args.map((_, i) => partOf(other, by === "list" ? "tuple" : by, i, args.length));
 }
 
 function solve(hole: Hole, type: Type): boolean {

@@ -9,6 +9,7 @@ import type { Span } from "../core/term.ts";
 import { type DataType, partsOf, resolve, sameData, showType, type Type, type TypeParam, wrong } from "../core/type.ts";
 import { isValue } from "../core/value.ts";
 import type { CheckedModule } from "./checked-module.ts";
+import { namesFrom } from "./named.ts";
 import type { Diagnostic } from "./report.ts";
 
 /**
@@ -44,6 +45,9 @@ function compareVersions(old: CheckedModule, next: CheckedModule): readonly Diag
       );
     } else if (!same(table.key, now.key)) {
       report("upgrade-key", `the key of \`${table.name}\` was ${showType(table.key)}, and is ${showType(now.key)}`);
+    } else if (next.rules >= 3 && isRegrouped(table, now)) {
+      const message = `the key of \`${table.name}\` has other columns than before, and the table's types name them`;
+      report("upgrade-key", message, `keep the columns (${table.keyNames.join(", ")})`);
     } else {
       checkRow(report, old, next, table, now);
     }
@@ -88,6 +92,11 @@ function compareVersions(old: CheckedModule, next: CheckedModule): readonly Diag
     }
   }
   return found;
+}
+
+/** Two columns and one column of pairs are stored alike, but types name columns by their position. */
+function isRegrouped(table: Table, now: Table): boolean {
+  return table.keyNames.length !== now.keyNames.length && (namesFrom(table.key, 0) || namesFrom(table.value, 0));
 }
 
 function checkRow(

@@ -47,7 +47,7 @@ export function evidenceFor(body: Body, want: Type, term: Term, type: Type): Typ
   const [by] = authData.constructors;
   if (wanted.kind !== "data" || wanted.data !== authData || wanted.args.length === 0 || by === undefined) return type;
   if (seen.kind !== "data" || seen.data !== authData || seen.args.length > 0) return type;
-  return { kind: "data", data: authData, args: [partOf(resolve(valueIn(body, term)), by, 0)] };
+  return { kind: "data", data: authData, args: [partOf(resolve(valueIn(body, term)), by, 0, 1)] };
 }
 
 /** Learns from a condition that holds from here on: equalities, also those joined by `&&`. */
@@ -73,7 +73,7 @@ export function partsBy(body: Body, value: Type, by: Constructor | "tuple", name
   if (dependent === null) return named.map(() => wrong);
   const of = resolve(value);
   const isUnnamed = of.kind === "variable" && of.name === unnamed;
-  if (isRecord(by) && !isUnnamed) return named.map((_, i) => partOf(of, by, i));
+  if (isRecord(by) && !isUnnamed) return named.map((_, i) => partOf(of, by, i, named.length));
   const args = named.map((name): Type => ({ kind: "variable", id: dependent.variables++, name }));
   if (!isUnnamed) body.facts = learn(body.facts, of, { kind: "made", by, args });
   return args;

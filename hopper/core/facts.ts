@@ -48,7 +48,7 @@ function replace(rules: Map<string, Rule>, rule: Rule): readonly (readonly [Type
   const whole = from.value;
   if (whole.kind !== "made" || !isRecord(whole.by)) return again;
   const { by } = whole;
-  return [...again, ...whole.args.map((arg, i) => [arg, partOf(to.value, by, i)] as const)];
+  return [...again, ...whole.args.map((arg, i) => [arg, partOf(to.value, by, i, whole.args.length)] as const)];
 }
 
 /** A value by its constructor and parts, if it is known that way: a `match` may have shown it. */
@@ -75,5 +75,7 @@ export function sameValue(a: Type, b: Type, facts: Facts): boolean {
       args.every((arg, i) => sameValue(arg, v.args[i] ?? arg, facts))
     );
   }
-  return isRecord(by) && args.length > 0 && args.every((arg, i) => sameValue(arg, partOf(v, by, i), facts));
+  return (
+    isRecord(by) && args.length > 0 && args.every((arg, i) => sameValue(arg, partOf(v, by, i, args.length), facts))
+  );
 }

@@ -2,10 +2,12 @@
  * Computes the values that types name, to compare them: total functions are evaluated as far as known values go, and equalities that the
  * program has checked are applied. All work counts against the module's budget. There is no search.
  */
+
 import { step } from "./budget.ts";
+import { checkerRules } from "./checker-rules.ts";
 import { fold, plainOf } from "./fold.ts";
 import type { Pattern, Term } from "./term.ts";
-import { type Constructor, resolve, type Type } from "./type.ts";
+import { type Constructor, resolve, sameData, type Type } from "./type.ts";
 import { type Callee, type Callees, partOf, type Value } from "./value.ts";
 
 /** A computed value. Equal keys mean equal values. Known values have no variables; open ones have holes. */
@@ -74,7 +76,9 @@ function compute(seen: Type, facts: Facts): Normal {
     case "known": {
       const { literal } = seen;
       const text = literal.type === "Rat" ? `${literal.numerator}%${literal.denominator}` : String(literal.value);
-      const key = literal.type === "Text" ? JSON.stringify(text) : `${text};`;
+      // One byte is not the number that it holds.
+      const end = checkerRules() >= 3 && (literal.type === "Bytes" || literal.type === "Id") ? "b;" : ";";
+      const key = literal.type === "Text" ? JSON.stringify(text) : `${text}${end}`;
       return { ...plain, key, weight: 1, isKnown: true };
     }
     case "variable":
@@ -87,13 +91,17 @@ function compute(seen: Type, facts: Facts): Normal {
       const args = seen.args.map((arg) => normal(arg, facts));
       const whole = wholeOf(seen.by, args, facts);
       if (whole !== null) return normal(whole, facts);
-      const name = typeof seen.by === "string" ? seen.by : `${seen.by.data.name}/${seen.by.index}`;
+      // Calls have the key `hash/index`, and a type may be named like a hash.
+      const separator = checkerRules() >= 3 ? "#" : "/";
+      const name = typeof seen.by === "string" ? seen.by : `${seen.by.data.name}${separator}${seen.by.index}`;
       return join(name, { ...seen, args: args.map((arg) => arg.value) }, args);
     }
     case "part": {
       const of = normal(seen.of, facts);
-      const part = partOf(of.value, seen.by, seen.index);
-      return part.kind === "part" ? join(`.${seen.index}`, part, [of]) : normal(part, facts);
+      const part = partOf(of.value, seen.by, seen.index, seen.count);
+      // The field of a constructed value may itself be a field of another value.
+      const isChosen = checkerRules() >= 3 && of.value.kind === "made" && seen.index < of.value.args.length;
+      return part.kind === "part" && !isChosen ? join(`.${seen.index}`, part, [of]) : normal(part, facts);
     }
     case "result": {
       const args = seen.args.map((arg) => normal(arg, facts));
@@ -123,10 +131,22 @@ function join(name: string, value: Value, parts: readonly Normal[]): Normal {
 function wholeOf(by: Form, args: readonly Normal[], facts: Facts): Type | null {
   const first = args[0]?.value;
   if (!isRecord(by) || first?.kind !== "part") return null;
+  if (checkerRules() >= 3 && !hasAllParts(by, args, first)) return null;
   const { key } = normal(first.of, facts);
   const isWhole = ({ value }: Normal, i: number): boolean =>
     value.kind === "part" && value.index === i && normal(value.of, facts).key === key;
   return args.every(isWhole) ? first.of : null;
+}
+
+/** True if `by` with these arguments has the type and the size of the value that `first` is a part of. */
+function hasAllParts(
+  by: Constructor | "tuple",
+  args: readonly Normal[],
+  first: Extract<Value, { kind: "part" }>,
+): boolean {
+  // Different holes may have the same key.
+  if (args.length !== first.count || args.some((arg) => arg.isOpen)) return false;
+  return by === "tuple" || first.by === "tuple" ? by === first.by : sameData(by.data, first.by.data);
 }
 
 type Form = Constructor | "tuple" | "list";
@@ -168,8 +188,11 @@ function evaluate(term: Term, values: Type[], callees: Callees, facts: Facts | n
       case "tuple":
       case "list":
         return { kind: "made", by: term.kind, args: all(term.items) };
-      case "field":
-        return partOf(all([term.of])[0] ?? giveUp(), term.data.constructors[0] ?? giveUp(), term.index);
+      case "field": {
+        const whole = all([term.of])[0] ?? giveUp();
+        const by = term.data.constructors[0] ?? giveUp();
+        return partOf(whole, by, term.index, by.fields.length);
+      }
       case "call":
         return { kind: "result", of: callees(term.ref) ?? giveUp(), args: all(term.args) };
       case "primitive":
@@ -248,7 +271,7 @@ function matches(pattern: Pattern, value: Type, values: Type[], facts: Facts): b
   const by = pattern.kind === "tuple" ? "tuple" : pattern.constructor;
   const parts = pattern.kind === "tuple" ? pattern.items : pattern.fields;
   if (isRecord(by)) {
-    const values = parts.map((_, i) => partOf(seen, by, i));
+    const values = parts.map((_, i) => partOf(seen, by, i, parts.length));
     return all(parts, values);
   }
   if (seen.kind !== "made" || !isSameForm(seen.by, by)) return seen.kind === "made" ? false : giveUp();

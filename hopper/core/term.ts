@@ -45,6 +45,8 @@ export type Term =
   /** `take` removes the row. */
   | {
       readonly kind: "get" | "take";
+      /** The hash of the imported module that has the table. Only in tests, which are not part of a module's hash. */
+      readonly module?: string;
       readonly table: number;
       readonly key: Term;
       readonly absent: Term;

@@ -114,7 +114,7 @@ export function mapType(type: Type, change: (type: Type) => Type | null): Type {
     case "result":
       return { ...seen, args: seen.args.map(visit) };
     case "part":
-      return partOf(visit(seen.of), seen.by, seen.index);
+      return partOf(visit(seen.of), seen.by, seen.index, seen.count);
     default:
       return seen;
   }

@@ -10,8 +10,14 @@ export type Value =
   | { readonly kind: "known"; readonly literal: Literal }
   /** A constructor, a tuple or a list with its parts. */
   | { readonly kind: "made"; readonly by: Constructor | "tuple" | "list"; readonly args: readonly Type[] }
-  /** A part of a tuple, or of a value whose type has one constructor. */
-  | { readonly kind: "part"; readonly of: Type; readonly by: Constructor | "tuple"; readonly index: number }
+  /** A part of a tuple, or of a value whose type has one constructor. The whole has `count` parts. */
+  | {
+      readonly kind: "part";
+      readonly of: Type;
+      readonly by: Constructor | "tuple";
+      readonly index: number;
+      readonly count: number;
+    }
   | { readonly kind: "result"; readonly of: Callee; readonly args: readonly Type[] }
   /** A value that is known only when the program runs. */
   | { readonly kind: "variable"; readonly id: number; readonly name: string };
@@ -28,9 +34,9 @@ export type Callee = {
 /** The functions that a module calls. Null for those that may loop or have effects. */
 export type Callees = (ref: Ref) => Callee | null;
 
-export function partOf(of: Type, by: Constructor | "tuple", index: number): Type {
+export function partOf(of: Type, by: Constructor | "tuple", index: number, count: number): Type {
   if (of.kind === "wrong") return of;
-  return (of.kind === "made" ? of.args[index] : undefined) ?? { kind: "part", of, by, index };
+  return (of.kind === "made" ? of.args[index] : undefined) ?? { kind: "part", of, by, index, count };
 }
 
 export function isValue(type: Type): type is Value {

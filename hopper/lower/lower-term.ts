@@ -124,7 +124,8 @@ function code(frame: Frame, term: Term): Code {
     case "get":
     case "take": {
       const key = code(frame, term.key);
-      return { op: term.kind, table: own(term.table), key, absent: block(frame, term.absent), place: term.span };
+      const table = { module: term.module ?? null, index: term.table };
+      return { op: term.kind, table, key, absent: block(frame, term.absent), place: term.span };
     }
     case "put": {
       const key = code(frame, term.key);

@@ -101,8 +101,14 @@ export type Expr =
   | { readonly kind: "name"; readonly name: string; readonly span: Span }
   | { readonly kind: "field"; readonly of: Expr; readonly name: Name; readonly span: Span }
   | { readonly kind: "call"; readonly to: Expr; readonly args: readonly Expr[]; readonly span: Span }
-  /** `Coin { unit = u, amount }`. A field without `=` has the value of the local with its name. */
-  | { readonly kind: "record"; readonly to: Expr; readonly fields: readonly FieldNode[]; readonly span: Span }
+  /** `Coin { unit = u, amount }`. A field without `=` has the value of the local with its name. `..old` gives those left out. */
+  | {
+      readonly kind: "record";
+      readonly to: Expr;
+      readonly old?: Expr;
+      readonly fields: readonly FieldNode[];
+      readonly span: Span;
+    }
   | { readonly kind: "tuple"; readonly items: readonly Expr[]; readonly span: Span }
   | { readonly kind: "list"; readonly items: readonly Expr[]; readonly span: Span }
   | {
@@ -139,6 +145,8 @@ export type Expr =
     }
   | {
       readonly kind: "take" | "get";
+      /** `coin` in `get coin.purse[…]`. */
+      readonly module?: Name;
       readonly table: Name;
       readonly key: readonly Expr[];
       readonly absent: Absent | null;

@@ -1,4 +1,5 @@
 /** Parses expressions, statements and patterns. */
+import { checkerRules } from "../../core/checker-rules.ts";
 import { canonical, gcd } from "../../run/integer.ts";
 import type { Absent, BinaryOperator, CaseNode, Expr, FieldNode, Pattern, Statement } from "../../syntax/tree.ts";
 import {
@@ -143,8 +144,8 @@ function readPostfix(cursor: Cursor): Expr {
       expr = { kind: "call", to: expr, args, span: { start, end: endOf(cursor) } };
     } else if (is(cursor, "{") && isConstructor(expr)) {
       next(cursor);
-      const fields = nested(cursor, () => readFields(cursor));
-      expr = { kind: "record", to: expr, fields, span: { start, end: endOf(cursor) } };
+      const parts = nested(cursor, () => ({ ...readOld(cursor), fields: readFields(cursor) }));
+      expr = { kind: "record", to: expr, ...parts, span: { start, end: endOf(cursor) } };
     } else return expr;
   }
 }
@@ -152,6 +153,14 @@ function readPostfix(cursor: Cursor): Expr {
 function isConstructor(expr: Expr): boolean {
   if (expr.kind === "field") return /^[A-Z]/.test(expr.name.name);
   return expr.kind === "name" && /^[A-Z]/.test(expr.name);
+}
+
+/** The `..old` with which a record may start. */
+function readOld(cursor: Cursor): { readonly old?: Expr } {
+  if (checkerRules() < 3 || !take(cursor, "..")) return {};
+  const old = readExpr(cursor);
+  if (!is(cursor, "}")) expect(cursor, ",");
+  return { old };
 }
 
 function readFields(cursor: Cursor): readonly FieldNode[] {
@@ -227,7 +236,9 @@ function readSimple(cursor: Cursor): Expr {
 /** `get t[k].f else F`: the fault is for a missing row, not for the field. */
 function readAccess(cursor: Cursor, kind: "take" | "get"): Expr {
   const { start } = next(cursor).span;
-  const table = readName(cursor);
+  const first = readName(cursor);
+  const names =
+    checkerRules() >= 3 && take(cursor, ".") ? { module: first, table: readName(cursor) } : { table: first };
   expect(cursor, "[");
   const key = readList(cursor, "]", () => readExpr(cursor));
   const end = endOf(cursor);
@@ -239,7 +250,7 @@ function readAccess(cursor: Cursor, kind: "take" | "get"): Expr {
   let absent: Absent | null = null;
   if (take(cursor, "else")) absent = { kind: "else", fault: readName(cursor) };
   else if (take(cursor, "or")) absent = { kind: "or", value: readBinary(cursor, 0) };
-  const access: Expr = { kind, table, key, absent, span: { start, end: fields.length > 0 ? end : endOf(cursor) } };
+  const access: Expr = { kind, ...names, key, absent, span: { start, end: fields.length > 0 ? end : endOf(cursor) } };
   return fields.reduce<Expr>((of, name) => ({ kind: "field", of, name, span: { start, end: name.span.end } }), access);
 }
 
