@@ -1,5 +1,7 @@
 /** The verbs for running a cluster, with their flags and help texts. Each verb's code is loaded when it is called. */
+
 import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
+import { newestRules } from "../hopper/ir/rules.ts";
 import { engineNames } from "../pools/engine.ts";
 import { adminsMax } from "../wire/limits.ts";
 import { rotateCommand } from "./admin-commands.ts";
@@ -61,6 +63,13 @@ const foundingFlags = {
     optional: true,
   },
   name: { kind: "parsed", parse: textOf, brief: "The cluster's name (juno)", placeholder: "name", optional: true },
+  rules: {
+    kind: "parsed",
+    parse: wholeNumberIn(1, newestRules),
+    brief: `The rules of contracts in a new cluster; older ones have known faults (${newestRules})`,
+    placeholder: "number",
+    optional: true,
+  },
 } as const;
 
 const hostsFlag = {
@@ -143,7 +152,7 @@ export const initCommand: Command<Context> = buildCommand<InitFlags, [], Context
   },
 });
 
-const { clients: _, dir: _dir, ...founding } = foundingFlags;
+const { clients: _, dir: _dir, rules: _rules, ...founding } = foundingFlags;
 
 export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, string[], Context>({
   loader: async () => (await import("./verbs/recover.ts")).recover,

@@ -17,6 +17,7 @@ export type FoundingFlags = {
   readonly engine?: EngineName;
   readonly threads?: number;
   readonly name?: string;
+  readonly rules?: number;
 };
 
 export type InitFlags = FoundingFlags & {

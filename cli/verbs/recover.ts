@@ -8,7 +8,7 @@ import { exitCodes } from "../exit-codes.ts";
 import { createProgress } from "../progress.ts";
 import { type FoundingFlags, nodesDefault } from "./init.ts";
 
-export type RecoverFlags = Omit<FoundingFlags, "clients"> & {
+export type RecoverFlags = Omit<FoundingFlags, "clients" | "rules"> & {
   readonly hosts?: readonly string[];
   readonly genesis?: string;
 };

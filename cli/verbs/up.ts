@@ -29,6 +29,10 @@ export async function up(this: Context, flags: UpFlags): Promise<void> {
     fail(this, exitCodes.usage, layout.reason);
     return;
   }
+  if (!isNew && flags.rules !== undefined) {
+    const next = commandLine("rules", "--dir", flags.dir);
+    this.process.stderr.write(`--rules is for a new cluster, and this one keeps its rules. See: ${next}\n`);
+  }
   const { nodes, dir } = layout.value;
   const env = { ...this.process.env, ...(isNew ? {} : engineOverrides(flags)) };
   const configs = readAll(layout.value, env);

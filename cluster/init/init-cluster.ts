@@ -1,9 +1,12 @@
 /** Creates a cluster's files: keys, the genesis, and a folder with a configuration for each node and client. */
+
+import { newestRules } from "../../hopper/ir/rules.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import { generateKeyPair, type KeyPair } from "../../pools/public-key.ts";
 import { adminsMax } from "../../wire/limits.ts";
 import type { Checked, Genesis } from "../../wire/types.ts";
 import { adminName, type ClusterLayout, clientName, nodeName } from "../files/cluster-layout.ts";
+import { firstChangeOf } from "./first-change.ts";
 import { writeCluster } from "./write-cluster.ts";
 
 export type InitOptions = {
@@ -31,6 +34,8 @@ export type InitOptions = {
   readonly threads?: number;
   /** The cluster's name in the genesis. */
   readonly name?: string;
+  /** The rules of contracts; default: the newest. Any but rules 1 are put into force by the first entry of the log. */
+  readonly rules?: number;
 };
 
 const nodesMax = 32;
@@ -52,11 +57,14 @@ export async function initCluster(options: InitOptions): Promise<Checked<Cluster
     admins: admins.map(listed),
     ...(options.threshold === undefined ? {} : { threshold: options.threshold }),
   };
-  return writeCluster(options, genesis, [...validators, ...clients, ...admins]);
+  const keys = [...validators, ...clients, ...admins];
+  const { rules = newestRules } = options;
+  const firstChange = rules === 1 ? undefined : firstChangeOf(genesis, rules, keys);
+  return writeCluster({ ...options, firstChange }, genesis, keys);
 }
 
 function flawOfOptions(options: InitOptions): string | undefined {
-  const { nodes, clients, admins = 0, threshold, threads = 0, hosts, host, transport } = options;
+  const { nodes, clients, admins = 0, threshold, threads = 0, rules = newestRules, hosts, host, transport } = options;
   if (hosts !== undefined && hosts.length !== nodes)
     return `nodes: must be ${hosts.length}, the number of hosts; is ${nodes}`;
   if (hosts !== undefined && (host !== undefined || transport === "ipc")) {
@@ -69,6 +77,7 @@ function flawOfOptions(options: InitOptions): string | undefined {
   if (threshold !== undefined && !whole(threshold, 1, admins))
     return `threshold: ${threshold} of ${admins} admins cannot approve a change; give a number from 1 to ${admins}, or more --admins`;
   if (!whole(threads, 0, 256)) return `threads: must be a whole number from 0 to 256; is ${threads}`;
+  if (!whole(rules, 1, newestRules)) return `rules: this version knows rules 1 to ${newestRules}; is ${rules}`;
   return undefined;
 }
 

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import type { KeyPair } from "../../pools/public-key.ts";
-import { type Checked, type Genesis, sameBytes } from "../../wire/types.ts";
+import { type Checked, type ConfigurationProof, type Genesis, sameBytes } from "../../wire/types.ts";
 import { type AdminConfig, renderAdminConfig } from "../admin-config.ts";
 import { type ClientConfig, renderClientConfig } from "../client-config.ts";
 import { because } from "../files/because.ts";
@@ -17,7 +17,8 @@ import { gatewayUrl, writeNewGateway } from "./gateway-files.ts";
 import type { InitOptions } from "./init-cluster.ts";
 import { basePortDefault, httpUrls, type NodeUrls, urlsOfHosts, urlsOfNodes } from "./urls-of-nodes.ts";
 
-type Options = Omit<InitOptions, "clients" | "admins" | "threshold" | "name"> & {
+type Options = Omit<InitOptions, "clients" | "admins" | "threshold" | "name" | "rules"> & {
+  readonly firstChange?: ConfigurationProof | undefined;
   /** Adds to the nodes' folders before the cluster counts as complete. */
   readonly complete?: (layout: ClusterLayout) => Promise<void>;
 };
@@ -60,7 +61,7 @@ export async function writeCluster(
     for (const [i, member] of validators.entries()) {
       const config = renderNodeConfig(nodeConfig(options, addresses, http[i], member));
       const key = write(layout.nodes[i]?.dir, member, config);
-      if (key !== undefined) permitFirstStart(key);
+      if (key !== undefined) permitFirstStart(key, options.firstChange);
     }
     for (const [i, member] of clients.entries())
       write(layout.clients[i]?.dir, member, renderClientConfig(clientConfig(addresses, member)));

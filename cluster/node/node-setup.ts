@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { encodeGenesis } from "../../wire/genesis.ts";
 import type { Checked, NodeId } from "../../wire/types.ts";
 import { because } from "../files/because.ts";
-import { mayStartEmpty } from "../files/first-start.ts";
+import { mayStartEmpty, readFirstWrite } from "../files/first-start.ts";
 import { readNodeIdentity } from "../identity.ts";
 import type { NodeConfig } from "../node-config.ts";
 import { readTls } from "../settings/tls-setting.ts";
@@ -18,6 +18,8 @@ export function setUpNode(config: NodeConfig): Checked<NodeSetup> {
   const { genesis, clusterId, secretSeed } = identity.value;
   const tls = config.tls === undefined ? undefined : readTls(config.tls);
   if (tls?.ok === false) return tls;
+  const firstWrite = readFirstWrite(config.node.key, identity.value);
+  if (!firstWrite.ok) return firstWrite;
   const { data } = config.node;
   try {
     mkdirSync(data, { recursive: true });
@@ -36,6 +38,7 @@ export function setUpNode(config: NodeConfig): Checked<NodeSetup> {
       dataFolder: data,
       storeFile: join(data, "ledger.sqlite"),
       createStore: mayStartEmpty(config.node.key),
+      firstWrite: firstWrite.value,
       listenPeers: config.listen.peers,
       listenClients: config.listen.clients,
       peers: new Map(config.peers.map(({ id, url }) => [id as NodeId, url])),

@@ -6,7 +6,7 @@ import type { Port } from "../../actors/port.ts";
 import type { EdgeStatus } from "../../actors/shell.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import type { InForce } from "../../wire/configuration.ts";
-import type { ChainPoint, Durable } from "../../wire/durable.ts";
+import type { ChainPoint, Durable, Write } from "../../wire/durable.ts";
 import type {
   ClientId,
   Configuration,
@@ -35,6 +35,8 @@ export type NodeSetup = {
   readonly storeFile: string;
   /** The store may be new: this node's key was never used. */
   readonly createStore: boolean;
+  /** The committed entry with which an empty log begins (files/first-start.ts). */
+  readonly firstWrite: Write | undefined;
   readonly listenPeers: string;
   readonly listenClients: string;
   /** Addresses that take precedence over those in the configuration. */

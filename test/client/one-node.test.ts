@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
+import { changerIdOf } from "../../wire/configuration.ts";
 import { type Ended, runJuno, temporaryFolder } from "../cli/juno-process.ts";
 
 test("juno up makes and runs a cluster that send, status and audit work with, and ends with 0 on SIGTERM", async (t) => {
@@ -20,14 +21,14 @@ test("juno up makes and runs a cluster that send, status and audit work with, an
     t.deepEqual(sent, { code: 0, stdout: 'Created Account: "Acct1"\nJust (0 % 1)\n', stderr: "" });
     const status = await runJuno(["status", "--dir", dir, "-o", "ndjson"]);
     const { name, up: answers, role, commitIndex } = JSON.parse(status.stdout);
-    t.deepEqual({ name, answers, role, commitIndex }, { name: "node0", answers: true, role: "leader", commitIndex: 2 });
+    t.deepEqual({ name, answers, role, commitIndex }, { name: "node0", answers: true, role: "leader", commitIndex: 3 });
     const http = /^http = "(.*)"$/m.exec(readFileSync(join(dir, "node0", "config.toml"), "utf8"))?.[1];
     t.is(await (await fetch(`${http}/readyz`)).text(), "ready\n");
-    t.regex(await (await fetch(`${http}/metrics`)).text(), /^juno_commit_index 2$/m);
+    t.regex(await (await fetch(`${http}/metrics`)).text(), /^juno_commit_index 3$/m);
     const audit = await runJuno(["audit", "--dir", dir, "-o", "json", join(dir, "node0/data")]);
     t.is(audit.code, 0);
     const [report] = JSON.parse(audit.stdout);
-    t.deepEqual([report.ok, report.entries, report.clients], [true, 2, { 0: 2 }]);
+    t.deepEqual([report.ok, report.entries, report.clients], [true, 3, { 0: 2, [changerIdOf(0)]: 1 }]);
   } finally {
     stop();
     up = await cluster;

@@ -38,9 +38,10 @@ export type TestCluster = {
   readonly dispose: () => Promise<void>;
 };
 
-export async function makeCluster(nodes: number, clients = 1, admins = 0): Promise<TestCluster> {
+/** Under rules 1, the default here, the log begins empty; under others, with their change. */
+export async function makeCluster(nodes: number, clients = 1, admins = 0, rules = 1): Promise<TestCluster> {
   const dir = mkdtempSync(join(tmpdir(), "juno-e2e-"));
-  const made = await initCluster({ dir, nodes, clients, admins, basePort: 0, threads: 1 });
+  const made = await initCluster({ dir, nodes, clients, admins, rules, basePort: 0, threads: 1 });
   if (!made.ok) throw new Error(made.reason);
   return clusterOf(made.value);
 }
