@@ -1,4 +1,5 @@
 /** What would help where two types differ in a value. */
+import { boundWalk } from "../core/budget.ts";
 import { type Facts, isSameForm, normal, unlessStuck } from "../core/normal.ts";
 import { authData, isOpen, partsOf, resolve, showType, type Type } from "../core/type.ts";
 import { isValue } from "../core/value.ts";
@@ -24,9 +25,10 @@ export function adviceOn(want: Type, type: Type, facts: Facts): Details {
   return { hint: `if they are equal, put \`require ${a} == ${b} else …\` before this` };
 }
 
-function namesVariable(type: Type): boolean {
+function namesVariable(type: Type, depth = 0): boolean {
+  boundWalk(depth);
   const seen = resolve(type);
-  return seen.kind === "variable" || partsOf(seen).some(namesVariable);
+  return seen.kind === "variable" || partsOf(seen).some((part) => namesVariable(part, depth + 1));
 }
 
 function isKnown(value: Type, facts: Facts): boolean {
@@ -34,7 +36,8 @@ function isKnown(value: Type, facts: Facts): boolean {
 }
 
 /** The first parts that differ, computed as far as possible. */
-function difference(want: Type, type: Type, facts: Facts): readonly [Type, Type] | null {
+function difference(want: Type, type: Type, facts: Facts, depth = 0): readonly [Type, Type] | null {
+  boundWalk(depth);
   const [x, y] = [want, type].map((one) => {
     const seen = resolve(one);
     return isValue(seen) ? (unlessStuck(() => normal(seen, facts).value) ?? seen) : seen;
@@ -48,7 +51,7 @@ function difference(want: Type, type: Type, facts: Facts): readonly [Type, Type]
   const [xs, ys] = [partsOf(x), partsOf(y)];
   if (x.kind !== y.kind || xs.length !== ys.length) return null;
   for (const [i, part] of xs.entries()) {
-    const found = difference(part, ys[i] ?? part, facts);
+    const found = difference(part, ys[i] ?? part, facts, depth + 1);
     if (found !== null) return found;
   }
   return null;

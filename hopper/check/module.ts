@@ -2,7 +2,7 @@
 
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { dependentBudget, plainBudget, withinBudget } from "../core/budget.ts";
+import { budgetOf, withinBudget } from "../core/budget.ts";
 import { checkerRules, underRules } from "../core/checker-rules.ts";
 import { encodeModule } from "../core/encode.ts";
 import { readKind } from "../core/kind.ts";
@@ -16,7 +16,7 @@ import { calleesIn } from "./callees.ts";
 import type { CheckedModule } from "./checked-module.ts";
 import { declareTypes, readEvent, readSignature, readTable } from "./declare.ts";
 import { inferEffects, noEffects } from "./effects.ts";
-import { declareName, type FunctionEntry, type Names, startNames, type Value } from "./names.ts";
+import { type Dependent, declareName, type FunctionEntry, type Names, startNames, type Value } from "./names.ts";
 import { readValue } from "./read-value.ts";
 import { parseModule } from "./reader/parse.ts";
 import { type Diagnostic, type Reporter, startReport } from "./report.ts";
@@ -69,7 +69,7 @@ function checkParsed(tree: Module, name: string, imports: Imports, isDependent: 
   builtInFunctions();
   const module = withinBudget(
     () => checkTree(tree, report, imports, isDependent),
-    isDependent ? dependentBudget : plainBudget,
+    budgetOf(checkerRules(), isDependent),
   );
   if (module === null)
     report.error("too-long", path.span, "this module takes too long to check", {
@@ -92,12 +92,13 @@ function checkTree(tree: Module, report: Reporter, findModule: Imports, isDepend
   const entries: FunctionEntry[] = [];
   const bodies: CoreFunction[] = [];
   const callees = calleesIn(owner, entries, bodies, imported);
-  const names = startNames(owner, builtInFunctions(), isDependent ? { read: readValue, callees, variables: 0 } : null);
+  const names = startNames(owner, builtInFunctions(), isDependent ? startDependent(callees) : null);
   const places = { types: new Map(), values: new Map(), tables: new Map(), events: new Map(), migrations: new Map() };
   for (const use of tree.uses) {
     const module = importModule(names, report, places, use, findModule);
     if (module !== null) imported.push(module);
   }
+  const depths = shareDepths(names, imported);
   const functionNodes = pick(tree, "function");
   const nameFunctions = (quiet: Reporter): void => nameAhead(names, quiet, functionNodes, entries);
   const types = declareTypes(names, report, places, pick(tree, "data"), nameFunctions);
@@ -151,7 +152,7 @@ function checkTree(tree: Module, report: Reporter, findModule: Imports, isDepend
   const authority: Term | null = tree.authority === null ? null : checkAuthority(names, report, tree.authority);
   const imports = imported.map((m) => m.hash);
   const core: CoreModule = { owner, imports, authority, types, tables, events, functions, commands };
-  const rest = { tests, laws, migrations, used: imported, isDependent, rules: checkerRules() };
+  const rest = { tests, laws, migrations, used: imported, isDependent, depths, rules: checkerRules() };
   if (report.found.length > 0) return { ...unnamed, ...rest, path: owner.path, core, effects };
   return seal(core, entries, rest);
 }
@@ -168,6 +169,17 @@ function nameAhead(
     if (names.values.get(entry.name) === entries[index]) names.values.set(entry.name, entry);
     entries[index] = entry;
   }
+}
+
+function startDependent(callees: Dependent["callees"]): Dependent {
+  return { read: readValue, callees, variables: 0, depths: new WeakMap(), usedDepths: new Set() };
+}
+
+/** Rules 2 count no steps for a depth that the check of a used module has computed. Returns what this module's users know. */
+function shareDepths({ dependent }: Names, imported: readonly CheckedModule[]): CheckedModule["depths"] {
+  if (dependent === null || checkerRules() >= 3) return [];
+  for (const { depths } of imported) for (const one of depths) dependent.usedDepths.add(one);
+  return [dependent.depths, ...dependent.usedDepths];
 }
 
 function readEntry(
@@ -192,7 +204,7 @@ const unnamed = {
 function seal(
   core: CoreModule,
   entries: readonly FunctionEntry[],
-  rest: Pick<CheckedModule, "tests" | "laws" | "migrations" | "used" | "isDependent" | "rules">,
+  rest: Pick<CheckedModule, "tests" | "laws" | "migrations" | "used" | "isDependent" | "depths" | "rules">,
 ): CheckedModule {
   const bytes = encodeModule(core, rest.migrations);
   const hash = bytesToHex(sha256(bytes));

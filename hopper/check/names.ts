@@ -1,8 +1,8 @@
 /** The meaning of names in a module: its declarations, its imports, and built-in functions. */
-import { step } from "../core/budget.ts";
+import { extraStep, step } from "../core/budget.ts";
 import type { Event, Form, Signature, Table } from "../core/module.ts";
 import type { Ref, Span } from "../core/term.ts";
-import { builtInTypes, type Constructor, type DataType, type Owner } from "../core/type.ts";
+import { builtInTypes, type Constructor, type DataType, type Owner, type Type } from "../core/type.ts";
 import type { Callees } from "../core/value.ts";
 import type { Expr, Name } from "../syntax/tree.ts";
 import type { CheckedModule } from "./checked-module.ts";
@@ -27,6 +27,10 @@ export type Dependent = {
   readonly callees: Callees;
   /** The number of variables so far. */
   variables: number;
+  /** The depths of values that this check has computed. A known depth saves steps, so no other check may add to it. */
+  readonly depths: WeakMap<Type, number>;
+  /** Under rules 2, those of the modules that it uses, directly or not. */
+  readonly usedDepths: Set<WeakMap<Type, number>>;
 };
 
 export type Names = {
@@ -109,6 +113,7 @@ export function nearest(name: string, known: Iterable<string>): string | null {
   let best: string | null = null;
   let least = Math.min(3, Math.ceil(name.length / 2));
   for (const other of known) {
+    extraStep(1);
     if (Math.abs(other.length - name.length) >= least) continue;
     const distance = editDistance(name, other);
     if (distance < least) [best, least] = [other, distance];
@@ -120,6 +125,7 @@ function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 1; i <= a.length; i++) {
     step();
+    extraStep(Math.ceil(b.length / 2));
     const next = [i];
     for (let j = 1; j <= b.length; j++) {
       const swap = (row[j - 1] ?? 0) + (a.charAt(i - 1) === b.charAt(j - 1) ? 0 : 1);

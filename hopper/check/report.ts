@@ -1,4 +1,5 @@
 /** Collects the errors of a module, so that one run reports several. */
+import { extraStep } from "../core/budget.ts";
 import type { Span } from "../core/term.ts";
 import { isOpen, type Type } from "../core/type.ts";
 
@@ -27,6 +28,9 @@ export type Reporter = {
   readonly settle: () => void;
 };
 
+/** A module may have far more errors than letters. This leaves room for some ten thousand. */
+const errorSteps = 200;
+
 export function startReport(): Reporter {
   const found: Diagnostic[] = [];
   const waiting: (() => void)[] = [];
@@ -34,6 +38,7 @@ export function startReport(): Reporter {
     found,
     error: (code, span, message, details = {}) => {
       found.push({ code, message, span, related: [], ...details });
+      extraStep(errorSteps + message.length);
     },
     whenKnown: (type, check) => {
       if (isOpen(type)) waiting.push(check);

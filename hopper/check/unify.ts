@@ -1,5 +1,5 @@
 /** First-order unification of types, which finds the type arguments of calls. */
-import { boundDepth } from "../core/budget.ts";
+import { boundDepth, boundWalk } from "../core/budget.ts";
 import { formOf, sameValue } from "../core/facts.ts";
 import { type Facts, isRecord, isSameForm, noFacts } from "../core/normal.ts";
 import { authData, type Hole, isOpen, partsOf, resolve, sameData, type Type } from "../core/type.ts";
@@ -9,7 +9,8 @@ import { isValue, partOf, type Value } from "../core/value.ts";
 export type Known = { readonly facts: Facts; readonly later: ((a: Type, b: Type) => void) | null };
 
 /** Makes two types equal by solving holes; false if that is impossible. Holes solved before a failure stay solved. */
-export function unify(a: Type, b: Type, known: Known | null = null): boolean {
+export function unify(a: Type, b: Type, known: Known | null = null, depth = 0): boolean {
+  boundWalk(depth);
   const x = resolve(a);
   const y = resolve(b);
   if (x === y || x.kind === "wrong" || y.kind === "wrong") return true;
@@ -24,7 +25,7 @@ export function unify(a: Type, b: Type, known: Known | null = null): boolean {
     return false;
   const xs = partsOf(x);
   const ys = partsOf(y);
-  return xs.length === ys.length && xs.every((part, i) => unify(part, ys[i] ?? part, known));
+  return xs.length === ys.length && xs.every((part, i) => unify(part, ys[i] ?? part, known, depth + 1));
 }
 
 function unifyValues(x: Type, y: Type, known: Known): boolean {

@@ -1,7 +1,7 @@
 /** Checks whether one version of a module may replace another, without breaking stored state or callers. */
 
-import { dependentBudget, withinBudget } from "../core/budget.ts";
-import { underRules } from "../core/checker-rules.ts";
+import { budgetOf, withinBudget } from "../core/budget.ts";
+import { checkerRules, underRules } from "../core/checker-rules.ts";
 import { sameValue } from "../core/facts.ts";
 import type { CoreModule, Named, Table } from "../core/module.ts";
 import { noFacts } from "../core/normal.ts";
@@ -19,10 +19,10 @@ import type { Diagnostic } from "./report.ts";
  */
 export function checkUpgrade(old: CheckedModule, next: CheckedModule): readonly Diagnostic[] {
   const compare = (): readonly Diagnostic[] => underRules(next.rules, () => compareVersions(old, next));
-  if (!old.isDependent && !next.isDependent) return compare();
+  if (next.rules < 3 && !old.isDependent && !next.isDependent) return compare();
   const message = "comparing its types with those of the version before takes too long";
   // Types that name values may compute them.
-  return withinBudget(compare, dependentBudget) ?? [{ ...tooLong, message }];
+  return withinBudget(compare, budgetOf(next.rules, true)) ?? [{ ...tooLong, message }];
 }
 
 const tooLong = { code: "too-long", span: { start: 0, end: 0 }, related: [] };
@@ -134,7 +134,9 @@ function sameAll(before: readonly Named[], after: readonly Named[], same: (a: Ty
 }
 
 /** A limit, so that the comparison fits into the stack of the thread that applies commands. Types nested more deeply count as changed. */
-const comparedDepthMax = 6000;
+function comparedDepthMax(): number {
+  return checkerRules() >= 3 ? 1000 : 6000;
+}
 
 /**
  * Compares types of two versions by structure: types of the module itself by their constructors, those of other modules by hash. `byName`
@@ -163,7 +165,7 @@ function comparer(old: CoreModule, next: CoreModule, byName: boolean): (a: Type,
   };
   let depth = 0;
   const same = (a: Type, b: Type): boolean => {
-    if (depth === comparedDepthMax) return false;
+    if (depth === comparedDepthMax()) return false;
     depth++;
     const isSame = sameForm(a, b);
     depth--;

@@ -25,18 +25,19 @@ export function valueIn(body: Body, term: Term, type: Type = unit, name: string 
   const { dependent } = body.names;
   if (dependent === null || resolve(type).kind === "wrong") return wrong;
   const value = termValue(term, body.values, dependent.callees);
-  return value !== null && depthOf(value) <= valueDepthMax ? value : unknownValue(dependent, name, type);
+  return value !== null && depthOf(dependent, value) <= valueDepthMax ? value : unknownValue(dependent, name, type);
 }
 
 /** A limit, since a let may nest the values of those before it. A value that is nested more deeply counts as unknown. */
 const valueDepthMax = 200;
-const depths = new WeakMap<Type, number>();
 
-function depthOf(value: Type): number {
+function depthOf(dependent: Dependent, value: Type): number {
+  const { depths, usedDepths } = dependent;
   const seen = resolve(value);
-  const known = depths.get(seen);
+  let known = depths.get(seen);
+  for (const used of usedDepths) known ??= used.get(seen);
   if (known !== undefined) return known;
-  const depth = partsOf(seen).reduce((most, part) => Math.max(most, depthOf(part) + 1), 0);
+  const depth = partsOf(seen).reduce((most, part) => Math.max(most, depthOf(dependent, part) + 1), 0);
   if (seen.kind !== "hole") depths.set(seen, depth);
   return depth;
 }

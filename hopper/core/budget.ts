@@ -4,40 +4,82 @@
  */
 export class OverBudget extends Error {}
 
-/** Steps are visits to types and patterns. Types are nested so deeply at most, since every walk over one is a recursion. */
-export type Budget = { readonly steps: number; readonly depth: number };
+export type Budget = {
+  /** Visits to types and patterns. */
+  readonly steps: number;
+  /** Letters of messages and bytes of encodings, which grow with the length of names. */
+  readonly letters: number;
+  /** How deep an inferred type may lie in others. */
+  readonly depth: number;
+  /** How deep any walk over a type may go, since each is a recursion. */
+  readonly walk: number;
+  /** True if `extraStep` counts, and if messages shorten long types. */
+  readonly isTight: boolean;
+};
 
 /**
- * Some 0.2 s. A module of 500 lines needs a few percent of it. All walks over types of this depth fit into the stack of the thread that
- * applies commands, which is 4 MiB, also before any code is optimised.
+ * Rules 1 and 2. A module of 500 lines needs a few percent of the steps. `letters` is about the length of the platform's longest string, and
+ * `walk` about what the stack of versions 0.1 and 0.2 held; such walks need the stack of pools/thread-memory.ts.
  */
-export const plainBudget: Budget = { steps: 5_000_000, depth: 8000 };
+const loose: Budget = { steps: 5_000_000, letters: 500_000_000, depth: 8000, walk: 16_000, isTight: false };
 
-/** Where types name values, steps take longer, and values are walked from within types. */
-export const dependentBudget: Budget = { steps: 3_000_000, depth: 1000 };
+/** From rules 3 on. All passes over a module take less than a second together, and fit into the stack of any thread. */
+const tight: Budget = { steps: 3_000_000, letters: 2_000_000, depth: 400, walk: 400, isTight: true };
 
-const unbounded: Budget = { steps: Number.POSITIVE_INFINITY, depth: Number.POSITIVE_INFINITY };
-let left = unbounded.steps;
-let { depth: depthMax } = unbounded;
+/** The budget of one pass over a module. Where types name values, steps take longer, and values are walked from within types. */
+export function budgetOf(rules: number, isDependent: boolean): Budget {
+  if (rules >= 3) return tight;
+  return isDependent ? { ...loose, steps: 3_000_000, depth: 1000 } : loose;
+}
+
+const endless = Number.POSITIVE_INFINITY;
+const unbounded: Budget = { steps: endless, letters: endless, depth: endless, walk: endless, isTight: false };
+let current = unbounded;
+const left = { steps: endless, letters: endless };
 
 export function step(count = 1): void {
-  left -= count;
-  if (left < 0) throw new OverBudget();
+  left.steps -= count;
+  if (left.steps < 0) throw new OverBudget();
+}
+
+/** Work that rules 1 and 2 do not count. */
+export function extraStep(count: number): void {
+  if (current.isTight) step(count);
+}
+
+export function countLetters(count: number): void {
+  left.letters -= count;
+  if (left.letters < 0) throw new OverBudget();
 }
 
 export function boundDepth(depth: number): void {
-  if (depth > depthMax) throw new OverBudget();
+  if (depth > current.depth) throw new OverBudget();
+}
+
+export function boundWalk(depth: number): void {
+  if (depth > current.walk) throw new OverBudget();
+}
+
+/** After about this many letters, a message leaves out the rest of a type. */
+export function typeLettersMax(): number {
+  return current.isTight ? 500 : endless;
 }
 
 /** The result of `run`, or null if it takes too much. Every node gets the same answer. */
-export function withinBudget<T>(run: () => T, budget: Budget = plainBudget): T | null {
-  ({ steps: left, depth: depthMax } = budget);
+export function withinBudget<T>(run: () => T, budget: Budget): T | null {
+  start(budget);
   try {
     return run();
   } catch (error) {
     if (error instanceof OverBudget) return null;
     throw error;
   } finally {
-    ({ steps: left, depth: depthMax } = unbounded);
+    start(unbounded);
   }
+}
+
+function start(budget: Budget): void {
+  current = budget;
+  left.steps = budget.steps;
+  left.letters = budget.letters;
 }

@@ -1,7 +1,7 @@
 /**
  * The canonical bytes of a module, from which its hash is computed. Every form has a number; those from 32 on are values in types.
  */
-import { step } from "./budget.ts";
+import { boundWalk, step } from "./budget.ts";
 import type { Plain } from "./cbor.ts";
 import { encodePlain } from "./cbor.ts";
 import type { CoreCommand, CoreFunction, CoreModule, Effects, Migration, Named } from "./module.ts";
@@ -58,7 +58,8 @@ const baseNumbers: Readonly<Record<BaseName, number>> = {
 /** The module that is being encoded, whose types have no hash yet; null if there is none. */
 type Self = Owner | null;
 
-function typeOf(self: Self, type: Type): Plain {
+function typeOf(self: Self, type: Type, depth = 0): Plain {
+  boundWalk(depth);
   // Encoding a type takes about as long as 40 visits.
   step(40);
   const seen = resolve(type);
@@ -66,11 +67,11 @@ function typeOf(self: Self, type: Type): Plain {
     case "base":
       return [0, baseNumbers[seen.name]];
     case "data":
-      return [1, dataRef(self, seen.data), typesOf(self, seen.args)];
+      return [1, dataRef(self, seen.data), typesOf(self, seen.args, depth + 1)];
     case "tuple":
-      return [2, typesOf(self, seen.items)];
+      return [2, typesOf(self, seen.items, depth + 1)];
     case "arrow":
-      return [3, typesOf(self, seen.params), typeOf(self, seen.result), seen.once];
+      return [3, typesOf(self, seen.params, depth + 1), typeOf(self, seen.result, depth + 1), seen.once];
     case "param":
       return [4, seen.index];
     case "wrong":
@@ -79,12 +80,20 @@ function typeOf(self: Self, type: Type): Plain {
     case "known":
       return [32, literalOf(seen.literal)];
     case "made":
-      return [33, typeof seen.by === "string" ? seen.by : constructorRef(self, seen.by), typesOf(self, seen.args)];
+      return [
+        33,
+        typeof seen.by === "string" ? seen.by : constructorRef(self, seen.by),
+        typesOf(self, seen.args, depth + 1),
+      ];
     case "part":
-      return [34, typeOf(self, seen.of), seen.index];
+      return [34, typeOf(self, seen.of, depth + 1), seen.index];
     case "result": {
       const { name, owner, index } = seen.of;
-      return [35, owner === null ? name : [owner === self ? null : owner.hash, index], typesOf(self, seen.args)];
+      return [
+        35,
+        owner === null ? name : [owner === self ? null : owner.hash, index],
+        typesOf(self, seen.args, depth + 1),
+      ];
     }
     case "variable":
       // Only in the types of function values and of commands' results, where nothing depends on which one it is.
@@ -96,8 +105,8 @@ function paramsOf(self: Self, params: readonly TypeParam[]): Plain {
   return params.map(({ bound, of }) => (of === undefined ? bound : [37, typeOf(self, of)]));
 }
 
-function typesOf(self: Self, types: readonly Type[]): Plain {
-  return types.map((type) => typeOf(self, type));
+function typesOf(self: Self, types: readonly Type[], depth = 0): Plain {
+  return types.map((type) => typeOf(self, type, depth));
 }
 
 function dataRef(self: Self, { owner, index, name }: DataType): Plain {

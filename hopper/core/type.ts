@@ -1,5 +1,5 @@
 /** The types of the core. The arguments of a type are types, and values that nothing holds at run time: `u` in `Coin(u)`. */
-import { step } from "./budget.ts";
+import { boundWalk, countLetters, extraStep, step, typeLettersMax } from "./budget.ts";
 import { anyKind, assetKind, dataKind, joinKinds, type Kind, localKind } from "./kind.ts";
 import { partOf, showValue, type Value } from "./value.ts";
 
@@ -87,7 +87,10 @@ export function isBaseName(name: string): name is BaseName {
 export function resolve(type: Type): Type {
   step();
   let seen = type;
-  while (seen.kind === "hole" && seen.solution !== null) seen = seen.solution;
+  while (seen.kind === "hole" && seen.solution !== null) {
+    extraStep(1);
+    seen = seen.solution;
+  }
   return seen;
 }
 
@@ -98,11 +101,12 @@ export function substitute(type: Type, args: readonly Type[]): Type {
 }
 
 /** Rebuilds a type. Where `change` returns null, it visits the parts. */
-export function mapType(type: Type, change: (type: Type) => Type | null): Type {
+export function mapType(type: Type, change: (type: Type) => Type | null, depth = 0): Type {
+  boundWalk(depth);
   const seen = resolve(type);
   const changed = change(seen);
   if (changed !== null) return changed;
-  const visit = (t: Type): Type => mapType(t, change);
+  const visit = (t: Type): Type => mapType(t, change, depth + 1);
   switch (seen.kind) {
     case "data":
       return seen.args.length === 0 ? seen : { ...seen, args: seen.args.map(visit) };
@@ -147,16 +151,24 @@ export function holdsAnywhere(type: Type, test: (type: Type) => boolean): boolea
 
 /** The kind of a type. An unsolved hole counts as Data. */
 export function kindOf(type: Type): Kind {
+  return kindAt(type, 0);
+}
+
+function kindAt(type: Type, depth: number): Kind {
+  boundWalk(depth);
   const seen = resolve(type);
   switch (seen.kind) {
     case "param":
       return seen.bound;
     case "tuple":
-      return seen.items.reduce<Kind>((k, item) => joinKinds(k, kindOf(item)), dataKind);
+      return seen.items.reduce<Kind>((k, item) => joinKinds(k, kindAt(item, depth + 1)), dataKind);
     case "arrow":
       return seen.once ? anyKind : dataKind;
     case "data":
-      return seen.args.reduce<Kind>((k, a, i) => (seen.data.carries[i] ? joinKinds(k, kindOf(a)) : k), seen.data.base);
+      return seen.args.reduce<Kind>(
+        (k, a, i) => (seen.data.carries[i] ? joinKinds(k, kindAt(a, depth + 1)) : k),
+        seen.data.base,
+      );
     default:
       return dataKind;
   }
@@ -167,6 +179,7 @@ export function settleKinds(types: readonly DataType[]): void {
   for (let changed = true; changed; ) {
     changed = false;
     for (const data of types) {
+      extraStep((data.params.length + 1) * data.constructors.length);
       const kind = (bound: (i: number) => Kind): Kind =>
         data.constructors
           .flatMap((c) => c.fields)
@@ -190,8 +203,13 @@ export function settleKinds(types: readonly DataType[]): void {
 }
 
 export function isOpen(type: Type): boolean {
+  return isOpenAt(type, 0);
+}
+
+function isOpenAt(type: Type, depth: number): boolean {
+  boundWalk(depth);
   const seen = resolve(type);
-  return seen.kind === "hole" || partsOf(seen).some(isOpen);
+  return seen.kind === "hole" || partsOf(seen).some((part) => isOpenAt(part, depth + 1));
 }
 
 export function sameData(a: DataType, b: DataType): boolean {
@@ -204,8 +222,25 @@ export function runTimeArgs({ params }: DataType, args: readonly Type[]): readon
   return params.map((param, i) => (param.of === undefined ? (args[i] ?? unit) : unit));
 }
 
+/** Parts that start after `typeLettersMax` letters are left out. */
 export function showType(type: Type): string {
-  const seen = resolve(type);
+  const most = typeLettersMax();
+  let letters = 0;
+  let depth = 0;
+  const show = (part: Type): string => {
+    boundWalk(depth++);
+    const before = letters;
+    const text = before > most ? "…" : showOutermost(resolve(part), show);
+    countLetters(before + text.length - letters);
+    letters = before + text.length;
+    depth--;
+    return text;
+  };
+  const text = show(type);
+  return text.length > most ? text.replace(/…(, …)+/g, "…") : text;
+}
+
+function showOutermost(seen: Type, show: (part: Type) => string): string {
   switch (seen.kind) {
     case "base":
     case "param":
@@ -215,13 +250,13 @@ export function showType(type: Type): string {
     case "wrong":
       return "?";
     case "tuple":
-      return `(${seen.items.map(showType).join(", ")})`;
+      return `(${seen.items.map(show).join(", ")})`;
     case "arrow":
-      return `(${seen.params.map(showType).join(", ")}) -> ${showType(seen.result)}${seen.once ? " once" : ""}`;
+      return `(${seen.params.map(show).join(", ")}) -> ${show(seen.result)}${seen.once ? " once" : ""}`;
     case "data":
-      return seen.args.length === 0 ? seen.data.name : `${seen.data.name}(${seen.args.map(showType).join(", ")})`;
+      return seen.args.length === 0 ? seen.data.name : `${seen.data.name}(${seen.args.map(show).join(", ")})`;
     default:
-      return showValue(seen, showType);
+      return showValue(seen, show);
   }
 }
 

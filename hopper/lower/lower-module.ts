@@ -1,6 +1,6 @@
 /** Translates a checked module into the IR, which the evaluators run. */
 import type { CheckedModule } from "../check/checked-module.ts";
-import { withinBudget } from "../core/budget.ts";
+import { budgetOf, withinBudget } from "../core/budget.ts";
 import type { Named } from "../core/module.ts";
 import type { Term } from "../core/term.ts";
 import { holdsAnywhere, type Type } from "../core/type.ts";
@@ -16,7 +16,7 @@ export function lowerModule(checked: CheckedModule, rules: Rules = rules1): IrMo
 
 /** The same for published modules; null if the types grow so large with their arguments that it takes too long. */
 export function lowerWithinBudget(checked: CheckedModule, rules: Rules = rules1): IrModule | null {
-  return withinBudget(() => lowerModule(checked, rules));
+  return withinBudget(() => lowerModule(checked, rules), budgetOf(rules.number, false));
 }
 
 export type LoweredStep =

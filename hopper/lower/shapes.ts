@@ -1,4 +1,6 @@
 /** Translates types into shapes, which describe stored and sent values: type parameters are filled in, and each named type occurs once. */
+import { sha256 } from "@noble/hashes/sha2.js";
+import { boundWalk, extraStep } from "../core/budget.ts";
 import { encodeType } from "../core/encode.ts";
 import { dataKind, mayCopy } from "../core/kind.ts";
 import {
@@ -27,25 +29,26 @@ export function startShapes(): Shapes {
 }
 
 /** Adds the type, which has to be storable, and all types that it needs to `shapes`. */
-export function shapeOf(shapes: Shapes, type: Type): Shape {
+export function shapeOf(shapes: Shapes, type: Type, depth = 0): Shape {
+  boundWalk(depth);
   const seen = resolve(type);
   switch (seen.kind) {
     case "base":
       return { of: seen.name };
     case "tuple":
-      return { of: "tuple", items: seen.items.map((item) => shapeOf(shapes, item)) };
+      return { of: "tuple", items: seen.items.map((item) => shapeOf(shapes, item, depth + 1)) };
     case "arrow":
       return {
         of: "function",
-        params: seen.params.map((param) => shapeOf(shapes, param)),
-        result: shapeOf(shapes, seen.result),
+        params: seen.params.map((param) => shapeOf(shapes, param, depth + 1)),
+        result: shapeOf(shapes, seen.result, depth + 1),
         once: seen.once,
       };
     case "data": {
       const [first, second] = seen.args;
-      if (seen.data === listData && first !== undefined) return { of: "list", item: shapeOf(shapes, first) };
+      if (seen.data === listData && first !== undefined) return { of: "list", item: shapeOf(shapes, first, depth + 1) };
       if (seen.data === mapData && first !== undefined && second !== undefined) {
-        return { of: "map", key: shapeOf(shapes, first), value: shapeOf(shapes, second) };
+        return { of: "map", key: shapeOf(shapes, first, depth + 1), value: shapeOf(shapes, second, depth + 1) };
       }
       return { of: "named", index: nameShape(shapes, seen.data, runTimeArgs(seen.data, seen.args)) };
     }
@@ -73,8 +76,14 @@ function isClosed(type: Type, whole: { left: number }): boolean {
   return partsOf(held).every((part) => isClosed(part, whole));
 }
 
+/** Longer types are named by their hash: V8 hashes very long strings by their length alone, and refuses still longer ones. */
+const keyBytesMax = 256;
+/** Steps for a constructor of a named shape. */
+const constructorSteps = 8;
+
 function nameShape(shapes: Shapes, data: DataType, args: readonly Type[]): number {
-  const key = encodeType({ kind: "data", data, args }).join();
+  const bytes = encodeType({ kind: "data", data, args });
+  const key = (bytes.length > keyBytesMax ? sha256(bytes) : bytes).join();
   const before = shapes.indices.get(key);
   if (before !== undefined) return before;
   const index = shapes.found.length;
@@ -91,6 +100,7 @@ function nameShape(shapes: Shapes, data: DataType, args: readonly Type[]): numbe
 }
 
 function fill(shapes: Shapes, { index, data, args }: Waiting): void {
+  extraStep(constructorSteps * data.constructors.length);
   const constructors = data.constructors.map((made) => ({
     name: made.name,
     fields: made.fields.map((f) => shapeOf(shapes, substitute(f.type, args))),

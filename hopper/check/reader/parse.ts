@@ -17,7 +17,7 @@ import {
 } from "./cursor.ts";
 import { readBody, readExpr } from "./expressions.ts";
 import { atEnd, declarationWords, readOrSkip, skipBlock } from "./recover.ts";
-import { readTokens } from "./tokens.ts";
+import { readTokens, refuseLongName } from "./tokens.ts";
 
 export function parseModule(source: string): { readonly tree: Module; readonly diagnostics: readonly Diagnostic[] } {
   const { tokens, wrong } = readTokens(source);
@@ -44,6 +44,7 @@ export function parseModule(source: string): { readonly tree: Module; readonly d
   const head = read(() => {
     expect(cursor, "module");
     const path = readPath(cursor);
+    if (path.name.includes("/")) cursor.found.push(...refuseLongName(path.name, path.span));
     return { path, authority: take(cursor, "upgrade") && expect(cursor, "by") ? readExpr(cursor) : null };
   });
   const uses: Use[] = [];

@@ -1,4 +1,5 @@
 /** Splits a text into tokens. Characters that start none are reported and left out. */
+import { checkerRules } from "../../core/checker-rules.ts";
 import type { Span } from "../../core/term.ts";
 import type { Diagnostic } from "../report.ts";
 import { adviceFor } from "./advice.ts";
@@ -32,6 +33,15 @@ const deceiving = /\r(?!\n)|[\x01-\x08\v\f\x0e-\x1f\x7f-\x9f\u2028-\u202e\u2066-
 
 const sourceUnitsMax = 1024 * 1024;
 const mistakesMax = 100;
+/** From rules 3 on, also for the path of a module. An outcome repeats names for each of its rows, and has to fit into a frame. */
+export const nameLettersMax = 128;
+
+/** No diagnostic unless the name is too long. */
+export function refuseLongName(name: string, span: Span): readonly Diagnostic[] {
+  if (name.length <= nameLettersMax || checkerRules() < 3) return [];
+  const message = `a name has at most ${nameLettersMax} letters, and this one has ${name.length}`;
+  return [{ code: "syntax", message, span, related: [] }];
+}
 
 /** Returns no tokens if the text is too long or not well formed. */
 export function readTokens(source: string): {
@@ -79,6 +89,7 @@ export function readTokens(source: string): {
       if (lastEnd >= 0) lineStart = span.start + lastEnd + 1;
       continue;
     }
+    if (kind === "word") wrong.push(...refuseLongName(text, span));
     tokens.push({ kind, text, span, starts, column: span.start - lineStart });
     starts = false;
   }
