@@ -1,7 +1,9 @@
 /** Runs transfers of std/coin or std/money between random accounts, diffs as canonical bytes included, on the contract machine of any checkout. */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import type { Rules } from "../hopper/ir/rules.ts";
 import type { Evaluator, Machine } from "../hopper/run/machine.ts";
 import type { Value } from "../hopper/run/value.ts";
 import type { Session } from "./session.ts";
@@ -39,10 +41,11 @@ export async function transfersOf(
   accounts: number,
   { random, signal }: Pick<Session, "random" | "signal">,
   path: CoinModule = "std/coin",
+  rules?: Rules,
 ): Promise<Block> {
   const parts = await partsOf(checkout);
   const { createMachine, sha256 } = parts;
-  const machine = createMachine({ sha256, evaluator });
+  const machine = createMachine({ sha256, evaluator, ...(rules === undefined ? {} : { rules }) });
   machines++;
   installCoin(checkout, parts, machine, path);
   const issuer: Value = [0, keyOf(accounts)];
@@ -83,9 +86,11 @@ function installCoin(
   path: CoinModule,
 ): void {
   const source = readFileSync(join(checkout, "hopper", `${path}.hop`), "utf8");
-  const checked = checkModule(source, path, () => undefined, path === "std/money" ? 2 : 1);
+  // Machines of version 0.1 have no rules.
+  const rules = Math.max(machine.rules?.number ?? 1, path === "std/money" ? 2 : 1);
+  const checked = checkModule(source, path, () => undefined, rules);
   if (!checked.ok) throw new Error(`${path} does not check`);
-  install(machine, lowerModule(checked.module), []);
+  install(machine, lowerModule(checked.module, machine.rules), []);
 }
 
 /** Number of machines made in this process. */

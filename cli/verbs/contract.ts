@@ -1,4 +1,5 @@
 /** `juno contract`: publishes modules of Hopper to the cluster, and calls their commands. */
+
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { readSource, sourceFinder } from "../../client/find-source.ts";
 import { readIdentity, type WhichClient } from "../../client/open-client.ts";
@@ -7,6 +8,7 @@ import { readExpectation } from "../../client/read-expectation.ts";
 import { commandLine, juno } from "../../cluster/juno-command.ts";
 import type { Data } from "../../hopper/run/value.ts";
 import { createLibrary, loadModule, pathOf, type Source } from "../../hopper/tools/load-modules.ts";
+import { neededRules } from "../../hopper/tools/needed-rules.ts";
 import { runLine } from "../../hopper/tools/run-line.ts";
 import { emptySource, startSession } from "../../hopper/tools/session.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
@@ -67,16 +69,18 @@ export async function contractPublish(this: Context, flags: SendFlags, ...files:
     payloads.push(encodeContractCommand({ kind: "publish", path, source: source.value.text }));
   }
   await sendPayloads(this, flags, payloads);
-  if (this.process.exitCode === exitCodes.failed && needsNewRules(sources))
-    this.process.stderr.write(`types that name values need rules 2. See: ${commandLine("rules")}\n`);
+  const rules = this.process.exitCode === exitCodes.failed ? rulesFor(sources) : 1;
+  const subject = rules === 2 ? "types that name values" : "these sources";
+  if (rules > 1) this.process.stderr.write(`${subject} need rules ${rules}. See: ${commandLine("rules")}\n`);
 }
 
-function needsNewRules(sources: readonly Source[]): boolean {
+function rulesFor(sources: readonly Source[]): number {
   const library = createLibrary(sourceFinder(sources));
-  return sources.some((source) => {
+  const needed = sources.map((source) => {
     const loaded = loadModule(library, source);
-    return loaded.ok && loaded.module.module.isDependent;
+    return loaded.ok ? neededRules(loaded.module) : 1;
   });
+  return Math.max(1, ...needed);
 }
 
 export async function contractCall(this: Context, flags: CallFlags, file: string, call: string): Promise<void> {

@@ -1,5 +1,7 @@
 /** `juno hopper check`: checks the syntax and types of modules, and the rules for assets. */
+
 import type { BrokenModule } from "../../hopper/tools/load-modules.ts";
+import { neededRules } from "../../hopper/tools/needed-rules.ts";
 import { linesOf, positionAt } from "../../hopper/tools/places.ts";
 import type { Context } from "../context.ts";
 import { loadFiles } from "../hopper/load-file.ts";
@@ -34,10 +36,10 @@ export function hopperCheck(this: Context, { output }: HopperCheckFlags, ...file
   const broken: BrokenModule[] = [];
   const loaded = output === "table" ? loadFiles(this, files) : loadFiles(this, files, (one) => broken.push(one));
   const items: readonly Item[] = [
-    ...loaded.map(
-      ({ module: { file, module } }) =>
-        ({ file, ok: true, path: module.path, hash: module.hash, rules: module.isDependent ? 2 : 1 }) as const,
-    ),
+    ...loaded.map(({ module: one }) => {
+      const { path, hash } = one.module;
+      return { file: one.file, ok: true, path, hash, rules: neededRules(one) } as const;
+    }),
     ...broken.map((one) => ({ file: one.file, ok: false, mistakes: mistakesOf(one) }) as const),
   ];
   const shown = (one: Extract<Item, { ok: true }>): string =>

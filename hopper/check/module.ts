@@ -87,7 +87,7 @@ function pick<K extends Declaration["kind"]>(tree: Module, kind: K): readonly Ex
 }
 
 function checkTree(tree: Module, report: Reporter, findModule: Imports, isDependent: boolean): CheckedModule {
-  const owner: Owner = { path: tree.path.name, hash: null };
+  const owner: Owner = { path: tree.path.name, hash: null, isLoose: checkerRules() < 3 };
   const imported: CheckedModule[] = [];
   const entries: FunctionEntry[] = [];
   const bodies: CoreFunction[] = [];

@@ -30,7 +30,12 @@ export type Hole = {
 };
 
 /** The module that declares something. `hash` is null until that module is checked, and "" for built-in types. */
-export type Owner = { readonly path: string; hash: string | null };
+export type Owner = {
+  readonly path: string;
+  hash: string | null;
+  /** True if the module was checked under rules 1 or 2, which let some values of the wrong type into types. */
+  readonly isLoose?: boolean;
+};
 
 export type DataType = {
   readonly name: string;

@@ -4,7 +4,9 @@
  *
  * A function has numbered slots: captured values first, then parameters, then what `let`, `match` and `for` bind.
  */
+
 import type { Value } from "../run/value.ts";
+import type { FunctionGuard, RowGuard } from "./guards.ts";
 
 /** A range in the source, which faults report to people. */
 export type Place = { readonly start: number; readonly end: number };
@@ -33,8 +35,8 @@ export type Code =
   | { readonly op: "call"; readonly to: Ref; readonly args: readonly Code[]; readonly place: Place }
   | { readonly op: "apply"; readonly to: Code; readonly args: readonly Code[]; readonly place: Place }
   | { readonly op: "closure"; readonly of: Ref; readonly captures: readonly Code[] }
-  /** Tuples have tag 0, and so has the only constructor of a record. */
-  | { readonly op: "construct"; readonly tag: number; readonly fields: readonly Code[] }
+  /** Tuples have tag 0, and so has the only constructor of a record. `labels` is set for a tracked asset (run/assets.ts). */
+  | { readonly op: "construct"; readonly tag: number; readonly fields: readonly Code[]; readonly labels?: number }
   | { readonly op: "list"; readonly items: readonly Code[] }
   /** The value is a tuple, or its type has one constructor. */
   | { readonly op: "field"; readonly of: Code; readonly index: number }
@@ -67,13 +69,19 @@ export type Code =
       readonly place: Place;
     };
 
-export type Case = { readonly patterns: readonly Pattern[]; readonly body: Code };
+/** `usesUp`: the patterns take tracked assets apart. */
+export type Case = { readonly patterns: readonly Pattern[]; readonly body: Code; readonly usesUp?: boolean };
 
 export type Pattern =
   | { readonly test: "any" }
   | { readonly test: "bind"; readonly slot: number }
   | { readonly test: "const"; readonly value: Value }
-  | { readonly test: "construct"; readonly tag: number; readonly fields: readonly Pattern[] }
+  | {
+      readonly test: "construct";
+      readonly tag: number;
+      readonly fields: readonly Pattern[];
+      readonly isAsset?: boolean;
+    }
   /** `rest` is null if the list ends after the items. */
   | { readonly test: "list"; readonly items: readonly Pattern[]; readonly rest: Pattern | null };
 
@@ -87,6 +95,7 @@ export type IrFunction = {
   readonly body: Code;
   /** The stored form of function values; null if they cannot be stored. */
   readonly stored: StoredFunction | null;
+  readonly guard?: FunctionGuard | undefined;
 };
 
 /** The shapes of the captured values, and that of the function itself. */
@@ -128,6 +137,8 @@ export type IrTable = {
   readonly key: Shape;
   readonly value: Shape;
   readonly withFunctions: boolean;
+  /** Set if the rows may hold tracked assets. */
+  readonly guard?: RowGuard | undefined;
 };
 export type IrEvent = {
   readonly name: string;
@@ -161,7 +172,12 @@ export type IrModule = {
   /** The function without parameters that returns the principal who may upgrade the module; null for nobody. */
   readonly authority: number | null;
   /** By table: the function from a row's old value to its new one. */
-  readonly migrations: readonly { readonly table: number; readonly from: Shape; readonly function: number }[];
+  readonly migrations: readonly {
+    readonly table: number;
+    readonly from: Shape;
+    readonly guard?: RowGuard | undefined;
+    readonly function: number;
+  }[];
 };
 
 /** The name of a built-in function. Its arity, cost and meaning are in hopper/run/primitives. */

@@ -3,7 +3,9 @@
  * results. Costs are data here; other differences are written where they matter, as `if (rules.number >= 2)`.
  * Shapes, tables and the numbers of functions are the same under all rules, since stored rows refer to them.
  */
+
 import { type Bounds, type CostTable, costTable, limits, looseBounds, tightBounds } from "./cost-table.ts";
+import { guardCosts } from "./guards.ts";
 
 export type Rules = { readonly number: number; readonly costs: CostTable; readonly bounds: Bounds };
 
@@ -31,7 +33,7 @@ export function rulesOf(number: number): Rules {
 
 /** The costs and the limits, one on each line, in ASCII. From rules 2 on, the first line is the number of the rules. */
 export function costTableText({ number, costs, bounds }: Rules = rules1): string {
-  const tables = number >= 3 ? [costs, limits, bounds] : [costs, limits];
+  const tables = number >= 3 ? [costs, limits, bounds, guardCosts] : [costs, limits];
   const lines = tables.flatMap((table) => Object.entries(table)).map(([name, value]) => `${name} ${value}\n`);
   return `${number === 1 ? "" : `rules ${number}\n`}${lines.join("")}`;
 }

@@ -1,11 +1,14 @@
 /** Translates a checked module into the IR, which the evaluators run. */
+
 import type { CheckedModule } from "../check/checked-module.ts";
 import { budgetOf, withinBudget } from "../core/budget.ts";
 import type { Named } from "../core/module.ts";
 import type { Term } from "../core/term.ts";
 import { holdsAnywhere, type Type } from "../core/type.ts";
+import type { RowGuard } from "../ir/guards.ts";
 import type { IrFunction, IrModule, Ref, Shape } from "../ir/ir.ts";
 import { type Rules, rules1 } from "../ir/rules.ts";
+import { completeGuards, type Declarations, functionGuard, guardOf } from "./lower-guards.ts";
 import { addFunction, type Lowered, lowerBody } from "./lower-term.ts";
 import { type Shapes, shapeOf, startShapes, storedFunction } from "./shapes.ts";
 
@@ -51,8 +54,8 @@ export type LoweredTests = {
   }[];
 };
 
-export function lowerTests(checked: CheckedModule): LoweredTests {
-  const { module, lowered } = lowerWith(checked, rules1);
+export function lowerTests(checked: CheckedModule, rules: Rules = rules1): LoweredTests {
+  const { module, lowered } = lowerWith(checked, rules);
   const closed = (name: string, term: Term): number => addFunction(lowered, lowerBody(lowered, name, term, 0));
   const tests = checked.tests.map(({ name, steps }) => ({
     name,
@@ -78,7 +81,8 @@ export function lowerTests(checked: CheckedModule): LoweredTests {
     params: shaped(lowered.shapes, law.params),
     function: addFunction(lowered, lowerBody(lowered, law.name, law.body, law.params.length)),
   }));
-  return { module: { ...module, functions: whole(lowered), shapes: lowered.shapes.found }, tests, laws };
+  const functions = [...module.functions, ...whole(lowered).slice(module.functions.length)];
+  return { module: { ...module, functions, shapes: lowered.shapes.found }, tests, laws };
 }
 
 function lowerWith(
@@ -87,7 +91,13 @@ function lowerWith(
 ): { readonly module: IrModule; readonly lowered: Lowered } {
   const { core } = checked;
   const shapes = startShapes();
-  const lowered: Lowered = { functions: core.functions.map(() => null), shapes, costs };
+  const lowered: Lowered = {
+    functions: core.functions.map(() => null),
+    shapes,
+    costs,
+    owner: core.owner,
+    isGuarded: number >= 3,
+  };
   for (const [i, f] of core.functions.entries()) {
     const params = f.signature.params.map(({ type }) => type);
     const stored =
@@ -135,7 +145,24 @@ function lowerWith(
     authority,
     migrations,
   };
-  return { module, lowered };
+  return { module: lowered.isGuarded ? withGuards(checked, module) : module, lowered };
+}
+
+function withGuards({ core, migrations, rules }: CheckedModule, module: IrModule): IrModule {
+  const declarations: Declarations = new Map();
+  const rowGuard = (table: number, type: Type | undefined): RowGuard | undefined => {
+    const value = type === undefined ? null : guardOf(declarations, core.owner, type);
+    const columns = core.tables[table]?.keyNames.length ?? 1;
+    return value === null ? undefined : { columns, value, isReliable: rules >= 3 };
+  };
+  const guards = core.functions.map(({ signature }) => functionGuard(declarations, core.owner, signature));
+  const guarded = {
+    functions: module.functions.map((one, i) => ({ ...one, guard: guards[i] })),
+    tables: module.tables.map((one, i) => ({ ...one, guard: rowGuard(i, core.tables[i]?.value) })),
+    migrations: module.migrations.map((one, i) => ({ ...one, guard: rowGuard(one.table, migrations[i]?.from) })),
+  };
+  completeGuards(declarations);
+  return { ...module, ...guarded };
 }
 
 function hasFunctions(type: Type): boolean {

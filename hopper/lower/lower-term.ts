@@ -2,9 +2,10 @@
  * Translates core terms into IR. Straight-line code starts with one charge for all its simple steps, including those after an inner branch.
  * Costs that depend on the size of values are charged where they occur.
  */
+import { step } from "../core/budget.ts";
 import { childrenOf } from "../core/children.ts";
 import type { Pattern as CorePattern, Literal, Term } from "../core/term.ts";
-import { wrong } from "../core/type.ts";
+import { authData, type Owner, wrong } from "../core/type.ts";
 import type { CostTable } from "../ir/cost-table.ts";
 import type { Code, IrFunction, Pattern, Ref, StoredFunction } from "../ir/ir.ts";
 import { textOfBytes } from "../run/canonical.ts";
@@ -18,6 +19,9 @@ export type Lowered = {
   readonly shapes: Shapes;
   /** The costs that the functions charge. */
   readonly costs: CostTable;
+  readonly owner: Owner;
+  /** True if assets are tracked while commands run (run/assets.ts). */
+  readonly isGuarded: boolean;
 };
 
 type Frame = {
@@ -95,8 +99,7 @@ function code(frame: Frame, term: Term): Code {
     case "lambda":
       return lambda(frame, term);
     case "construct":
-      spend(costs.construct + costs.constructField * term.args.length);
-      return { op: "construct", tag: term.constructor.index, fields: all(term.args) };
+      return construct(frame, term, all(term.args));
     case "tuple":
       spend(costs.construct + costs.constructField * term.items.length);
       return { op: "construct", tag: 0, fields: all(term.items) };
@@ -139,14 +142,42 @@ function code(frame: Frame, term: Term): Code {
   }
 }
 
+/** The price of a constructor includes this many labels. */
+const labelsOfConstruct = 4;
+
+function construct(frame: Frame, term: Extract<Term, { kind: "construct" }>, fields: readonly Code[]): Code {
+  const { costs, isGuarded, owner } = frame.lowered;
+  const { index: tag, data } = term.constructor;
+  frame.gas += costs.construct + costs.constructField * fields.length;
+  if (!isGuarded) return { op: "construct", tag, fields };
+  const [first] = term.args;
+  const isSelfAuth = first?.kind === "primitive" && first.name === "selfAuth";
+  const isForged = data === authData ? !isSelfAuth : data.isAsset && data.owner !== owner;
+  if (isForged) return { op: "primitive", name: "forged", args: [], place: { start: 0, end: 0 } };
+  if (!data.isAsset) return { op: "construct", tag, fields };
+  const labels = data.params.length;
+  step(labels);
+  frame.gas += costs.constructField * Math.max(0, labels - labelsOfConstruct);
+  return { op: "construct", tag, fields, labels };
+}
+
+function takesAssetApart(one: Pattern | null): boolean {
+  if (one?.test === "construct") return one.isAsset === true || one.fields.some(takesAssetApart);
+  return one?.test === "list" && [...one.items, one.rest].some(takesAssetApart);
+}
+
 function match(frame: Frame, term: Extract<Term, { kind: "match" }>): Code {
   const { costs } = frame.lowered;
   const looks = term.cases.reduce((sum, c) => sum + looksOf(c.patterns), 0);
   frame.gas += costs.branch + costs.pattern * Math.max(0, looks - looksOfBranch);
+  if (frame.lowered.isGuarded) {
+    const skipped = term.cases.reduce((sum, c) => sum + looksOf(c.patterns, true), 0) - looks;
+    frame.gas += costs.pattern * Math.max(0, skipped - skipsOfBranch);
+  }
   const on = term.on.map((t) => code(frame, t));
   const cases = term.cases.map((c) => {
     const patterns = c.patterns.map((p) => pattern(frame, p));
-    return { patterns, body: block(frame, c.body) };
+    return { patterns, body: block(frame, c.body), usesUp: patterns.some(takesAssetApart) };
   });
   return { op: "match", on, cases };
 }
@@ -194,15 +225,17 @@ function collect(term: Term, level: number, free: Set<number>): void {
 
 /** The price of a branch includes this many tests and bindings. */
 const looksOfBranch = 8;
+/** From rules 3 on, it includes only this many skipped fields: the search for assets visits them too. */
+const skipsOfBranch = 32;
 
 /** The number of tests and bindings. Cases before the matching one count too. */
-function looksOf(patterns: readonly CorePattern[]): number {
+function looksOf(patterns: readonly CorePattern[], withSkipped = false): number {
   let looks = 0;
   for (const p of patterns) {
-    if (p.kind !== "any") looks++;
-    if (p.kind === "construct") looks += looksOf(p.fields);
-    else if (p.kind === "tuple") looks += looksOf(p.items);
-    else if (p.kind === "list") looks += looksOf(p.items) + looksOf(p.rest === null ? [] : [p.rest]);
+    if (withSkipped || p.kind !== "any") looks++;
+    if (p.kind === "construct") looks += looksOf(p.fields, withSkipped);
+    else if (p.kind === "tuple") looks += looksOf(p.items, withSkipped);
+    else if (p.kind === "list") looks += looksOf(p.rest === null ? p.items : [...p.items, p.rest], withSkipped);
   }
   return looks;
 }
@@ -215,8 +248,10 @@ function pattern(frame: Frame, p: CorePattern): Pattern {
       return { test: "bind", slot: slotOf(frame, p.level) };
     case "literal":
       return { test: "const", value: constantOf(p.literal) };
-    case "construct":
-      return { test: "construct", tag: p.constructor.index, fields: p.fields.map((f) => pattern(frame, f)) };
+    case "construct": {
+      const isAsset = frame.lowered.isGuarded && p.constructor.data.isAsset;
+      return { test: "construct", tag: p.constructor.index, fields: p.fields.map((f) => pattern(frame, f)), isAsset };
+    }
     case "tuple":
       return { test: "construct", tag: 0, fields: p.items.map((i) => pattern(frame, i)) };
     case "list": {
@@ -226,7 +261,7 @@ function pattern(frame: Frame, p: CorePattern): Pattern {
   }
 }
 
-function constantOf(literal: Literal): Value {
+export function constantOf(literal: Literal): Value {
   if (literal.type === "Rat") return { n: canonical(literal.numerator), d: canonical(literal.denominator) };
   if (typeof literal.value === "bigint") return canonical(literal.value);
   if (typeof literal.value !== "object") return literal.value;

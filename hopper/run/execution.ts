@@ -3,6 +3,7 @@
 import { type CostTable, limits } from "../ir/cost-table.ts";
 import type { IrModule } from "../ir/ir.ts";
 import type { Rules } from "../ir/rules.ts";
+import { Assets } from "./assets.ts";
 import { encodePrincipal } from "./canonical.ts";
 import { weight } from "./compare.ts";
 import { fault } from "./fault.ts";
@@ -18,13 +19,20 @@ export type Linked = {
   ir: IrModule;
   /** All versions of a module share their lineage, and its tables. */
   readonly lineage: string;
-  readonly tables: readonly Seen[];
+  readonly tables: readonly LinkedTable[];
   /** By event: computes the weight of all its fields together. */
   readonly eventWeighers: readonly ((fields: readonly Value[]) => number)[];
   /** The module itself and all that it imports, by hash in hex. */
   readonly modules: ReadonlyMap<string, Linked>;
   /** The functions of the fast evaluator; empty with the reference evaluator. */
   compiled: readonly Compiled[];
+};
+
+export type LinkedTable = Seen & {
+  /** The earlier version that declared the table or last migrated it. Guards read rows by that version's type. */
+  readonly founder?: Linked | undefined;
+  /** The same for the rows that this version migrates. */
+  readonly migratedFrom?: Linked | undefined;
 };
 
 /** Runs on captured values and arguments. */
@@ -76,6 +84,7 @@ export class Execution {
   /** False for a query, where writing faults. */
   mayWrite: boolean;
   readonly journal: Journal;
+  readonly assets: Assets = new Assets(this);
   events: Emitted[] = noEvents;
   promises: Promised[] = nonePromised;
   /** How often each row is charged for comparing it with all `moves`. */
@@ -104,6 +113,7 @@ export class Execution {
     this.promises = nonePromised;
     this.promised = 0;
     this.gasLeft = Math.min(circumstances.gasLimit, limits.gas);
+    this.assets.restart();
     this.depth = 0;
     this.nesting = 0;
     this.#first = undefined;

@@ -14,6 +14,7 @@ export const faultNumbers = {
   Expired: 11,
   BadArgument: 12,
   Negative: 13,
+  Unsafe: 14,
 } as const;
 
 export type FaultKind = keyof typeof faultNumbers;

@@ -7,16 +7,18 @@
  *   t0 t1 ...    temporaries                      p           the place that a fault reports; 0 for the caller's
  *   r0 r1 ...    rows                             q0 q1 ...   their keys
  */
+
 import type { CostTable } from "../ir/cost-table.ts";
 import type { Code, IrFunction, Pattern, Place } from "../ir/ir.ts";
 import { weight } from "./compare.ts";
 import type { Linked } from "./execution.ts";
+import { guardEntry, heldAsset, useUpMatched } from "./generate-guards.ts";
+import { putRowText, readRowText } from "./generate-rows.ts";
 import {
   aside,
   type Body,
   constant,
   doneAt,
-  foundRow,
   type Module,
   newText,
   placeNext,
@@ -73,7 +75,7 @@ function functionText(module: Module, of: IrFunction, index: number, withCalled:
   const { lines } = text;
   const within = withCalled ? [index] : [];
   const body: Body = { module, text, lines, of, index, names: [], firstSlot: 0, called: 0, within };
-  if (nesting <= depthMax) store(body, of.body, toCaller);
+  if (nesting <= depthMax) store({ ...body, guardResult: guardEntry(body) }, of.body, toCaller);
   const { slots, most, rowsMost, argumentsMost } = text;
   if (nesting > depthMax || slots + most + 2 * rowsMost + argumentsMost > variablesMax) {
     if (withCalled) return functionText(module, of, index, false);
@@ -130,8 +132,10 @@ function store(body: Body, code: Code, target: Target): void {
   text.used = used;
 }
 
-function giveBack({ of, lines }: Body, value: string): void {
-  lines.push(`{ const value = ${value}; x.leave(${nestingOf(of)}); return value; }`);
+function giveBack({ of, lines, guardResult }: Body, value: string): void {
+  lines.push(`{ const value = ${value};`);
+  guardResult?.("value");
+  lines.push(`x.leave(${nestingOf(of)}); return value; }`);
 }
 
 type Of<Op extends Code["op"]> = Extract<Code, { readonly op: Op }>;
@@ -152,10 +156,11 @@ function storeMatch(body: Body, code: Of<"match">, target: Target): void {
   const values = code.on.map((one) => named(body, expressionOf(body, one)));
   const label = `m${text.labels++}`;
   lines.push(`${label}: {`);
-  for (const { patterns, body: rest } of code.cases) {
+  for (const { patterns, body: rest, usesUp } of code.cases) {
     const otherwise = `c${text.labels++}`;
     lines.push(`${otherwise}: {`);
     for (const [i, pattern] of patterns.entries()) fit(body, pattern, values[i] ?? "", otherwise);
+    if (usesUp) for (const [i, pattern] of patterns.entries()) useUpMatched(body, pattern, values[i] ?? "");
     aside(body, () => store(body, rest, target));
     if (target !== toCaller) lines.push(`break ${label};`);
     lines.push("}");
@@ -217,7 +222,7 @@ function fit(body: Body, pattern: Pattern, value: string, otherwise: string): vo
  * effect, so it may be used later; but only once, or values would be created twice.
  */
 function expressionOf(body: Body, code: Code): string {
-  const { lines, module } = body;
+  const { module } = body;
   const inner = (one: Code): string => expressionOf(body, one);
   switch (code.op) {
     case "const":
@@ -236,8 +241,10 @@ function expressionOf(body: Body, code: Code): string {
       return expressionOfFor(body, code);
     case "field":
       return `${inner(code.of)}[${code.index + 1}]`;
-    case "construct":
-      return `[${[code.tag, ...code.fields.map(inner)].join(", ")}]`;
+    case "construct": {
+      const parts = [String(code.tag), ...code.fields.map(inner)];
+      return code.labels === undefined ? `[${parts.join(", ")}]` : heldAsset(body, parts, code.labels);
+    }
     case "list":
       return `{ items: [${code.items.map(inner).join(", ")}] }`;
     case "closure": {
@@ -262,19 +269,10 @@ function expressionOf(body: Body, code: Code): string {
     case "fail":
       return doneAt(body, code.place, `fault("Fail", ${constant(module, code.fault)})`);
     case "get":
-    case "take": {
-      const [row, key] = foundRow(body, code.place, seen(body, code), inner(code.key));
-      const value = doneAt(body, code.place, code.op === "get" ? `readRow(x, ${row})` : `takeRow(x, ${row}, ${key})`);
-      lines.push(`if (${value} === undefined) {`);
-      aside(body, () => store(body, code.absent, value));
-      lines.push("}");
-      return value;
-    }
-    case "put": {
-      const [keyText, value] = [inner(code.key), inner(code.value)];
-      const [row, key] = foundRow(body, code.place, seen(body, code), keyText);
-      return doneAt(body, code.place, `putRow(x, ${row}, ${key}, ${value}, ${constant(module, code.fault)})`);
-    }
+    case "take":
+      return readRowText(body, code, inner(code.key), (target) => store(body, code.absent, target));
+    case "put":
+      return putRowText(body, code, inner(code.key), inner(code.value));
     case "emit": {
       const fields = code.fields.map(inner).join(", ");
       return doneAt(body, code.place, `emit(x, module, ${constant(module, code.event)}, [${fields}])`);
@@ -325,15 +323,14 @@ function writtenInto(body: Body, of: IrFunction, index: number, values: readonly
   const name = temporary(body);
   const { calls } = text;
   const start = lines.push(`x.enter(module, ${nestingOf(of)});`) - 1;
-  store({ module, text, lines, of, index, names, firstSlot, called, within: [...within, index] }, of.body, name);
+  const inlined: Body = { module, text, lines, of, index, names, firstSlot, called, within: [...within, index] };
+  const guardResult = guardEntry(inlined);
+  store(inlined, of.body, name);
+  guardResult?.(name);
   // An inlined function is never too deep itself. Only calls have to know the depth.
   if (text.calls === calls) lines.splice(start, 1);
   else lines.push(`x.leave(${nestingOf(of)});`);
   return name;
-}
-
-function seen({ module }: Body, { table }: Of<"get" | "take" | "put">): string {
-  return constant(module, tableOf(module.linked, table));
 }
 
 function expressionOfFor(body: Body, code: Of<"for">): string {

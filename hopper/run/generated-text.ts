@@ -51,6 +51,8 @@ export type Body = {
   readonly called: number;
   /** The functions that it is inlined into, and itself last. */
   readonly within: readonly number[];
+  /** Generates the guard of its result, if it has one. */
+  readonly guardResult?: ((value: string) => void) | undefined;
 };
 
 export function newText({ slots }: IrFunction): Text {

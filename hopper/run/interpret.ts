@@ -1,8 +1,10 @@
 /** The reference evaluator, which defines the meaning of the IR as plainly as possible. Compiled code (generate.ts) has to agree with it. */
+
 import type { Code, IrFunction, Pattern, Place } from "../ir/ir.ts";
 import { equal, weight } from "./compare.ts";
 import type { Execution, Linked } from "./execution.ts";
 import { Fault, fault } from "./fault.ts";
+import { applyGuard, guardArguments, guardRow } from "./guards.ts";
 import { nestingOf } from "./nesting.ts";
 import { primitives } from "./primitives.ts";
 import {
@@ -28,9 +30,12 @@ export function interpret(module: Linked, index: number, values: readonly Value[
   execution.enter(module, nesting);
   const frame: Value[] = [...values];
   const scope = { frame, module, of, index, execution };
+  const guard = execution.assets.isPaused ? undefined : of.guard;
+  const guarded = guard && guardArguments({ execution, module, interpret }, guard, values);
   let value = run(of.body, scope, true);
   // A tail call of the function to itself uses no further depth.
   while (value === again) value = run(of.body, scope, true);
+  if (guard && guarded) applyGuard(guarded, guard.result, value);
   execution.leave(nesting);
   return value;
 }
@@ -74,7 +79,7 @@ function run(code: Code, scope: Scope, tail: boolean): Value {
         captured: runAll(code.captures, scope),
       };
     case "construct":
-      return [code.tag, ...runAll(code.fields, scope)];
+      return constructed(code, runAll(code.fields, scope), scope.execution);
     case "list":
       return { items: runAll(code.items, scope) };
     case "field":
@@ -94,10 +99,22 @@ function runAll(codes: readonly Code[], scope: Scope): Value[] {
   return values;
 }
 
+function constructed({ tag, labels }: Of<"construct">, fields: readonly Value[], { assets }: Execution): Value {
+  const parts: [number, ...Value[]] = [tag, ...fields];
+  if (labels !== undefined && !assets.isPaused) assets.hold(parts, labels);
+  return parts;
+}
+
+function useUpMatched(patterns: readonly Pattern[], values: readonly Value[], { assets }: Execution): void {
+  if (!assets.isPaused) for (const [i, pattern] of patterns.entries()) assets.useUpMatched(pattern, values[i]);
+}
+
 function chosen(code: Of<"match">, scope: Scope): Code {
   const values = runAll(code.on, scope);
-  for (const { patterns, body } of code.cases) {
-    if (patterns.every((pattern, i) => fits(pattern, at(values, i), scope.frame, scope.execution))) return body;
+  for (const { patterns, body, usesUp } of code.cases) {
+    if (!patterns.every((pattern, i) => fits(pattern, at(values, i), scope.frame, scope.execution))) continue;
+    if (usesUp) useUpMatched(patterns, values, scope.execution);
+    return body;
   }
   throw new Error("assert: a checked match has a case for every value");
 }
@@ -181,13 +198,31 @@ function act(code: Acting, parts: readonly Value[], module: Linked, execution: E
       return fault("Fail", code.fault);
     case "get":
       return readRow(execution, placeOf(execution, tableOf(module, code.table), a));
-    case "take":
-      return takeRow(execution, placeOf(execution, tableOf(module, code.table), a), a);
-    case "put":
-      return putRow(execution, placeOf(execution, tableOf(module, code.table), a), a, b, code.fault);
+    case "take": {
+      const value = takeRow(execution, placeOf(execution, tableOf(module, code.table), a), a);
+      return value === undefined ? undefined : converted(execution, module, code.table.index, "take", a, value);
+    }
+    case "put": {
+      const row = placeOf(execution, tableOf(module, code.table), a);
+      return putRow(execution, row, a, converted(execution, module, code.table.index, "put", a, b), code.fault);
+    }
     default:
       return emit(execution, module, code.event, parts);
   }
+}
+
+function converted(
+  execution: Execution,
+  module: Linked,
+  table: number,
+  use: "take" | "put",
+  key: Value,
+  value: Value,
+): Value {
+  const guard = module.ir.tables[table]?.guard;
+  if (guard === undefined) return value;
+  const founder = module.tables[table]?.founder;
+  return guardRow({ execution, module, interpret }, { table, guard, founder }, use, key, value);
 }
 
 function promise(code: Of<"moves">, scope: Scope): Value {

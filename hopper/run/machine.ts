@@ -7,7 +7,14 @@ import { type Rules, rules1 } from "../ir/rules.ts";
 import { weight } from "./compare.ts";
 import { compile, runCompiled } from "./compile.ts";
 import { type Decoded, decode } from "./decode.ts";
-import { type Circumstances, type Emitted, Execution, type Ground, type Linked } from "./execution.ts";
+import {
+  type Circumstances,
+  type Emitted,
+  Execution,
+  type Ground,
+  type Linked,
+  type LinkedTable,
+} from "./execution.ts";
 import { Fault, type FaultKind, fault, faultNumbers } from "./fault.ts";
 import { type Home, homeOf } from "./home.ts";
 import { interpret } from "./interpret.ts";
@@ -15,7 +22,7 @@ import type { Change } from "./journal.ts";
 import { checkExpectations, checkMoves } from "./moves.ts";
 import { createOwnTables, type OwnTables } from "./own-tables.ts";
 import { eventWeigher, refuseUnstorable } from "./steps.ts";
-import { type Seen, Table } from "./table.ts";
+import { Table } from "./table.ts";
 import type { Upgrade } from "./upgrade.ts";
 import type { Data, Value } from "./value.ts";
 
@@ -121,6 +128,7 @@ export function execute(
       frame = withLast(args, [0, who]);
     }
     const value = run(machine, linked, found.body, frame, execution);
+    execution.assets.refuseDropped();
     // The result is part of the outcome, like events.
     const size = weight(value);
     execution.spend(Math.floor(size / execution.costs.writeBytesPerGas));
@@ -261,12 +269,16 @@ export function link(machine: Machine, ir: IrModule, lineage: string, imports: r
     modules.set(hash, imported);
     for (const [further, one] of imported.modules) modules.set(further, one);
   }
-  const tables = ir.tables.map((shape, index): Seen => {
+  const previous = moduleNamed(machine, ir.path);
+  const tables = ir.tables.map((shape, index): LinkedTable => {
     const id = `${lineage}/${shape.name}`;
     const before = machine.tables.get(id);
     if (before === undefined) return { table: new Table(id, shape, ir.shapes, machine.home), epoch: 0 };
     const isMigrated = ir.migrations.some((one) => one.table === index);
-    return { table: before, epoch: before.epoch + (isMigrated ? 1 : 0) };
+    const earlier = previous?.tables[index];
+    const founder = earlier?.table === before ? (earlier.founder ?? previous) : undefined;
+    if (isMigrated) return { table: before, epoch: before.epoch + 1, migratedFrom: founder };
+    return { table: before, epoch: before.epoch, founder };
   });
   const eventWeighers = ir.events.map((event) => eventWeigher(event, ir.shapes));
   const linked: Linked = { ir, lineage, tables, eventWeighers, modules, compiled: [] };

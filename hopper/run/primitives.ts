@@ -242,6 +242,8 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
   ["principalAtLeast", (_, count, of) => [principal.atLeast, count, of]],
   ["principalRole", (_, org, name) => [principal.role, org, name]],
   ["signer", (execution, who) => execution.hasSigned(who as Data)],
+  // Stands for the constructor of evidence or of another module's asset, should the checker ever allow one.
+  ["forged", () => fault("Unsafe", "Forged")],
   ["evidence", (execution, who) => (execution.hasSigned(who as Data) ? just([0, who]) : nothing)],
   [
     "quorum",

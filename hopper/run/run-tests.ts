@@ -1,5 +1,7 @@
 /** Runs the tests of a module: each on a new machine, with simulated signers and time. */
+
 import type { IrCommand, IrModule, Ref } from "../ir/ir.ts";
+import { rulesOf } from "../ir/rules.ts";
 import { equal, weight } from "./compare.ts";
 import type { Linked } from "./execution.ts";
 import type { Change } from "./journal.ts";
@@ -76,7 +78,7 @@ export function runTests(
   bench: TestBench,
 ): TestResult[] {
   return tests.map((test) => {
-    const machine = createMachine(bench);
+    const machine = createMachine({ ...bench, rules: rulesOf(ir.rules) });
     for (const one of bench.imports) install(machine, one.ir, one.imports);
     install(machine, ir, imports);
     return runTest(machine, ir, test);

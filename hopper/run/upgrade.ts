@@ -3,11 +3,14 @@
  * the rest. Then all rows change at once, or none does if one of them faults. Each command takes bounded time, whatever the number of
  * rows.
  */
+
 import { limits } from "../ir/cost-table.ts";
-import type { IrTable } from "../ir/ir.ts";
+import type { IrModule, IrTable } from "../ir/ir.ts";
 import { type Weigher, weigherFor } from "./canonical.ts";
 import { equal } from "./compare.ts";
 import type { Execution, Linked } from "./execution.ts";
+import { guardRow } from "./guards.ts";
+import { interpret } from "./interpret.ts";
 import type { Change } from "./journal.ts";
 import { addVersion, attempt, type Machine, type Published, run } from "./machine.ts";
 import type { NewValue } from "./page.ts";
@@ -27,7 +30,7 @@ export type Upgrade = Published & {
 };
 
 type Step = {
-  readonly function: number;
+  readonly migration: IrModule["migrations"][number];
   readonly table: Table;
   readonly shape: IrTable;
   readonly weigh: Weigher;
@@ -42,7 +45,7 @@ export function startUpgrade(version: Published): Upgrade {
     const shape = tables[one.table];
     const table = linked.tables[one.table]?.table;
     if (shape === undefined || table === undefined) throw new Error("assert: a migration's table is there");
-    return { function: one.function, table, shape, weigh: weigherFor(shape.value, shapes) };
+    return { migration: one, table, shape, weigh: weigherFor(shape.value, shapes) };
   });
   const rows = steps.reduce((sum, { table }) => sum + table.size, 0);
   return { ...version, steps, rows, migrated: 0, at: { step: 0, from: "" } };
@@ -73,13 +76,33 @@ export function migrateRows(
     if (how === undefined || execution.gasLeft < reserve || bytesLeft < 0) break;
     bytesLeft -= row.weight;
     const { shape, weigh } = how;
-    const value = run(machine, linked, how.function, [row.value as Value], execution);
+    const value = migrateRow(machine, linked, how, row, execution);
     const weight = weigh(value);
     execution.spend(execution.costs.write + Math.ceil((row.bytes.length + weight) / execution.costs.writeBytesPerGas));
     refuseUnstorable(value, weight, shape.withFunctions, shape.value, linked.ir.shapes);
     more.push({ row, step, value, weight });
   }
   return more;
+}
+
+/** For guards, a migration takes the old row and puts the new one. */
+function migrateRow(
+  machine: Machine,
+  module: Linked,
+  { migration, shape }: Step,
+  row: Row,
+  execution: Execution,
+): Value {
+  const { table, guard } = migration;
+  const at = { execution, module, interpret };
+  const founder = module.tables[table]?.migratedFrom;
+  let value = row.value as Value;
+  if (guard !== undefined) value = guardRow(at, { table, guard, founder }, "take", row.key, value);
+  value = run(machine, module, migration.function, [value], execution);
+  if (shape.guard !== undefined)
+    value = guardRow(at, { table, guard: shape.guard, founder: undefined }, "put", row.key, value);
+  execution.assets.refuseDropped();
+  return value;
 }
 
 /** Stores the results of `migrateRows`, and returns them as changes. They take effect once all rows are migrated. */

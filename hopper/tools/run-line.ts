@@ -61,7 +61,7 @@ function define(session: Session, line: string, at: number): Ran {
   session.past.push(past);
   session.base = compiled;
   session.library.known.set(compiled.file, compiled);
-  installVersion(session, lowerModule(compiled.module), compiled.module.core.imports);
+  installVersion(session, lowerModule(compiled.module, session.machine.rules), compiled.module.core.imports);
   return { defined: line.split("\n")[0] ?? line };
 }
 
@@ -143,13 +143,13 @@ function runStep(session: Session, text: string, line: string, offset: number): 
   if ("refused" in compiled) return compiled;
   const { machine, base } = session;
   const past = pastOf(session);
-  const { module: ir, tests } = lowerTests(compiled.module);
+  const { module: ir, tests } = lowerTests(compiled.module, session.machine.rules);
   const [step, another] = tests.at(-1)?.steps ?? [];
   if (step?.kind !== "call" || another !== undefined) return { refused: "this is not a single call" };
   installVersion(session, ir, compiled.module.core.imports);
   const called = callStep(machine, ir, step, session.gasLimit);
   if (ir.hash !== base.module.hash) machine.modules.delete(ir.hash);
-  installVersion(session, lowerModule(base.module), base.module.core.imports);
+  installVersion(session, lowerModule(base.module, session.machine.rules), base.module.core.imports);
   if (typeof called === "string") return { refused: called };
   const { changes } = called.outcome;
   if (changes.length > 0) session.past.push({ ...past, changes });

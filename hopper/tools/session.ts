@@ -1,6 +1,8 @@
 /** A session at the prompt: a private machine with one module. Each line can be undone. */
+
 import { parseModule } from "../check/reader/parse.ts";
 import type { CoreCommand } from "../core/module.ts";
+import { newestRules, rulesOf } from "../ir/rules.ts";
 import { lowerModule } from "../lower/lower-module.ts";
 import type { Change } from "../run/journal.ts";
 import { addVersion, createMachine, link, type Machine } from "../run/machine.ts";
@@ -87,9 +89,9 @@ export function startSession(
     );
     return { refused: shown.join("\n\n") };
   }
-  const machine = createMachine({ sha256 });
+  const machine = createMachine({ sha256, rules: rulesOf(newestRules) });
   for (const { module } of [...loaded.imports, loaded.module])
-    install(machine, lowerModule(module), module.core.imports);
+    install(machine, lowerModule(module, machine.rules), module.core.imports);
   const base = loaded.module;
   const { hash: lineage } = base.module;
   return { machine, library, base, lineage, lets: [], signers: [], time: undefined, past: [], gasLimit };
@@ -109,7 +111,7 @@ export function compileLine(session: Session, text: string, line: string, offset
     return { refused: shown.join("\n") };
   }
   for (const { module } of loaded.imports) {
-    if (!machine.modules.has(module.hash)) install(machine, lowerModule(module), module.core.imports);
+    if (!machine.modules.has(module.hash)) install(machine, lowerModule(module, machine.rules), module.core.imports);
   }
   return loaded.module;
 }
@@ -141,7 +143,7 @@ export function undo(session: Session): readonly Change[] | undefined {
   if (past.base !== session.base) {
     session.base = past.base;
     const { module } = past.base;
-    installVersion(session, lowerModule(module), module.core.imports);
+    installVersion(session, lowerModule(module, machine.rules), module.core.imports);
   }
   return past.changes.map((change) => ({ ...change, before: change.after, after: change.before }));
 }

@@ -1,4 +1,5 @@
 /** Runs all tests and laws of a module, with both evaluators. */
+import { newestRules, rulesOf } from "../ir/rules.ts";
 import { lowerModule, lowerTests } from "../lower/lower-module.ts";
 import { encodeFree } from "../run/canonical.ts";
 import { createMachine, type Evaluator, type Machine } from "../run/machine.ts";
@@ -22,14 +23,15 @@ export function testModule(
   imports: readonly LoadedModule[],
   { sha256, seed, runs }: TestOptions,
 ): TestedModule {
-  const { module: ir, tests, laws } = lowerTests(module);
-  const used = imports.map((one) => ({ ir: lowerModule(one.module), imports: one.module.core.imports }));
+  const rules = rulesOf(newestRules);
+  const { module: ir, tests, laws } = lowerTests(module, rules);
+  const used = imports.map((one) => ({ ir: lowerModule(one.module, rules), imports: one.module.core.imports }));
   const run = (evaluator: Evaluator): TestResult[] =>
     runTests(ir, module.core.imports, tests, { sha256, evaluator, imports: used });
   const reference = run("reference");
   const results = run("compiled").map((one, i) => (sameResult(one, reference[i]) ? one : differing(one, reference[i])));
   const machineOf = (evaluator: Evaluator): Machine => {
-    const machine = createMachine({ sha256, evaluator });
+    const machine = createMachine({ sha256, evaluator, rules });
     for (const one of used) install(machine, one.ir, one.imports);
     install(machine, ir, module.core.imports);
     return machine;

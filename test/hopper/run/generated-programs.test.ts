@@ -2,11 +2,13 @@
  * Random programs: each checks, and each call of them ends in a value or a fault, in both evaluators alike: value,
  * diff, events, gas, fault and its place. HOPPER_PROGRAMS says how many, HOPPER_SEED which ones.
  */
+
 import test from "ava";
 import type { CheckedModule } from "../../../hopper/check/checked-module.ts";
 import { checkModule } from "../../../hopper/check/module.ts";
 import { limits } from "../../../hopper/ir/cost-table.ts";
 import type { NamedShape, Shape } from "../../../hopper/ir/ir.ts";
+import { type Rules, rules1, rules3, rulesOf } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { encode, textOfBytes } from "../../../hopper/run/canonical.ts";
 import { decode } from "../../../hopper/run/decode.ts";
@@ -31,18 +33,17 @@ import { isCanonical, signersOf, tapeValue } from "./tape-values.ts";
 
 const evaluators: readonly Evaluator[] = ["reference", "compiled"];
 const lib = checked(libSource, "lib");
-const libCode = lowerModule(lib);
 
-function checked(source: string, path: string): CheckedModule {
-  const result = checkModule(source, path, (used) => (used === "lib" ? lib : undefined));
+function checked(source: string, path: string, rules: Rules = rules1): CheckedModule {
+  const result = checkModule(source, path, (used) => (used === "lib" ? lib : undefined), rules.number);
   if (result.ok) return result.module;
   throw new Error(`does not check:\n${result.diagnostics.map((d) => show(source, d)).join("\n")}\n${source}`);
 }
 
 function machineWith(evaluator: Evaluator, ir: ReturnType<typeof lowerModule>): Machine {
-  const machine = createMachine({ sha256, evaluator });
-  install(machine, libCode, []);
-  install(machine, ir, [libCode.hash]);
+  const machine = createMachine({ sha256, evaluator, rules: rulesOf(ir.rules) });
+  install(machine, lowerModule(lib, machine.rules), []);
+  install(machine, ir, [lib.hash]);
   return machine;
 }
 
@@ -90,6 +91,7 @@ function callBoth(
   if (outcome === undefined) return;
   const { failure, changes, events } = outcome;
   if (failure?.kind === "BadArgument") throw new Error("an argument was refused");
+  if (failure?.kind === "Unsafe") throw new Error(`a guard stops a checked program: ${failure.name}`);
   if (failure !== undefined && before !== after) throw new Error("a failed command left something behind");
   if (changes.length === 0 && before !== after) throw new Error("the state has changed, and the diff does not say so");
   note(failure?.kind ?? "ok");
@@ -115,8 +117,8 @@ const gasLimits = [20_000, 20_000, 20_000, 400, 300_000] as const;
 function runProgram(numbers: readonly number[]): void {
   const tape = new Tape(numbers);
   const { source, commands } = generateProgram(tape);
-  const module = checked(source, "a");
-  const ir = lowerModule(module);
+  const rules = source.length % 2 === 0 ? rules1 : rules3;
+  const ir = lowerModule(checked(source, "a", rules), rules);
   const machines = evaluators.map((evaluator) => machineWith(evaluator, ir));
   const calls: string[] = [];
   tape.times(2, 6, () => {

@@ -31,6 +31,6 @@ function gasOfTransfer(path: string): number | undefined {
   return tried.tested.tests.flatMap(({ calls }) => calls).find(({ command }) => command === "transfer")?.gasUsed;
 }
 
-test("a transfer compares no units and no owners, so it takes less gas than one of std/coin", (t) => {
+test("the guards of a transfer are within their allowance, so it takes less gas than one of std/coin", (t) => {
   t.deepEqual([gasOfTransfer("std/coin"), gasOfTransfer("std/money")], [1013, 892]);
 });

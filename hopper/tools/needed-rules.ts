@@ -1,0 +1,21 @@
+/** Finds the oldest rules under which a cluster accepts a module. */
+import { checkModule } from "../check/module.ts";
+import { newestRules } from "../ir/rules.ts";
+import type { LoadedModule } from "./load-modules.ts";
+
+const known = new WeakMap<LoadedModule, number>();
+
+/** The module and all its imports check under these rules, with the same hashes as under the newest. */
+export function neededRules(loaded: LoadedModule): number {
+  const before = known.get(loaded);
+  if (before !== undefined) return before;
+  let rules = Math.max(1, ...loaded.uses.map(neededRules));
+  while (rules < newestRules && !checksUnder(loaded, rules)) rules++;
+  known.set(loaded, rules);
+  return rules;
+}
+
+function checksUnder({ text, module }: LoadedModule, rules: number): boolean {
+  const checked = checkModule(text, module.path, (path) => module.used.find((one) => one.path === path), rules);
+  return checked.ok && checked.module.hash === module.hash;
+}
