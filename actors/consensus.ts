@@ -186,6 +186,7 @@ export function describe(state: State): object {
     waiting: core.pool.waitingCount,
     configurationIndex: core.configuration.index,
     readOnly: core.configuration.readOnly,
+    rules: core.configuration.rules,
     membership: membershipOf(core),
   };
 }

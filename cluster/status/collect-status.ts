@@ -73,11 +73,12 @@ function reachedIn({ term, commitIndex, changeIndex }: Readonly<Record<string, u
   return { term: numberOf(term), commitIndex: numberOf(commitIndex), changeIndex: numberOf(changeIndex) };
 }
 
-function configurationIn({ configurationIndex, readOnly, membership }: Readonly<Record<string, unknown>>) {
+function configurationIn({ configurationIndex, readOnly, rules, membership }: Readonly<Record<string, unknown>>) {
   const known = memberships.find((one) => one === membership);
   return {
     ...(typeof configurationIndex === "number" ? { configurationIndex } : {}),
     ...(typeof readOnly === "string" ? { readOnly } : {}),
+    ...(typeof rules === "number" ? { rules } : {}),
     ...(known === undefined ? {} : { membership: known }),
   };
 }

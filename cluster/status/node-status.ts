@@ -42,6 +42,8 @@ export type NodeStatus = {
   readonly configurationIndex?: number;
   /** Why the cluster refuses commands; "" if it does not. */
   readonly readOnly?: string;
+  /** The rules of contracts that are in force. */
+  readonly rules?: number;
   /** Of its program. */
   readonly version?: string;
   /** Actors that did not answer in time: their part of the status is older. */

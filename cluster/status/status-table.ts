@@ -1,4 +1,6 @@
 /** The status of a cluster's nodes as a table for people. */
+import { newestRules } from "../../hopper/ir/rules.ts";
+import { juno } from "../juno-command.ts";
 import { stripVTControlCharacters } from "node:util";
 import type { NodeStatus } from "./node-status.ts";
 
@@ -183,15 +185,17 @@ function silences(rows: readonly StatusRow[]): string[] {
   });
 }
 
-/** The newest configuration that a node reports, unless it is still that of the genesis, and read-only mode. */
+/** The newest configuration that a node reports, unless the cluster began with it; read-only mode; old rules. */
 function configurations(rows: readonly StatusRow[]): string[] {
   const known = rows.flatMap(({ status }) => (status?.configurationIndex === undefined ? [] : [status]));
   const newest = known.sort((a, b) => (b.configurationIndex ?? 0) - (a.configurationIndex ?? 0))[0];
   if (newest === undefined) return [];
-  const { configurationIndex = 0, readOnly = "" } = newest;
+  const { configurationIndex = 0, readOnly = "", rules = newestRules } = newest;
+  const oldRules = `WARNING: under rules ${rules}, assets in contracts are not safe. Next: ${juno} rules ${newestRules}`;
   return [
-    ...(configurationIndex === 0 ? [] : [`configuration of entry ${configurationIndex}`]),
+    ...(configurationIndex <= 1 ? [] : [`configuration of entry ${configurationIndex}`]),
     ...(readOnly === "" ? [] : [`READ-ONLY: ${printable(readOnly)}`]),
+    ...(rules < newestRules ? [oldRules] : []),
   ];
 }
 
