@@ -7,11 +7,13 @@ import { type FunctionEntry, startNames } from "./names.ts";
 import { parseModule } from "./reader/parse.ts";
 import { startReport } from "./report.ts";
 
+const sinceRules3: ReadonlySet<string> = new Set(["evidence", "digest"]);
+
 let entries: readonly FunctionEntry[] | null = null;
 
 export function builtInFunctions(): readonly FunctionEntry[] {
   entries ??= readEntries();
-  return checkerRules() >= 3 ? entries : entries.filter(({ name }) => name !== "evidence");
+  return checkerRules() >= 3 ? entries : entries.filter(({ name }) => !sinceRules3.has(name));
 }
 
 function readEntries(): readonly FunctionEntry[] {

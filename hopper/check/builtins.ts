@@ -44,4 +44,5 @@ fn role (org : Principal, name : Text) -> Principal = "principalRole"
 fn signer (who : Principal) -> Bool = "signer"
 fn quorum (count : Nat, of : List(Principal)) -> Maybe(Auth) = "quorum"
 fn evidence (who : Principal) -> Maybe(Auth) = "evidence"
+fn digest {A : Data} (a : A) -> Bytes = "digest"
 `;

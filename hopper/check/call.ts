@@ -106,6 +106,7 @@ function callFunction(
     });
   }
   const { primitive, ref } = entry;
+  if (primitive === "digest") refuseFunctionsIn(body, params[0] ?? wrong, expr.span);
   const term: Term =
     primitive === null
       ? { kind: "call", ref, args, span: expr.span }
@@ -113,6 +114,14 @@ function callFunction(
   observer()?.inferred(body, term, types);
   if (makesEvidence(entry) && body.names.dependent !== null) return { term, type: evidenceType(body, entry, args) };
   return { term, type: result };
+}
+
+/** The bytes of a function change with every version of its module. */
+function refuseFunctionsIn({ report }: Body, type: Type, span: Span): void {
+  report.whenKnown(type, () => {
+    if (holdsAnywhere(type, (part) => part.kind === "arrow"))
+      report.error("not-comparable", span, `${showType(type)} contains functions, so it has no digest`);
+  });
 }
 
 /** The result without the values of arguments, which are not checked yet. No hole may get such a type, which agrees with all. */

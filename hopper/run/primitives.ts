@@ -1,6 +1,6 @@
 /** The built-in functions. Each charges gas for the size of its arguments. Their names are those of hopper/check/builtins. */
 import { limits } from "../ir/cost-table.ts";
-import { bytesOfHex, bytesOfText, textOfBytes } from "./canonical.ts";
+import { bytesOfHex, bytesOfText, encodeFree, textOfBytes } from "./canonical.ts";
 import {
   comparisons,
   durations,
@@ -154,6 +154,13 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
       return { bytes: textOfBytes(execution.ground.sha256(bytesOfText(bytes))) };
     },
   ],
+  [
+    "digest",
+    (execution, a) => {
+      execution.spend(execution.costs.sha256 + digestGasPerByte * weight(a));
+      return { bytes: textOfBytes(execution.ground.sha256(bytesOfText(encodeFree(a)))) };
+    },
+  ],
   ["idFromBytes", (_, a) => a],
   ["listLength", (_, a) => (a as List).items.length],
   [
@@ -253,6 +260,9 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
     },
   ],
 ]);
+
+/** Encoding a value of many small parts takes far longer than hashing it. */
+const digestGasPerByte = 4;
 
 /** 64 hex digits are the hash of a public key. Any other name stands for the hash of "hopper/key" and the name. */
 export function keyOfName(name: string, sha256: (bytes: Uint8Array) => Uint8Array): Bytes {
