@@ -6,14 +6,19 @@
  * The applier reports how far it is and how long each client's commands took. These times are measured on this machine:
  * they affect turns and batches, never an outcome.
  */
-import type { Entries, Segment } from "../wire/entries.ts";
+import type { Segment } from "../wire/entries.ts";
 import type { ClientId, LogIndex } from "../wire/types.ts";
 import { type CommandPool, clientOf } from "./command-pool.ts";
+import { acknowledgedWorkMax, aheadWorkMax, overloadWorkMin, paceMax, paceMin } from "./pacing/limits.ts";
+import { workIn } from "./pacing/log-work.ts";
 
-/** Work of the entries up to `end`, in microseconds. */
+/** Work of the entries from `first` to `end`, in microseconds. */
 type Run = {
+  readonly first: LogIndex;
   readonly end: LogIndex;
   readonly work: number;
+  /** False if this node only learned of the commit. */
+  readonly isAcknowledged: boolean;
   /** Expected work of each client's commands, from their bytes alone. */
   readonly expected: ReadonlyMap<number, number>;
 };
@@ -26,13 +31,6 @@ export type Backlog = {
   proposed: { readonly end: LogIndex; readonly work: number }[];
 };
 
-/**
- * A leader cuts no batch while more work than this is ahead. So much work takes longer than committing the next batch
- * on one site.
- */
-const aheadWorkMax = 50_000;
-/** Most work in one batch. Together with the work ahead, it bounds how long a single command waits during a flood. */
-export const batchWorkMax = 50_000;
 /** The applier reports batches of at least this much work: for less, a report costs more than it is worth. */
 const reportedWorkMin = 5000;
 /** With at least this much work ahead, the node's state machine counts as behind. */
@@ -48,35 +46,27 @@ export function addProposed({ proposed }: Backlog, end: LogIndex, work: number):
 }
 
 /** Adds entries that go to the applier now. Returns true if it should report when it has applied them. */
-export function addCommitted(backlog: Backlog, pool: CommandPool, segments: readonly Segment[]): boolean {
+export function addCommitted(
+  backlog: Backlog,
+  pool: CommandPool,
+  segments: readonly Segment[],
+  acknowledged: LogIndex,
+): boolean {
+  const first = segments[0]?.first;
   const last = segments.at(-1);
-  if (last === undefined) return false;
+  if (first === undefined || last === undefined) return false;
   const expected = new Map<number, number>();
-  for (const { entries } of segments) addExpected(expected, pool, entries);
+  for (const { entries } of segments) {
+    for (const [client, work] of workIn(pool, entries).byClient)
+      expected.set(client, (expected.get(client) ?? 0) + work);
+  }
   let work = 0;
   for (const [client, sum] of expected) work += sum * clientOf(pool, client).pace;
   const end = (last.first + last.entries.count - 1) as LogIndex;
-  backlog.committed.push({ end, work, expected });
+  backlog.committed.push({ first, end, work, expected, isAcknowledged: first <= acknowledged });
   backlog.committedWork += work;
   backlog.proposed = backlog.proposed.filter((batch) => batch.end > end);
   return backlog.committedWork >= reportedWorkMin;
-}
-
-/** Adds up the expected work of these commands by client. */
-function addExpected(expected: Map<number, number>, { workOf }: CommandPool, entries: Entries): void {
-  const { count, clients, data, payloadStarts, payloadEnds } = entries;
-  let client = clients[0] ?? 0;
-  let work = 0;
-  for (let row = 0; row < count; row++) {
-    const next = clients[row] ?? 0;
-    if (next !== client) {
-      expected.set(client, (expected.get(client) ?? 0) + work);
-      client = next;
-      work = 0;
-    }
-    work += workOf(data, payloadStarts[row] ?? 0, payloadEnds[row] ?? 0);
-  }
-  expected.set(client, (expected.get(client) ?? 0) + work);
 }
 
 /**
@@ -98,17 +88,18 @@ export function removeApplied(
   }
 }
 
-/**
- * Bounds of a client's pace. With a lower minimum, a few cheap commands would make a batch of expensive ones look
- * cheap.
- */
-const paceMin = 1 / 16;
-const paceMax = 4;
 /** After so much work, a new measurement counts as much as the earlier ones. */
 const learnedWork = 20_000;
 
-function learnPace(client: { pace: number }, took: number, expected: number): void {
+/** Commands that take so many times their paced work are a surprise. */
+const surpriseFactor = 8;
+
+function learnPace(client: { pace: number; probation: number }, took: number, expected: number): void {
   const measured = Math.min(paceMax, Math.max(paceMin, took / expected));
+  // Otherwise a client could alternate between a few cheap commands and an oversized batch of expensive ones.
+  const isSurprise = took > overloadWorkMin && measured > surpriseFactor * client.pace;
+  client.probation = isSurprise ? surpriseFactor * Math.min(took, expected) : Math.max(0, client.probation - took);
+  if (client.probation > 0 && measured < client.pace) return;
   const shown = Math.max(took, expected);
   client.pace += ((measured - client.pace) * shown) / (shown + learnedWork);
 }
@@ -123,4 +114,13 @@ export function mustWait({ committedWork, proposed }: Backlog): boolean {
 /** True while this node's own state machine is busy. */
 export function applierIsBehind({ committedWork }: Backlog): boolean {
   return committedWork > behindWorkMin;
+}
+
+/**
+ * True if a follower should wait for its state machine before it acknowledges more. Entries that it only caught up on do
+ * not count: the others may need its vote while it applies them.
+ */
+export function mustDeferVote({ committed, committedWork }: Backlog): boolean {
+  if (committedWork <= acknowledgedWorkMax) return false;
+  return committed.reduce((sum, run) => sum + (run.isAcknowledged ? run.work : 0), 0) > acknowledgedWorkMax;
 }

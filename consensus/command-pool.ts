@@ -3,14 +3,18 @@
  * that have one. The progress and fairness timers watch them. Clients take turns (turns.ts), so a flood delays only the
  * client that causes it. The commands of one client stay in order of arrival.
  */
-import { digestAt, type Entries, type Row } from "../wire/entries.ts";
+import { type Allocate, digestAt, type Entries, gather, gatherHints, isSparse, type Row } from "../wire/entries.ts";
 import type { ClientId, Digest, RequestId } from "../wire/types.ts";
 import { type ExpectedWork, roomOf, turnCostOf } from "./command-cost.ts";
+import { turnCostMax } from "./pacing/limits.ts";
+import type { Work } from "./pacing/log-work.ts";
 import type { RepeatedCommand } from "./protocol.ts";
 import { createRequestWindow, mark, type RequestWindow, standingOf } from "./request-window.ts";
 import { addItem, createTurns, dropHeads, keepItems, nextItem, removeItem, type Turns } from "./turns.ts";
 
-export type Waiting = Row & {
+export type Waiting = {
+  entries: Entries;
+  row: number;
   readonly request: number;
   readonly since: number;
   /** Expected work of the state machine (command-cost.ts). */
@@ -28,10 +32,13 @@ type Client = {
   lowestWaiting: number;
   /** Measured work of its commands divided by the expected work; learned from the applier (backlog.ts). */
   pace: number;
+  /** Measured work that has to pass before its pace may fall again. */
+  probation: number;
 };
 
 export type CommandPool = {
   readonly workOf: ExpectedWork;
+  readonly workCache: WeakMap<Entries, Work>;
   readonly clients: Map<number, Client>;
   readonly turns: Turns<Waiting>;
   waitingCount: number;
@@ -44,21 +51,32 @@ export type CommandPool = {
   stale: RepeatedCommand[];
 };
 
-/** Cost of one client's turn in microseconds: some thirty small commands. */
-const turnCostMax = 1000;
-
 /** The queue is compacted when its dropped commands exceed the waiting ones by more than this. */
 const goneMax = 4096;
 
 export function createCommandPool(workOf: ExpectedWork): CommandPool {
-  return { workOf, clients: new Map(), turns: createTurns(turnCostMax), waitingCount: 0, left: new Map(), stale: [] };
+  return {
+    workOf,
+    workCache: new WeakMap(),
+    clients: new Map(),
+    turns: createTurns(turnCostMax),
+    waitingCount: 0,
+    left: new Map(),
+    stale: [],
+  };
 }
 
 export function clientOf(pool: CommandPool, id: number): Client {
   const known = pool.clients.get(id);
   if (known !== undefined) return known;
   const committed = createRequestWindow();
-  const client: Client = { requests: new Map(), committed, lowestWaiting: Number.POSITIVE_INFINITY, pace: 1 };
+  const client: Client = {
+    requests: new Map(),
+    committed,
+    lowestWaiting: Number.POSITIVE_INFINITY,
+    pace: 1,
+    probation: 0,
+  };
   pool.clients.set(id, client);
   return client;
 }
@@ -82,7 +100,8 @@ export function addCommands(
     const work = pool.workOf(entries.data, entries.payloadStarts[row] ?? 0, entries.payloadEnds[row] ?? 0);
     const waiting = { entries, row, request, since: tick, work, gone: false };
     if (standingOf(client.committed, request) !== "fresh" || !mayEnter(id)) {
-      committed.push(identify(entries, row));
+      const payer = entries.payers?.[row];
+      committed.push({ ...identify(entries, row), ...(payer === undefined ? {} : { payer }) });
       giveRoom(pool, waiting);
       continue;
     }
@@ -97,6 +116,18 @@ export function addCommands(
   }
   pool.waitingCount += added.length;
   return { added, committed };
+}
+
+/** Copies commands that arrived together out of their memory, if that holds mostly other bytes: only theirs take room. */
+export function compactWaiting(added: readonly Waiting[], allocate: Allocate): void {
+  const bytes = added.reduce((sum, waiting) => sum + bytesOf(waiting), 0);
+  if (added[0] === undefined || !isSparse(added[0].entries, bytes)) return;
+  const hints = gatherHints(added);
+  const entries = { ...gather(added, allocate), ...(hints === undefined ? {} : { hints }) };
+  for (const [row, waiting] of added.entries()) {
+    waiting.entries = entries;
+    waiting.row = row;
+  }
 }
 
 type BatchLimits = {

@@ -4,14 +4,19 @@
  * Source: docs/internals/consensus.md, Append.
  */
 import type { Evidence, Write } from "../wire/durable.ts";
-import { commandBytes, digestAt, type Entries, lastOf, type Segment, sliceSegment } from "../wire/entries.ts";
+import { digestAt, type Entries, lastOf, type Segment, sliceSegment } from "../wire/entries.ts";
+import { acceptedBytesMax } from "../wire/limits.ts";
 import { type LogIndex, type NodeId, sameBytes, type Term } from "../wire/types.ts";
+import { mustDeferVote } from "./backlog.ts";
 import { wireBounds } from "./bounds.ts";
 import { repeatVotes, retryPending } from "./certify.ts";
 import { changeBefore } from "./change.ts";
 import { peekWaiting } from "./command-pool.ts";
 import { enterTerm } from "./election.ts";
-import { adopt, chainEntries, displaceFrom, divergence, endHashOf } from "./log.ts";
+import { adopt, chainEntries, displaceFrom, divergence, endHashOf, holds } from "./log.ts";
+import { recordAppend } from "./pacing/conduct.ts";
+import { acceptedWorkMax } from "./pacing/limits.ts";
+import { expectedWorkIn } from "./pacing/log-work.ts";
 import type { AppendHeader, Effect } from "./protocol.ts";
 import { relayWaiting } from "./relay.ts";
 import { doubleVotes } from "./shown-lies.ts";
@@ -24,7 +29,7 @@ import {
   nothingMore,
   type State,
 } from "./state.ts";
-import { bytesOf, hashAt, lastHash, lastIndex, slice } from "./tail.ts";
+import { bytesOf, hashAt, lastHash, lastIndex, partsBetween, slice } from "./tail.ts";
 import { giveUpTerm } from "./timeouts.ts";
 import { restartTimer } from "./timers.ts";
 import { acknowledgement } from "./votes.ts";
@@ -97,28 +102,32 @@ function followLeader(
     return [nack(state, leader)];
   }
   const written = fresh === undefined ? endOfLog(state, role, endIndex) : adopt(state, fresh);
+  if (written?.append !== undefined) recordAppend(state, role, prevIndex, written.append);
   role.agreedIndex = Math.max(role.agreedIndex, endIndex) as LogIndex;
-  const isKnown = role.accepted.some((ae) => ae.prevIndex <= prevIndex && endIndex <= ae.endIndex);
-  if (entries.count > 0 && !isKnown) role.accepted.push({ prevIndex, endIndex, frame });
+  if (entries.count > 0) keepAsEvidence(role, prevIndex, endIndex, frame);
   const effects = acknowledge(state, role, term, endIndex, written);
   if (entries.count === 0) effects.push(...onHeartbeat(state));
   return [...effects, ...retryPending(state)];
 }
 
+/** Keeps an accepted AE while there is room. A frame keeps all memory alive that it was verified with. */
+function keepAsEvidence({ accepted }: Follower, prevIndex: LogIndex, endIndex: LogIndex, frame: Uint8Array): void {
+  if (accepted.some((ae) => ae.prevIndex <= prevIndex && endIndex <= ae.endIndex)) return;
+  const bytes = accepted.reduce((sum, ae) => sum + ae.frame.buffer.byteLength, 0);
+  if (bytes < acceptedBytesMax) accepted.push({ prevIndex, endIndex, frame });
+}
+
 /**
- * A leader must not fill this node's memory with uncommitted entries. Up to the lock point of the leader's election,
- * however, a quorum has the log and this node needs it, whatever its length.
+ * A leader must fill neither this node's memory nor its state machine's time with uncommitted entries. Up to the lock
+ * point of the leader's election, however, a quorum has the log and this node needs it, whatever it holds.
  */
-function hasRoomFor({ tail, config }: State, { lock }: Follower, fresh: Segment, from: LogIndex): boolean {
+function hasRoomFor({ tail, config, pool }: State, { lock }: Follower, fresh: Segment, from: LogIndex): boolean {
   const { entries, bytes } = (config.bounds ?? wireBounds).accepted;
-  if (fresh.first <= (lock?.index ?? 0)) return true;
-  const more = commandBytes(fresh.entries);
-  if (lastOf(fresh) - tail.base > entries) return false;
-  // Displaced entries do not count; they are only looked up if that matters.
-  return (
-    tail.bytes + more <= bytes ||
-    bytesOf(slice(tail, (tail.base + 1) as LogIndex, (from - 1) as LogIndex)) + more <= bytes
-  );
+  const first = (Math.max(tail.base, lock?.index ?? 0) + 1) as LogIndex;
+  const last = lastOf(fresh);
+  const added = partsBetween([fresh], Math.max(first, from) as LogIndex, last);
+  const chosen = [...slice(tail, first, (from - 1) as LogIndex), ...added];
+  return last - first < entries && bytesOf(chosen) <= bytes && expectedWorkIn(pool, chosen) <= acceptedWorkMax;
 }
 
 /** The part of a segment above `index`, if any. */
@@ -160,6 +169,10 @@ function acknowledge(
     return change === undefined ? [] : [{ kind: "write", write: change, release: [] }];
   }
   const grows = endIndex > state.acknowledged;
+  if (grows && mustDeferVote(state.backlog)) {
+    role.deferred = { term, index: endIndex, hash };
+    return change === undefined ? [] : [{ kind: "write", write: change, release: [] }];
+  }
   if (grows) state.acknowledged = endIndex;
   const write: Write = grows ? { ...change, acknowledged: { term, index: endIndex } } : { ...change };
   // Nobody counts AERs for committed entries.
@@ -171,6 +184,16 @@ function extendsLock(state: State, index: LogIndex, lockHash: Uint8Array): boole
   if (index <= commitIndexOf(state)) return true;
   const hash = hashAt(state.tail, index);
   return hash !== undefined && sameBytes(hash, lockHash);
+}
+
+/** Sends the AER that waited for the state machine, if that has caught up. */
+export function acknowledgeDeferred(state: State): Effect[] {
+  const { role, term, acknowledged } = state;
+  if (role.kind !== "follower" || role.deferred === undefined) return [];
+  const { deferred } = role;
+  role.deferred = undefined;
+  if (deferred.index <= acknowledged || !holds(state, deferred)) return [];
+  return acknowledge(state, role, term, deferred.index, undefined);
 }
 
 /**

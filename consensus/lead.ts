@@ -15,15 +15,17 @@ import {
   sameBytes,
 } from "../wire/types.ts";
 import { chargeAnswer, mayAnswer } from "./answers.ts";
-import { addProposed, batchWorkMax, mustWait } from "./backlog.ts";
+import { addProposed, mustWait } from "./backlog.ts";
 import { firstWithin, wireBounds } from "./bounds.ts";
 import { endsInChange } from "./change.ts";
 import { oldestSince, removeBatch } from "./command-pool.ts";
 import { shouldGrow } from "./flood.ts";
 import { behind, inStep, recordComplaint, recordFarBehind } from "./followers.ts";
 import { adopt, chainEntries, displaceFrom, endHashOf } from "./log.ts";
+import { batchWorkMax, openWorkMax, uncommittedWorkMax } from "./pacing/limits.ts";
+import { endWithinWork, expectedWorkIn } from "./pacing/log-work.ts";
 import type { AppendHeader, Effect, Recipients } from "./protocol.ts";
-import { commitIndexOf, endOfSegments, type State } from "./state.ts";
+import { commitIndexOf, type State } from "./state.ts";
 import { atHand, hashAtHand, lastHash, lastIndex } from "./tail.ts";
 import { acknowledgement } from "./votes.ts";
 
@@ -70,7 +72,8 @@ function isDue(state: State, inFlight: number): boolean {
 }
 
 /** True if another full batch keeps the uncommitted log within its bound. One batch is always allowed. */
-function hasRoom({ tail, config }: State): boolean {
+function hasRoom({ tail, config, pool }: State): boolean {
+  if (expectedWorkIn(pool, tail.segments) > openWorkMax) return false;
   const { entries, bytes } = (config.bounds ?? wireBounds).uncommitted;
   const count = lastIndex(tail) - tail.base;
   return count === 0 || (count + config.batchCommandsMax <= entries && tail.bytes + config.batchBytesMax <= bytes);
@@ -83,7 +86,7 @@ function hasRoom({ tail, config }: State): boolean {
 function dropSurplus(state: State, lock: Point): Effect[] {
   const { tail, config } = state;
   const kept = firstWithin(tail.segments, (config.bounds ?? wireBounds).uncommitted);
-  const end = Math.max(endOfSegments(kept) ?? tail.base, lock.index);
+  const end = Math.max(endWithinWork(state.pool, kept, uncommittedWorkMax) ?? tail.base, lock.index);
   const write = displaceFrom(state, (end + 1) as LogIndex);
   return write === undefined ? [] : [{ kind: "write", write, release: [] }];
 }

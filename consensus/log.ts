@@ -3,15 +3,16 @@
  * Source: docs/internals/consensus.md, Append, Displaced suffix and Commit.
  */
 import type { Write } from "../wire/durable.ts";
-import { digestAt, type Entries, type Segment, sliceSegment } from "../wire/entries.ts";
+import { compactSegment, digestAt, type Entries, type Segment, sliceSegment } from "../wire/entries.ts";
 import type { Certificate, Digest, LogIndex, Point } from "../wire/types.ts";
 import { sameBytes } from "../wire/types.ts";
 import { addCommitted } from "./backlog.ts";
 import { markCommitted, markDisplaced, markLogged } from "./command-pool.ts";
 import { configuredBy } from "./committed-change.ts";
+import { usableDisplaced } from "./displaced.ts";
 import type { Effect } from "./protocol.ts";
-import { commitIndexOf, endOfSegments, followerOf, type State } from "./state.ts";
-import { advance, append, hashAt, lastIndex, slice, truncateAfter } from "./tail.ts";
+import { commitIndexOf, commitTermOf, endOfSegments, followerOf, type State } from "./state.ts";
+import { advance, append, bytesOf, hashAt, lastIndex, slice, truncateAfter } from "./tail.ts";
 import { resetTimeouts } from "./timers.ts";
 
 /** Computes the hash chain of entries that follow (prevIndex, prevHash). */
@@ -53,7 +54,7 @@ export function adopt(state: State, segment: Segment): Write | undefined {
   const end = (segment.first + segment.entries.count - 1) as LogIndex;
   if (from > end) return undefined;
   const write = displaceFrom(state, from) ?? {};
-  const part = sliceSegment(segment, from, end);
+  const part = compactSegment(sliceSegment(segment, from, end), state.config.allocate);
   append(state.tail, part);
   markLogged(state.pool, part.entries);
   return { ...write, append: part };
@@ -83,12 +84,12 @@ function displacedBy(state: State, from: LogIndex): readonly Segment[] {
 
 /**
  * True if this node may ask for votes with its lock: it has every entry up to the lock, in its log or displaced. A lock
- * below the commit index needs none: nobody can be elected with it, but refusals bring a higher one.
+ * that a commit has overtaken needs none: nobody can be elected with it, but refusals bring a higher one.
  */
 export function holdsLockChain(state: State): boolean {
   const { lock } = state;
   if (lock === undefined || lock.index <= commitIndexOf(state) || holds(state, lock)) return true;
-  return endOfSegments(state.displaced) === lock.index;
+  return lock.term < commitTermOf(state) || endOfSegments(state.displaced) === lock.index;
 }
 
 /** Puts the displaced entries up to the lock back into the log. Returns the changes to write. */
@@ -117,9 +118,9 @@ export function commitTo(state: State, certificate: Certificate): Effect[] {
     state.role = followerOf(undefined, undefined);
   }
   let write: Write = configured === undefined ? { commit: certificate } : { commit: certificate, configured };
-  if (state.displaced.length > 0 && (endOfSegments(state.displaced) ?? 0) <= certificate.index) {
-    state.displaced = [];
-    write = { ...write, displaced: [] };
+  if (state.displaced.length > 0) {
+    state.displaced = usableDisplaced(state);
+    write = { ...write, displaced: state.displaced };
   }
   const { role } = state;
   if (role.kind === "leader") {
@@ -130,10 +131,10 @@ export function commitTo(state: State, certificate: Certificate): Effect[] {
   resetTimeouts(state);
   return [
     { kind: "write", write, release: [] },
-    addCommitted(state.backlog, state.pool, segments)
+    addCommitted(state.backlog, state.pool, segments, state.acknowledged)
       ? { kind: "apply", segments, tell: true }
       : { kind: "apply", segments },
-    { kind: "committedUpTo", index: certificate.index },
+    { kind: "committedUpTo", index: certificate.index, bytes: bytesOf(segments) },
     ...(configured === undefined ? [] : [{ kind: "configured", ...configured } as const]),
   ];
 }

@@ -98,7 +98,13 @@ export type Outgoing =
     };
 
 /** A command with a request number that was used before. The leaf hash shows whether it is the same command. */
-export type RepeatedCommand = { readonly client: ClientId; readonly request: RequestId; readonly leaf: Digest };
+export type RepeatedCommand = {
+  readonly client: ClientId;
+  readonly request: RequestId;
+  readonly leaf: Digest;
+  /** The account of the member that delivered it again, which pays for the answer. */
+  readonly payer?: number;
+};
 
 export type Effect =
   | { readonly kind: "send"; readonly message: Outgoing }
@@ -118,8 +124,8 @@ export type Effect =
    * gone, `enterNext` (change.ts) returns the next one.
    */
   | ({ readonly kind: "configured" } & InForce)
-  /** The commit index has moved up to `index`: votes on entries up to there are of no more use. */
-  | { readonly kind: "committedUpTo"; readonly index: LogIndex }
+  /** The commit index has moved up to `index`: votes on entries up to there are of no more use. Their commands have `bytes`. */
+  | { readonly kind: "committedUpTo"; readonly index: LogIndex; readonly bytes: number }
   /** Waiting commands have left the pool: the room that each client has back (command-cost.ts). */
   | { readonly kind: "credit"; readonly room: readonly (readonly [ClientId, number])[] }
   /** A message for the operator's log. */

@@ -23,10 +23,12 @@ import type { Bounds } from "./bounds.ts";
 import { createSync, type Sync } from "./catch-up/sync-state.ts";
 import type { ExpectedWork } from "./command-cost.ts";
 import { type CommandPool, createCommandPool, markLogged } from "./command-pool.ts";
+import { usableDisplaced } from "./displaced.ts";
 import type { Oldest } from "./fairness.ts";
 import { createFlood, type Flood } from "./flood.ts";
 import type { FollowerView } from "./followers.ts";
 import { createLeaderWatch, type LeaderWatch } from "./leader-watch.ts";
+import type { Conduct } from "./pacing/conduct.ts";
 import { createTail, lastIndex, type Tail } from "./tail.ts";
 import { restartTimer } from "./timers.ts";
 
@@ -71,6 +73,9 @@ export type Follower = {
   accepted: AcceptedAppend[];
   /** How far this node's log is known to be the leader's. */
   agreedIndex: LogIndex;
+  /** The end of the last AE whose AER waits for the state machine. */
+  deferred: Point | undefined;
+  readonly conduct: Conduct;
 };
 
 export type Candidate = {
@@ -211,6 +216,8 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
     heldQuestions: new Map(),
     successor: undefined,
   };
+  // A store may hold entries that a commit or a snapshot has overtaken.
+  state.displaced = usableDisplaced(state);
   restartTimer(state);
   // In a new configuration there is no leader that this node could wait for.
   if (durable.term === origin.term) state.deadlineTick = tick + 1;
@@ -230,7 +237,8 @@ function nothingKept({ workOf, seed }: Config): Kept {
 export const nothingMore: LogIndex = Number.MAX_SAFE_INTEGER as LogIndex;
 
 export function followerOf(leader: NodeId | undefined, lock: Point | undefined): Follower {
-  return { kind: "follower", leader, lock, accepted: [], agreedIndex: 0 as LogIndex };
+  const conduct = { breachTicks: 0, overloadIndex: 0, repeatsUntil: 0, races: new Map() };
+  return { kind: "follower", leader, lock, accepted: [], agreedIndex: 0 as LogIndex, deferred: undefined, conduct };
 }
 
 export function commitIndexOf(state: State): LogIndex {

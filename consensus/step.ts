@@ -30,13 +30,14 @@ import { answerHeld, onSyncRequest } from "./catch-up/serve.ts";
 import { askAhead, askIfStalled, fetchIfDue, onAnswerArriving, onLearned, onSyncResponse } from "./catch-up/sync.ts";
 import { onCommitted, onReplicated, repeatVotes } from "./certify.ts";
 import { isActive, mayCommand } from "./change.ts";
-import { addCommands } from "./command-pool.ts";
+import { addCommands, compactWaiting } from "./command-pool.ts";
 import { candidacyIfDue, decideHeldVotes, onRequestVote, onRequestVoteResponse, repeatCandidacy } from "./election.ts";
 import { updateOldest, watchFairness } from "./fairness.ts";
 import { fadeArrivals } from "./flood.ts";
-import { onAppendEntries, onInvalidAppend } from "./follow.ts";
+import { acknowledgeDeferred, onAppendEntries, onInvalidAppend } from "./follow.ts";
 import { heartbeatIfDue, onNack, propose } from "./lead.ts";
 import { stepPassively } from "./next-core.ts";
+import { watchConduct } from "./pacing/conduct.ts";
 import type { Effect, Event } from "./protocol.ts";
 import { relayAgain, relayWaiting } from "./relay.ts";
 import { watchLeader } from "./slow-leader.ts";
@@ -94,7 +95,7 @@ function react(state: State, event: Event): Effect[] {
       return onCommitted(state, event.certificate);
     case "applied":
       removeApplied(state.backlog, state.pool, event.index, event.spent);
-      return propose(state);
+      return [...propose(state), ...acknowledgeDeferred(state)];
   }
 }
 
@@ -121,7 +122,7 @@ function onTick(state: State, missed: number): Effect[] {
   // A leader waits for its state machine before it orders more, and it may be as busy as this node's.
   if (applierIsBehind(state.backlog)) pauseTimer(state);
   if (state.tick >= state.deadlineTick) effects.push(...onTimerFired(state));
-  effects.push(...watchLeader(state, missed), ...joinOthers(state));
+  effects.push(...watchLeader(state, missed), ...watchConduct(state), ...joinOthers(state));
   return [...effects, ...watchFairness(state)];
 }
 
@@ -130,6 +131,7 @@ function onCommands(state: State, entries: Entries): Effect[] {
   const effects: Effect[] = [];
   if (committed.length > 0) effects.push({ kind: "repeat", requests: committed });
   if (added.length === 0) return effects;
+  compactWaiting(added, state.config.allocate);
   state.flood.arrived += added.length;
   return [...effects, ...(state.role.kind === "leader" ? propose(state) : relayWaiting(state, added))];
 }

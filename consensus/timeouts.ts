@@ -77,6 +77,7 @@ function leaderGivesUp(state: State): boolean {
 /** True while this node sees progress under its leader. Others that see none may only have a bad connection. */
 function isContent({ role, config, tick, restartedTick, watch }: State): boolean {
   if (role.kind === "candidate" || (role.kind === "follower" && role.leader === undefined)) return false;
+  if (role.kind === "follower" && role.conduct.breachTicks >= config.electionTimeoutTicksMin) return false;
   return !watch.doubtful && tick - restartedTick < config.electionTimeoutTicksMin;
 }
 

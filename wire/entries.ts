@@ -27,6 +27,8 @@ export type Entries = {
   readonly terms: Float64Array;
   /** For commands that this node has just verified: a hint for each (see hints.ts), or zeros. */
   readonly hints?: Uint8Array;
+  /** For the same commands: the account of the member that delivered each. */
+  readonly payers?: readonly number[];
 };
 
 /** Consecutive log entries and their position. */
@@ -126,6 +128,22 @@ export function gather(rows: readonly Row[], allocate: Allocate): Entries {
   return { count: rows.length, data, ...columns };
 }
 
+/** The header and signatures of a message around a few commands. */
+const sparseSlackBytes = 1024;
+
+/** True if keeping `bytes` of these commands would keep much more memory alive. */
+export function isSparse({ data }: Entries, bytes: number): boolean {
+  return data.length > 2 * bytes + sparseSlackBytes;
+}
+
+/** The same entries in memory that holds little else; a copy only if needed. */
+export function compactSegment(segment: Segment, allocate: Allocate): Segment {
+  const { entries } = segment;
+  if (!isSparse(entries, commandBytes(entries))) return segment;
+  const rows = Array.from({ length: entries.count }, (_, row) => ({ entries, row }));
+  return { ...segment, entries: gather(rows, allocate) };
+}
+
 /** The hints of some rows, zeros for those without; undefined if none has any. */
 export function gatherHints(rows: readonly Row[]): Uint8Array | undefined {
   if (!rows.some(({ entries }) => entries.hints !== undefined)) return undefined;
@@ -137,7 +155,7 @@ export function gatherHints(rows: readonly Row[]): Uint8Array | undefined {
   return hints;
 }
 
-export type Columns = Omit<Entries, "count" | "data" | "hints">;
+export type Columns = Omit<Entries, "count" | "data" | "hints" | "payers">;
 
 /** Bytes that one row takes in all columns together. */
 const rowBytes = 2 * 8 + 5 * 4 + 32;

@@ -100,7 +100,13 @@ test("a new leader does not wait for batches that it proposed in an earlier term
 test("the election timer stops only while the node's own state machine is behind", (t) => {
   const state = following(1, 1);
   step(state, append(state, 1, 1, range(1, 10)));
-  const behind = { end: lastIndex(state.tail), work: 1_000_000, expected: new Map() };
+  const behind = {
+    first: lastIndex(state.tail),
+    end: lastIndex(state.tail),
+    isAcknowledged: true,
+    work: 1_000_000,
+    expected: new Map(),
+  };
   state.backlog.committed.push(behind);
   state.backlog.committedWork = behind.work;
   t.true(applierIsBehind(state.backlog));
@@ -156,7 +162,7 @@ test("a client's command is relayed again, even during floods of others", (t) =>
         again++;
     }
   }
-  t.is(again, 2);
+  t.is(again, 3, "once when it is overtaken, and once in each election timeout");
 });
 
 test("relays are limited by bytes too", (t) => {

@@ -6,7 +6,7 @@
 import { createBacklog } from "../../consensus/backlog.ts";
 import { createLeaderWatch } from "../../consensus/leader-watch.ts";
 import type { AppendHeader, Effect, Outgoing } from "../../consensus/protocol.ts";
-import { type Config, createState, nothingMore, type State } from "../../consensus/state.ts";
+import { type Config, createState, followerOf, nothingMore, type State } from "../../consensus/state.ts";
 import type { Turns } from "../../consensus/turns.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { chainer, leafHash } from "../../wire/chain.ts";
@@ -232,7 +232,7 @@ export function cloneCore(core: State): State {
         ? { ...role, grants: new Map(role.grants) }
         : role.kind === "leader"
           ? { ...role, followers: new Map(), inFlight: [...role.inFlight] }
-          : { ...role, accepted: [] },
+          : { ...followerOf(role.leader, role.lock), agreedIndex: role.agreedIndex },
   };
 }
 

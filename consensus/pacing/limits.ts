@@ -1,0 +1,31 @@
+/**
+ * Bounds of the state machine's work, in microseconds: those that a leader keeps, and those that followers enforce.
+ * *Expected* work follows from a command's bytes. *Paced* work is that times the client's pace, which each node measures.
+ */
+
+/** Most paced work in one batch. Together with the work ahead, it bounds how long a single command waits during a flood. */
+export const batchWorkMax = 50_000;
+/**
+ * A leader cuts no batch while more paced work than this is ahead. So much work takes longer than committing the next
+ * batch on one site.
+ */
+export const aheadWorkMax = 50_000;
+
+/** Bounds of a client's pace. With a lower minimum, a few cheap commands would make a batch of expensive ones look cheap. */
+export const paceMin: number = 1 / 16;
+export const paceMax = 4;
+
+/** A leader cuts no batch while its uncommitted log has more expected work than this. */
+export const openWorkMax: number = aheadWorkMax / paceMin;
+/** So this bounds the expected work in a leader's uncommitted log. */
+export const uncommittedWorkMax: number = openWorkMax + batchWorkMax / paceMin;
+/** A follower accepts one batch more, since it may learn of a commit later than its leader. */
+export const acceptedWorkMax: number = uncommittedWorkMax + batchWorkMax / paceMin;
+
+/** More uncommitted paced work than this, without its largest command, counts against a leader. Nodes' paces differ. */
+export const overloadWorkMin: number = 2 * (aheadWorkMax + batchWorkMax);
+/** A follower acknowledges nothing more while it has this much paced work to apply that it acknowledged itself. */
+export const acknowledgedWorkMax: number = 2 * overloadWorkMin;
+
+/** Cost of one client's turn: some thirty small commands. */
+export const turnCostMax = 1000;
