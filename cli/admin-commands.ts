@@ -1,4 +1,5 @@
 /** The verbs for admins, keys, read-only mode and shared changes. Each verb's code is loaded when it is called. */
+
 import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
 import { adminsMax } from "../wire/limits.ts";
 import type { ChangeFlags } from "./change/run-change.ts";
@@ -7,6 +8,7 @@ import type { Context } from "./context.ts";
 import { oneArgument, outputFlag, wholeNumberIn } from "./flags.ts";
 import type { ShowFlags } from "./verbs/change.ts";
 import type { RotateFlags } from "./verbs/rotate.ts";
+import type { RulesFlags } from "./verbs/rules.ts";
 
 export const adminRoutes: RouteMap<Context> = buildRouteMap<"card" | "add" | "remove" | "threshold", Context>({
   routes: {
@@ -63,10 +65,13 @@ export const readonlyRoutes: RouteMap<Context> = buildRouteMap<"on" | "off", Con
   docs: { brief: "Stop all commands in an emergency" },
 });
 
-export const rulesCommand: Command<Context> = buildCommand<ChangeFlags, [number?], Context>({
+export const rulesCommand: Command<Context> = buildCommand<RulesFlags, [number?], Context>({
   loader: async () => (await import("./verbs/rules.ts")).rules,
   parameters: {
-    flags: changeFlags,
+    flags: {
+      ...changeFlags,
+      check: { kind: "boolean", brief: "List the modules that would stop, and change nothing", default: false },
+    },
     aliases,
     positional: {
       kind: "tuple",
@@ -79,7 +84,8 @@ export const rulesCommand: Command<Context> = buildCommand<ChangeFlags, [number?
     brief: "Show the rules that decide what commands lead to, or put newer ones into force",
     customUsage: [
       { input: "", brief: "shows them" },
-      { input: "2", brief: "from the next entry on; there is no way back" },
+      { input: "3 --check", brief: "lists the modules that rules 3 refuse" },
+      { input: "3", brief: "from the next entry on; there is no way back" },
     ],
     fullDescription: approvals,
   },

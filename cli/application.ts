@@ -1,4 +1,5 @@
 /** The `juno` command: its verbs and exit codes. */
+
 import {
   type ApplicationText,
   buildApplication,
@@ -32,6 +33,7 @@ import { exportRoutes } from "./export-commands.ts";
 import { hopperRoutes } from "./hopper-commands.ts";
 import { auditCommand, replCommand, sendCommand } from "./ledger-commands.ts";
 import { clientRoutes, memberRoutes, restoreCommand } from "./member-commands.ts";
+import { demoRoutes, publishersCommand } from "./role-commands.ts";
 import { bench } from "./verbs/bench.ts";
 
 /** Only listed here: `runJuno` passes its arguments on unread, since bench/ has its own verbs. */
@@ -63,6 +65,8 @@ const routes = buildRouteMap<
   | "admin"
   | "readonly"
   | "rules"
+  | "publishers"
+  | "demo"
   | "change"
   | "config"
   | "keys"
@@ -91,6 +95,8 @@ const routes = buildRouteMap<
     admin: adminRoutes,
     readonly: readonlyRoutes,
     rules: rulesCommand,
+    publishers: publishersCommand,
+    demo: demoRoutes,
     change: changeRoutes,
     config: configRoutes,
     keys: keysRoutes,

@@ -1,6 +1,5 @@
 /** The verbs of `juno contract`, with their flags and help texts. Each verb's code is loaded when it is called. */
 import { buildCommand, buildRouteMap, type RouteMap } from "@stricli/core";
-import type { WhichClient } from "../client/open-client.ts";
 import type { Context } from "./context.ts";
 import {
   clientFlags,
@@ -12,8 +11,10 @@ import {
   timeoutFlag,
   wholeNumberIn,
 } from "./flags.ts";
-import type { CallFlags, ForSigning, SignFlags } from "./verbs/contract.ts";
+import type { CallFlags } from "./verbs/contract.ts";
+import type { PublishFlags } from "./verbs/contract-publish.ts";
 import type { QueryFlags } from "./verbs/contract-query.ts";
+import type { ForSigning, SignFlags, SubmitFlags, WhichKey } from "./verbs/contract-sign.ts";
 import type { SendFlags } from "./verbs/send.ts";
 
 /** Flags for a command that several keys sign: it is written to a file. */
@@ -36,15 +37,33 @@ const signingFlags = {
   out: { kind: "parsed", parse: pathOf, brief: "With --keys: the file to write", placeholder: "file", optional: true },
 } as const;
 
+const keyFlag = {
+  kind: "parsed",
+  parse: pathOf,
+  brief: "A private key in place of a client's, such as an admin's or an end user's",
+  placeholder: "file",
+  optional: true,
+} as const;
+
 export const contractRoutes: RouteMap<Context> = buildRouteMap<
   "publish" | "call" | "policy" | "sign" | "submit" | "query" | "who",
   Context
 >({
   routes: {
-    publish: buildCommand<SendFlags, string[], Context>({
-      loader: async () => (await import("./verbs/contract.ts")).contractPublish,
+    publish: buildCommand<PublishFlags, string[], Context>({
+      loader: async () => (await import("./verbs/contract-publish.ts")).contractPublish,
       parameters: {
-        flags: { ...clientFlags, timeout: timeoutFlag, output: outputFlag },
+        flags: {
+          ...clientFlags,
+          timeout: timeoutFlag,
+          output: outputFlag,
+          check: {
+            kind: "boolean",
+            brief: "Check the modules against the cluster's versions, and send nothing",
+            default: false,
+          },
+          ...signingFlags,
+        },
         aliases: { o: "output" },
         positional: {
           kind: "array",
@@ -143,10 +162,11 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
       },
     }),
     sign: buildCommand<SignFlags, [string], Context>({
-      loader: async () => (await import("./verbs/contract.ts")).contractSign,
+      loader: async () => (await import("./verbs/contract-sign.ts")).contractSign,
       parameters: {
         flags: {
           ...clientFlags,
+          key: keyFlag,
           yes: { kind: "boolean", brief: "Sign without asking, as without a terminal", default: false },
         },
         positional: oneArgument("A command that was written for several keys to sign", "file"),
@@ -156,10 +176,15 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
         customUsage: [{ input: "pay.json --client 1", brief: "the signature is added to the file" }],
       },
     }),
-    submit: buildCommand<SendFlags, [string], Context>({
-      loader: async () => (await import("./verbs/contract.ts")).contractSubmit,
+    submit: buildCommand<SubmitFlags, [string], Context>({
+      loader: async () => (await import("./verbs/contract-sign.ts")).contractSubmit,
       parameters: {
-        flags: { ...clientFlags, timeout: timeoutFlag, output: outputFlag },
+        flags: {
+          ...clientFlags,
+          timeout: timeoutFlag,
+          output: outputFlag,
+          yes: { kind: "boolean", brief: "Under rules 1 and 2: submit without asking", default: false },
+        },
         aliases: { o: "output" },
         positional: oneArgument("A command that all its keys have signed", "file"),
       },
@@ -227,9 +252,9 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
         ],
       },
     }),
-    who: buildCommand<WhichClient, [], Context>({
-      loader: async () => (await import("./verbs/contract.ts")).contractWho,
-      parameters: { flags: clientFlags },
+    who: buildCommand<WhichKey, [], Context>({
+      loader: async () => (await import("./verbs/contract-sign.ts")).contractWho,
+      parameters: { flags: { ...clientFlags, key: keyFlag } },
       docs: {
         brief: "Print this client's principal, as contracts name it",
         customUsage: [{ input: "--client 1", brief: "for another client" }],

@@ -3,6 +3,9 @@
  *
  * Rule   docs/internals/reconfiguration.md
  */
+
+import { textOfBytes } from "../hopper/run/canonical.ts";
+import { consortium } from "../hopper/run/consortium.ts";
 import type { Machine } from "../hopper/run/machine.ts";
 import type { OwnTables } from "../hopper/run/own-tables.ts";
 import { setPolicy } from "../hopper/run/set-policy.ts";
@@ -18,6 +21,8 @@ export type Members = {
   readonly faulty: number;
   /** Public keys that sign nothing any more, each as a string of 32 characters below 256. Default: none. */
   readonly retired?: ReadonlySet<string>;
+  /** The public keys that approve changes, and how many of them must. Default: nobody. */
+  readonly approvers?: { readonly keys: readonly Uint8Array[]; readonly threshold: number };
 };
 
 /** SHA-256 of a member's old and new public key, each as a string of 32 characters below 256. */
@@ -32,6 +37,13 @@ const policyGas = 1_000_000;
 export function replaceKey(machine: Machine, { from, to }: KeyChange, now: number): void {
   const circumstances = { signers: new Set([from]), now, gasLimit: policyGas };
   setPolicy(machine, keyPrincipal(from), keyPrincipal(to), circumstances);
+}
+
+/** From rules 3 on, those who approve changes sign for `key("consortium")`. */
+export function appointConsortium({ rules, own, sha256 }: Machine, { approvers }: Members): void {
+  if (rules.number < 3 || approvers === undefined) return;
+  const items = approvers.keys.map((key) => keyPrincipal(textOfBytes(sha256(key))));
+  own.policies.set(consortium(sha256), [principal.atLeast, approvers.threshold, { items }]);
 }
 
 function keyPrincipal(hash: string): Data {

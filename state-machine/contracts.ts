@@ -2,11 +2,11 @@
  * The contracts of a ledger: published modules and their state. Every node compiles the modules itself, and all nodes agree on every byte
  * of every outcome.
  */
+
 import type { CheckedModule } from "../hopper/check/checked-module.ts";
 import { checkModule } from "../hopper/check/module.ts";
-import type { Rules } from "../hopper/ir/rules.ts";
+import { type Rules, rules1 } from "../hopper/ir/rules.ts";
 import { lowerModule } from "../hopper/lower/lower-module.ts";
-import { bytesOfText, textOfBytes } from "../hopper/run/canonical.ts";
 import { decode } from "../hopper/run/decode.ts";
 import {
   changeRules,
@@ -30,13 +30,13 @@ import {
   decodeContractCommand,
   isValidatorCommand,
   type PlainCommand,
-  type SignedCommand,
-  signingBytes,
 } from "./contract-command.ts";
 import { demoPath } from "./demo/front.ts";
 import { failed, type Outcome } from "./outcome.ts";
-import { applyPublish, importsOf } from "./publish-command.ts";
-import { byKey, faultText, shownChanges, shownEvents, shownValue } from "./show-outcome.ts";
+import { applyPublish } from "./publish-command.ts";
+import { importsAmong, publishedSources, type Recheck, recheck, startRecheck } from "./recheck.ts";
+import { faultText, shownChanges, shownEvents, shownValue } from "./show-outcome.ts";
+import { applySigned } from "./signed-command.ts";
 
 export type Contracts = {
   readonly machine: Machine;
@@ -79,7 +79,7 @@ function lowerAmong(checked: ReadonlyMap<string, CheckedModule>): Lower {
 
 /**
  * Other rules decide about commands from now on. Upgrades in progress are given up: the old rules have migrated some of their rows, and a
- * restart would migrate them by the new rules.
+ * restart would migrate them by the new rules. From rules 3 on, modules that no longer check are stopped.
  */
 export function changeContractRules({ machine, checked }: Contracts, rules: Rules): void {
   for (const upgrade of [...machine.upgrades.values()]) {
@@ -87,6 +87,14 @@ export function changeContractRules({ machine, checked }: Contracts, rules: Rule
     checked.delete(upgrade.linked.ir.hash);
   }
   changeRules(machine, rules);
+  if (rules.number < 3) return;
+  const rechecked = startRecheck(rules, publishedSources(machine));
+  for (const [hash, module] of rechecked.checked) checked.set(hash, module);
+  stopModules(machine, rechecked);
+}
+
+function stopModules({ modules }: Machine, { stopped }: Recheck): void {
+  for (const [hash, { linked }] of modules) linked.isStopped = stopped.has(hash);
 }
 
 /** A command's data in the log, apart from its payload. */
@@ -116,7 +124,10 @@ export function applyContractCommand(contracts: Contracts, payload: Uint8Array, 
   }
   if (given.validator !== undefined)
     return failed("Error: a validator's command says what its clock shows or what its state was, and nothing else");
-  return command.kind === "signed" ? applySigned(contracts, command, given) : applyPlain(contracts, command, given);
+  if (command.kind !== "signed") return applyPlain(contracts, command, given);
+  return applySigned(contracts, command, given, (signers) =>
+    applyPlain(contracts, command.inner, { ...given, signers }),
+  );
 }
 
 function applyClock({ machine }: Contracts, time: number, validator: number): Outcome {
@@ -145,38 +156,6 @@ function applyPlain(contracts: Contracts, command: PlainCommand, given: CommandC
     case "policy":
       return applyPolicy(contracts, command, given);
   }
-}
-
-/** Runs a command for its own signers and for the client that brings it. A command that has succeeded does not run again. */
-function applySigned(contracts: Contracts, command: SignedCommand, given: CommandContext): Outcome {
-  const { machine } = contracts;
-  const refusal = refusalOf(command, given.index);
-  if (refusal !== undefined) return failed(`Error: ${refusal}`);
-  const message = signingBytes(contracts.signatures.cluster, command);
-  const bytes = textOfBytes(machine.sha256(message));
-  const { spent } = machine.own;
-  if (spent.row({ bytes }) !== undefined) return failed("Error: this command has run before");
-  const badly = command.keys.findIndex((one, i) => {
-    return !contracts.signatures.verify(bytesOfText(command.signatures[i] ?? ""), message, bytesOfText(one));
-  });
-  if (badly >= 0) return failed(`Error: the signature of key ${badly + 1} is not valid for this command`);
-  const hashes = command.keys.map((one) => textOfBytes(machine.sha256(bytesOfText(one))));
-  const outcome = applyPlain(contracts, command.inner, { ...given, signers: new Set([...given.signers, ...hashes]) });
-  if (!outcome.ok) return outcome;
-  spent.set({ bytes }, command.until);
-  const mark = { key: `spent[0x"${hexOf({ bytes })}"]`, before: null, after: String(command.until) };
-  return { ...outcome, diff: [...outcome.diff, mark].sort(byKey) };
-}
-
-/** A limit, since the applier's thread checks each signature. */
-const keysMax = 16;
-
-function refusalOf({ until, keys, signatures }: SignedCommand, index: number): string | undefined {
-  if (keys.length === 0 || keys.length > keysMax)
-    return `a signed command has 1 to ${keysMax} keys, not ${keys.length}`;
-  if (new Set(keys).size < keys.length) return "a key is listed twice";
-  if (keys.length !== signatures.length) return `${keys.length} keys, but ${signatures.length} signatures`;
-  return index > until ? `it was to run by log index ${until}, and this is ${index}` : undefined;
 }
 
 function applyPolicy(
@@ -243,15 +222,25 @@ export type RestoredContracts =
 
 /** Restores what `exportContracts` wrote. */
 export function importContracts(bytes: Uint8Array, options: ContractOptions): RestoredContracts {
-  const checked = new Map<string, CheckedModule>();
-  const recompile: Recompile = (path, source, among, machine) => {
-    const result = checkModule(source, path, importsOf({ machine, checked }, among), machine.rules.number);
-    if (!result.ok) throw new Error(`module ${path} does not check`);
-    checked.set(result.module.hash, result.module);
-    return { ir: lowerModule(result.module, machine.rules), imports: result.module.core.imports };
+  const rechecked = startRecheck(options.rules ?? rules1);
+  const { checked, rules } = rechecked;
+  const recompile: Recompile = (path, source, among, hash) => {
+    const module =
+      hash === undefined
+        ? checkUnfinished(rechecked, path, source, among)
+        : recheck(rechecked, { hash, path, source, among, position: rechecked.sources.length });
+    checked.set(module.hash, module);
+    return { ir: lowerModule(module, rules), imports: module.core.imports };
   };
   const restored = importState(bytes, { ...options, lower: lowerAmong(checked), recompile });
-  return restored.ok
-    ? { ok: true, contracts: { machine: restored.machine, checked, signatures: options.signatures } }
-    : restored;
+  if (!restored.ok) return restored;
+  stopModules(restored.machine, rechecked);
+  return { ok: true, contracts: { machine: restored.machine, checked, signatures: options.signatures } };
+}
+
+/** An upgrade in progress began under the rules in force. */
+function checkUnfinished(rechecked: Recheck, path: string, source: string, among: number): CheckedModule {
+  const result = checkModule(source, path, importsAmong(rechecked, among), rechecked.rules.number);
+  if (!result.ok) throw new Error(`module ${path} does not check`);
+  return result.module;
 }

@@ -75,16 +75,10 @@ function outcomeOf(machine: Machine, { path, hash }: IrModule, ran: Publishing):
   return { ok: true, text: rowsLeftText(version, upgrade.after, upgrade.rows, gasUsed), diff };
 }
 
-/** Finds published modules by hash or path. A path means its newest version, or the newest of the first `among` modules. */
-export function importsOf({ machine, checked }: Pick<Contracts, "machine" | "checked">, among?: number): Imports {
-  const { modules, names } = machine;
-  const newest = (path: string): string | undefined => {
-    if (among === undefined || among >= modules.size) return names.get(path)?.current;
-    const before = [...modules.values()].slice(0, among);
-    return before.findLast(({ linked }) => linked.ir.path === path)?.linked.ir.hash;
-  };
+/** Finds published modules by hash, or the newest version of a path. */
+function importsOf({ machine: { modules, names }, checked }: Contracts): Imports {
   return (path, hash) => {
-    const version = hash ?? newest(path) ?? "";
+    const version = hash ?? names.get(path)?.current ?? "";
     return modules.has(version) ? checked.get(version) : undefined;
   };
 }

@@ -92,7 +92,9 @@ function compile(contracts: Contracts, published: Linked, expression: string): A
   const name = unused(source);
   const before = `${source}\ncommand ${name} () =\n  `;
   const text = `${before}${expression}\n`;
-  const result = checkModule(text, path, importsOf(contracts, module), machine.rules.number);
+  // The rows of a stopped module can still be read, by the rules that accepted it.
+  const rules = published.isStopped ? module.rules : machine.rules.number;
+  const result = checkModule(text, path, importsOf(contracts, module), rules);
   if (!result.ok) {
     const [first] = result.diagnostics;
     const at = Math.max(0, Math.min((first?.span.start ?? 0) - before.length, expression.length));

@@ -21,7 +21,7 @@ let last: Compiled | undefined;
 
 function compiled(source: string, rules: Rules): Compiled {
   if (last?.source === source && last.rules === rules) return last;
-  const checked = checkModule(source, demoPath, () => undefined);
+  const checked = checkModule(source, demoPath, () => undefined, rules.number);
   if (!checked.ok) throw new Error(`assert: ${demoPath} checks: ${checked.diagnostics[0]?.message}`);
   last = { source, rules, module: checked.module, ir: lowerModule(checked.module, rules) };
   return last;

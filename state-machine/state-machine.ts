@@ -13,7 +13,7 @@ import type { Evaluator } from "../hopper/run/machine.ts";
 import { freezeMachine } from "../hopper/run/state-bytes.ts";
 import { agreedState, lastReport, type ReportedState } from "./agreed-state.ts";
 import { agreedTime, asksTime, keepReachedTime, lastReportedTime } from "./agreed-time.ts";
-import { forgetValidators, type KeyChange, type Members, replaceKey } from "./change-members.ts";
+import { appointConsortium, forgetValidators, type KeyChange, type Members, replaceKey } from "./change-members.ts";
 import { isContractCommand } from "./contract-command.ts";
 import {
   applyContractCommand,
@@ -25,6 +25,8 @@ import {
   importContracts,
   type SignatureCheck,
 } from "./contracts.ts";
+import { demoRefusal } from "./demo-access.ts";
+import { answerListing } from "./module-listing.ts";
 import { failed, type Outcome } from "./outcome.ts";
 import { encodeOutcomeInPlace } from "./outcome-bytes.ts";
 import { answerQuestion, decodeQuestion } from "./query.ts";
@@ -74,15 +76,26 @@ type InForce = {
   readonly members: Members;
   readonly signersOf: ReadonlyMap<number, ReadonlySet<string>>;
   readonly honest: number;
+  /** A cache of `demoRefusal` by client, so that transfers get no slower. Any command for contracts may change a policy. */
+  readonly demoRefusals: Map<number, Outcome | null>;
 };
 
 function inForce(members: Members, sha256: StateMachineOptions["sha256"]): InForce {
   const { clients, validators, faulty } = members;
   const signersOf = new Map([...clients].map(([id, key]) => [id, new Set([textOfBytes(sha256(key))])]));
-  return { members, signersOf, honest: validators.size - faulty };
+  return { members, signersOf, honest: validators.size - faulty, demoRefusals: new Map() };
 }
 
 const nobody: ReadonlySet<string> = new Set();
+
+function refusalOfDemo({ machine }: Contracts, present: InForce, client: number): Outcome | null {
+  const { members, signersOf, demoRefusals } = present;
+  const known = demoRefusals.get(client);
+  if (known !== undefined) return known;
+  const refusal = demoRefusal(machine, signersOf.get(client) ?? nobody, members.validators.has(client));
+  demoRefusals.set(client, refusal);
+  return refusal;
+}
 
 /** Throws an error with a message of one line if this version of Juno cannot continue from `state`. */
 export function createStateMachine(options: StateMachineOptions): StateMachine {
@@ -99,6 +112,7 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
     ...(rules === undefined ? {} : { rules }),
   });
   const runDemo = startDemo(contracts, demo);
+  if (options.state === undefined) appointConsortium(contracts.machine, options);
   const { modules, own, home } = contracts.machine;
   let now = agreedTime(own.clocks, options.faulty);
   let agreed = agreedState(own.states, present.honest);
@@ -106,6 +120,7 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
   const needsTime = timeWatcher(modules);
 
   function applyContract(payload: Uint8Array, client: number, index: number): Outcome {
+    if (present.demoRefusals.size > 0) present.demoRefusals.clear();
     const validator = present.members.validators.get(client);
     const outcome = applyContractCommand(contracts, payload, {
       signers: present.signersOf.get(client) ?? nobody,
@@ -126,13 +141,15 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
     apply: (payload, client, index) => {
       hash = undefined;
       home.openRows.trim();
-      return isContractCommand(payload)
-        ? encodeOutcomeInPlace(applyContract(payload, client, index))
-        : runDemo(payload);
+      if (isContractCommand(payload)) return encodeOutcomeInPlace(applyContract(payload, client, index));
+      const refusal = refusalOfDemo(contracts, present, client);
+      return refusal === null ? runDemo(payload) : encodeOutcomeInPlace(refusal);
     },
     changeRules: (next) => {
       hash = undefined;
       changeContractRules(contracts, next);
+      appointConsortium(contracts.machine, present.members);
+      present.demoRefusals.clear();
       if (next.number >= 3) now = agreedTime(own.clocks, present.members.faulty);
     },
     changeMembers: (next, replaced) => {
@@ -144,6 +161,7 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
         if (next.faulty > present.members.faulty) keepReachedTime(own.clocks, now);
         now = agreedTime(own.clocks, next.faulty);
       }
+      appointConsortium(contracts.machine, next);
       present = inForce(next, sha256);
     },
     query: (bytes) => {
@@ -165,7 +183,10 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
 /** A query changes nothing, so even after an error in Juno itself the node can go on. */
 function answerBytes(contracts: Contracts, bytes: Uint8Array, now: number): Uint8Array {
   const question = decodeQuestion(bytes);
-  if (question === undefined) return encodeOutcomeInPlace(failed("Error: not a question for contracts"));
+  if (question === undefined)
+    return encodeOutcomeInPlace(
+      answerListing(contracts.machine, bytes) ?? failed("Error: not a question for contracts"),
+    );
   try {
     return encodeOutcomeInPlace(answerQuestion(contracts, question, now));
   } catch {

@@ -1,6 +1,7 @@
 /** Opens a cluster for a verb that shows or changes its members: finds keys and addresses in files, and asks the nodes. */
 
 import { existsSync } from "node:fs";
+import { connect, type JunoClient } from "../../client/client.ts";
 import { connectOperator, type Operator, type Signer, type Survey } from "../../client/operator.ts";
 import { readKeyFile } from "../../cluster/files/key-file.ts";
 import {
@@ -40,6 +41,8 @@ export type Opened = {
   readonly addresses: ReadonlyMap<number, NodeAddresses>;
   readonly operator: Operator;
   readonly survey: Survey;
+  /** A client for queries, as the same member. The caller closes it. */
+  readonly connectReader: () => Promise<JunoClient>;
 };
 
 const surveyMs = 3000;
@@ -69,9 +72,17 @@ export async function withOperator<T>(
       const operator = connectAs(folders.value, known, signer, addresses, tls.value);
       try {
         const survey = await operator.survey(surveyMs);
+        const connectReader = (): Promise<JunoClient> =>
+          connect({
+            genesis,
+            ...signer,
+            urls: [...addresses].flatMap(([id, { clients: url }]) => (url === "" ? [] : [{ id, url }])),
+            configuration: { newest: survey.inForce, onChange: () => undefined },
+            ...(tls.value === undefined ? {} : { tls: tls.value }),
+          });
         const nodes = [...survey.nodes.values()];
         if (nodes.some(({ report }) => report !== undefined))
-          return { ok: true, value: await act({ folders: folders.value, addresses, operator, survey }) };
+          return { ok: true, value: await act({ folders: folders.value, addresses, operator, survey, connectReader }) };
         reason = whyNoAnswer(survey, dir);
         if (!nodes.some(({ reached }) => reached)) break;
       } finally {

@@ -1,12 +1,16 @@
 /** Describes a command for contracts to its signers, from its bytes and the module's source. */
+
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { IrModule, Shape } from "../../hopper/ir/ir.ts";
 import { lowerModule } from "../../hopper/lower/lower-module.ts";
 import { bytesOfText } from "../../hopper/run/canonical.ts";
+import { consortium } from "../../hopper/run/consortium.ts";
 import { decode } from "../../hopper/run/decode.ts";
 import { showUpTo } from "../../hopper/run/show.ts";
 import { partsOfKey } from "../../hopper/run/table.ts";
+import type { Data } from "../../hopper/run/value.ts";
 import { createLibrary, type FindSource, loadModule } from "../../hopper/tools/load-modules.ts";
+import { sha256 } from "../../pools/sha256.ts";
 import type { ContractExpectation, PlainCommand } from "../../state-machine/contract-command.ts";
 
 const shownMax = 10_000;
@@ -18,7 +22,8 @@ export function showCommand(command: PlainCommand, find: FindSource): string {
     case "publish":
       return `publish ${command.path}:\n${command.source}`;
     case "policy": {
-      const [who, policy] = [command.who, command.policy].map((one) => showUpTo(shownMax, one, principal, []).text);
+      const [who, policy] = [command.who, command.policy].map(showPrincipal);
+      if (who === policy) return `${who} has no policy any more`;
       return `${policy} speaks for ${who}`;
     }
     case "call": {
@@ -27,6 +32,11 @@ export function showCommand(command: PlainCommand, find: FindSource): string {
       return `${module}.${name}(${argumentsOf(command, find).join(", ")}) for at most ${gasLimit} gas${limits.join("")}`;
     }
   }
+}
+
+function showPrincipal(who: Data): string {
+  const show = (one: Data): string => showUpTo(shownMax, one, principal, []).text;
+  return show(who).replaceAll(show(consortium(sha256)), 'key("consortium")');
 }
 
 function argumentsOf({ module, command, args }: Extract<PlainCommand, { kind: "call" }>, find: FindSource): string[] {

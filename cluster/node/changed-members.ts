@@ -4,7 +4,7 @@ import { sha256 } from "../../pools/sha256.ts";
 import type { KeyChange, Members } from "../../state-machine/change-members.ts";
 import { decodeChange } from "../../wire/change.ts";
 import { clientIdOf, standbyClientsFrom } from "../../wire/commanders.ts";
-import { signersOf } from "../../wire/configuration.ts";
+import { approversOf, signersOf, thresholdOf } from "../../wire/configuration.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import { type ClientId, type Configuration, type NodeId, sameBytes } from "../../wire/types.ts";
 
@@ -16,6 +16,10 @@ export function membersOf(configuration: Configuration): Members {
     clients: signersOf(configuration),
     validators: new Map(validators),
     faulty: faultyMax(validators.length),
+    approvers: {
+      keys: approversOf(configuration).map(({ publicKey }) => publicKey),
+      threshold: thresholdOf(configuration),
+    },
     retired: new Set(configuration.retired.map(({ publicKey }) => textOfBytes(publicKey))),
   };
 }

@@ -26,6 +26,8 @@ export type Linked = {
   readonly modules: ReadonlyMap<string, Linked>;
   /** The functions of the fast evaluator; empty with the reference evaluator. */
   compiled: readonly Compiled[];
+  /** True if the rules in force refuse its source. Its code then runs only where it cannot write. */
+  isStopped?: boolean;
 };
 
 export type LinkedTable = Seen & {
@@ -130,6 +132,7 @@ export class Execution {
 
   /** Has to be called before a function runs, and `leave` after it. */
   enter(module: Linked, nesting: number): void {
+    if (module.isStopped === true && this.mayWrite) fault("Expired", "ModuleStopped");
     this.depth++;
     this.nesting += nesting;
     if (this.depth > limits.callDepth || this.nesting > limits.nesting) fault("DepthExceeded");

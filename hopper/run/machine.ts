@@ -118,6 +118,7 @@ export function execute(
 ): Outcome {
   return attempt(machine, circumstances, true, (execution) => {
     const linked = findModule(machine, module);
+    if (isSuperseded(machine, linked)) fault("Expired", "Superseded");
     const found = commandOf(linked, command);
     if (found === undefined) return fault("BadArgument", "NoSuchCommand");
     if (args.length !== found.params.length) fault("BadArgument", "WrongNumberOfArguments");
@@ -135,6 +136,11 @@ export function execute(
     refuseUnstorable(value, size, found.withFunctions, found.result, linked.ir.shapes);
     return value;
   });
+}
+
+/** From rules 3 on, an upgrade ends the commands of older versions: callers could avoid its checks by naming their hashes. */
+function isSuperseded({ rules, names }: Machine, { ir }: Linked): boolean {
+  return rules.number >= 3 && names.get(ir.path)?.current !== ir.hash;
 }
 
 /** Allocates exactly the length needed: a list that is pushed to reserves room for some twenty items. */
@@ -252,6 +258,8 @@ export function run(
 }
 
 export function moduleNamed(machine: Machine, name: string): Linked | undefined {
+  // Before rules 3, a module whose path is another one's hash gets the calls that name this hash.
+  if (machine.rules.number >= 3 && machine.modules.has(name)) return machine.modules.get(name)?.linked;
   return machine.modules.get(machine.names.get(name)?.current ?? name)?.linked;
 }
 
@@ -281,7 +289,7 @@ export function link(machine: Machine, ir: IrModule, lineage: string, imports: r
     return { table: before, epoch: before.epoch, founder };
   });
   const eventWeighers = ir.events.map((event) => eventWeigher(event, ir.shapes));
-  const linked: Linked = { ir, lineage, tables, eventWeighers, modules, compiled: [] };
+  const linked: Linked = { ir, lineage, tables, eventWeighers, modules, compiled: [], isStopped: false };
   if (ir.rules !== machine.rules.number) throw new Error(`assert: ${ir.path} is compiled by the rules in force`);
   if (machine.evaluator === "compiled") linked.compiled = compile(linked, machine.rules.costs);
   return linked;

@@ -1,5 +1,7 @@
 /** Changes who signs for a principal. */
+
 import { equal, weight } from "./compare.ts";
+import { consortium } from "./consortium.ts";
 import type { Circumstances, Execution } from "./execution.ts";
 import { fault } from "./fault.ts";
 import { attempt, type Machine, type Outcome } from "./machine.ts";
@@ -9,19 +11,21 @@ import { type Data, type List, principal } from "./value.ts";
 /**
  * From now on `policy` signs for `who`. The current signer of a key may change it, and for a role its organisation. A key that is its own
  * policy signs for itself again. Faults: NotSigned; BadArgument if `who` is neither key nor role, or if the policy refers back to it;
- * TooLarge; OutOfGas.
+ * TooLarge; OutOfGas. From rules 3 on, a role that is its own policy has none again, and only changes of the admins set that of the consortium.
  */
 export function setPolicy(machine: Machine, who: Data, policy: Data, circumstances: Circumstances): Outcome {
   return attempt(machine, circumstances, true, (execution) => {
     const [tag, organisation] = who;
     const isRole = tag === principal.role;
     if (tag !== principal.key && !isRole) fault("BadArgument", "NeitherKeyNorRole");
+    const isFrom3 = machine.rules.number >= 3;
+    if (isFrom3 && equal(who, consortium(machine.sha256))) fault("BadArgument", "PolicyOfAdmins");
     if (!execution.hasSigned(isRole ? (organisation as Data) : who)) fault("NotSigned");
     const size = weight(policy);
     if (size > policyWeightMax) fault("TooLarge");
     const row = execution.journal.find(machine.own.policies, who);
     execution.spend(execution.costs.write + Math.ceil((row.bytes.length + size) / execution.costs.writeBytesPerGas));
-    if (!isRole && equal(policy, who)) {
+    if ((isFrom3 || !isRole) && equal(policy, who)) {
       execution.journal.set(row, who, undefined, 0);
     } else {
       refuseCircle(machine, who, policy, execution, 0);

@@ -30,12 +30,12 @@ function tableOf({ sha256, rules }: Pick<Machine, "sha256" | "rules">): string {
   return textOfBytes(costTableHash(sha256, rules));
 }
 
-/** Compiles a source as when it was published: its imports are among the first `among` modules of the machine. */
+/** Compiles a source as when it was published: its imports are among the first `among` modules. An upgrade in progress has no `hash`. */
 export type Recompile = (
   path: string,
   source: string,
   among: number,
-  machine: Machine,
+  hash?: string,
 ) => { ir: IrModule; imports: readonly string[] };
 
 export type Restored =
@@ -83,7 +83,7 @@ function fill(machine: Machine, bytes: Uint8Array, recompile: Recompile): void {
     );
   const modules = readItem(cursor, modulesShape) as unknown as Listed<StoredModule>;
   for (const [, hash, path, lineage, source, among] of modules.items) {
-    const { ir, imports } = recompile(path, source, among, machine);
+    const { ir, imports } = recompile(path, source, among, hash);
     if (ir.hash !== hash) throw new Error(`module ${path} is not the one of its hash`);
     // Versions are in order, so the newest one decides about the names and the form of rows.
     addVersion(machine, link(machine, ir, lineage, imports), source, among);
@@ -101,7 +101,7 @@ function fill(machine: Machine, bytes: Uint8Array, recompile: Recompile): void {
   for (const [, path, source, among, migrated] of upgrades.items) {
     const lineage = machine.names.get(path)?.lineage;
     if (lineage === undefined) throw new Error(`an upgrade of ${path}, which is not there`);
-    const { ir, imports } = recompile(path, source, among, machine);
+    const { ir, imports } = recompile(path, source, among);
     const linked = link(machine, ir, lineage, imports);
     resumeUpgrade(machine, startUpgrade({ linked, source, among }), migrated);
   }

@@ -1,0 +1,66 @@
+/** The verbs by which admins say who may publish contracts and use the demo. Each verb's code is loaded when it is called. */
+import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
+import { aliases, changeFlags, optionalText } from "./change-flags.ts";
+import type { Context } from "./context.ts";
+import { clientFlags, outputFlag, textOf, timeoutFlag } from "./flags.ts";
+import type { PublishersFlags, RoleFlags } from "./verbs/cluster-roles.ts";
+
+const flags = {
+  ...clientFlags,
+  admins: {
+    ...optionalText("The admins who sign besides those here; default: the first ones", "name,..."),
+    variadic: ",",
+  },
+  file: { ...changeFlags.file, brief: "Where to write a command that other admins must sign" },
+  timeout: timeoutFlag,
+  output: outputFlag,
+} as const;
+
+const positional = {
+  kind: "array",
+  parameter: { brief: "Clients or admins", placeholder: "name", parse: textOf },
+} as const;
+
+const fullDescription =
+  "The admins sign, and any client sends the command. If one of them is elsewhere, writes a file and exits with 4. Needs rules 3.";
+
+export const publishersCommand: Command<Context> = buildCommand<PublishersFlags, string[], Context>({
+  loader: async () => (await import("./verbs/cluster-roles.ts")).publishers,
+  parameters: {
+    flags: { ...flags, everybody: { kind: "boolean", brief: "Let every client publish again", default: false } },
+    aliases,
+    positional,
+  },
+  docs: {
+    brief: "Say who may publish the first version of a module",
+    customUsage: [{ input: "client0 shop", brief: "these two, and nobody else" }],
+    fullDescription,
+  },
+});
+
+export const demoRoutes: RouteMap<Context> = buildRouteMap<"on" | "off", Context>({
+  routes: {
+    off: buildCommand<RoleFlags, [], Context>({
+      loader: async () => (await import("./verbs/cluster-roles.ts")).demoOff,
+      parameters: { flags, aliases },
+      docs: {
+        brief: "Refuse the demo's commands",
+        customUsage: [{ input: "", brief: "its accounts keep their balances" }],
+        fullDescription,
+      },
+    }),
+    on: buildCommand<RoleFlags, string[], Context>({
+      loader: async () => (await import("./verbs/cluster-roles.ts")).demoOn,
+      parameters: { flags, aliases, positional },
+      docs: {
+        brief: "Accept the demo's commands",
+        customUsage: [
+          { input: "", brief: "from every client" },
+          { input: "client0", brief: "from this one only" },
+        ],
+        fullDescription,
+      },
+    }),
+  },
+  docs: { brief: "Turn the demo's ownerless accounts off and on" },
+});

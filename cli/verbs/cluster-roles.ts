@@ -1,0 +1,115 @@
+/** `juno publishers` and `juno demo`: short forms of `contract policy` for the consortium's two roles, signed by the admins. */
+import { randomInt } from "node:crypto";
+import { readIdentity } from "../../client/open-client.ts";
+import { commandLine } from "../../cluster/juno-command.ts";
+import { textOfBytes } from "../../hopper/run/canonical.ts";
+import { type ClusterRole, clusterRole } from "../../hopper/run/consortium.ts";
+import { type Data, principal } from "../../hopper/run/value.ts";
+import { opensslEngine } from "../../pools/openssl.ts";
+import { publicKeyOf } from "../../pools/public-key.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import { encodeContractCommand } from "../../state-machine/contract-command.ts";
+import { approversOf, thresholdOf } from "../../wire/configuration.ts";
+import { faultyMax } from "../../wire/quorum.ts";
+import type { Checked, Configuration, Member } from "../../wire/types.ts";
+import { listOf } from "../change/describe.ts";
+import { approversIn, type Opened, withOperator } from "../change/open-operator.ts";
+import { type Context, fail } from "../context.ts";
+import { messageOf, type Proposal, signedCommandOf, withSignature, writeProposal } from "../contract/proposal.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { type SendFlags, sendPayloads } from "./send.ts";
+
+export type RoleFlags = SendFlags & { readonly admins?: readonly string[]; readonly file?: string };
+export type PublishersFlags = RoleFlags & { readonly everybody: boolean };
+
+/** Names of clients and admins. */
+type Holders = readonly string[] | "everybody";
+/** A command with the signatures of the admins whose keys are here, and the names of those who have yet to sign. */
+type Prepared = { readonly proposal: Proposal; readonly missing: readonly string[] };
+
+/** How many entries may pass while admins sign: this many at least, and at random up to twice as many, so that no two files are equal. */
+const validEntries = 100_000_000;
+
+export async function publishers(this: Context, flags: PublishersFlags, ...names: readonly string[]): Promise<void> {
+  if (flags.everybody === names.length > 0)
+    return fail(this, exitCodes.usage, "name the clients and admins that may publish new paths, or give --everybody");
+  await grantRole(this, flags, "publisher", flags.everybody ? "everybody" : names);
+}
+
+export async function demoOff(this: Context, flags: RoleFlags): Promise<void> {
+  await grantRole(this, flags, "demo", []);
+}
+
+export async function demoOn(this: Context, flags: RoleFlags, ...names: readonly string[]): Promise<void> {
+  await grantRole(this, flags, "demo", names.length === 0 ? "everybody" : names);
+}
+
+async function grantRole(context: Context, flags: RoleFlags, role: ClusterRole, holders: Holders): Promise<void> {
+  const opened = await withOperator(context, flags, async (cluster) => prepare(cluster, flags, role, holders));
+  if (!opened.ok) return fail(context, exitCodes.failed, opened.reason);
+  if (!opened.value.ok) return fail(context, exitCodes.usage, opened.value.reason);
+  const { proposal, missing } = opened.value.value;
+  const command = signedCommandOf(proposal);
+  if (command !== undefined && readIdentity(flags, context.process.env).ok)
+    return sendPayloads(context, flags, [encodeContractCommand(command)]);
+  const file = flags.file ?? `${role}.json`;
+  const written = writeProposal(file, proposal, "wx");
+  if (!written.ok) return fail(context, exitCodes.usage, written.reason);
+  const next =
+    command === undefined
+      ? `needs the signature of ${listOf(missing)}. Next, for each: ${commandLine("contract", "sign", file, "--key", "KEY.pem")}`
+      : `is signed, and no client is here to send it. Next, as any client: ${commandLine("contract", "submit", file)}`;
+  fail(context, exitCodes.pending, `${file} ${next}`);
+}
+
+function prepare(opened: Opened, flags: RoleFlags, role: ClusterRole, holders: Holders): Checked<Prepared> {
+  const { configuration } = opened.survey.inForce;
+  if (configuration.rules < 3) return { ok: false, reason: `this needs rules 3. Next: ${commandLine("rules", "3")}` };
+  const who = clusterRole(sha256, role);
+  const policy: Checked<Data> = holders === "everybody" ? { ok: true, value: who } : anyOf(configuration, holders);
+  if (!policy.ok) return policy;
+  const here = approversIn(configuration, opened.folders);
+  const signers = chooseSigners(configuration, [...here.map(({ name }) => name), ...(flags.admins ?? [])]);
+  if (!signers.ok) return signers;
+  const keys = signers.value.map(({ publicKey }) => publicKey);
+  const until = commitIndexOf(opened) + validEntries + randomInt(validEntries);
+  let proposal: Proposal = {
+    command: { kind: "policy", who, policy: policy.value },
+    until,
+    keys,
+    signatures: keys.map(() => undefined),
+  };
+  const message = messageOf(opened.folders.clusterId, proposal);
+  for (const { secretSeed } of here)
+    proposal = withSignature(proposal, publicKeyOf(secretSeed), opensslEngine.sign(message, secretSeed));
+  const missing = signers.value.filter((_, i) => proposal.signatures[i] === undefined).map(({ name }) => name);
+  return { ok: true, value: { proposal, missing } };
+}
+
+function anyOf({ clients, admins }: Configuration, names: readonly string[]): Checked<Data> {
+  const members = membersNamed([...clients, ...admins], names);
+  if (!members.ok) return members;
+  const items = members.value.map(({ publicKey }): Data => [principal.key, { bytes: textOfBytes(sha256(publicKey)) }]);
+  return { ok: true, value: [principal.atLeast, 1, { items }] };
+}
+
+/** As many approvers as must sign, the preferred ones first. */
+function chooseSigners(configuration: Configuration, preferred: readonly string[]): Checked<readonly Member[]> {
+  const approvers = approversOf(configuration);
+  const first = membersNamed(approvers, preferred);
+  if (!first.ok) return first;
+  return { ok: true, value: [...new Set([...first.value, ...approvers])].slice(0, thresholdOf(configuration)) };
+}
+
+function membersNamed(members: readonly Member[], names: readonly string[]): Checked<readonly Member[]> {
+  const known = members.map(({ name }) => name);
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown !== undefined) return { ok: false, reason: `nobody is called "${unknown}"; known are ${listOf(known)}` };
+  return { ok: true, value: members.filter(({ name }) => names.includes(name)) };
+}
+
+/** An index that an honest node has reached. */
+function commitIndexOf({ survey }: Opened): number {
+  const reported = [...survey.nodes.values()].flatMap(({ report }) => report?.commitIndex ?? []).sort((a, b) => b - a);
+  return reported[faultyMax(survey.inForce.configuration.validators.length)] ?? reported.at(-1) ?? 0;
+}

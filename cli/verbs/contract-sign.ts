@@ -1,0 +1,171 @@
+/** `juno contract sign`, `submit` and `who`: commands that go as a file from one signer to the next. */
+import { join } from "node:path";
+import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
+import { sourceFinder } from "../../client/find-source.ts";
+import { readIdentity, type WhichClient } from "../../client/open-client.ts";
+import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
+import { readKeyFile } from "../../cluster/files/key-file.ts";
+import { commandLine, juno } from "../../cluster/juno-command.ts";
+import { opensslEngine } from "../../pools/openssl.ts";
+import { publicKeyOf } from "../../pools/public-key.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import { encodeContractCommand, type PlainCommand } from "../../state-machine/contract-command.ts";
+import { demoPath } from "../../state-machine/demo/front.ts";
+import type { Checked } from "../../wire/types.ts";
+import { confirm } from "../confirm.ts";
+import { type Context, fail } from "../context.ts";
+import { askModules } from "../contract/ask-modules.ts";
+import {
+  isAskedOf,
+  messageOf,
+  readProposal,
+  signedCommandOf,
+  withSignature,
+  writeProposal,
+} from "../contract/proposal.ts";
+import { showCommand } from "../contract/show-command.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { type SendFlags, sendPayloads } from "./send.ts";
+
+/** With `keys`, a command is not sent, but written to a file that these keys sign. */
+export type ForSigning = {
+  readonly keys?: readonly string[];
+  readonly until?: number;
+  readonly out?: string;
+};
+
+/** A client, or with `key` the file of any private key, such as an admin's or an end user's. */
+export type WhichKey = WhichClient & { readonly key?: string };
+export type SignFlags = WhichKey & { readonly yes: boolean };
+export type SubmitFlags = SendFlags & { readonly yes: boolean };
+
+export async function sendOrPropose(
+  context: Context,
+  flags: SendFlags & ForSigning,
+  command: PlainCommand,
+): Promise<void> {
+  const { keys = [], until, out } = flags;
+  if (keys.length === 0) {
+    if (out !== undefined || until !== undefined)
+      return fail(
+        context,
+        exitCodes.usage,
+        "--out and --until need --keys, the public keys that sign; nothing was sent",
+      );
+    await sendPayloads(context, flags, [encodeContractCommand(command)]);
+    return;
+  }
+  if (until === undefined || out === undefined) {
+    fail(
+      context,
+      exitCodes.usage,
+      "--keys also needs --until INDEX, the last log index at which the command may run, and --out FILE",
+    );
+    return;
+  }
+  const wrong = keys.find((key) => !/^[0-9a-f]{64}$/i.test(key));
+  if (wrong !== undefined) {
+    fail(
+      context,
+      exitCodes.usage,
+      `${wrong} is not a public key; give 64 hex digits, as ${juno} keys show prints them`,
+    );
+    return;
+  }
+  const proposal = { command, until, keys: keys.map(hexToBytes), signatures: keys.map(() => undefined) };
+  const written = writeProposal(out, proposal, "wx");
+  if (!written.ok) {
+    fail(context, exitCodes.failed, written.reason);
+    return;
+  }
+  context.process.stdout.write(
+    `${out} needs the signatures of ${keys.length} keys. Next, as each of them: ${commandLine("contract", "sign", out)}\n`,
+  );
+}
+
+/** Shows a command and signs it with one key, after a confirmation if there is a terminal. */
+export async function contractSign(this: Context, flags: SignFlags, file: string): Promise<void> {
+  const read = readProposal(file);
+  const identity = readSigner(this, flags);
+  if (!read.ok || !identity.ok) {
+    fail(this, exitCodes.usage, read.ok ? (identity.ok ? "" : identity.reason) : read.reason);
+    return;
+  }
+  const { secretSeed, clusterId } = identity.value;
+  const proposal = read.value;
+  const key = publicKeyOf(secretSeed);
+  if (!isAskedOf(proposal, key)) {
+    fail(
+      this,
+      exitCodes.usage,
+      `${file} does not ask for this client's key; choose another client with --client ID, or a key with --key FILE`,
+    );
+    return;
+  }
+  const { stdin, stdout } = this.process;
+  stdout.write(`${showCommand(proposal.command, sourceFinder())}\nvalid up to log index ${proposal.until}\n`);
+  if (stdin.isTTY === true && !flags.yes && !(await confirm("Sign it?", this.process))) {
+    fail(this, exitCodes.failed, "not signed, as you answered");
+    return;
+  }
+  const signed = withSignature(proposal, key, opensslEngine.sign(messageOf(clusterId, proposal), secretSeed));
+  const written = writeProposal(file, signed, "w");
+  if (!written.ok) {
+    fail(this, exitCodes.failed, written.reason);
+    return;
+  }
+  const missing = signed.signatures.filter((one) => one === undefined).length;
+  stdout.write(
+    `Signed; ${missing === 0 ? `next: ${commandLine("contract", "submit", file)}` : `signatures missing: ${missing}`}\n`,
+  );
+}
+
+function readSigner(context: Context, flags: WhichKey): Checked<{ secretSeed: Uint8Array; clusterId: Uint8Array }> {
+  if (flags.key === undefined) return readIdentity(flags, context.process.env);
+  const pair = readKeyFile(flags.key);
+  if (!pair.ok) return pair;
+  const founding =
+    flags.config === undefined
+      ? readGenesisFile(join(flags.dir, "genesis.json"))
+      : readIdentity(flags, context.process.env);
+  return founding.ok ? { ok: true, value: { ...pair.value, clusterId: founding.value.clusterId } } : founding;
+}
+
+/** Sends a command that all its keys have signed. */
+export async function contractSubmit(this: Context, flags: SubmitFlags, file: string): Promise<void> {
+  const read = readProposal(file);
+  const command = read.ok ? signedCommandOf(read.value) : undefined;
+  if (command === undefined) {
+    fail(
+      this,
+      exitCodes.usage,
+      read.ok ? `${file}: some of its keys have not signed yet; each signs with ${juno} contract sign` : read.reason,
+    );
+    return;
+  }
+  if (await maySubmit(this, flags, command.inner)) await sendPayloads(this, flags, [encodeContractCommand(command)]);
+  else fail(this, exitCodes.failed, "not sent, as you answered");
+}
+
+/** Before rules 3 the submitting client counts as a signer, so it sees the command first, and is asked on a terminal. */
+async function maySubmit(context: Context, flags: SubmitFlags, command: PlainCommand): Promise<boolean> {
+  const { rules = 1 } = (await askModules(context, flags, demoPath)) ?? {};
+  if (rules >= 3) return true;
+  const { stdin, stderr } = context.process;
+  stderr.write(`${showCommand(command, sourceFinder())}\n`);
+  stderr.write(
+    "Until rules 3 are in force, your client signs what it submits: the command can use all that it owns.\n",
+  );
+  return stdin.isTTY !== true || flags.yes || confirm("Submit it?", context.process);
+}
+
+/** Prints the principal of a client or key. */
+export function contractWho(this: Context, flags: WhichKey): void {
+  const identity = flags.key === undefined ? readIdentity(flags, this.process.env) : readKeyFile(flags.key);
+  if (!identity.ok) {
+    fail(this, exitCodes.usage, identity.reason);
+    return;
+  }
+  const hash = sha256(publicKeyOf(identity.value.secretSeed));
+  this.process.stdout.write(`key("${bytesToHex(hash)}")\n`);
+}

@@ -1,0 +1,92 @@
+/**
+ * Commands that carry signatures of their own keys, and that any client may submit.
+ *
+ * Rules 1 and 2  the submitting client counts as a signer; a command is spent when it succeeds; its mark stays forever
+ * Rules 3        only the listed keys count; a command with valid signatures is spent whatever its outcome; expired marks go
+ */
+import { bytesOfText, textOfBytes } from "../hopper/run/canonical.ts";
+import { hexOf } from "../hopper/run/show.ts";
+import type { Table } from "../hopper/run/table.ts";
+import type { Bytes } from "../hopper/run/value.ts";
+import { type SignedCommand, signingBytes } from "./contract-command.ts";
+import type { CommandContext, Contracts } from "./contracts.ts";
+import { failed, type Outcome } from "./outcome.ts";
+import { byKey } from "./show-outcome.ts";
+
+/** Limits, since each key takes a signature check. From rules 3 on, all admins of a cluster can sign one command. */
+const keysMaxBefore3 = 16;
+const keysMax = 64;
+
+/** A mark's key is `until`, big-endian, and then the command's hash, so that the oldest mark is first. */
+const untilBytes = 8;
+/** The CBOR head of such a key. Marks of older rules are the hash alone, and sort before it. */
+const markHead = "\x58\x28";
+/** More than a command adds, so that the table shrinks again. */
+const marksRemovedMax = 2;
+
+/** By table: no mark expires before this index. It saves a search, and has no effect on the state. */
+const firstExpiry = new WeakMap<Table, number>();
+
+/** Checks the command's signatures, and calls `run` with those who count as its signers. */
+export function applySigned(
+  contracts: Contracts,
+  command: SignedCommand,
+  { index, signers }: CommandContext,
+  run: (signers: ReadonlySet<string>) => Outcome,
+): Outcome {
+  const { machine, signatures } = contracts;
+  const { spent } = machine.own;
+  const isBefore3 = machine.rules.number < 3;
+  const refusal = refusalOf(command, index, isBefore3 ? keysMaxBefore3 : keysMax);
+  if (refusal !== undefined) return failed(`Error: ${refusal}`);
+  const message = signingBytes(signatures.cluster, command);
+  const hash = { bytes: textOfBytes(machine.sha256(message)) };
+  if (spent.row(hash) !== undefined) return failed("Error: this command has run before");
+  const mark = markOf(command.until, hash);
+  const ranAt = spent.row(mark)?.value;
+  if (ranAt !== undefined) return failed(`Error: this command has run before, at index ${ranAt}`);
+  const invalid = command.keys.findIndex(
+    (key, i) => !signatures.verify(bytesOfText(command.signatures[i] ?? ""), message, bytesOfText(key)),
+  );
+  if (invalid >= 0) return failed(`Error: the signature of key ${invalid + 1} is not valid for this command`);
+  const listed = command.keys.map((key) => textOfBytes(machine.sha256(bytesOfText(key))));
+  if (isBefore3) {
+    const outcome = run(new Set([...signers, ...listed]));
+    return outcome.ok ? spend(spent, hash, command.until, outcome) : outcome;
+  }
+  removeExpired(spent, index);
+  firstExpiry.set(spent, Math.min(firstExpiry.get(spent) ?? 0, command.until));
+  return spend(spent, mark, index, run(new Set(listed)));
+}
+
+function refusalOf({ until, keys, signatures }: SignedCommand, index: number, most: number): string | undefined {
+  if (keys.length === 0 || keys.length > most) return `a signed command has 1 to ${most} keys, not ${keys.length}`;
+  if (new Set(keys).size < keys.length) return "a key is listed twice";
+  if (keys.length !== signatures.length) return `${keys.length} keys, but ${signatures.length} signatures`;
+  return index > until ? `it was to run by log index ${until}, and this is ${index}` : undefined;
+}
+
+/** Writes the mark. The outcome of a refused command lists no rows, so it does not show it. */
+function spend(spent: Table, mark: Bytes, value: number, outcome: Outcome): Outcome {
+  spent.set(mark, value);
+  if (!outcome.ok) return outcome;
+  const change = { key: `spent[0x"${hexOf(mark)}"]`, before: null, after: String(value) };
+  return { ...outcome, diff: [...outcome.diff, change].sort(byKey) };
+}
+
+function markOf(until: number, hash: Bytes): Bytes {
+  const prefix = new Uint8Array(untilBytes);
+  new DataView(prefix.buffer).setBigUint64(0, BigInt(until));
+  return { bytes: textOfBytes(prefix) + hash.bytes };
+}
+
+function removeExpired(spent: Table, index: number): void {
+  if (index <= (firstExpiry.get(spent) ?? 0)) return;
+  for (const row of Iterator.from(spent.rowsFrom(markHead)).take(marksRemovedMax).toArray()) {
+    const prefix = row.bytes.slice(markHead.length, markHead.length + untilBytes);
+    const until = Number.parseInt(hexOf({ bytes: prefix }), 16);
+    firstExpiry.set(spent, until);
+    if (until >= index) return;
+    spent.remove(row);
+  }
+}
