@@ -35,6 +35,11 @@ export async function explorerWith(
   return { explore, replay, shorten };
 }
 
+/** Any module of the repository with the rule broken. */
+export async function importWith<Module>(mutant: Mutant, path: string): Promise<Module> {
+  return await import(urlWith(mutant, path));
+}
+
 function urlWith(mutant: Mutant, path: string): string {
   hook();
   loaded.set(mutant.name, mutant);

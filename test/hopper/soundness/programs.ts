@@ -1,0 +1,242 @@
+/** Generates programs around tokens. Many of them are wrong: the checker has to refuse those, and the others have to run soundly. */
+import type { Tape } from "../run/tape.ts";
+import {
+  disguised,
+  type Expression,
+  expression,
+  head,
+  list,
+  maybe,
+  nat,
+  pattern,
+  projections,
+  record,
+  type Sort,
+  sorts,
+  tuple,
+  written,
+} from "./values.ts";
+
+/** It has a command `go` with these parameters. */
+export type Program = { readonly source: string; readonly params: readonly Sort[] };
+
+/** A program with the verdict that follows from its construction. */
+export type Judged = { readonly source: string; readonly isRight: boolean };
+
+/** Ends lines that the rest of the program does not need. */
+export const claimMark = " -- claim";
+
+/** Names that start with x have a twin that starts with y. */
+const twin = (text: string): string => text.replace(/\bx(\d*)\b/g, "y$1");
+
+/** Conditions, patterns and loops, with claims inside and after them that two numbers are equal. */
+export function equalityProgram(tape: Tape): Program {
+  const sort = tape.of(sorts);
+  const body = statements(tape, projections({ text: "x", sort }), 1 + tape.below(3));
+  const source = `${head}asset Safe = Safe { k : Nat, t : Token(k) }
+table shelf : (k : Nat, other : Nat) => Token(k)
+table safes : Nat => Safe
+fn run {A : Type} (f : () -> A once) -> A = f()
+proc shelve (k, other : Nat, t : Token(k)) -> Token(k) =
+  put shelf[k, other] = t
+  take shelf[k, other]
+proc open (safe : Safe) -> () =
+  put safes[0] = safe
+  let Safe(k, t) = take safes[0]
+  burn(k, t)
+command go (x, y : ${sort.text}) =
+${body}
+`;
+  return { source, params: [sort, sort] };
+}
+
+function statements(tape: Tape, known: readonly Expression[], depth: number): string {
+  if (depth === 0) return claims(tape, known, 6);
+  const inside = [...known];
+  const bind = (sort: Sort): string => {
+    const text = `x${inside.length}`;
+    inside.push(...projections({ text, sort }));
+    return text;
+  };
+  const rest = (): string => `{\n${statements(tape, inside, depth - 1)}\n}`;
+  const outside = (): string => `{\n${claims(tape, known, 1)}\n}`;
+  const { sort } = tape.of(known);
+  const value = expression(tape, known, sort, tape.below(2));
+  const forms = [
+    () => `{\nrequire ${condition(tape, known)} else Differs\n${rest()}\n}`,
+    () => `if ${condition(tape, known)} then ${rest()} else ${outside()}`,
+    () => {
+      const left = pattern(tape, sort, bind);
+      return `match (${value}), (${twin(value)}) {\n${left}, ${twin(left)} => ${rest()}\n_, _ => ${outside()}\n}`;
+    },
+    () => {
+      const binder = tape
+        .one(`{\nlet # = ${value}`, `for # in [${value}, ${expression(tape, known, sort)}] {`)
+        .replace("#", bind(sort));
+      return `${binder}\n${twin(binder)}\n${rest()}\n}\n}`;
+    },
+  ];
+  return `${tape.of(depth === 1 ? forms.slice(0, 3) : forms)()}\n${claims(tape, known, 1)}`;
+}
+
+function condition(tape: Tape, known: readonly Expression[]): string {
+  const sort = tape.of(sorts);
+  const left = expression(tape, known, sort);
+  const right = twin(tape.below(4) < 3 ? left : expression(tape, known, sort));
+  const comparison = `${left} ${tape.below(8) < 7 ? "==" : "!="} ${right}`;
+  return tape.below(4) < 3 ? comparison : `${comparison} ${tape.one("&&", "||")} ${condition(tape, known)}`;
+}
+
+function claims(tape: Tape, known: readonly Expression[], count: number): string {
+  const lines = tape.times(count, count, () => {
+    const a = tape.below(4) === 0 ? `hash(${tape.of(known).text})` : expression(tape, known, nat, 1);
+    const b = tape.below(4) < 3 ? twin(a) : expression(tape, known, nat, 1);
+    const claim = tape.one(
+      `burn(${b}, mint(${a}))`,
+      `burn(${b}, keep(mint(${a})))`,
+      `burn(${a}, join(mint(${a}), mint(${b})))`,
+      `burn(${b}, shelve(${a}, ${b}, mint(${a})))`,
+      `open(Safe(${b}, mint(${a})))`,
+      `for t in [mint(${a})] ++ [mint(${a})] { burn(${b}, run(() => t)) }`,
+    );
+    return claim + claimMark;
+  });
+  return [...lines, "()"].join("\n");
+}
+
+const token: Sort = { text: "Token(x)", forms: [] };
+
+function holder(tape: Tape, depth: number): Sort {
+  if (depth === 0) return token;
+  const inner = holder(tape, depth - 1);
+  const box = { ...record("Box", nat, inner), text: `Box(${inner.text})` };
+  const crate = { ...record("Crate", inner, token), text: `Crate(${inner.text}, x)` };
+  return tape.one(maybe(inner), list(inner), tuple(inner, nat), tuple(token, inner), box, crate);
+}
+
+function filled(tape: Tape, sort: Sort): string {
+  if (sort.forms.length === 0) return sort === token ? "mint(x)" : "x";
+  const form = tape.of(sort.forms);
+  return written(
+    tape,
+    form,
+    form.parts.map((part) => filled(tape, part)),
+  );
+}
+
+/** Code that burns all tokens in a value. */
+function emptied(tape: Tape, { text, sort }: Expression): string {
+  if (sort.forms.length === 0) return sort === token ? `burn(x, ${text})` : "()";
+  const [item] = sort.forms[1]?.name === "[]" ? sort.forms[1].parts : [];
+  if (item !== undefined) return `for item in ${text} { ${emptied(tape, { text: "item", sort: item })} }`;
+  const cases = sort.forms.map((form) => {
+    const parts = form.parts.map((part, i) => ({ text: `${text}p${i}`, sort: part }));
+    const body = [...parts.map((part) => emptied(tape, part)), "()"].join("\n");
+    return `${written(
+      tape,
+      form,
+      parts.map((part) => part.text),
+    )} => {\n${body}\n}`;
+  });
+  return `match ${text} {\n${cases.join("\n")}\n}`;
+}
+
+/** Stores a value with tokens inside, takes it apart by a random pattern, and uses most parts once. */
+export function assetProgram(tape: Tape): Program {
+  const sort = holder(tape, 1 + tape.below(2));
+  const bound: Expression[] = [];
+  const matched = pattern(tape, sort, (part) => `v${bound.push({ text: `v${bound.length + 1}`, sort: part })}`);
+  const uses = bound.map((part) => {
+    const once = emptied(tape, part);
+    if (tape.below(4) < 3) return once;
+    return tape.one(
+      "()",
+      `${once}\n${once}`,
+      `if x == 0 then ${once} else ()`,
+      `if x == 0 then ${once} else fail Differs`,
+      `for i in range(x + 1) { ${once} }`,
+    );
+  });
+  const source = `${head}data Box (A : Type) = Box { a : Nat, b : A }
+asset Crate (A : Type, n : Nat) = Crate { a : A, b : Token(n) }
+table held : (x : Nat) => ${sort.text}
+fn pass {x : Nat} (value : ${sort.text}) -> ${sort.text} = value
+command go (x : Nat) =
+put held[x] = pass(${filled(tape, sort)})
+match pass(take held[x]) {
+${matched} => {\n${[...uses, "()"].join("\n")}\n}
+other => ${emptied(tape, { text: "other", sort })}
+}
+`;
+  return { source, params: [nat] };
+}
+
+/** Writes a number in a roundabout way, in each place where a type can stand. */
+export function spellingProgram(tape: Tape): Judged {
+  const names = ["x.a", "x.b", "y.a", "y.b", "z"];
+  const meant = tape.of(names);
+  const claimed = tape.below(3) < 2 ? meant : tape.of(names);
+  let text = meant;
+  for (let layers = 1 + tape.below(3); layers > 0; layers--) {
+    const other = tape.of(names);
+    text = tape.below(3) < 2 ? disguised(tape, text, other) : tape.one(`own(${text})`, `pair(${other}, ${text}).b`);
+  }
+  const params = "x, y : Two, z : Nat";
+  const [type, wanted] = [`Token(${text})`, `Token(${claimed})`];
+  const use = tape.one(
+    `fn f (${params}, t : ${type}) -> ${wanted} = t`,
+    `fn f (${params}, t : ${wanted}) -> ${type} = t`,
+    `proc f (${params}) -> ${wanted} =\nlet t : ${type} = mint(${meant})\nt`,
+    `table held : (${params}) => ${type}\nproc f (${params}) -> ${wanted} = take held[x, y, z]`,
+    `asset Safe = Safe { ${params}, t : ${type} }\nfn f (${params}, t : ${wanted}) -> Safe = Safe(x, y, z, t)`,
+  );
+  const own = "fn own (n : Nat) -> Nat = n\nfn pair (a, b : Nat) -> Two = Two(a, b)\n";
+  return { source: `${head}${own}${use}\n`, isRight: claimed === meant };
+}
+
+const literals = [
+  ["Nat", "5"],
+  ["Text", '"five"'],
+  ["Bool", "true"],
+  ["Two", "Two(1, 2)"],
+  ["Own", "Own(1)"],
+] as const;
+
+/** Gives a type an argument of the right or a wrong type, with the declarations in any order. */
+export function declarationProgram(tape: Tape): Judged {
+  const wanted = tape.of(literals);
+  const given = tape.below(2) === 0 ? wanted : tape.of(literals);
+  const type = tape.one("#", "List(#)", "(Nat, #)").replace("#", `B(${given[1]})`);
+  const user = tape.one(
+    "data A (x : #) = A",
+    "data A = A(#)",
+    "table t : Nat => #",
+    "event E { x : # }",
+    "fn f {x : #} () -> Nat = 0",
+  );
+  const lines: string[] = [];
+  for (const line of [`data B (v : ${wanted[0]}) = B`, "data Own = Own(Nat)", user.replace("#", type)])
+    lines.splice(tape.below(lines.length + 1), 0, line);
+  return { source: `${head}${lines.join("\n")}\n`, isRight: given === wanted };
+}
+
+/** Versions of a module with one stored key. They group it into columns, and name a part of it in the row's type, each in its own way. */
+export function versionPrograms(tape: Tape): { readonly sources: readonly string[]; readonly key: Sort } {
+  const halves = tape.times(2, 2, () => tape.one(nat, tuple(nat, nat)));
+  const key = tuple(...halves);
+  const sources = tape.times(4, 4, (version) => {
+    const columns = (tape.below(2) === 0 ? [key] : halves).map((sort, i) => ({ text: `c${i}`, sort }));
+    const named = tape.of(columns.flatMap(projections).filter(({ sort }) => sort === nat)).text;
+    const names = columns.map(({ text }) => text).join(", ");
+    const start = `(k : ${key.text}) =\nlet ${columns.length === 1 ? names : `(${names})`} = k`;
+    return `${head}table held : (${columns.map(({ text, sort }) => `${text} : ${sort.text}`).join(", ")}) => Token(${named})
+${tape.one("", `migrate table held (old : Token(${named})) = keep(old)`)}
+command version () = ${version}
+command store ${start}
+put held[${names}] = mint(${named})
+command fetch ${start}
+burn(${named}, take held[${names}])
+`;
+  });
+  return { sources, key };
+}

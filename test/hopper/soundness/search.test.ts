@@ -1,0 +1,51 @@
+/** Generated programs find no fault in the checker, and find each one that is put in. HOPPER_PROGRAMS says how many, HOPPER_SEED which ones. */
+import test from "ava";
+import { importWith } from "../../mutants/load-mutant.ts";
+import { checkerMutants, lenientChecker } from "./mutants.ts";
+import * as search from "./search.ts";
+import { equalities } from "./with-assertions.ts";
+
+const first = Number(process.env.HOPPER_SEED ?? 1);
+const programs = Number(process.env.HOPPER_PROGRAMS ?? 40);
+const searchFile = "test/hopper/soundness/search.ts";
+
+for (const family of ["equalities", "assets", "spellings", "declarations", "upgrades"] as const) {
+  test.serial(`generated ${family} show no fault of the checker`, (t) => {
+    let sound = 0;
+    for (let seed = first; seed < first + programs; seed++) {
+      const tried = search.trySeed(family, seed);
+      if (typeof tried !== "string")
+        t.fail(`HOPPER_SEED=${seed}: ${tried.flaw}, with guards ${tried.guarded}\n${tried.source}`);
+      if (tried === "sound") sound++;
+    }
+    t.true(sound >= Math.floor(programs / 4), `${sound} programs are accepted`);
+    if (family === "equalities") t.true(equalities.asserted > 10 * equalities.skipped);
+    t.log(`${sound} of ${programs} accepted; equalities so far: ${JSON.stringify(equalities)}`);
+  });
+}
+
+for (const mutant of checkerMutants) {
+  test.serial(`generated programs find that ${mutant.breaks}`, async (t) => {
+    const { trySeed } = await importWith<typeof search>(mutant, searchFile);
+    for (let seed = first; seed < first + 2000; seed++) {
+      const tried = trySeed(mutant.family, seed);
+      if (typeof tried === "string") continue;
+      t.log(`program ${seed - first + 1}`);
+      t.regex(tried.flaw ?? "", mutant.flaw, tried.source);
+      t.is(tried.guarded, mutant.guarded, tried.source);
+      t.is(typeof search.trySeed(mutant.family, seed), "string");
+      return;
+    }
+    t.fail("no program shows it");
+  });
+}
+
+test.serial("with the checker's rules switched off, guards stop every generated program that goes wrong", async (t) => {
+  const { trySeed } = await importWith<typeof search>(lenientChecker, searchFile);
+  const faults = new Set<string | undefined>();
+  for (let seed = first; seed < first + Math.max(40, programs); seed++) {
+    const tried = trySeed(seed % 4 === 0 ? "equalities" : "assets", seed);
+    if (typeof tried !== "string") faults.add(tried.guarded);
+  }
+  t.deepEqual([...faults].sort(), ["AssetCopied", "AssetDropped", "WrongUnit"]);
+});
