@@ -98,6 +98,19 @@ export const parts: readonly Part[] = [
     ],
   },
   {
+    name: "checker",
+    share: 1,
+    command: (minutes, seed) => [
+      "env",
+      `HOPPER_PROGRAMS=${Math.max(200, Math.round(minutes * 60 * 15))}`,
+      `HOPPER_SEED=${seed * 1_000_000}`,
+      "npx",
+      "ava",
+      "--timeout=10h",
+      "test/hopper/soundness/search.test.ts",
+    ],
+  },
+  {
     name: "mutants",
     share: 1,
     command: (_, seed) => ["node", "test/mutants/hunt-all.ts", "--schedules", "2000", "--from", `${seed * 100_000}`],

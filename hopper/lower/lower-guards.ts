@@ -24,7 +24,7 @@ export function functionGuard(
   signature: Signature,
 ): FunctionGuard | undefined {
   const guard = (type: Type): Guard =>
-    kindOf(type) !== dataKind && holdsAnywhere(type, namesValues) ? guardOf(declarations, owner, type) : null;
+    kindOf(type) !== dataKind && holdsAnywhere(type, namesValues) ? guardOf(declarations, !owner.isLoose, type) : null;
   const params = signature.params.map(({ type }) => guard(type));
   const result = guard(signature.result);
   if (result === null && params.every((one) => one === null)) return undefined;
@@ -37,27 +37,26 @@ function namesValues(type: Type): boolean {
   return type.data.isAsset && type.data.params.some(({ of }) => of !== undefined);
 }
 
-/** `owner` has written the type. The values in the types of a loosely checked module are left out, since computing them is not safe. */
-export function guardOf(declarations: Declarations, owner: Owner, type: Type): Guard {
+/** Without `hasValues`, the values in the type are left out: in a loosely checked module, computing them is not safe. */
+export function guardOf(declarations: Declarations, hasValues: boolean, type: Type): Guard {
   const seen = resolve(type);
   if (kindOf(seen) === dataKind) return null;
   if (seen.kind === "param") return { of: "param", index: seen.index };
   if (seen.kind === "tuple")
-    return { of: "tuple", items: seen.items.map((item) => guardOf(declarations, owner, item)) };
+    return { of: "tuple", items: seen.items.map((item) => guardOf(declarations, hasValues, item)) };
   if (seen.kind !== "data") return null;
   const { data, args } = seen;
   const [first] = args;
-  if (data === authData)
-    return first === undefined || owner.isLoose ? null : { of: "evidence", who: typeValueOf(first) };
-  if (data === listData && first !== undefined) return { of: "list", item: guardOf(declarations, owner, first) };
+  if (data === authData) return first === undefined || !hasValues ? null : { of: "evidence", who: typeValueOf(first) };
+  if (data === listData && first !== undefined) return { of: "list", item: guardOf(declarations, hasValues, first) };
   const declared = declarations.get(data) ?? { isAsset: data.isAsset, constructors: [] };
   declarations.set(data, declared);
   const isType = (i: number): boolean => data.params[i]?.of === undefined;
   return {
     of: "data",
     declared,
-    types: args.map((arg, i) => (isType(i) ? guardOf(declarations, owner, arg) : null)),
-    values: args.map((arg, i) => (isType(i) || owner.isLoose ? null : typeValueOf(arg))),
+    types: args.map((arg, i) => (isType(i) ? guardOf(declarations, hasValues, arg) : null)),
+    values: args.map((arg, i) => (isType(i) || !hasValues ? null : typeValueOf(arg))),
   };
 }
 
@@ -65,7 +64,7 @@ export function guardOf(declarations: Declarations, owner: Owner, type: Type): G
 export function completeGuards(declarations: Declarations): void {
   for (const [data, declared] of declarations) {
     declared.constructors = data.constructors.map(({ fields }) =>
-      fields.map(({ type }) => guardOf(declarations, data.owner, type)),
+      fields.map(({ type }) => guardOf(declarations, !data.owner.isLoose, type)),
     );
   }
 }

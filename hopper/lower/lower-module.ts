@@ -151,7 +151,7 @@ function lowerWith(
 function withGuards({ core, migrations, rules }: CheckedModule, module: IrModule): IrModule {
   const declarations: Declarations = new Map();
   const rowGuard = (table: number, type: Type | undefined): RowGuard | undefined => {
-    const value = type === undefined ? null : guardOf(declarations, core.owner, type);
+    const value = type === undefined ? null : guardOf(declarations, true, type);
     const columns = core.tables[table]?.keyNames.length ?? 1;
     return value === null ? undefined : { columns, value, isReliable: rules >= 3 };
   };

@@ -5,7 +5,7 @@
 import { step } from "../core/budget.ts";
 import { childrenOf } from "../core/children.ts";
 import type { Pattern as CorePattern, Literal, Term } from "../core/term.ts";
-import { authData, type Owner, wrong } from "../core/type.ts";
+import { authData, type DataType, type Owner, wrong } from "../core/type.ts";
 import type { CostTable } from "../ir/cost-table.ts";
 import type { Code, IrFunction, Pattern, Ref, StoredFunction } from "../ir/ir.ts";
 import { textOfBytes } from "../run/canonical.ts";
@@ -142,6 +142,8 @@ function code(frame: Frame, term: Term): Code {
   }
 }
 
+const forged: Code = { op: "primitive", name: "forged", args: [], place: { start: 0, end: 0 } };
+
 /** The price of a constructor includes this many labels. */
 const labelsOfConstruct = 4;
 
@@ -153,7 +155,7 @@ function construct(frame: Frame, term: Extract<Term, { kind: "construct" }>, fie
   const [first] = term.args;
   const isSelfAuth = first?.kind === "primitive" && first.name === "selfAuth";
   const isForged = data === authData ? !isSelfAuth : data.isAsset && data.owner !== owner;
-  if (isForged) return { op: "primitive", name: "forged", args: [], place: { start: 0, end: 0 } };
+  if (isForged) return forged;
   if (!data.isAsset) return { op: "construct", tag, fields };
   const labels = data.params.length;
   step(labels);
@@ -161,9 +163,13 @@ function construct(frame: Frame, term: Extract<Term, { kind: "construct" }>, fie
   return { op: "construct", tag, fields, labels };
 }
 
-function takesAssetApart(one: Pattern | null): boolean {
-  if (one?.test === "construct") return one.isAsset === true || one.fields.some(takesAssetApart);
-  return one?.test === "list" && [...one.items, one.rest].some(takesAssetApart);
+/** The assets that a pattern takes apart. */
+function assetsIn(one: CorePattern | null): readonly DataType[] {
+  if (one?.kind === "tuple") return one.items.flatMap(assetsIn);
+  if (one?.kind === "list") return [...one.items, one.rest].flatMap(assetsIn);
+  if (one?.kind !== "construct") return [];
+  const { data } = one.constructor;
+  return [...(data.isAsset ? [data] : []), ...one.fields.flatMap(assetsIn)];
 }
 
 function match(frame: Frame, term: Extract<Term, { kind: "match" }>): Code {
@@ -177,7 +183,11 @@ function match(frame: Frame, term: Extract<Term, { kind: "match" }>): Code {
   const on = term.on.map((t) => code(frame, t));
   const cases = term.cases.map((c) => {
     const patterns = c.patterns.map((p) => pattern(frame, p));
-    return { patterns, body: block(frame, c.body), usesUp: patterns.some(takesAssetApart) };
+    const body = block(frame, c.body);
+    const { isGuarded, owner } = frame.lowered;
+    const assets = isGuarded ? c.patterns.flatMap(assetsIn) : [];
+    const isForeign = assets.some((asset) => asset.owner.path !== owner.path);
+    return { patterns, body: isForeign ? forged : body, usesUp: assets.length > 0 };
   });
   return { op: "match", on, cases };
 }

@@ -75,7 +75,10 @@ function functionText(module: Module, of: IrFunction, index: number, withCalled:
   const { lines } = text;
   const within = withCalled ? [index] : [];
   const body: Body = { module, text, lines, of, index, names: [], firstSlot: 0, called: 0, within };
-  if (nesting <= depthMax) store({ ...body, guardResult: guardEntry(body) }, of.body, toCaller);
+  const guardResult = guardEntry(body);
+  // Tail calls jump behind the guards of the arguments.
+  const entry = lines.splice(0).map((line) => `${line}\n`);
+  if (nesting <= depthMax) store({ ...body, guardResult }, of.body, toCaller);
   const { slots, most, rowsMost, argumentsMost } = text;
   if (nesting > depthMax || slots + most + 2 * rowsMost + argumentsMost > variablesMax) {
     if (withCalled) return functionText(module, of, index, false);
@@ -89,7 +92,7 @@ function functionText(module: Module, of: IrFunction, index: number, withCalled:
 let ${variables.join(", ")};
 x.enter(module, ${nesting});
 try {
-${text.loops ? `again: for (;;) {\n${all}\n}` : all}
+${entry.join("")}${text.loops ? `again: for (;;) {\n${all}\n}` : all}
 } catch (error) { throw p === 0 ? error : placed(error, ...k0[p]); }
 })`;
 }

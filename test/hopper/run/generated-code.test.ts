@@ -1,10 +1,12 @@
 /** The JavaScript that modules are compiled to: it has only known words, whatever a source contains, and uses little stack. */
+
 import { execFile } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import test from "ava";
 import { checkModule } from "../../../hopper/check/module.ts";
+import { rules3 } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { generate } from "../../../hopper/run/generate.ts";
 import { createMachine, type Machine } from "../../../hopper/run/machine.ts";
@@ -17,7 +19,8 @@ import { Tape } from "./tape.ts";
 
 const keywords = `again apply break catch const continue else emit equal error false fault for function if interpret let module noCase null
 k p placed placeOf putRow readRow return takeRow throw true try undefined value values x
-accounts amounts captured depth enter gains index items leave length promise slice spend tables unit Math ceil`;
+accounts amounts captured depth enter gains index items leave length promise slice spend tables unit Math ceil
+assets charge evidence execution held label useUp useUpMatched`;
 const word = new RegExp(`^(?:${keywords.split(/\s+/).join("|")}|[cfkmqrst]\\d+)$`);
 
 /** The parts of a text that are neither known words nor whole numbers nor ordinary signs. */
@@ -54,8 +57,8 @@ for (const file of readdirSync(join(import.meta.dirname, "../../../hopper/std"))
   const path = `std/${file.replace(/\.hop$/, "")}`;
   test(`of ${path}, it has few words`, (t) => {
     const { module, imports } = loadStandardModule(path);
-    const machine = createMachine({ sha256 });
-    for (const one of [...imports, module]) install(machine, lowerModule(one.module), one.module.core.imports);
+    const machine = createMachine({ sha256, rules: rules3 });
+    for (const one of [...imports, module]) install(machine, lowerModule(one.module, rules3), one.module.core.imports);
     const texts = textsOf(machine);
     t.is(texts.length, imports.length + 1);
     for (const text of texts) t.deepEqual(strangeIn(text), []);

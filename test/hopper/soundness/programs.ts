@@ -81,8 +81,11 @@ function statements(tape: Tape, known: readonly Expression[], depth: number): st
 
 function condition(tape: Tape, known: readonly Expression[]): string {
   const sort = tape.of(sorts);
-  const left = expression(tape, known, sort);
-  const right = twin(tape.below(4) < 3 ? left : expression(tape, known, sort));
+  // Comparing several fields at once is a common way to write a condition.
+  const fields = known.slice(tape.below(known.length)).slice(0, 2 + tape.below(2));
+  const isOfFields = tape.below(3) === 0;
+  const left = isOfFields ? `(${fields.map(({ text }) => text).join(", ")})` : expression(tape, known, sort);
+  const right = twin(isOfFields || tape.below(4) < 3 ? left : expression(tape, known, sort));
   const comparison = `${left} ${tape.below(8) < 7 ? "==" : "!="} ${right}`;
   return tape.below(4) < 3 ? comparison : `${comparison} ${tape.one("&&", "||")} ${condition(tape, known)}`;
 }
@@ -160,8 +163,11 @@ export function assetProgram(tape: Tape): Program {
   const source = `${head}data Box (A : Type) = Box { a : Nat, b : A }
 asset Crate (A : Type, n : Nat) = Crate { a : A, b : Token(n) }
 table held : (x : Nat) => ${sort.text}
-fn pass {x : Nat} (value : ${sort.text}) -> ${sort.text} = value
+fn again {x : Nat} (n : Nat, value : ${sort.text}) -> ${sort.text} = if n == 0 then value else again(n - 1, value)
+fn pass {x : Nat} (value : ${sort.text}) -> ${sort.text} = again(2, value)
 command go (x : Nat) =
+-- Uses up the allowance of guards, so that the evaluators have to agree on all their gas.
+burn(x, for i in range(150), t = mint(x) { keep(t) })
 put held[x] = pass(${filled(tape, sort)})
 match pass(take held[x]) {
 ${matched} => {\n${[...uses, "()"].join("\n")}\n}
