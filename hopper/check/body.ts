@@ -1,5 +1,6 @@
 /** The state of checking one body: locals, uses, and types still to be inferred. */
 
+import { extraItems, extraObjects } from "../core/budget.ts";
 import { anyKind, type Kind, kindFits, kindNames } from "../core/kind.ts";
 import type { Form } from "../core/module.ts";
 import { type Facts, noFacts } from "../core/normal.ts";
@@ -120,6 +121,7 @@ export function closeScope(body: Body, level: number): void {
 }
 
 export function findLocal(body: Body, name: string): Local | null {
+  extraItems(body.locals.length);
   const found = body.locals.findLast((local) => local.name === name && name !== "_");
   const offered = found === undefined ? body.offered?.get(name) : undefined;
   if (offered === undefined) return found ?? null;
@@ -165,6 +167,7 @@ export function fenced<T>(body: Body, fence: Fence | null, run: () => T): T {
 
 /** Creates holes for type parameters, to be solved by inference. */
 export function instantiate(body: Body, params: readonly TypeParam[], span: Span): readonly Type[] {
+  extraObjects(params.length);
   return params.map((param) => {
     const hole = startHole(body, param.name, param.bound);
     body.holes.push({ hole, span });

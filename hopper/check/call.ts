@@ -1,5 +1,6 @@
 /** Checks calls, constructors and records. */
 
+import { extraItems } from "../core/budget.ts";
 import type { Named, Signature } from "../core/module.ts";
 import { primitive as primitiveCallee } from "../core/normal.ts";
 import type { Span, Term } from "../core/term.ts";
@@ -183,6 +184,7 @@ export function nameFunction(body: Body, entry: FunctionEntry, span: Span, want:
   if (primitive === null && types.length === 0) return { term: { kind: "function", ref }, type };
   // A primitive has no code and generic code has no types, so the value is a function that calls it.
   const level = body.locals.length;
+  extraItems(level + 8 * params.length);
   const around = body.locals.map((local) => local.type);
   const args = params.map((_, i): Term => ({ kind: "local", level: level + i }));
   const inner: Term =
@@ -271,6 +273,7 @@ export function checkFields(
   span: Span,
   holes: readonly Hole[] = [],
 ): readonly Term[] {
+  extraItems(given.length * (given.length + 2 * declared.length));
   for (const [i, { name }] of given.entries()) {
     if (!declared.some((d) => d.name === name.name)) {
       const near = nearest(

@@ -1,5 +1,5 @@
 /** Finds values that no case of a match covers. */
-import { OverBudget, step } from "../core/budget.ts";
+import { extraStep, OverBudget, step } from "../core/budget.ts";
 import type { Pattern } from "../core/term.ts";
 import { listData, resolve, substitute, type Type } from "../core/type.ts";
 
@@ -27,6 +27,7 @@ export function missingCase(
   if (before >= partsMax) throw new OverBudget();
   step((rows.length + 2) * types.length);
   const heads = headsOf(type);
+  for (const { parts } of heads ?? []) extraStep(4 + parts.length);
   const used = new Set(rows.flatMap(([first]) => (first === undefined ? [] : (split(first)?.key ?? []))));
   if (heads?.every((h) => used.has(h.key))) {
     for (const head of heads) {

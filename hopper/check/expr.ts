@@ -1,5 +1,6 @@
 /** Checks expressions: names, fields, branches, loops and functions. One pass finds the type, the uses and the core term. */
 
+import { extraItems } from "../core/budget.ts";
 import type { Case, Span, Term } from "../core/term.ts";
 import {
   authData,
@@ -241,6 +242,7 @@ function inferLambda(body: Body, expr: Extract<Expr, { kind: "lambda" }>, want: 
       ? []
       : instantiate(body, [{ name: "its result", bound: 3 }], expr.span);
   const level = body.locals.length;
+  extraItems(level);
   const around = body.locals.map(({ type }) => type);
   const { form } = body;
   // The caller may have other tables and other evidence, and a `fn` must not contain loops without an end.

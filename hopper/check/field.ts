@@ -1,4 +1,5 @@
 /** Checks fields: reading a part that can be copied does not use up the whole. */
+import { extraItems } from "../core/budget.ts";
 import { mayCopy } from "../core/kind.ts";
 import type { Span } from "../core/term.ts";
 import { kindOf, resolve, showType, substitute, type Type, wrong } from "../core/type.ts";
@@ -62,6 +63,7 @@ function project(body: Body, of: Typed, expr: Extract<Expr, { kind: "field" }>):
   if (type.kind === "wrong") return { term: of.term, type: wrong };
   const [only, another] = type.kind === "data" ? type.data.constructors : [];
   if (type.kind === "data" && only !== undefined && another === undefined) {
+    extraItems(only.fields.length);
     const index = only.fields.findIndex((f) => f.name === expr.name.name);
     const field = only.fields[index];
     if (field !== undefined) {

@@ -2,6 +2,7 @@
  * Uses: every value that cannot be copied is used up exactly once on every path that does not abort. Uses are checked in the order in
  * which the program runs, so each error can name both places.
  */
+import { extraItems, extraStep } from "../core/budget.ts";
 import { dataKind, kindNames, mayCopy } from "../core/kind.ts";
 import type { Span } from "../core/term.ts";
 import { kindOf, showType, type Type } from "../core/type.ts";
@@ -27,6 +28,7 @@ export function startFlow(): Flow {
 }
 
 export function forkFlow(flow: Flow): Flow {
+  extraStep(2 * flow.gone.size);
   return { gone: new Map(flow.gone), aborted: flow.aborted };
 }
 
@@ -58,6 +60,7 @@ export function look(report: Reporter, flow: Flow, fences: readonly Fence[], loc
 }
 
 function crossFences(report: Reporter, fences: readonly Fence[], local: Local, span: Span, whole: boolean): void {
+  extraItems(fences.length);
   const crossed = fences.filter((fence) => local.level < fence.level);
   if (crossed.length === 0) return;
   report.whenKnown(local.type, () => {

@@ -1,4 +1,5 @@
 /** Checks arguments, fields and keys whose values the types behind them may name. */
+import { extraStep } from "../core/budget.ts";
 import { dataKind } from "../core/kind.ts";
 import type { Named } from "../core/module.ts";
 import type { Term } from "../core/term.ts";
@@ -16,6 +17,7 @@ export type Opened = {
 
 export function open(body: Body, named: readonly Named[], given: readonly Type[], more: Type | null = null): Opened {
   const { dependent } = body.names;
+  extraStep(named.length);
   const types = named.map(({ type }) => type);
   const isNamed =
     dependent !== null && [...types, ...(more === null ? [] : [more])].some((t) => namesFrom(t, given.length));

@@ -1,4 +1,5 @@
 /** Checks patterns: the names that they bind, and whether they fit the value. */
+import { extraItems, extraStep } from "../core/budget.ts";
 import { checkerRules } from "../core/checker-rules.ts";
 import { anyKind, mayCopy } from "../core/kind.ts";
 import type { Pattern as CorePattern, Literal, Span } from "../core/term.ts";
@@ -74,6 +75,7 @@ export function readPattern(body: Body, pattern: Pattern, type: Type, value: Typ
       });
     case "record":
       return construct(body, pattern.to, pattern.span, type, value, (made) => {
+        extraItems(pattern.fields.length * (pattern.fields.length + 2 * (made?.fields.length ?? 0)));
         for (const [i, { name }] of pattern.fields.entries()) {
           if (pattern.fields.findIndex((f) => f.name.name === name.name) !== i)
             body.report.error("field-twice", name.span, `the field \`${name.name}\` is matched twice`);
@@ -115,6 +117,7 @@ function construct(
   const args = instantiate(body, made.data.params, span);
   const whole: Type = { kind: "data", data: made.data, args };
   if (!unify(type, whole)) wrongShape(body, span, type, `a ${made.data.name}`);
+  extraStep(4 * made.fields.length);
   const patterns = fieldsOf(made);
   const names = made.fields.map((field, i) => nameIn(patterns[i], field.name));
   const parts = partsBy(body, value, made, names);

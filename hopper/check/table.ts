@@ -1,4 +1,5 @@
 /** Checks tables, events and `moves`: the effects of procs and commands. */
+import { extraStep } from "../core/budget.ts";
 import { dataKind, mayCopy } from "../core/kind.ts";
 import type { Named, Table } from "../core/module.ts";
 import type { Ref, Span, Term } from "../core/term.ts";
@@ -166,6 +167,7 @@ export function checkMoves(body: Body, moves: Extract<Statement, { kind: "moves"
 }
 
 function watched(body: Body, of: Type, account: Type): readonly Ref[] {
+  for (const { core } of body.names.modules.values()) extraStep(4 * core.tables.length);
   const own = [...body.names.tables.values()].map(({ table, index }) => ({ table, ref: { hash: null, index } }));
   const others = [...body.names.modules.values()].flatMap((m) =>
     m.core.tables.map((table, index) => ({ table, ref: { hash: m.hash, index } })),

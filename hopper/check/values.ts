@@ -1,5 +1,5 @@
 /** The values that types name inside a body: those of its locals, and what `require` and `match` say about them. */
-import { step } from "../core/budget.ts";
+import { extraItems, step } from "../core/budget.ts";
 import { learn } from "../core/facts.ts";
 import { isRecord, termValue } from "../core/normal.ts";
 import type { Literal, Term } from "../core/term.ts";
@@ -24,6 +24,7 @@ export function unknownValue(dependent: Dependent, name: string, type: Type): Ty
 export function valueIn(body: Body, term: Term, type: Type = unit, name: string = unnamed): Type {
   const { dependent } = body.names;
   if (dependent === null || resolve(type).kind === "wrong") return wrong;
+  extraItems(body.values.length);
   const value = termValue(term, body.values, dependent.callees);
   return value !== null && depthOf(dependent, value) <= valueDepthMax ? value : unknownValue(dependent, name, type);
 }

@@ -47,6 +47,17 @@ export function extraStep(count: number): void {
   if (current.isTight) step(count);
 }
 
+/** The same for searching or copying a list, where an item takes less time than a step. */
+export function extraItems(count: number): void {
+  extraStep(Math.floor(count / 4));
+}
+
+/** Objects that stay until the check ends. Under rules 1 and 2 only their memory is bounded. */
+export function extraObjects(count: number): void {
+  if (current.isTight) step(8 * count);
+  else countLetters(40 * count);
+}
+
 export function countLetters(count: number): void {
   left.letters -= count;
   if (left.letters < 0) throw new OverBudget();

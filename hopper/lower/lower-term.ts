@@ -2,7 +2,7 @@
  * Translates core terms into IR. Straight-line code starts with one charge for all its simple steps, including those after an inner branch.
  * Costs that depend on the size of values are charged where they occur.
  */
-import { step } from "../core/budget.ts";
+import { extraItems, extraStep, step } from "../core/budget.ts";
 import { childrenOf } from "../core/children.ts";
 import type { Pattern as CorePattern, Literal, Term } from "../core/term.ts";
 import { authData, type DataType, type Owner, wrong } from "../core/type.ts";
@@ -55,6 +55,7 @@ export function addFunction({ functions }: Lowered, fn: IrFunction): number {
 }
 
 function slotOf(frame: Frame, level: number): number {
+  extraItems(frame.captured.length);
   const captured = frame.captured.indexOf(level);
   const slot = level < frame.from ? captured : frame.captured.length + level - frame.from;
   if (slot < 0) throw new Error("assert: a function captures what it names");
@@ -72,7 +73,11 @@ function block(frame: Frame, term: Term, before = 0): Code {
   return gas === 0 ? rest : { op: "charge", gas, rest };
 }
 
+/** Includes generating and compiling JavaScript. An update of a record has a term for each field, so terms may outnumber letters. */
+const termSteps = 30;
+
 function code(frame: Frame, term: Term): Code {
+  extraStep(termSteps);
   const all = (terms: readonly Term[]): readonly Code[] => terms.map((t) => code(frame, t));
   const spend = (gas: number): void => {
     frame.gas += gas;
@@ -229,6 +234,7 @@ function lambda(frame: Frame, term: Extract<Term, { kind: "lambda" }>): Code {
 
 /** Finds the levels below `level` that a term refers to. All binders inside it have higher levels. */
 function collect(term: Term, level: number, free: Set<number>): void {
+  extraStep(1);
   if (term.kind === "local" && term.level < level) free.add(term.level);
   for (const child of childrenOf(term)) collect(child, level, free);
 }
