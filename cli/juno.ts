@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 /** The `juno` command. */
 import { tooOldNode } from "../client/node-version.ts";
+import { enlargeStack } from "./enlarge-stack.ts";
 
 const { stdin, stdout, stderr, env, versions, argv } = process;
 // A reader that stops early, such as `head`, is not an error.
@@ -10,6 +11,7 @@ stdout.on("error", (error: NodeJS.ErrnoException) => {
 });
 const tooOld = tooOldNode(versions.node);
 if (tooOld === undefined) {
+  enlargeStack(argv.slice(2));
   // Loaded after the check: an older Node.js would fail with a stack trace.
   const { runJuno } = await import("./application.ts");
   process.exitCode = await runJuno({ process: { stdin, stdout, stderr, env } }, argv.slice(2));

@@ -1,4 +1,5 @@
 /** Checks the bodies of functions, commands, tests, laws and migrations. */
+import { extraStep } from "../core/budget.ts";
 import { dataKind, mayCopy } from "../core/kind.ts";
 import type {
   CoreCommand,
@@ -168,8 +169,10 @@ export function checkTest(
 ): CoreTest {
   const body = startBody(names, report, "pure", [], inferExpr);
   const lets: { readonly level: number; readonly value: Term }[] = [];
-  const close = (term: Term): Term =>
-    lets.reduceRight<Term>((inner, { level, value }) => ({ kind: "let", level, value, body: inner }), term);
+  const close = (term: Term): Term => {
+    extraStep(2 * lets.length);
+    return lets.reduceRight<Term>((inner, { level, value }) => ({ kind: "let", level, value, body: inner }), term);
+  };
   const steps = node.steps.flatMap((step): readonly TestStep[] => {
     if (step.kind === "let") {
       const { term, type } = inferExpr(body, step.value, null);

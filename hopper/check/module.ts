@@ -46,7 +46,10 @@ function checkSource(source: string, name: string, imports: Imports): Checked {
   const isDependent = uses.some(({ path, hash }) => imports(path.name, hash?.name ?? null)?.isDependent === true);
   if (isDependent || declarations.some(takesValues)) return check(true);
   const plain = check(false);
-  return plain.ok ? plain : check(true);
+  if (plain.ok) return plain;
+  // Values in types only add steps.
+  const isOverBudget = checkerRules() >= 3 && plain.diagnostics.some(({ code }) => code === "too-long");
+  return isOverBudget ? plain : check(true);
 }
 
 /** True if a type or a function takes values in its types. */

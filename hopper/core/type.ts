@@ -184,7 +184,7 @@ export function settleKinds(types: readonly DataType[]): void {
   for (let changed = true; changed; ) {
     changed = false;
     for (const data of types) {
-      extraStep((data.params.length + 1) * data.constructors.length);
+      for (const { fields } of data.constructors) extraStep((data.params.length + 1) * (2 * fields.length + 1));
       const kind = (bound: (i: number) => Kind): Kind =>
         data.constructors
           .flatMap((c) => c.fields)

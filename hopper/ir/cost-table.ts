@@ -75,14 +75,20 @@ export const limits: Limits = {
   diffEntries: 4096,
 };
 
-/** Limits that differ between rules. They bound the work and the memory that gas does not pay for. */
+/** Limits and surcharges that differ between rules, for the work and the memory that the costs above do not pay for. */
 export type Bounds = {
   /** Nested parts of a map's key, including the keys of maps inside it. */
   readonly keyNesting: number;
   /** Different keys that a command looks up in tables. */
   readonly usedRows: number;
-  /** The weight of those keys and their rows: any of them may have to be decoded, and later encoded again. */
-  readonly usedBytes: number;
+  /**
+   * The weight that a command may read from tables, write, emit and compare at the costs above, and the gas for each further byte. Those
+   * costs fit texts and coins; a value may also have a part for each byte.
+   */
+  readonly visitedBytes: number;
+  readonly visitedByteGas: number;
+  /** For Euclid's steps on numbers beyond 16 bits, and three times as much beyond 53. */
+  readonly euclidGas: number;
   /** The weight of the keys and values that a command leaves in tables, each row counted once. */
   readonly writtenBytes: number;
 };
@@ -91,7 +97,9 @@ export type Bounds = {
 export const looseBounds: Bounds = {
   keyNesting: 30_000,
   usedRows: Number.POSITIVE_INFINITY,
-  usedBytes: Number.POSITIVE_INFINITY,
+  visitedBytes: Number.POSITIVE_INFINITY,
+  visitedByteGas: 0,
+  euclidGas: 0,
   writtenBytes: Number.POSITIVE_INFINITY,
 };
 
@@ -99,6 +107,8 @@ export const looseBounds: Bounds = {
 export const tightBounds: Bounds = {
   keyNesting: limits.valueNesting,
   usedRows: 8 * limits.diffEntries,
-  usedBytes: 4 * limits.valueBytes,
+  visitedBytes: limits.valueBytes,
+  visitedByteGas: 4,
+  euclidGas: 40,
   writtenBytes: 2 * limits.valueBytes,
 };

@@ -20,9 +20,31 @@ export function onInts(gas: Gas, of: (a: Int, b: Int) => Value): Primitive {
   };
 }
 
-export function onRats(of: (a: Rat, b: Rat) => Value): Primitive {
+type RatOperation = "add" | "multiply" | "divide" | "round";
+
+/** The costs count whole limbs, but the number of Euclid's steps grows with the bits. */
+export function euclidGas({ ground }: Execution, x: Int): number {
+  const gas = ground.rules.bounds.euclidGas;
+  if (typeof x === "bigint") return 3 * gas;
+  return Math.abs(x) > 0xffff ? gas : 0;
+}
+
+/** From rules 3 on. `gasOfRat` prices every operation on whole numbers like a sum, and rounding like a single operation. */
+function ratSurcharge(execution: Execution, operation: RatOperation, a: Rat, b: Rat): number {
+  const isWhole = a.d === 1 && b.d === 1;
+  if (isWhole && operation === "add") return 0;
+  if (isWhole && operation === "multiply") return integer.limbs(a.n) * integer.limbs(b.n) - 1;
+  const { costs } = execution;
+  let steps = euclidGas(execution, a.d) + euclidGas(execution, b.d);
+  if (operation === "add" || operation === "multiply") return steps;
+  steps += euclidGas(execution, b.n) + (isWhole ? integer.gasOf.gcd(costs, a.n, b.n) : 0);
+  return operation === "divide" ? steps : 2 * steps + rational.gasOfRat(costs, a, b);
+}
+
+export function onRats(operation: RatOperation, of: (a: Rat, b: Rat) => Value): Primitive {
   return (execution, a, b) => {
     execution.spend(rational.gasOfRat(execution.costs, a as Rat, b as Rat));
+    if (execution.ground.rules.number >= 3) execution.spend(ratSurcharge(execution, operation, a as Rat, b as Rat));
     return of(a as Rat, b as Rat);
   };
 }
@@ -49,6 +71,14 @@ export function spendLetters(execution: Execution, text: string): boolean {
 export function spendEqual(execution: Execution, a: Value, b: Value): void {
   const most = a === b ? weight(a) : Math.max(weight(a), weight(b));
   execution.spend(execution.costs.compare + Math.ceil(most / execution.costs.compareBytesPerGas));
+  if (typeof a === "object") execution.visit(most);
+}
+
+/** The weight of a map's key, which is encoded for each use. */
+export function visitKey(execution: Execution, key: Value): number {
+  const size = weight(key);
+  execution.visit(size);
+  return size;
 }
 
 /** The comparison operators of one type. */

@@ -93,6 +93,7 @@ export class Execution {
   promised = 0;
   gasLeft: number;
   depth = 0;
+  #visited = 0;
   nesting = 0;
   /** Modules that the command has entered. The first is kept apart, since there is mostly no other. */
   #first: Linked | undefined;
@@ -117,6 +118,7 @@ export class Execution {
     this.gasLeft = Math.min(circumstances.gasLimit, limits.gas);
     this.assets.restart();
     this.depth = 0;
+    this.#visited = 0;
     this.nesting = 0;
     this.#first = undefined;
     if (this.#others.size > 0) this.#others.clear();
@@ -128,6 +130,13 @@ export class Execution {
       this.gasLeft = 0;
       fault("OutOfGas");
     }
+  }
+
+  /** Counts a walk over a value of this weight, and charges for what exceeds `visitedBytes`. */
+  visit(size: number): void {
+    const { visitedBytes, visitedByteGas } = this.ground.rules.bounds;
+    this.#visited += size;
+    if (this.#visited > visitedBytes) this.spend(visitedByteGas * Math.min(size, this.#visited - visitedBytes));
   }
 
   /** Has to be called before a function runs, and `leave` after it. */
@@ -164,6 +173,7 @@ export class Execution {
     for (const account of one.accounts) size += accountBytes + table.weighKey([0, one.unit, account]);
     const more = Math.floor(size / promiseBytes);
     this.spend(more * this.costs.movesRow);
+    this.visit(size - accountBytes * one.accounts.length);
     this.promised += 1 + more;
     if (this.promises.length === 0) this.promises = [one];
     else this.promises.push(one);
@@ -176,7 +186,7 @@ export class Execution {
   hasSigned(who: Data, deep = 0, looks: number = Number.POSITIVE_INFINITY): boolean {
     this.spend(this.costs.signer);
     if (deep > 16) return false;
-    if (who[0] === principal.role) this.spend(Math.ceil(weight(who) / this.costs.textBytesPerGas));
+    if (who[0] === principal.role) this.#spendPrincipal(who);
     const policy = policyOf(this.ground.policies, who);
     if (policy !== undefined) {
       const left = Math.min(looks, policyLooksMax) - 1;
@@ -207,8 +217,14 @@ export class Execution {
     return typeof count === "number" && count > 0 && signed >= count;
   }
 
+  #spendPrincipal(who: Data): void {
+    const size = weight(who);
+    this.spend(Math.ceil(size / this.costs.textBytesPerGas));
+    this.visit(size);
+  }
+
   #bytesOf(who: Data): string {
-    if (who[0] !== principal.key) this.spend(Math.ceil(weight(who) / this.costs.textBytesPerGas));
+    if (who[0] !== principal.key) this.#spendPrincipal(who);
     return encodePrincipal(who);
   }
 }

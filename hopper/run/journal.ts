@@ -43,8 +43,9 @@ export class Journal {
   #command = ++commands;
   /** Running totals for the bounds of the same names. */
   #usedRows = 0;
-  #usedBytes = 0;
   #writtenBytes = 0;
+  /** The weight of the rows that the command has looked up, each counted once. */
+  usedBytes = 0;
 
   constructor(bounds: Bounds) {
     this.#bounds = bounds;
@@ -56,9 +57,8 @@ export class Journal {
     if (row.usedBy === this.#command) return row;
     row.usedBy = this.#command;
     if (row.value === undefined) this.#empty.push(row);
-    this.#usedBytes += row.bytes.length + row.weight;
+    this.usedBytes += row.weight;
     if (++this.#usedRows > this.#bounds.usedRows) fault("TooLarge", "TooManyRowsUsed");
-    if (this.#usedBytes > this.#bounds.usedBytes) fault("TooLarge", "TooManyBytesUsed");
     return row;
   }
 
@@ -127,7 +127,7 @@ export class Journal {
     this.#touched = noneTouched;
     this.#command = ++commands;
     this.#usedRows = 0;
-    this.#usedBytes = 0;
+    this.usedBytes = 0;
     this.#writtenBytes = 0;
   }
 }

@@ -243,6 +243,8 @@ function spendPromises(execution: Execution, expectations: number): void {
   const held = (execution.promised + expectations) * rows;
   const { movesRow, textBytesPerGas } = execution.costs;
   execution.spend(held * movesRow + count * Math.ceil(weight / textBytesPerGas));
+  // Summing amounts is several times as fast as encoding.
+  execution.visit(Math.floor((count * weight) / 8));
 }
 
 export function run(

@@ -17,7 +17,7 @@ export class OpenRows {
   max: number;
   count = 0;
   weight = 0;
-  /** Rows that were opened or grew since the last `trim`. */
+  /** Rows that were opened or grew since the last `trim`; a large row counts once for each KiB. */
   #grown = 0;
   /** Pages with open rows; those that have had some for the longest time come first. */
   readonly #pages = new Map<Page, Pages>();
@@ -36,7 +36,7 @@ export class OpenRows {
   /** Counts the weight that an open row has now. */
   reweigh(row: Row): void {
     const weight = row.bytes.length + row.weight;
-    if (weight > row.counted) this.#grown++;
+    if (weight > row.counted) this.#grown += Math.ceil((weight - row.counted) / 1024);
     this.weight += weight - row.counted;
     row.counted = weight;
   }

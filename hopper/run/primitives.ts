@@ -4,6 +4,7 @@ import { bytesOfHex, bytesOfText, encodeFree, textOfBytes } from "./canonical.ts
 import {
   comparisons,
   durations,
+  euclidGas,
   intAdd,
   intCompare,
   intSubtract,
@@ -17,8 +18,9 @@ import {
   spendItems,
   spendLetters,
   spendText,
+  visitKey,
 } from "./charged.ts";
-import { compareBytes, compareText, equal, weight } from "./compare.ts";
+import { compareBytes, compareText, equal } from "./compare.ts";
 import { emptyDictionary, entriesOf, insert, lookup, remove } from "./dictionary.ts";
 import { fault } from "./fault.ts";
 import * as integer from "./integer.ts";
@@ -47,7 +49,13 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
   ["intMod", onInts(divide, integer.moduloFloor)],
   ["intQuot", onInts(divide, integer.divideTruncated)],
   ["intRem", onInts(divide, integer.remainder)],
-  ["intGcd", onInts(gcd, integer.gcd)],
+  [
+    "intGcd",
+    (execution, a, b) => {
+      execution.spend(gcd(execution.costs, a as Int, b as Int) + euclidGas(execution, b as Int));
+      return integer.gcd(a as Int, b as Int);
+    },
+  ],
   ["intNegate", onInts(add, (a) => integer.negate(a))],
   ["intAbs", onInts(add, (a) => (integer.isNegative(a) ? integer.negate(a) : a))],
   ["intToNat", onInts(add, (a) => (integer.isNegative(a) ? nothing : just(a)))],
@@ -64,17 +72,17 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
   ["intGreater", (execution, a, b) => intCompare(execution, a, b) > 0],
   ["intGreaterEqual", (execution, a, b) => intCompare(execution, a, b) >= 0],
   ["ratFromInt", (_, a) => ({ n: a as Int, d: 1 })],
-  ["ratAdd", onRats(rational.addRat)],
-  ["ratSub", onRats((a, b) => rational.addRat(a, rational.negateRat(b)))],
-  ["ratMul", onRats(rational.multiplyRat)],
-  ["ratDiv", onRats(rational.divideRat)],
+  ["ratAdd", onRats("add", rational.addRat)],
+  ["ratSub", onRats("add", (a, b) => rational.addRat(a, rational.negateRat(b)))],
+  ["ratMul", onRats("multiply", rational.multiplyRat)],
+  ["ratDiv", onRats("divide", rational.divideRat)],
   ["ratNegate", onRat(rational.negateRat)],
   ["ratFloor", onRat(rational.floorRat)],
   ["ratCeil", onRat(rational.ceilRat)],
   ["ratNumerator", onRat(({ n }) => n)],
   ["ratDenominator", onRat(({ d }) => d)],
   ["ratExactNat", onRat(({ n, d }) => (d === 1 && !integer.isNegative(n) ? just(n) : nothing))],
-  ["ratRoundHalfEven", onRats(rational.roundHalfEven)],
+  ["ratRoundHalfEven", onRats("round", rational.roundHalfEven)],
   ...comparisons("rat", (execution, a, b) => {
     execution.spend(rational.gasOfRat(execution.costs, a as Rat, b as Rat));
     return rational.compareRat(a as Rat, b as Rat);
@@ -208,7 +216,7 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
     "mapGet",
     (execution, map, key) => {
       spendText(execution, (map as Dictionary).entries.length);
-      execution.spend(Math.ceil(weight(key) / execution.costs.writeBytesPerGas));
+      execution.spend(Math.ceil(visitKey(execution, key) / execution.costs.writeBytesPerGas));
       return lookup(map as Dictionary, key);
     },
   ],
@@ -216,14 +224,14 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
     "mapPut",
     (execution, map, key, value) => {
       spendItems(execution, (map as Dictionary).entries.length);
-      execution.spend(weight(key));
+      execution.spend(visitKey(execution, key));
       return insert(map as Dictionary, key, value, execution.ground.rules.bounds.keyNesting);
     },
   ],
   [
     "mapDelete",
     (execution, map, key) => {
-      execution.spend((map as Dictionary).entries.length * execution.costs.item + weight(key));
+      execution.spend((map as Dictionary).entries.length * execution.costs.item + visitKey(execution, key));
       return remove(map as Dictionary, key);
     },
   ],

@@ -39,7 +39,12 @@ const capturesOfApply = 4;
 /** The place of a row, whether the row exists or not. It is valid until the command ends. */
 export function placeOf(execution: Execution, seen: Seen, key: Value): Row {
   if (isClosedTo(seen)) refuse(seen);
-  return execution.journal.find(seen.table, key);
+  const { journal } = execution;
+  const before = journal.usedBytes;
+  const row = journal.find(seen.table, key);
+  // The row may have to be decoded. The price must not depend on whether it was.
+  execution.visit(journal.usedBytes - before);
+  return row;
 }
 
 /** True if an upgrade has changed the form of the rows, or is in progress. */
@@ -87,6 +92,7 @@ const bytesPerWeightMax = 4;
 export function readRow(execution: Execution, row: Row): Value | undefined {
   const ofKey = Math.ceil(row.bytes.length / execution.costs.writeBytesPerGas);
   execution.spend(execution.costs.get + ofKey + Math.ceil(row.weight / execution.costs.getBytesPerGas));
+  execution.visit(row.bytes.length);
   return row.value;
 }
 
@@ -94,6 +100,7 @@ export function takeRow(execution: Execution, row: Row, key: Value): Value | und
   execution.spend(
     execution.costs.write + Math.ceil((row.bytes.length + row.weight) / execution.costs.writeBytesPerGas),
   );
+  execution.visit(row.bytes.length);
   const { value } = row;
   if (value === undefined) return undefined;
   if (!execution.mayWrite) fault("BadArgument", "QueryWrites");
@@ -105,6 +112,7 @@ export function putRow(execution: Execution, row: Row, key: Value, value: Value,
   const { table } = row;
   const size = table.weigh(value);
   execution.spend(execution.costs.write + Math.ceil((row.bytes.length + size) / execution.costs.writeBytesPerGas));
+  execution.visit(row.bytes.length + size);
   refuseUnstorable(value, size, table.shape.withFunctions, table.shape.value, table.shapes);
   if (!execution.mayWrite) fault("BadArgument", "QueryWrites");
   if (exists !== null && row.value !== undefined) fault(exists === "Exists" ? "Exists" : "Fail", exists);
@@ -121,6 +129,7 @@ export function emit(execution: Execution, module: Linked, event: Ref, fields: r
   if (mayBeUnstorable(size, shape.withFunctions))
     for (const [i, { shape: form }] of shape.fields.entries()) encoderOf(form, home.ir.shapes)(fields[i] ?? unit);
   execution.spend(execution.costs.emit + Math.ceil(size / execution.costs.writeBytesPerGas));
+  execution.visit(size);
   execution.emit({ module: home, event: event.index, fields });
   return unit;
 }

@@ -58,7 +58,7 @@ function* rowsLeft({ steps, at }: Upgrade): Generator<{ readonly row: Row; reado
 }
 
 /**
- * Computes the new values of the next rows, as many as fit into a diff, half of the gas and half of `usedBytes`. It changes nothing, and
+ * Computes the new values of the next rows, as many as fit into a diff, half of the gas and `visitedBytes`. It changes nothing, and
  * faults if a migration does.
  */
 export function migrateRows(
@@ -70,7 +70,7 @@ export function migrateRows(
   const { linked, steps } = upgrade;
   const reserve = Math.floor(execution.gasLeft / 2);
   const more: MigratedRow[] = [];
-  let bytesLeft = machine.rules.bounds.usedBytes / 2;
+  let bytesLeft = machine.rules.bounds.visitedBytes;
   for (const { row, step } of rowsLeft(upgrade).take(most)) {
     const how = steps[step];
     if (how === undefined || execution.gasLeft < reserve || bytesLeft < 0) break;

@@ -9,34 +9,78 @@ const purses = `asset C = C { amount : Nat }\n${many(990, (i) => `table t${i} : 
 const long = "A".repeat(120);
 const doubled = (times: number): string => "  let a = (a, a)\n".repeat(times);
 const list = (count: number, item: string): string => many(count, () => item, ",");
-const named = (count: number, one: (name: string) => string, between = ","): string => many(count, (i) => one(`x${i.toString(36)}`), between);
+const named = (count: number, one: (name: string) => string, between = ","): string =>
+  many(count, (i) => one(`x${i.toString(36)}`), between);
 const alone = (body: string): readonly Entry[] => [publish("a", body)];
 const using = (lib: string, body: string): readonly Entry[] => [publish("lib", lib), publish("a", `use lib\n${body}`)];
 const dependent = "data T (n : Nat) = T\n";
 
 export const costlyModules: Logs = {
-  "callers of many tables": () => using(tables, `proc a0 () -> Nat = size([${list(400, "lib.p()")}])\n${many(900, (i) => `proc a${i + 1} () -> Nat = a${i}()`)}`),
+  "callers of many tables": () =>
+    using(
+      tables,
+      `proc a0 () -> Nat = size([${list(400, "lib.p()")}])\n${many(900, (i) => `proc a${i + 1} () -> Nat = a${i}()`)}`,
+    ),
   "many undeclared effects": () => alone(`${tables}\n${many(590, (i) => `pub proc a${i} () -> List(Nat) = p()`)}`),
-  "a long cycle of functions": () => alone(many(999, (i) => `fn f${i} () -> Nat = f${(i + 1) % 999}() + f${(i * 7) % 999}()`)),
-  "a large type in many messages": () => alone(`data ${long} = X\nfn f () -> List(Nat) =\n  let a = X\n${doubled(10)}  [${list(20_000, "a")}]`),
+  "a long cycle of functions": () =>
+    alone(many(999, (i) => `fn f${i} () -> Nat = f${(i + 1) % 999}() + f${(i * 7) % 999}()`)),
+  "a large type in many messages": () =>
+    alone(`data ${long} = X\nfn f () -> List(Nat) =\n  let a = X\n${doubled(10)}  [${list(20_000, "a")}]`),
   "a large type in the hash": () => alone(`data ${long} = X\ncommand f () =\n  let a = X\n${doubled(15)}  a`),
   "types that double": () => alone(`command f () =\n  let a = 1\n${doubled(60)}  a`),
-  "arguments that double": () => alone(`data D0 (A : Data) = D0(A)\n${many(40, (i) => `data D${i + 1} (A : Data) = D${i + 1}(D${i}(List(A)), D${i}(Maybe(A)))`)}\ntable t : Nat => D40(Nat)`),
-  "unknown names that are nearly known": () => alone(many(700, (i) => `fn ${"y".repeat(28)}${i} () -> Nat = ${"z".repeat(28)}${i}()`)),
-  "moves over many tables": () => using(purses, `${many(100, (i) => `use lib as l${i}`)}\ncommand f () =\n${"  moves 1 : 1 + 1\n".repeat(900)}`),
-  "many locals in many branches": () => alone(`fn f (${named(5000, (x) => x)}, b : Bool) -> List(Bool) = [${list(2000, "if b then b else b")}]`),
-  "many uses of the first local": () => alone(`fn f (b, ${named(6000, (x) => x)} : Bool) -> List(Bool) = [${list(16_000, "b")}]`),
-  "many locals with values": () => alone(`${dependent}fn g (b : Bool) -> Bool = b\nfn f (b, ${named(6000, (x) => x)} : Bool) -> List(Bool) = [${list(6000, "g(b)")}]`),
-  "many captures of nested functions": () => alone(`fn f (${named(5000, (x) => x)} : Nat) -> Nat =\n  let g = ${"() => ".repeat(100)}[${named(5000, (x) => x)}]\n  1`),
-  "a wide record, often incomplete": () => using(`data R = R { ${named(6000, (x) => `${x}:Nat`)} }`, `fn f () -> List(lib.R) = [${list(4000, "lib.R { x0=1 }")}]`),
-  "a wide record, often matched": () => using(`data R = R { ${named(900, (x) => `${x}:Nat`)} }`, `fn f (r : lib.R) -> List(Nat) = [${list(2000, "match r { lib.R { .. } => 1 }")}]`),
-  "a wide record, often read": () => using(`data R = R { ${named(6000, (x) => `${x}:Nat`)}, z:Nat }`, `fn f (r : lib.R) -> List(Nat) = [${list(15_000, "r.z")}]`),
-  "many constructors, often matched": () => using(`data E = A|${named(9000, (x) => `C${x}`, "|")}`, `fn f (e : lib.E) -> List(Nat) = [${list(2000, "match e { lib.A => 1, _ => 2 }")}]`),
+  "arguments that double": () =>
+    alone(
+      `data D0 (A : Data) = D0(A)\n${many(40, (i) => `data D${i + 1} (A : Data) = D${i + 1}(D${i}(List(A)), D${i}(Maybe(A)))`)}\ntable t : Nat => D40(Nat)`,
+    ),
+  "unknown names that are nearly known": () =>
+    alone(many(700, (i) => `fn ${"y".repeat(28)}${i} () -> Nat = ${"z".repeat(28)}${i}()`)),
+  "moves over many tables": () =>
+    using(purses, `${many(100, (i) => `use lib as l${i}`)}\ncommand f () =\n${"  moves 1 : 1 + 1\n".repeat(900)}`),
+  "many locals in many branches": () =>
+    alone(`fn f (${named(5000, (x) => x)}, b : Bool) -> List(Bool) = [${list(2000, "if b then b else b")}]`),
+  "many uses of the first local": () =>
+    alone(`fn f (b, ${named(6000, (x) => x)} : Bool) -> List(Bool) = [${list(16_000, "b")}]`),
+  "many locals with values": () =>
+    alone(
+      `${dependent}fn g (b : Bool) -> Bool = b\nfn f (b, ${named(6000, (x) => x)} : Bool) -> List(Bool) = [${list(6000, "g(b)")}]`,
+    ),
+  "many captures of nested functions": () =>
+    alone(
+      `fn f (${named(5000, (x) => x)} : Nat) -> Nat =\n  let g = ${"() => ".repeat(100)}[${named(5000, (x) => x)}]\n  1`,
+    ),
+  "a wide record, often incomplete": () =>
+    using(
+      `data R = R { ${named(6000, (x) => `${x}:Nat`)} }`,
+      `fn f () -> List(lib.R) = [${list(4000, "lib.R { x0=1 }")}]`,
+    ),
+  "a wide record, often matched": () =>
+    using(
+      `data R = R { ${named(900, (x) => `${x}:Nat`)} }`,
+      `fn f (r : lib.R) -> List(Nat) = [${list(2000, "match r { lib.R { .. } => 1 }")}]`,
+    ),
+  "a wide record, often read": () =>
+    using(
+      `data R = R { ${named(6000, (x) => `${x}:Nat`)}, z:Nat }`,
+      `fn f (r : lib.R) -> List(Nat) = [${list(15_000, "r.z")}]`,
+    ),
+  "many constructors, often matched": () =>
+    using(
+      `data E = A|${named(9000, (x) => `C${x}`, "|")}`,
+      `fn f (e : lib.E) -> List(Nat) = [${list(2000, "match e { lib.A => 1, _ => 2 }")}]`,
+    ),
   "many steps of a test": () => alone(`test "t" {\n${"  let a = 1\n".repeat(900)}${"  check true\n".repeat(4000)}}`),
   "many cases": () => alone(`fn f (n : Nat) -> Nat = match n { ${many(7000, (i) => `${i}=>1`, ",")}, _ => 0 }`),
-  "many parameters of a type": () => alone(`data D (${named(4000, (x) => `A${x}`)} : Data) = D(${named(4000, (x) => `A${x}`)})`),
-  "many inferred types": () => using(`pub fn g {${named(8000, (x) => `A${x}`)} : Data} () -> Nat = 1`, `fn f () -> List(Nat) = [${list(7000, "lib.g()")}]`),
-  "a long computation in a type": () => alone(`${dependent}fn f (n : Nat) -> Nat = if n == 0 then 0 else f(n - 1) + f(n - 1)\nfn g (t : T(f(60))) -> T(1) = t`),
+  "many parameters of a type": () =>
+    alone(`data D (${named(4000, (x) => `A${x}`)} : Data) = D(${named(4000, (x) => `A${x}`)})`),
+  "many inferred types": () =>
+    using(
+      `pub fn g {${named(8000, (x) => `A${x}`)} : Data} () -> Nat = 1`,
+      `fn f () -> List(Nat) = [${list(7000, "lib.g()")}]`,
+    ),
+  "a long computation in a type": () =>
+    alone(
+      `${dependent}fn f (n : Nat) -> Nat = if n == 0 then 0 else f(n - 1) + f(n - 1)\nfn g (t : T(f(60))) -> T(1) = t`,
+    ),
   "a long list of sums": () => alone(`command f (n : Nat) = [${list(16_000, "n+n")}]`),
 };
 
@@ -65,9 +109,12 @@ command go () = for i in range(${rows}) {\n    ${statement}\n  }`;
 
 const fraction = "rat(power(3, 14)) / rat(power(7, 13))";
 const pair = "(rat(power(3, 14)), rat(power(7, 13)))";
-const emitted = (type: string, value: string): readonly Entry[] => repeated(value, "emit E { a }", `event E { a : ${type} }`);
-const written = (type: string, value: string): readonly Entry[] => repeated(value, "put t[0] = a", `table t : Nat => ${type}`);
-const asKey = (type: string, value: string): readonly Entry[] => repeated(value, "let _ = get t[a, mod(i, 2)] or 0", `table t : (${type}, Int) => Nat`);
+const emitted = (type: string, value: string): readonly Entry[] =>
+  repeated(value, "emit E { a }", `event E { a : ${type} }`);
+const written = (type: string, value: string): readonly Entry[] =>
+  repeated(value, "put t[0] = a", `table t : Nat => ${type}`);
+const asKey = (type: string, value: string): readonly Entry[] =>
+  repeated(value, "let _ = get t[a, mod(i, 2)] or 0", `table t : (a : ${type}, b : Int) => Nat`);
 
 export const costlyCalls: Logs = {
   "reading large fractions": () => onRows("Rat", `copies(${fraction}, 7)`, "let _ = get t[i]"),
@@ -79,23 +126,35 @@ export const costlyCalls: Logs = {
   "multiplying whole fractions": () => evaluated(pair, "match a { (x, y) => x * y }"),
   "rounding whole fractions": () => evaluated(pair, "match a { (x, y) => roundHalfEven(x, y) }"),
   "dividing short whole fractions": () => evaluated("0", "rat(8944394323791464) / rat(5527939700884757)"),
-  "adding short fractions": () => evaluated("0", "8944394323791464%5527939700884757 + 3416454622906707%2111485077978051"),
-  "rounding short fractions": () => evaluated("0", "roundHalfEven(8944394323791464%5527939700884757, 3416454622906707%2111485077978051)"),
+  "adding short fractions": () =>
+    evaluated("0", "8944394323791464%5527939700884757 + 3416454622906707%2111485077978051"),
+  "rounding short fractions": () =>
+    evaluated("0", "roundHalfEven(8944394323791464%5527939700884757, 3416454622906707%2111485077978051)"),
   "short gcds": () => evaluated("0", "gcd(8944394323791464, 5527939700884757)"),
   "gcds of one limb": () => evaluated("0", "gcd(12200160415121876738, 7540113804746346429)"),
   "comparing many parts": () => evaluated("copies(true, 18)", "a == b"),
   "comparing empty lists": () => evaluated("copies(range(0), 18)", "a == b"),
   "comparing empty maps": () => evaluated("copies(map(0), 18)", "a == b"),
   "comparing long numbers": () => evaluated("copies(power(256, 3), 15)", "a == b"),
-  "keys of maps with many parts": () => evaluated("copies(range(0), 18)", "lookup(insert(emptyMap(), [range(0)], 1), a)"),
+  "keys of maps with many parts": () =>
+    evaluated("copies(range(0), 18)", "lookup(insert(emptyMap(), [range(0)], 1), a)"),
   "entries of a map": () => evaluated("map(1000)", "entries(a)"),
-  "keeping entries of a map": () => evaluated("map(1000)", "for k in range(1000), all = [entries(a)] { append(all, entries(a)) }"),
+  "keeping entries of a map": () =>
+    evaluated("map(1000)", "for k in range(1000), all = [entries(a)] { append(all, entries(a)) }"),
   "events of many parts": () => emitted("List(Text)", 'copies("", 19)'),
   "events of long numbers": () => emitted("List(Nat)", "copies(power(256, 3), 16)"),
   "rows of many parts": () => written("List(List(Nat))", "copies(range(0), 19)"),
   "keys of many parts": () => asKey("List(List(Nat))", "copies(range(0), 18)"),
   "keys of long texts": () => asKey("Text", 'long("é", 18)'),
-  "a quorum of long roles": () => evaluated('long("x", 14)', 'signer(atLeast(1, for k in range(2000), ps = [self] { append(ps, role(self, a ++ showInt(1000 + k))) }))'),
-  "a quorum of quorums": () => evaluated("atLeast(1, [atLeast(0, copies(atLeast(0, []), 15))])", "signer(role(a, \"\")) || signer(atLeast(1, copies(a, 5)))"),
-  "hashing": () => evaluated('utf8("")', "sha256(a)"),
+  "a quorum of long roles": () =>
+    evaluated(
+      'long("x", 14)',
+      "signer(atLeast(1, for k in range(2000), ps = [self] { append(ps, role(self, a ++ showInt(1000 + k))) }))",
+    ),
+  "a quorum of quorums": () =>
+    evaluated(
+      "atLeast(1, [atLeast(0, copies(atLeast(0, []), 15))])",
+      'signer(role(a, "")) || signer(atLeast(1, copies(a, 5)))',
+    ),
+  hashing: () => evaluated('utf8("")', "sha256(a)"),
 };

@@ -39,7 +39,10 @@ function membersOf(count: number): Members {
   return { clients, validators, faulty: faultyMax(count) };
 }
 
-function machineOf({ rules, validators, evaluator = "compiled", openRowsMax }: Setup, state?: Uint8Array): StateMachine {
+function machineOf(
+  { rules, validators, evaluator = "compiled", openRowsMax }: Setup,
+  state?: Uint8Array,
+): StateMachine {
   const options = { sha256, demo: demoSource, signatures, evaluator, rules: rulesOf(rules), ...membersOf(validators) };
   const machine = createStateMachine(state === undefined ? options : { ...options, state });
   if (openRowsMax !== undefined) machine.contracts.machine.home.openRows.max = openRowsMax;
