@@ -111,6 +111,21 @@ export const parts: readonly Part[] = [
     ],
   },
   {
+    name: "state machine",
+    share: 1,
+    // A log takes about two seconds.
+    command: (minutes, seed) => [
+      "env",
+      `JUNO_LOGS=${Math.max(3, Math.round(minutes * 30))}`,
+      `JUNO_SEED=${seed * 100_000}`,
+      "JUNO_COSTLY=all",
+      "npx",
+      "ava",
+      "--timeout=10h",
+      "test/state-machine/total/*.test.ts",
+    ],
+  },
+  {
     name: "mutants",
     share: 1,
     command: (_, seed) => ["node", "test/mutants/hunt-all.ts", "--schedules", "2000", "--from", `${seed * 100_000}`],

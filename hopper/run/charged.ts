@@ -74,7 +74,7 @@ export function spendEqual(execution: Execution, a: Value, b: Value): void {
   if (typeof a === "object") execution.visit(most);
 }
 
-/** The weight of a map's key, which is encoded for each use. */
+/** The weight of a map's key or of a value to digest, which is encoded for each use. */
 export function visitKey(execution: Execution, key: Value): number {
   const size = weight(key);
   execution.visit(size);

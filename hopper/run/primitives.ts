@@ -165,7 +165,7 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
   [
     "digest",
     (execution, a) => {
-      execution.spend(execution.costs.sha256 + digestGasPerByte * weight(a));
+      execution.spend(execution.costs.sha256 + digestGasPerByte * visitKey(execution, a));
       return { bytes: textOfBytes(execution.ground.sha256(bytesOfText(encodeFree(a)))) };
     },
   ],

@@ -101,15 +101,16 @@ command same (k, n : Nat) = get t[0] == nested(k, n)`,
 });
 
 const lists = (inner: string): string => `${"List(".repeat(200)}${inner}${")".repeat(200)}`;
-const wrappers = (from: number, last: string): string =>
-  many(
-    45,
-    (i) => `data D${from + i} (A : Data) = D${from + i} { f : ${i === 44 ? last : `D${from + i + 1}`}(${lists("A")}) }`,
-  );
+/** The innermost type comes first, which takes the checker the fewest steps. */
+const wrappers = (innermost: number, inside: string): string =>
+  many(45, (i) => {
+    const n = innermost - i;
+    return `data D${n} (A : Data) = D${n} { f : ${i === 0 ? inside : `D${n + 1}`}(${lists("A")}) }`;
+  });
 /** Each field adds 200 levels to the type, without any inference. */
 const deepField = (fields: number): readonly Entry[] => [
-  publish("inner", wrappers(45, "List")),
-  publish("outer", `use inner\n${wrappers(0, "inner.D45")}`),
+  publish("inner", wrappers(89, "List")),
+  publish("outer", `use inner\n${wrappers(44, "inner.D45")}`),
   publish("a", `use outer\nfn g {A : Data} (d : outer.D0(A)) -> Nat = d${".f".repeat(fields)}`),
 ];
 const deepTable = publish(
@@ -121,7 +122,7 @@ data D100 = E\ntable t : Nat => D0\ncommand go () =\n  put t[0] = E0`,
 test.serial(
   "deeply nested types have an outcome: under rules 3 on a small stack, and under rules 1 on that of any host",
   async (t) => {
-    const now = await textsOn(smallStack, 3, [deepTable, call("b", "go"), ...deepField(90)]);console.log(now);
+    const now = await textsOn(smallStack, 3, [deepTable, call("b", "go"), ...deepField(90)]);
     t.regex(now[1] ?? "", /^\(\) for/);
     t.regex(now[4] ?? "", /takes too long to check/);
     const thread = startThread(firstStackKb / 1024);

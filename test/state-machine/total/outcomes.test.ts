@@ -55,9 +55,10 @@ data T (n : Nat) = T
 fn burn (n : Nat) -> Nat = if n == 0 then 1 else burn(n - 1) * burn(n - 1)
 ${many(119, (i) => `fn a${i} (t : T(burn(6))) -> T(1) = t`)}
 fn pad () -> List(Nat) = [${"0,".repeat(padding)}]`;
-  t.regex(bare("user", user(1057)), /takes too long to check/);
-  t.regex(bare("user", user(1057)), /takes too long to check/);
-  t.regex(bare("user", user(1056)), /^Published/);
+  // Version 0.2 has the same edge at its first check.
+  t.regex(bare("user", user(1038)), /takes too long to check/);
+  t.regex(bare("user", user(1038)), /takes too long to check/);
+  t.regex(bare("user", user(1037)), /^Published/);
 });
 
 test("under rules 3 the time survives a change of f and a restore, and does not go back", (t) => {
