@@ -4,6 +4,7 @@
  * JavaScript's `<` compares UTF-16 units and so puts U+10000 and above, written as surrogates, before U+E000..U+FFFF.
  */
 export function compareCodePoints(a: string, b: string): number {
+  if (!surrogate.test(a) && !surrogate.test(b)) return a < b ? -1 : a > b ? 1 : 0;
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) {
     const x = a.charCodeAt(i);
@@ -12,6 +13,8 @@ export function compareCodePoints(a: string, b: string): number {
   }
   return a.length - b.length;
 }
+
+const surrogate = /[\ud800-\udfff]/;
 
 /** Moves surrogates above all other code units. */
 function rank(unit: number): number {

@@ -1,17 +1,18 @@
 /**
- * Queries: an expression in the language of a published module, evaluated on the current state of the contracts. The module is checked
- * with the expression in it, which is then interpreted. Nothing changes.
+ * Queries: an expression in the language of a published module, evaluated on the current state of the contracts. The expression is checked
+ * as one more command of the module, and then interpreted. Nothing changes.
  *
  *   question = path || line feed || expression        in UTF-8, such as "std/coin\nget purse[usd, alice]"
  */
+import { checkAddedCommand } from "../hopper/check/added-command.ts";
 import type { CheckedModule } from "../hopper/check/checked-module.ts";
 import { checkModule, type Imports } from "../hopper/check/module.ts";
 import type { IrCommand, IrModule } from "../hopper/ir/ir.ts";
-import { lowerWithinBudget } from "../hopper/lower/lower-module.ts";
+import { lowerAddedCommand, lowerWithinBudget } from "../hopper/lower/lower-module.ts";
 import { weight } from "../hopper/run/compare.ts";
 import type { Linked } from "../hopper/run/execution.ts";
 import { interpret } from "../hopper/run/interpret.ts";
-import { attempt, moduleNamed } from "../hopper/run/machine.ts";
+import { attempt, type Machine, moduleNamed, renew } from "../hopper/run/machine.ts";
 import { cutAfter } from "../hopper/run/show.ts";
 import { decodeUtf8 } from "../hopper/run/utf8.ts";
 import { compareCodePoints } from "./code-points.ts";
@@ -57,7 +58,7 @@ export function answerQuestion(contracts: Contracts, question: Question, now: nu
 type Asked = { readonly linked: Linked; readonly command: IrCommand } | { readonly refused: string };
 
 /**
- * A cache of compiled questions, refused ones included, since clients often repeat them. Each entry holds a copy of its whole module,
+ * A cache of compiled questions, refused ones included, since clients often repeat them. An entry may hold a copy of its whole module,
  * some 50 bytes for each letter of the source.
  */
 const known = new WeakMap<Contracts, Map<string, { readonly asked: Asked; readonly letters: number }>>();
@@ -76,9 +77,11 @@ function compiled(contracts: Contracts, published: Linked, expression: string): 
   const letters = (contracts.machine.modules.get(hash)?.source.length ?? 0) + expression.length;
   ofContracts.set(name, { asked, letters: Math.max(lettersMin, letters) });
   let sum = 0;
-  for (const [one, { letters }] of [...ofContracts].reverse()) {
-    sum += letters;
-    if (sum > lettersMax) ofContracts.delete(one);
+  for (const one of ofContracts.values()) sum += one.letters;
+  for (const [oldest, one] of ofContracts) {
+    if (sum <= lettersMax) break;
+    sum -= one.letters;
+    ofContracts.delete(oldest);
   }
   return asked;
 }
@@ -90,7 +93,10 @@ function compile(contracts: Contracts, published: Linked, expression: string): A
   const module = checked.get(hash);
   if (source === undefined || module === undefined) throw new Error("assert: a published module was checked");
   const name = unused(source);
-  const before = `${source}\ncommand ${name} () =\n  `;
+  const head = `command ${name} () =\n  `;
+  const alone = compileAlone(machine, published, module, `${head}${expression}\n`);
+  if (alone !== undefined) return alone;
+  const before = `${source}\n${head}`;
   const text = `${before}${expression}\n`;
   // The rows of a stopped module can still be read, by the rules that accepted it.
   const rules = published.isStopped ? module.rules : machine.rules.number;
@@ -106,7 +112,25 @@ function compile(contracts: Contracts, published: Linked, expression: string): A
   const command = ir.commands.find((one) => one.name === name);
   if (command === undefined || !isOneCommandMore(ir, published.ir))
     return { refused: "Error: a query is one expression" };
-  const { lineage, tables, eventWeighers, modules } = published;
+  return askedOf(published, ir, command);
+}
+
+/**
+ * Compiles the command without its module. Undefined where the answer depends on the whole text: for errors, for functions declared after
+ * the expression, and for a function in the result, which is shown with the hash of that text.
+ */
+function compileAlone(machine: Machine, published: Linked, module: CheckedModule, text: string): Asked | undefined {
+  // All that checks under rules 1 means the same under rules 2.
+  const hasSameChecker = module.rules === machine.rules.number || machine.rules.number === 2;
+  const checked = hasSameChecker && !published.isStopped ? checkAddedCommand(module, text) : undefined;
+  if (checked === undefined) return undefined;
+  renew(machine, published);
+  const ir = lowerAddedCommand(module, published.ir, checked, machine.rules);
+  const command = ir?.commands.at(-1);
+  return ir === null || command === undefined || command.withFunctions ? undefined : askedOf(published, ir, command);
+}
+
+function askedOf({ lineage, tables, eventWeighers, modules }: Linked, ir: IrModule, command: IrCommand): Asked {
   return { linked: { ir, lineage, tables, eventWeighers, modules, compiled: [] }, command };
 }
 

@@ -1,7 +1,7 @@
 /** A module without errors, and what other modules see of it. */
 import type { CoreLaw, CoreModule, CoreTest, Effects, Migration } from "../core/module.ts";
 import type { DataType, Type } from "../core/type.ts";
-import type { Value } from "./names.ts";
+import type { Names, Value } from "./names.ts";
 
 export type CheckedModule = {
   readonly path: string;
@@ -12,6 +12,8 @@ export type CheckedModule = {
   readonly types: ReadonlyMap<string, DataType>;
   /** Constructors and `pub` functions. */
   readonly values: ReadonlyMap<string, Value>;
+  /** All that its bodies may name. */
+  readonly names: Names;
   /** By index of the function. */
   readonly effects: readonly Effects[];
   readonly tests: readonly CoreTest[];

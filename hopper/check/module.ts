@@ -155,7 +155,7 @@ function checkTree(tree: Module, report: Reporter, findModule: Imports, isDepend
   const authority: Term | null = tree.authority === null ? null : checkAuthority(names, report, tree.authority);
   const imports = imported.map((m) => m.hash);
   const core: CoreModule = { owner, imports, authority, types, tables, events, functions, commands };
-  const rest = { tests, laws, migrations, used: imported, isDependent, depths, rules: checkerRules() };
+  const rest = { tests, laws, migrations, used: imported, isDependent, names, depths, rules: checkerRules() };
   if (report.found.length > 0) return { ...unnamed, ...rest, path: owner.path, core, effects };
   return seal(core, entries, rest);
 }
@@ -207,7 +207,7 @@ const unnamed = {
 function seal(
   core: CoreModule,
   entries: readonly FunctionEntry[],
-  rest: Pick<CheckedModule, "tests" | "laws" | "migrations" | "used" | "isDependent" | "depths" | "rules">,
+  rest: Pick<CheckedModule, "tests" | "laws" | "migrations" | "used" | "isDependent" | "names" | "depths" | "rules">,
 ): CheckedModule {
   const bytes = encodeModule(core, rest.migrations);
   const hash = bytesToHex(sha256(bytes));

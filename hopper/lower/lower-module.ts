@@ -2,11 +2,11 @@
 
 import type { CheckedModule } from "../check/checked-module.ts";
 import { budgetOf, withinBudget } from "../core/budget.ts";
-import type { Named } from "../core/module.ts";
+import type { CoreCommand, Named } from "../core/module.ts";
 import type { Term } from "../core/term.ts";
 import { holdsAnywhere, type Type } from "../core/type.ts";
 import type { RowGuard } from "../ir/guards.ts";
-import type { IrFunction, IrModule, Ref, Shape } from "../ir/ir.ts";
+import type { IrCommand, IrFunction, IrModule, Ref, Shape } from "../ir/ir.ts";
 import { type Rules, rules1 } from "../ir/rules.ts";
 import { completeGuards, type Declarations, functionGuard, guardOf } from "./lower-guards.ts";
 import { addFunction, type Lowered, lowerBody } from "./lower-term.ts";
@@ -117,15 +117,7 @@ function lowerWith(
     fields: shaped(shapes, fields),
     withFunctions: fields.some(({ type }) => hasFunctions(type)),
   }));
-  const commands = core.commands.map((c) => {
-    const count = c.params.length;
-    const body = addFunction(lowered, lowerBody(lowered, c.name, c.body, c.signer === null ? count : count + 1));
-    const signer =
-      c.signer === null ? null : addFunction(lowered, lowerBody(lowered, `signer of ${c.name}`, c.signer, count));
-    const { name, result } = c;
-    const params = shaped(shapes, c.params);
-    return { name, params, result: shapeOf(shapes, result), withFunctions: hasFunctions(result), signer, body };
-  });
+  const commands = core.commands.map((command) => lowerCommand(lowered, command));
   const authority =
     core.authority === null ? null : addFunction(lowered, lowerBody(lowered, "upgrade", core.authority, 0));
   const migrations = checked.migrations.map((m) => ({
@@ -146,6 +138,41 @@ function lowerWith(
     migrations,
   };
   return { module: lowered.isGuarded ? withGuards(checked, module) : module, lowered };
+}
+
+function lowerCommand(lowered: Lowered, command: CoreCommand): IrCommand {
+  const { name, result } = command;
+  const { shapes } = lowered;
+  const count = command.params.length;
+  const body = addFunction(
+    lowered,
+    lowerBody(lowered, name, command.body, command.signer === null ? count : count + 1),
+  );
+  const signer =
+    command.signer === null
+      ? null
+      : addFunction(lowered, lowerBody(lowered, `signer of ${name}`, command.signer, count));
+  const params = shaped(shapes, command.params);
+  return { name, params, result: shapeOf(shapes, result), withFunctions: hasFunctions(result), signer, body };
+}
+
+/** A copy of `ir` with one more command at the end; null if its types grow too large. `ir` is `checked` under the same rules. */
+export function lowerAddedCommand(
+  checked: CheckedModule,
+  ir: IrModule,
+  command: CoreCommand,
+  { number, costs }: Rules,
+): IrModule | null {
+  const shapes: Shapes = { ...startShapes(), found: [...ir.shapes] };
+  const lowered: Lowered = {
+    functions: [...ir.functions],
+    shapes,
+    costs,
+    owner: checked.core.owner,
+    isGuarded: number >= 3,
+  };
+  const added = withinBudget(() => lowerCommand(lowered, command), budgetOf(number, false));
+  return added && { ...ir, shapes: shapes.found, functions: whole(lowered), commands: [...ir.commands, added] };
 }
 
 function withGuards({ core, migrations, rules }: CheckedModule, module: IrModule): IrModule {

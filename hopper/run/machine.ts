@@ -298,7 +298,7 @@ export function link(machine: Machine, ir: IrModule, lineage: string, imports: r
 }
 
 /** Compiles a module and its imports under the rules in force, unless they are already. */
-function renew(machine: Machine, module: Linked): void {
+export function renew(machine: Machine, module: Linked): void {
   const { rules, evaluator } = machine;
   if (module.ir.rules === rules.number) return;
   // A module always has more direct and indirect imports than each of them.

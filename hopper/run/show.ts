@@ -1,6 +1,7 @@
 /** Prints values by their shapes, in the notation of Hopper. */
 import type { NamedShape, Shape } from "../ir/ir.ts";
 import { hasDeepKey, postpone, withDeepKeys } from "./deep-keys.ts";
+import { bytesAtOnce, textOf } from "./utf8.ts";
 import {
   type Bytes,
   type Closure,
@@ -46,7 +47,11 @@ type Page = { text: string; readonly most: number; shapes: readonly NamedShape[]
 /** Invisible, direction-changing and control characters: in a command's text they could hide what is next to them. */
 const deceiving = /[\x7f-\x9f\xad\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g;
 
+/** All but the printable ASCII characters that need no escape. */
+const unusual = /[^ !#-[\]-~]/;
+
 function quoted(text: string, most: number): string {
+  if (text.length <= most && !unusual.test(text)) return `"${text}"`;
   return JSON.stringify(text.slice(0, most)).replace(deceiving, (one) => {
     return `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`;
   });
@@ -170,10 +175,20 @@ function writePrincipal(page: Page, [tag, first, second]: Data): void {
   }
 }
 
-const hexDigits: readonly string[] = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+const hexDigits = "0123456789abcdef";
+const digitCodes: number[] = [];
 
+/** Built from character codes: a text joined from many short ones is slow to compare and to encode. */
 export function hexOf({ bytes }: Bytes): string {
   let text = "";
-  for (let i = 0; i < bytes.length; i++) text += hexDigits[bytes.charCodeAt(i)];
-  return text;
+  let size = 0;
+  for (let i = 0; i < bytes.length; i++) {
+    const byte = bytes.charCodeAt(i);
+    digitCodes[size++] = hexDigits.charCodeAt(Math.floor(byte / 16));
+    digitCodes[size++] = hexDigits.charCodeAt(byte & 15);
+    if (size < bytesAtOnce) continue;
+    text += textOf(digitCodes, size);
+    size = 0;
+  }
+  return text + textOf(digitCodes, size);
 }

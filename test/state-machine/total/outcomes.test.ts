@@ -72,3 +72,29 @@ test("under rules 3 the time survives a change of f and a restore, and does not 
   apply(host, { kind: "change", validators: 3, rules: 3 });
   t.is(host.machine.now(), 9000);
 });
+
+test("a query that is checked alone has the answer of one that is checked with its module, in a fraction of the time", (t) => {
+  for (const rules of [1, 3]) {
+    const host = startHost({ rules, validators: 1 });
+    const padding = many(200, (i) => `fn f${i} (n : Nat) -> Nat = n + ${i}`);
+    apply(host, publish("a", `${chains}\n${padding}\ntable t : Nat => (Nat) -> Nat\ncommand go () =\n  put t[2] = f7`));
+    t.true(apply(host, call("a", "go")).ok);
+    const values = [
+      ...rowTypes.slice(0, -1).map(([, value]) => value),
+      "let g = get t[n]\n  g(1)",
+      "let g = get t[0]\n  g(1)",
+      "n - 3",
+      "let g : (Nat) -> Nat = (x) => f1(x)\n  g(n)",
+    ];
+    const askAll = (ending: string): { readonly answers: readonly string[]; readonly microseconds: number } => {
+      const start = process.threadCpuUsage();
+      const answers = values.map((value) => ask(host, "a", `let n = 2\n  ${value}${ending}`));
+      const { user, system } = process.threadCpuUsage(start);
+      return { answers, microseconds: user + system };
+    };
+    const [whole, alone] = [askAll("\nfn more () -> Nat = 1"), askAll("")];
+    t.notRegex(whole.answers.join(), /Error/);
+    t.deepEqual(alone.answers, whole.answers);
+    t.true(2 * alone.microseconds < whole.microseconds, `${alone.microseconds} and ${whole.microseconds} µs`);
+  }
+});
