@@ -1,5 +1,5 @@
 /**
- * Checks a frame before any signature is verified: decodes it, makes sure that its sender is a member who may send
+ * Checks a frame for the verifier: decodes it, makes sure that its sender is a member who may send
  * this kind of message to this listener, and lists the signatures and commands for the verifier.
  */
 
@@ -13,7 +13,7 @@ import { type Opened, openInPlace, otherConfiguration } from "../wire/envelope.t
 import { hintBytes, splitHints } from "../wire/hints.ts";
 import { commandBytesMax } from "../wire/limits.ts";
 import { signatureInput } from "../wire/signature-input.ts";
-import type { Certificate, Checked, ClientId, Endorsement, NodeId, Signature } from "../wire/types.ts";
+import type { BodyCase, Certificate, Checked, ClientId, Endorsement, NodeId, Signature } from "../wire/types.ts";
 import {
   addRow,
   type CommandRows,
@@ -40,7 +40,9 @@ export type Admitted = {
   readonly frame: Uint8Array;
   /** Undefined for a single command: its only signature is in its row. */
   readonly opened: Opened | undefined;
-  /** The sender's signature, then those inside certificates: all must be valid. */
+  /** True if the sender's signature was checked before the frame was decoded. */
+  readonly isSigned: boolean;
+  /** The sender's signature unless it was checked, then those inside certificates: all must be valid. */
   readonly checks: readonly CheckItem[];
   /** The commands in the frame, each with its client's signature. */
   readonly commands: CommandRows;
@@ -65,7 +67,7 @@ const lateAnswer = "a late answer";
 /** Reasons to drop a frame that honest members may send: its connection stays open. */
 export const harmless: ReadonlySet<string> = new Set([otherConfiguration, lateAnswer]);
 
-export function admit(members: Members, entrance: Entrance, received: Uint8Array): Checked<Admitted> {
+export function admit(members: Members, entrance: Entrance, received: Uint8Array, isSigned = false): Checked<Admitted> {
   const { envelope: frame, hints } = entrance === "peer" ? splitHints(received) : { envelope: received };
   if (entrance === "client") {
     const single = admitCommand(members, frame);
@@ -77,17 +79,14 @@ export function admit(members: Members, entrance: Entrance, received: Uint8Array
   const kind = opened.body.$case;
   if (isLateAnswer(members, opened)) return refuse(lateAnswer);
   if (signedByClient(kind) !== (entrance === "client")) return refuse(`${kind} at the ${entrance} entrance`);
-  const key =
-    entrance === "client"
-      ? keyOfClient(members, opened)
-      : (isOfConfiguration(kind) ? members.validators : members.nodes).get(opened.signer as NodeId);
+  const key = keyOfSender(members, kind, opened.signer);
   if (key === undefined) return refuse(`unknown ${entrance}`);
   if (hints !== undefined && (kind !== "appendEntries" || hints.length !== carried.count * hintBytes))
     return refuse("hints that do not fit the message");
   const proofs = certificatesOf(opened);
-  const checks: CheckItem[] = [
-    { message: signatureInput(members.hash, kind, opened.signed), signature: opened.signature, key },
-  ];
+  const checks: CheckItem[] = isSigned
+    ? []
+    : [{ message: signatureInput(members.hash, kind, opened.signed), signature: opened.signature, key }];
   for (const proof of proofs) {
     const endorsed = endorsementChecks(members, proof);
     if (!endorsed.ok) return endorsed;
@@ -96,15 +95,17 @@ export function admit(members: Members, entrance: Entrance, received: Uint8Array
   return {
     ok: true,
     value: {
-      ...{ members, lane: laneOf(opened), frame, opened, checks, hints },
+      ...{ members, lane: laneOf(opened), frame, opened, isSigned, checks, hints },
       ...commandsIn(members, frame, opened, carried),
     },
   };
 }
 
-function keyOfClient({ clients, followers }: Members, { signer, body }: Opened): Uint8Array | undefined {
-  const { $case } = body;
-  const asksReader = $case === "logRequest" || $case === "configurationRequest" || $case === "snapshotRequest";
+/** Undefined if this signer may not send this kind of message. */
+export function keyOfSender(members: Members, kind: BodyCase, signer: number): Uint8Array | undefined {
+  const { validators, nodes, clients, followers } = members;
+  if (!signedByClient(kind)) return (isOfConfiguration(kind) ? validators : nodes).get(signer as NodeId);
+  const asksReader = kind === "logRequest" || kind === "configurationRequest" || kind === "snapshotRequest";
   return (asksReader ? followers.get(signer as ClientId)?.key : undefined) ?? clients.get(signer as ClientId);
 }
 
@@ -135,7 +136,7 @@ function readerFor(members: Members): CommandReader {
 }
 
 /** Returns undefined if the frame is not a single command. */
-function admitCommand(members: Members, frame: Uint8Array): Checked<Admitted> | undefined {
+export function admitCommand(members: Members, frame: Uint8Array): Checked<Admitted> | undefined {
   const reader = readerFor(members);
   if (!reader.read(frame, 0, frame.length)) return undefined;
   const key = members.clients.get(reader.client as ClientId);
@@ -150,6 +151,7 @@ function admitCommand(members: Members, frame: Uint8Array): Checked<Admitted> | 
       lane: "commands",
       frame,
       opened: undefined,
+      isSigned: false,
       checks: [],
       commands,
       malformedCommands: 0,

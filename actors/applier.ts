@@ -4,7 +4,7 @@
  * In    `apply`, `repeat` from consensus; `replay` from log; `query` from receiver; `later`, `hashState`, `hashed`
  *       from its host; `drained` from its shell
  * Out   `results` to sender, one list for each client; `queryResponse` to sender and `queried` to receiver for each
- *       query; `applied` to consensus, if it asks for progress
+ *       query; `charge` to receiver for repeats; `applied` to consensus, if it asks for progress
  * Owns  the state machine, request windows, results, queries, checkpoints
  * Rule  docs/internals/consensus.md, Clients, Checkpoints
  */
@@ -12,8 +12,9 @@ import type { RepeatedCommand } from "../consensus/protocol.ts";
 import type { Segment } from "../wire/entries.ts";
 import type { LogIndex, Query } from "../wire/types.ts";
 import { addOrDropQuery, answerQueries } from "./answer-queries.ts";
+import { answerRepeats } from "./applier/answer-repeats.ts";
 import type { Config, Io, State } from "./applier-state.ts";
-import { applySegment, repeatAnswer } from "./apply-segment.ts";
+import { applySegment } from "./apply-segment.ts";
 import { addOwnHash, createCheckpoints } from "./checkpoints.ts";
 import { compare, createPace, encode, encodeWait } from "./encode-state.ts";
 import { type Post, tally, unreachable } from "./mailbox.ts";
@@ -80,8 +81,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       state.owed.clear();
       return [];
     case "repeat":
-      for (const repeated of mail.requests) repeatAnswer(state, repeated);
-      return [];
+      return answerRepeats(state, mail.requests);
     case "query":
       tally(state.counters, "queries");
       return addOrDropQuery(state, mail.query);

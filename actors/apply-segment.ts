@@ -14,6 +14,9 @@ import { addResult, createResultsKept, markAt, queueRefusal, queueResultAgain } 
 import type { Client } from "./snapshot.ts";
 import { spendOn } from "./time-spent.ts";
 
+/** A larger result is sent again only if a client asks: a peer or leader could flood the client with it. */
+export const unaskedBytesMax = 1024;
+
 /** Runs the next entries of the log. */
 export function applySegment(state: State, { first, entries, hashes }: Segment): void {
   if (first !== state.appliedIndex + 1) throw new Error(`entry ${first} does not follow on ${state.appliedIndex}`);
@@ -38,7 +41,7 @@ export function applySegment(state: State, { first, entries, hashes }: Segment):
       }
       case "repeat":
         tally(state.counters, "repeats");
-        queueResultAgain(client.results, request, digestAt(entries.leaves, row));
+        queueResultAgain(client.results, request, digestAt(entries.leaves, row), unaskedBytesMax);
         break;
       case "stale":
         tally(state.counters, "stale");
@@ -54,10 +57,10 @@ export function applySegment(state: State, { first, entries, hashes }: Segment):
 }
 
 /** A request that consensus saw as a repeat has taken effect here or is stale. In read-only mode, it sends all requests. */
-export function repeatAnswer(state: State, { client: id, request, leaf }: RepeatedCommand): void {
+export function repeatAnswer(state: State, { client: id, request, leaf }: RepeatedCommand, bytesMax?: number): void {
   const client = clientOf(state, id);
   const standing = standingOf(client.window, request);
-  if (standing === "repeat") queueResultAgain(client.results, request, leaf);
+  if (standing === "repeat") queueResultAgain(client.results, request, leaf, bytesMax);
   if (standing === "stale") refuseStale(client, request, leaf);
   const reason = state.io.machine.readOnly?.() ?? "";
   if (standing === "fresh" && reason !== "") queueRefusal(client.results, request, leaf, "readOnly", reason);

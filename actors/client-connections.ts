@@ -1,9 +1,13 @@
 /** The connections of each client. Its answers go to those on which it sent a HELLO. */
 import type { ClientId } from "../wire/types.ts";
+import type { Account } from "./receiver/accounts.ts";
+
+/** The client that a connection belongs to, and the account that pays for its frames. */
+export type Owner = { readonly client: ClientId; readonly account: Account };
 
 export type ClientConnections = {
   /** The client of each connection that delivered a valid message: the signer of the first one. */
-  readonly known: Map<number, ClientId>;
+  readonly known: Map<number, Owner>;
   readonly ofClient: Map<ClientId, readonly number[]>;
 };
 

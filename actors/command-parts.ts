@@ -3,7 +3,7 @@
  * turns. A client's message may hold thousands of commands, and a relayed one commands of many clients.
  */
 import { type ExpectedWork, roomOf } from "../consensus/command-cost.ts";
-import type { ClientId } from "../wire/types.ts";
+import type { ClientId, Signature } from "../wire/types.ts";
 import type { Admitted } from "./admission.ts";
 import { column, numberAt, rowCount, sliceRows } from "./command-rows.ts";
 
@@ -17,6 +17,8 @@ export type CommandPart = {
 
 /** The most room of one part with several commands. */
 const partRoomMax = 256;
+
+const noBytes = new Uint8Array(0);
 
 /** True if all commands are of one client. */
 export function isOfOneClient({ commands }: Admitted): boolean {
@@ -53,14 +55,16 @@ export function roomOfRow({ frame, commands }: Admitted, row: number, workOf: Ex
 }
 
 function partOf(admitted: Admitted, from: number, to: number, room: number): CommandPart {
-  const { frame, commands, malformedCommands } = admitted;
+  const { frame, opened, commands, malformedCommands } = admitted;
   const client = numberAt(commands, from, column.client) as ClientId;
-  if (from === 0 && to === rowCount(commands)) return { admitted, client, room };
+  if (from === 0 && to === rowCount(commands) && malformedCommands === 0) return { admitted, client, room };
   const start = numberAt(commands, from, column.start);
   const end = numberAt(commands, to - 1, column.end);
+  // A part is a copy, and has no view of the frame: it keeps alive only the bytes for which it takes memory.
   const part: Admitted = {
     ...admitted,
-    frame: frame.subarray(start, end),
+    frame: new Uint8Array(frame.subarray(start, end)),
+    opened: opened && { ...opened, signed: noBytes, signature: noBytes as Signature },
     commands: sliceRows(commands, from, to, start),
     malformedCommands: from === 0 ? malformedCommands : 0,
   };

@@ -3,19 +3,23 @@
  * sends closes its connection.
  */
 
-import { idIn, open, otherConfiguration } from "../wire/envelope.ts";
-import { signatureInput } from "../wire/signature-input.ts";
-import { type ClientId, type NodeId, textOfBytes } from "../wire/types.ts";
-import { admit, type Entrance, harmless, senderCheck } from "./admission.ts";
-import { checkHere, isCheckedBeforeCommands } from "./check-here.ts";
-import { addFromClient, addRelayed, dropCommandsFrom } from "./command-lane.ts";
-import { column, numberAt } from "./command-rows.ts";
+import type { ClientId } from "../wire/types.ts";
+import { type Admitted, type Entrance, harmless } from "./admission.ts";
+import { isSenderValid } from "./check-here.ts";
+import { addFromClient, addRelayed, dropCommandsFrom, mustHold } from "./command-lane.ts";
+import { isOfOneClient } from "./command-parts.ts";
+import { column, numberAt, rowCount } from "./command-rows.ts";
 import { tally } from "./mailbox.ts";
 import { enter, mayEnter, regulatePeer } from "./peer-entrance.ts";
-import { dropPeers } from "./peer-lane.ts";
+import { dropPeers, type PeerArrival } from "./peer-lane.ts";
 import { peerOf } from "./peers.ts";
+import { type Account, accountOf, charge, clientAccountId, costs, strangersId } from "./receiver/accounts.ts";
+import { inspectDropped, passGate, unpaidRelay } from "./receiver/gate.ts";
 import type { State } from "./receiver-state.ts";
 import { type Arrival, forged } from "./verification.ts";
+
+/** Stands for the connection of this node's own commands; real connections are numbered from 1. */
+export const ownConnection = 0;
 
 /** Constant names: a string built for each frame would have to be hashed for each lookup. */
 const framesOf: Readonly<Record<Entrance, string>> = { peer: "peer frames", client: "client frames" };
@@ -24,68 +28,53 @@ const ownMessage = "a message of this node's own";
 /** Handles a frame from a connection of this entrance. */
 export function receiveFrame(state: State, entrance: Entrance, connection: number, frame: Uint8Array): void {
   tally(state.counters, framesOf[entrance]);
-  const result = admit(state.members, entrance, frame);
+  const owner = (entrance === "peer" ? state.peers.byConnection : state.clients.known).get(connection);
+  const payer = owner?.account ?? accountOf(state.accounts, strangersId);
+  const result = passGate(state, entrance, payer, frame);
   if (!result.ok) {
-    if (!harmless.has(result.reason)) refuse(state, connection, result.reason);
-    else tally(state.rejects, result.reason);
-    if (result.reason === otherConfiguration) noteAhead(state, frame);
+    if (entrance === "peer") dropFromPeer(state, connection, payer, frame, result.reason);
+    else refuse(state, connection, result.reason);
     return;
   }
   const admitted = result.value;
+  const items = admitted.checks.length + rowCount(admitted.commands) + admitted.malformedCommands;
+  charge(state.accounts, payer, items * costs.item);
   if (entrance === "peer" && admitted.opened?.signer === state.config.self) {
     // This node counts its own votes already, and must not answer its own request if someone replays it.
     refuse(state, connection, ownMessage);
     return;
   }
-  if (entrance === "peer") receiveFromPeer(state, { admitted, connection });
-  else {
-    const owner = ownerOf(state, { admitted, connection });
-    if (owner !== undefined) receiveFromClient(state, { admitted, connection }, owner);
-  }
+  if (entrance === "peer") receiveFromPeer(state, admitted, connection);
+  else receiveFromClient(state, admitted, connection);
 }
 
-/** This node may have missed a change of the configuration, if a member signed this message under an id that is unknown here. */
-function noteAhead(state: State, frame: Uint8Array): void {
-  const { config, members, earlier } = state;
-  if (state.isAheadChecked) return;
-  const id = idIn(frame);
-  if (earlier.has(textOfBytes(id))) return;
-  const opened = open(frame, members.cluster, id);
-  const key = opened.ok ? members.nodes.get(opened.value.signer as NodeId) : undefined;
-  // Anyone can play this node's earlier messages back to it.
-  if (!opened.ok || key === undefined || opened.value.signer === config.self) return;
-  state.isAheadChecked = true;
-  const { body, signed, signature, signer } = opened.value;
-  const message = signatureInput(members.hash, body.$case, signed);
-  if (checkHere(state, { message, signature, key })) state.ahead = signer as NodeId;
+function dropFromPeer(state: State, connection: number, payer: Account, frame: Uint8Array, reason: string): void {
+  const flaw = harmless.has(reason) || reason === unpaidRelay ? inspectDropped(state, payer, frame) : reason;
+  if (flaw === undefined) tally(state.rejects, reason);
+  else refuse(state, connection, flaw);
+  const peer = state.peers.byConnection.get(connection);
+  if (peer !== undefined) regulatePeer(state, peer);
 }
 
-function receiveFromClient(state: State, arrival: Arrival, owner: ClientId): void {
-  const checked = withEnvelopeChecked(state, arrival);
-  if (checked === undefined || !addFromClient(state.lanes.commands, checked, lineOf(checked, owner))) return;
+function receiveFromClient(state: State, admitted: Admitted, connection: number): void {
+  const payer = state.clients.known.get(connection)?.account ?? identifyClient(state, admitted, connection);
+  if (payer === undefined) return;
+  const arrival = { admitted, connection, payer };
+  if (!addFromClient(state.lanes.commands, arrival)) tally(state.counters, "client frames dropped");
+  if (!mustHold(state.lanes.commands, arrival)) return;
   tally(state.counters, "clients held");
-  state.io.hold(arrival.connection, true);
+  state.io.hold(connection, true);
 }
 
-/**
- * The queue in which a client's message waits. Requests for the log have their own: a gateway follows the log with
- * the key that also signs its commands, and thousands of those may wait.
- */
-function lineOf({ admitted }: Arrival, owner: ClientId): ClientId {
-  const kind = admitted.opened?.body.$case;
-  const isForReader = kind === "logRequest" || kind === "configurationRequest" || kind === "snapshotRequest";
-  return isForReader ? ((owner + 2 ** 32) as ClientId) : owner;
-}
-
-function queueRelayed(state: State, arrival: Arrival): void {
+function queueRelayed(state: State, arrival: PeerArrival): void {
   const checked = withEnvelopeChecked(state, arrival);
-  const dropped = checked === undefined ? 0 : addRelayed(state.lanes.commands, checked);
+  const dropped = checked === undefined ? 0 : addRelayed(state.lanes.commands, checked, state.peers.others);
   if (dropped > 0) tally(state.counters, "relayed commands dropped", dropped);
 }
 
-function receiveFromPeer(state: State, { admitted, connection }: Arrival): void {
+function receiveFromPeer(state: State, admitted: Admitted, connection: number): void {
   const before = state.peers.byConnection.get(connection);
-  const found = peerOf(state.peers, connection, admitted, (check) => checkHere(state, check));
+  const found = peerOf(state.peers, connection, admitted, () => isSenderValid(state, admitted));
   if (!found.ok) {
     refuse(state, connection, found.reason);
     return;
@@ -95,7 +84,7 @@ function receiveFromPeer(state: State, { admitted, connection }: Arrival): void 
     state.io.known(connection, `node ${peer.node}${peer.greeted ? "" : ", which did not greet"}`);
     if (peer.held) state.io.hold(connection, true);
   }
-  const arrival = { admitted, connection, peer };
+  const arrival = { admitted, connection, peer, payer: peer.account };
   if (mayEnter(state, arrival)) {
     if (admitted.lane !== "commands") enter(state, arrival);
     // Relayed commands never stop the reading of a connection, since it carries votes too. Dropped ones are relayed again.
@@ -110,27 +99,29 @@ function receiveFromPeer(state: State, { admitted, connection }: Arrival): void 
  */
 function withEnvelopeChecked(state: State, arrival: Arrival): Arrival | undefined {
   const { admitted, connection } = arrival;
-  if (!isCheckedBeforeCommands(admitted)) return arrival;
-  if (admitted.checks.every((check) => checkHere(state, check)))
-    return { admitted: { ...admitted, checks: [] }, connection };
+  if (admitted.isSigned || isOfOneClient(admitted)) return arrival;
+  charge(state.accounts, arrival.payer, costs.signature);
+  if (isSenderValid(state, admitted)) return { ...arrival, admitted: { ...admitted, isSigned: true, checks: [] } };
   refuse(state, connection, forged);
   return undefined;
 }
 
-/** Returns the client that the connection belongs to. The signature of its first message is checked at once. */
-function ownerOf(state: State, { admitted, connection }: Arrival): ClientId | undefined {
-  const { known } = state.clients;
-  const owner = known.get(connection);
-  if (owner !== undefined) return owner;
-  const check = senderCheck(admitted);
-  if (check === undefined || !checkHere(state, check)) {
+/** Assigns a connection to the signer of its first message, which is checked at once. Returns the account that pays. */
+function identifyClient(state: State, admitted: Admitted, connection: number): Account | undefined {
+  if (!isSenderValid(state, admitted)) {
     refuse(state, connection, forged);
     return undefined;
   }
-  const client = (admitted.opened?.signer ?? numberAt(admitted.commands, 0, column.client)) as ClientId;
-  known.set(connection, client);
-  state.io.known(connection, `client ${client}`);
-  return client;
+  const { opened, commands } = admitted;
+  const client = (opened?.signer ?? numberAt(commands, 0, column.client)) as ClientId;
+  // A HELLO or a request to the reader names this node, so no other node can replay it here.
+  const namesThisNode =
+    opened !== undefined && "node" in opened.body.value && opened.body.value.node === state.config.self;
+  const greeted = namesThisNode || connection === ownConnection;
+  const account = accountOf(state.accounts, clientAccountId(client, greeted));
+  state.clients.known.set(connection, { client, account });
+  state.io.known(connection, `client ${client}${greeted ? "" : ", which did not greet"}`);
+  return account;
 }
 
 /** Closes a connection after a frame that no honest member sends. */

@@ -1,16 +1,15 @@
 /**
  * Puts a peer's message into its lane. Before a signature is checked, it drops messages that nobody needs. It charges
- * each peer for its use of this node's time, and stops reading peers that have used up their share.
+ * each peer for its use of this node's time, and stops reading peers that are in debt.
  */
 import { greetedBy } from "../wire/greeting.ts";
-import type { LogIndex } from "../wire/types.ts";
 import type { CheckItem } from "./admission.ts";
 import { rowCount } from "./command-rows.ts";
 import { type Counters, tally } from "./mailbox.ts";
 import { isLate, isSpare, type KnownVotes } from "./needless-votes.ts";
 import { addToLane, type PeerArrival, type PeerLane } from "./peer-lane.ts";
-import { addRefund, refill, refund, rewardVotes, spendOnChecks, spendOnFrame } from "./peer-share.ts";
 import { leave, type Peer, type Peers } from "./peers.ts";
+import { type Accounts, charge, costs, pay } from "./receiver/accounts.ts";
 import { hasRation, isRepeat, startInterval } from "./repeats.ts";
 
 /** The part of the receiver's state that this file and check-here.ts use. */
@@ -22,6 +21,7 @@ export type PeerEntrance = {
     readonly checkHere: (check: CheckItem) => boolean;
   };
   readonly counters: Counters;
+  readonly accounts: Accounts;
   readonly peers: Peers;
   votes: KnownVotes;
   readonly lanes: { readonly votes: PeerLane; readonly appends: PeerLane };
@@ -41,12 +41,11 @@ const greetedMax = 2;
 /** The most spare votes kept. Further ones are dropped, as on a network: nodes repeat their votes. */
 const spareMax = 5120;
 
-/** Charges the peer for a message. Returns false if nobody needs the message, or not yet. */
+/** Returns false if nobody needs the message, or not yet. */
 export function mayEnter(entrance: PeerEntrance, arrival: PeerArrival): boolean {
   const { counters, votes } = entrance;
   const { admitted, peer } = arrival;
-  const { opened, frame } = admitted;
-  spendOnFrame(peer.share, admitted.checks.length, frame.length);
+  const { opened } = admitted;
   // A greeting was handled when the peer was identified.
   if (opened === undefined || greetedBy(opened.body) !== undefined) return false;
   if (isLate(votes, admitted)) tally(counters, "late messages");
@@ -61,14 +60,10 @@ export function mayEnter(entrance: PeerEntrance, arrival: PeerArrival): boolean 
 /** Puts a vote or entries into their lane, unless the vote is spare. */
 export function enter(entrance: PeerEntrance, arrival: PeerArrival): void {
   const { admitted, peer } = arrival;
-  const { checks, commands, frame, opened, lane } = admitted;
+  const { checks, commands, frame, lane } = admitted;
   if (lane === "commands") throw new Error("assert: commands have a lane of their own");
-  const cost = spendOnChecks(peer.share, checks.length, rowCount(commands), frame.length);
-  const body = opened?.body;
-  if (body?.$case === "appendEntries" || body?.$case === "syncResponse") {
-    const end = body.value.prevIndex + rowCount(commands);
-    if (end > entrance.votes.committedUpTo) addRefund(peer.share, end, cost);
-  }
+  const ofSignatures = checks.length * costs.signature + rowCount(commands) * costs.command;
+  charge(entrance.accounts, peer.account, ofSignatures + frame.length * costs.byteVerified);
   if (!isSpare(entrance.votes, admitted)) addToLane(entrance.lanes[lane], arrival);
   else if (entrance.spare.length >= spareMax) tally(entrance.counters, "spare votes dropped");
   else {
@@ -77,7 +72,7 @@ export function enter(entrance: PeerEntrance, arrival: PeerArrival): void {
   }
 }
 
-/** An interval has passed: shares grow, and deferred messages go on. */
+/** An interval has passed: deferred messages go on. */
 export function onInterval(entrance: PeerEntrance, passedMs: number): void {
   const { counters, lanes, peers, votes } = entrance;
   entrance.isTimed = false;
@@ -88,7 +83,6 @@ export function onInterval(entrance: PeerEntrance, passedMs: number): void {
     else addToLane(lanes.votes, arrival);
   }
   for (const peer of peers.all.values()) {
-    refill(peer.share, passedMs, peers.others);
     for (const arrival of startInterval(peer.repeats, passedMs)) {
       if (isLate(votes, arrival.admitted)) tally(counters, "late messages");
       else enter(entrance, arrival);
@@ -97,17 +91,12 @@ export function onInterval(entrance: PeerEntrance, passedMs: number): void {
   regulate(entrance);
 }
 
-/** Entries up to `index` are committed. */
-export function onCommittedUpTo({ peers }: PeerEntrance, index: LogIndex): void {
-  for (const { share } of peers.all.values()) refund(share, index);
+/** A certificate was made: it pays for each peer's vote, and for as much again, such as the leader's AE. */
+export function onCertified({ peers, accounts }: PeerEntrance): void {
+  for (const { account } of peers.all.values()) pay(accounts, account, 2 * (costs.frame + costs.signature));
 }
 
-/** A certificate was made of votes. */
-export function onCertified({ peers }: PeerEntrance): void {
-  for (const { share } of peers.all.values()) rewardVotes(share);
-}
-
-/** Stops reading peers that have used up their share or have too much waiting, and resumes the others. */
+/** Stops reading peers that are in debt or have too much waiting, and resumes the others. */
 export function regulate(entrance: PeerEntrance): void {
   for (const peer of entrance.peers.all.values()) regulatePeer(entrance, peer);
 }
@@ -115,7 +104,7 @@ export function regulate(entrance: PeerEntrance): void {
 export function regulatePeer(entrance: PeerEntrance, peer: Peer): void {
   closeOldest(entrance, peer);
   const most = peer.held ? waitingLow : waitingMax;
-  const held = peer.share.left < 0 || peer.waitingFrames > most.frames || peer.waitingBytes > most.bytes;
+  const held = peer.account.left < 0 || peer.waitingFrames > most.frames || peer.waitingBytes > most.bytes;
   if (held) askForTime(entrance);
   if (held === peer.held) return;
   peer.held = held;
@@ -132,7 +121,7 @@ function closeOldest({ io, peers }: PeerEntrance, peer: Peer): void {
 }
 
 /** Something waits for the end of this interval, also if no frame begins the next one. */
-function askForTime(entrance: PeerEntrance): void {
+export function askForTime(entrance: PeerEntrance): void {
   if (entrance.isTimed) return;
   entrance.isTimed = true;
   entrance.io.later();

@@ -3,12 +3,12 @@
  *
  * Anyone who has received a node's votes can replay them to others, and so open connections in its name. A greeting
  * cannot be replayed that way (wire/greeting.ts). So connections with a greeting are counted apart from those
- * without, which are of nodes of version 0.1 or of impostors: an impostor never uses up the share of the real node.
+ * without, which are of nodes of version 0.1 or of impostors: an impostor never uses up the account of the real node.
  */
 import { asksForHints, greetedBy } from "../wire/greeting.ts";
 import type { Checked, NodeId } from "../wire/types.ts";
 import type { Admitted } from "./admission.ts";
-import { createShare, type Share } from "./peer-share.ts";
+import { type Account, type Accounts, accountOf, peerAccountId } from "./receiver/accounts.ts";
 import { createRepeats, type Repeats } from "./repeats.ts";
 import { forged } from "./verification.ts";
 
@@ -18,7 +18,7 @@ export type Peer = {
   /** Its id for the lanes' turns. */
   readonly turn: number;
   readonly connections: Set<number>;
-  readonly share: Share;
+  readonly account: Account;
   readonly repeats: Repeats;
   /** Number and bytes of its frames in the lanes. */
   waitingFrames: number;
@@ -29,6 +29,7 @@ export type Peer = {
 
 export type Peers = {
   readonly self: NodeId;
+  readonly accounts: Accounts;
   /** How many other members there are. */
   others: number;
   readonly byConnection: Map<number, Peer>;
@@ -40,29 +41,31 @@ export type Peers = {
   readonly hintsChanged: Set<NodeId>;
 };
 
-export function createPeers(self: NodeId, others: number): Peers {
-  return { self, others, byConnection: new Map(), all: new Map(), wantHints: new Set(), hintsChanged: new Set() };
+export function createPeers(self: NodeId, others: number, accounts: Accounts): Peers {
+  return {
+    self,
+    accounts,
+    others,
+    byConnection: new Map(),
+    all: new Map(),
+    wantHints: new Set(),
+    hintsChanged: new Set(),
+  };
 }
 
 /**
  * Returns the peer whose connection delivered this message, or the reason to close the connection. Calls `isValid`
  * only for the first message and for a greeting.
  */
-export function peerOf(
-  peers: Peers,
-  connection: number,
-  { opened, checks }: Admitted,
-  isValid: (check: Admitted["checks"][number]) => boolean,
-): Checked<Peer> {
+export function peerOf(peers: Peers, connection: number, { opened }: Admitted, isValid: () => boolean): Checked<Peer> {
   const known = peers.byConnection.get(connection);
-  const [own] = checks;
-  if (opened === undefined || own === undefined) return { ok: false, reason: "a message that no node signs" };
+  if (opened === undefined) return { ok: false, reason: "a message that no node signs" };
   if (known !== undefined && known.node !== opened.signer)
     return { ok: false, reason: "a message of another node than before" };
   const greeted = greetedBy(opened.body);
   if (greeted !== undefined && greeted !== peers.self) return { ok: false, reason: "a greeting to another node" };
   if (known !== undefined && (greeted === undefined || known.greeted)) return { ok: true, value: known };
-  if (!isValid(own)) return { ok: false, reason: forged };
+  if (!isValid()) return { ok: false, reason: forged };
   const peer = join(peers, connection, opened.signer as NodeId, greeted !== undefined);
   if (peer.greeted) setHints(peers, peer.node, asksForHints(opened.body));
   return { ok: true, value: peer };
@@ -71,23 +74,22 @@ export function peerOf(
 function join(peers: Peers, connection: number, node: NodeId, greeted: boolean): Peer {
   leave(peers, connection);
   const name = `${node} ${greeted}`;
-  const peer = peers.all.get(name) ?? createPeer(node, greeted);
+  const peer = peers.all.get(name) ?? createPeer(peers, node, greeted);
   peers.all.set(name, peer);
   peers.byConnection.set(connection, peer);
   peer.connections.add(connection);
   return peer;
 }
 
-function createPeer(node: NodeId, greeted: boolean): Peer {
+function createPeer({ accounts }: Peers, node: NodeId, greeted: boolean): Peer {
   const turn = 2 * node + (greeted ? 1 : 0);
-  const [share, repeats] = [createShare(), createRepeats()];
   return {
     node,
     greeted,
     turn,
     connections: new Set(),
-    share,
-    repeats,
+    account: accountOf(accounts, peerAccountId(node, greeted)),
+    repeats: createRepeats(),
     waitingFrames: 0,
     waitingBytes: 0,
     held: false,

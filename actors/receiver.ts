@@ -2,9 +2,9 @@
  * Receiver: gets frames from the listeners, has them verified, and passes on the valid messages.
  *
  * In    `frame`, `closed`, `later`, `drained` from its host; `verdict` from the verifier; `credit`, `committedUpTo`,
- *       `term` from consensus; `certified` from commit tracker; `queried` from applier; `reply` from sender
+ *       `term` from consensus; `certified` from commit tracker; `queried`, `charge` from applier; `reply` from sender
  * Out   votes to commit tracker, queries to applier, all other verified messages to consensus
- * Owns  listening sockets, lanes, limits, the owner of each connection
+ * Owns  listening sockets, lanes, accounts, the owner of each connection
  * Rule  docs/internals/flow-control.md, Lanes and back-pressure: a flood of commands costs latency, but neither memory nor
  *       votes
  *
@@ -15,10 +15,10 @@
 
 import type { VoteKind } from "../consensus/evidence-book.ts";
 import type { BatchVerdict } from "../pools/signature-batch.ts";
-import { type ClientId, type LogIndex, type NodeId, type Term, textOfBytes } from "../wire/types.ts";
+import { type ClientId, type LogIndex, type NodeId, sameBytes, type Term, textOfBytes } from "../wire/types.ts";
 import type { Entrance } from "./admission.ts";
 import { addConnection, connectionsOf, createClientConnections, forgetConnection } from "./client-connections.ts";
-import { createCommandLane, returnRoom, returnRoomOfRefused } from "./command-lane.ts";
+import { createCommandLane, dropCommandsFrom, onIncome, returnRoom, returnRoomOfRefused } from "./command-lane.ts";
 import type { Configured } from "./configured.ts";
 import { receiveFrame, refuse } from "./frames.ts";
 import { recordVerdict, type Verified } from "./lanes.ts";
@@ -26,13 +26,24 @@ import { type Post, tally, unreachable } from "./mailbox.ts";
 import { membersOf } from "./members.ts";
 import { createKnownVotes, forgetCommitted } from "./needless-votes.ts";
 import { addOpen, createOpenQueries, hasRoomFor, removeOpen } from "./open-queries.ts";
-import { onCertified, onCommittedUpTo, onInterval, regulate } from "./peer-entrance.ts";
+import { onCertified, onInterval, regulate } from "./peer-entrance.ts";
 import { createPeerLane } from "./peer-lane.ts";
 import { createPeers, leave } from "./peers.ts";
 import type { Question } from "./reader.ts";
+import {
+  accountOf,
+  balanceMax,
+  charge,
+  clientAccountId,
+  createAccounts,
+  deliveryCost,
+  pay,
+  payForCommit,
+  payForTime,
+} from "./receiver/accounts.ts";
 import type { Config, Io, State } from "./receiver-state.ts";
 import { startBatches } from "./start-batches.ts";
-import { forged, unpack } from "./verification.ts";
+import { chargeFailures, forged, unpack } from "./verification.ts";
 
 export type { Config, Io, State } from "./receiver-state.ts";
 
@@ -53,7 +64,9 @@ export type Mail =
   | { readonly kind: "credit"; readonly room: readonly (readonly [ClientId, number])[] }
   /** A new interval for peers begins (see `io.later`); `passedMs` since the last one. */
   | { readonly kind: "later"; readonly passedMs: number }
-  | { readonly kind: "committedUpTo"; readonly index: LogIndex }
+  | { readonly kind: "committedUpTo"; readonly index: LogIndex; readonly bytes: number }
+  /** Costs that frames caused in another actor, by account. */
+  | { readonly kind: "charge"; readonly charges: readonly (readonly [account: number, cost: number])[] }
   /** This node has entered a term, or learned its leader. */
   | { readonly kind: "term"; readonly term: Term; readonly leader: NodeId | undefined }
   /** Q votes on this point are counted: further ones are not needed. */
@@ -64,7 +77,9 @@ export type Mail =
   | Configured;
 
 export function start(config: Config, io: Io): State {
+  const accounts = createAccounts();
   return {
+    accounts,
     config,
     io,
     counters: {},
@@ -79,7 +94,7 @@ export function start(config: Config, io: Io): State {
       commands: createCommandLane(config.commandsWaitingMax, config.workOf),
     },
     clients: createClientConnections(),
-    peers: createPeers(config.self, config.members.validators.size - 1),
+    peers: createPeers(config.self, config.members.validators.size - 1, accounts),
     tasks: 0,
     votes: createKnownVotes(config.members.quorum, config.commitIndex),
     queries: createOpenQueries(),
@@ -108,8 +123,11 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       returnRoom(state.lanes.commands, mail.room);
       break;
     case "committedUpTo":
+      payForCommit(state.accounts, Math.max(0, mail.index - state.votes.committedUpTo), mail.bytes);
       forgetCommitted(state.votes, mail.index);
-      onCommittedUpTo(state, mail.index);
+      return [];
+    case "charge":
+      for (const [id, cost] of mail.charges) charge(state.accounts, accountOf(state.accounts, id), cost);
       return [];
     case "term":
       state.votes.term = mail.term;
@@ -117,6 +135,8 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       return [];
     case "later":
       state.isAheadChecked = false;
+      payForTime(state.accounts, mail.passedMs, state.peers.others);
+      onIncome(state.lanes.commands);
       onInterval(state, mail.passedMs);
       break;
     case "certified":
@@ -125,6 +145,8 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       return [];
     case "queried":
       removeOpen(state.queries, mail.client);
+      // Queries that reach the applier have limits of their own.
+      pay(state.accounts, accountOf(state.accounts, clientAccountId(mail.client, true)), deliveryCost);
       return [];
     case "reply":
       for (const connection of connectionsOf(state.clients, mail.client)) state.io.reply(connection, mail.frame);
@@ -139,9 +161,10 @@ export function receive(state: State, mail: Mail): readonly Post[] {
 
 /** From now on, frames count as messages of the new configuration. Those in the lanes are judged once they are verified. */
 function enterConfiguration(state: State, configured: Configured): readonly Post[] {
-  const { hash, checks, origin } = state.members;
+  const { hash, checks, origin, clients } = state.members;
   state.earlier.add(textOfBytes(origin.hash));
   state.members = membersOf(hash, checks, configured);
+  disownOldKeys(state, clients);
   const { quorum, validators } = state.members;
   state.votes = createKnownVotes(quorum, configured.origin.index);
   state.peers.others = validators.size - 1;
@@ -150,6 +173,23 @@ function enterConfiguration(state: State, configured: Configured): readonly Post
     { to: "commit-tracker", mail: configured },
     { to: "consensus", mail: configured },
   ];
+}
+
+/** A new key inherits neither the debts nor the waiting frames of the old one, which a thief may have used. */
+function disownOldKeys(state: State, before: ReadonlyMap<ClientId, Uint8Array>): void {
+  const { members, accounts, clients, lanes } = state;
+  const replaced = new Set<ClientId>();
+  for (const [client, key] of members.clients) {
+    if (sameBytes(key, before.get(client) ?? key)) continue;
+    replaced.add(client);
+    for (const greeted of [false, true])
+      pay(accounts, accountOf(accounts, clientAccountId(client, greeted)), 2 * balanceMax);
+  }
+  for (const [connection, { client }] of clients.known) {
+    if (!replaced.has(client)) continue;
+    clients.known.delete(connection);
+    dropCommandsFrom(lanes.commands, connection);
+  }
 }
 
 /** Tells consensus that others have entered a later configuration. */
@@ -186,6 +226,7 @@ function releaseVerified(state: State, number: number, verdict: BatchVerdict): r
 
 function release(state: State, { task, verdict }: Verified): readonly Post[] {
   const { posts, hellos, questions, rejects } = unpack(task, verdict, state.members);
+  chargeFailures(state.accounts, task, verdict);
   tally(state.counters, "signatures checked", verdict.valid.length);
   for (const { client, node, connection } of hellos) {
     // A hello to another node is a replay, by someone who wants this client's answers.

@@ -180,13 +180,19 @@ function findResult({ memory, parts }: ResultsKept, request: RequestId): Place |
 
 /**
  * Queues the result of a request again that is in the window and has taken effect. If another command than the one
- * with this leaf used the request's number, queues a refusal.
+ * with this leaf used the request's number, queues a refusal. A result of more than `bytesMax` is left out.
  */
-export function queueResultAgain(kept: ResultsKept, request: RequestId, leaf: Digest): void {
+export function queueResultAgain(
+  kept: ResultsKept,
+  request: RequestId,
+  leaf: Digest,
+  bytesMax: number = Number.POSITIVE_INFINITY,
+): void {
   const found = findResult(kept, request);
   if (found === undefined) return;
   const { mark, part, start, end } = found;
   if (mark !== markAt(leaf, 0)) queueRefusal(kept, request, leaf, "void");
+  else if (end - start > bytesMax) return;
   else if (part.at === undefined) queueAnswer(kept, part.bytes, start, end);
   else queueAnswer(kept, bytesOf(kept.memory, part, start, end), 0, end - start);
 }

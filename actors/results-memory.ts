@@ -42,6 +42,8 @@ export type ResultsMemory = {
   results: number;
   /** Bytes of queued answers to all clients. */
   owed: number;
+  /** How often heads were read from the file. */
+  reads: number;
   /**
    * Number of the snapshot that is being read; 0 if there is none. It may still read parts that were dropped since it
    * began.
@@ -63,6 +65,7 @@ export function createResultsMemory(file: SpillFile, bytesMax: number = resultsM
     end: 0,
     results: 0,
     owed: 0,
+    reads: 0,
     frozen: 0,
     freezes: 0,
     dropped: [],
@@ -148,10 +151,11 @@ export function thaw(memory: ResultsMemory): void {
 }
 
 /** The heads of a part's results. */
-export function headsOf({ file }: ResultsMemory, { heads, count, at }: Part): Uint32Array {
+export function headsOf(memory: ResultsMemory, { heads, count, at }: Part): Uint32Array {
   if (at === undefined) return heads.subarray(0, count * headNumbers);
+  memory.reads++;
   // A copy, since a view of numbers has to begin at a multiple of four.
-  return new Uint32Array(file.read(at, count * headBytes).slice().buffer);
+  return new Uint32Array(memory.file.read(at, count * headBytes).slice().buffer);
 }
 
 /** Bytes of a part from `start` to `end`; a view if they are in memory. */

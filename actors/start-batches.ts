@@ -6,6 +6,7 @@ import { mayStartCommands, removeCommandBatch, removeReadable } from "./command-
 import { rowCount } from "./command-rows.ts";
 import { refuse } from "./frames.ts";
 import type { Post } from "./mailbox.ts";
+import { askForTime } from "./peer-entrance.ts";
 import { mayStartPeers, removePeerBatch } from "./peer-lane.ts";
 import type { State } from "./receiver-state.ts";
 import { type Arrival, forged, pack } from "./verification.ts";
@@ -27,11 +28,12 @@ export function startBatches(state: State): readonly Post[] {
     posts.push(...batch.flatMap(({ admitted }) => arrivingAnswer(admitted)));
   }
   while (mayStartCommands(commands)) {
-    const batch = removeCommandBatch(commands);
+    const batch = removeCommandBatch(commands, state.accounts);
     if (batch.length === 0) break;
     verify(state, "commands", batch);
   }
   for (const connection of removeReadable(commands)) state.io.hold(connection, false);
+  if (commands.awaitsIncome || commands.held.size > 0) askForTime(state);
   return posts;
 }
 

@@ -13,12 +13,11 @@ import { detach } from "./detach.ts";
 import type { Post } from "./mailbox.ts";
 import { flawOfCommand, type Members } from "./members.ts";
 import type { Question } from "./reader.ts";
+import { type Account, type Accounts, charge, costs } from "./receiver/accounts.ts";
 import { mailOfPeer } from "./vote-mail.ts";
 
 /** The places of one frame's parts in the batch. */
-type Packed = {
-  readonly admitted: Admitted;
-  readonly connection: number;
+type Packed = Arrival & {
   readonly frameStart: number;
   readonly firstCheck: number;
   readonly firstCommandCheck: number;
@@ -39,7 +38,8 @@ export type Unpacked = {
 /** The reason to refuse a frame if its sender's signature is invalid. */
 export const forged = "invalid signature";
 
-export type Arrival = { readonly admitted: Admitted; readonly connection: number };
+/** `payer` is the account of the connection's owner. */
+export type Arrival = { readonly admitted: Admitted; readonly connection: number; readonly payer: Account };
 
 /** With `findHints`, the engine also finds the hints of all checks. */
 export function pack(arrivals: readonly Arrival[], memory: "shared" | "own", findHints = false): Task {
@@ -51,7 +51,7 @@ export function pack(arrivals: readonly Arrival[], memory: "shared" | "own", fin
   }
   const builder = new SignatureBatchBuilder(memory, checks + leaves, leaves);
   if (findHints) builder.addHints(0, noHints);
-  const packed = arrivals.map(({ admitted, connection }): Packed => {
+  const packed = arrivals.map(({ admitted, connection, payer }): Packed => {
     const frameStart = builder.addSource(admitted.frame);
     const place = { frame: admitted.frame, frameStart };
     const firstCheck = builder.checkCount;
@@ -67,7 +67,7 @@ export function pack(arrivals: readonly Arrival[], memory: "shared" | "own", fin
       builder.addCheck(signedStart, end - signatureFieldBytes, end - signatureBytes, key);
       builder.addLeaf(frameStart + numberAt(commands, row, column.start), end);
     }
-    return { admitted, connection, frameStart, firstCheck, firstCommandCheck, firstLeaf };
+    return { admitted, connection, payer, frameStart, firstCheck, firstCommandCheck, firstLeaf };
   });
   return { batch: builder.build().batch, packed };
 }
@@ -122,6 +122,7 @@ export function unpack(task: Task, verdict: BatchVerdict, members: Members): Unp
   for (const { admitted } of task.packed) if (admitted.lane === "commands") count += rowCount(admitted.commands);
   const columns = emptyColumns(count);
   const copied = createLeafRun(columns, verdict);
+  const payers: number[] = [];
   let filled = 0;
   for (const packed of task.packed) {
     const { admitted, connection } = packed;
@@ -137,6 +138,7 @@ export function unpack(task: Task, verdict: BatchVerdict, members: Members): Unp
     }
     const before = filled;
     filled = fillColumns(columns, filled, packed, copied);
+    while (payers.length < filled) payers.push(packed.payer.id);
     addRejects(packed, rowCount(admitted.commands) - (filled - before), verdict, result);
     const overtaken = overruledIn(packed, verdict);
     if (overtaken.length > 0) result.posts.push({ to: "applier", mail: { kind: "repeat", requests: overtaken } });
@@ -157,12 +159,21 @@ export function unpack(task: Task, verdict: BatchVerdict, members: Members): Unp
   if (filled > 0) {
     copyLeaves(copied);
     const { data, hints } = task.batch;
-    const entries = sliceEntries({ count, data, ...columns }, 0, filled);
+    const entries = { ...sliceEntries({ count, data, ...columns }, 0, filled), payers };
     // There is one hint for each check. With invalid or other signatures among them, which is rare, leave the hints out.
     const fits = hints !== undefined && filled === verdict.valid.length;
     result.posts.push({ to: "consensus", mail: { kind: "commands", entries: fits ? { ...entries, hints } : entries } });
   }
   return result;
+}
+
+/** Charges each check that failed to the member that delivered it. To be called after `unpack`. */
+export function chargeFailures(accounts: Accounts, { packed }: Task, { valid }: BatchVerdict): void {
+  for (const { admitted, payer, firstCheck, firstCommandCheck } of packed) {
+    const end = firstCommandCheck + rowCount(admitted.commands);
+    for (let check = firstCheck; check < end; check++)
+      if (valid[check] !== 1) charge(accounts, payer, costs.failedCheck);
+  }
 }
 
 /** The commands that `unpack` leaves out because their own signature or their message's is invalid. */

@@ -61,8 +61,9 @@ export function relayAgain(state: State): Effect[] {
     clients.push(client);
   }
   const share = Math.ceil(config.batchCommandsMax / Math.max(1, clients.length));
-  return relayWaiting(
-    state,
-    clients.flatMap((client) => oldestWaiting(state.pool, client, share)),
-  );
+  // The leader charges this node for repeats, so together they stay within the size of one batch.
+  const bytesMax = config.batchBytesMax / Math.max(1, clients.length);
+  const firstOf = (client: number): Row[] =>
+    messagesOf(oldestWaiting(state.pool, client, share), share, bytesMax)[0] ?? [];
+  return relayWaiting(state, clients.flatMap(firstOf));
 }

@@ -3,8 +3,8 @@ import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { domainOf } from "./domain.ts";
 import type { BodyCase, Digest } from "./types.ts";
 
-const domainTag = 0x0a;
-const clusterTag = 0x12;
+export const domainTag = 0x0a;
+export const clusterTag = 0x12;
 
 /** The bytes before the cluster's id, cached by kind of message, since every vote begins with them. */
 const heads: Map<BodyCase, Uint8Array> = new Map();

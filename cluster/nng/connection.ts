@@ -90,6 +90,8 @@ type Wiring = {
   /** The hellos are exchanged. */
   readonly onOpen: () => void;
   readonly onFrame: (frame: Uint8Array<ArrayBuffer>) => void;
+  /** The memory of the frame that is being read has changed to this size. */
+  readonly onUnfinished?: (bytes: number) => void;
   /** Called exactly once, also for a connection that never opened. */
   readonly onClose: (reason: CloseReason) => void;
 };
@@ -210,11 +212,13 @@ function receive(state: State, chunk: Buffer<ArrayBuffer>): void {
     deliver(state, [sole]);
     return;
   }
+  const unfinished = reader.unfinishedBytes();
   const fed = reader.feed(rest);
   if (!reader.midFrame()) deadline.met();
   else if (!state.paused && (fed.frames.length > 0 || !deadline.expecting())) deadline.expectWithin(limits.frameMs);
   deliver(state, fed.frames);
   if (!fed.ok) shut(state, fed.reason);
+  else if (reader.unfinishedBytes() !== unfinished) wiring.onUnfinished?.(reader.unfinishedBytes());
 }
 
 /** Returns the bytes behind the hello. */

@@ -22,6 +22,8 @@ export type FrameReader = {
   feed(chunk: Uint8Array): Fed;
   /** True from the first byte of a frame's header until its last byte. */
   midFrame(): boolean;
+  /** The memory of the frame that is being read. */
+  unfinishedBytes(): number;
 };
 
 /** The first allocation for a frame: a peer that announces a long frame gets more memory only as it sends the bytes. */
@@ -81,7 +83,7 @@ export function createFrameReader(framing: Framing, frameBytesMax: number): Fram
     return { ok: true, frames };
   }
 
-  return { feed, midFrame: () => headerCount > 0 };
+  return { feed, midFrame: () => headerCount > 0, unfinishedBytes: () => body?.length ?? 0 };
 }
 
 /**

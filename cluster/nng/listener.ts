@@ -12,6 +12,7 @@ import {
   addNewcomer,
   assignMember,
   createPlaces,
+  fellowsOf,
   hasPlace,
   type Places,
   placesTaken,
@@ -24,6 +25,8 @@ export type ListenerLimits = ConnectionLimits & {
   readonly connectionsMax: number;
   /** Milliseconds in which a new connection must show that it is a member's. Default: forever. */
   readonly unknownMs?: number;
+  /** The most memory for unfinished frames of one member, and of all unknown connections together. Default: any. */
+  readonly unfinishedBytesMax?: number;
 };
 
 export type ListenerConfig = {
@@ -85,7 +88,7 @@ export type Listener = {
 };
 
 /** An accepted socket; with TLS it exists before its connection. */
-type Guest = { readonly socket: Socket; readonly deadline: Deadline; link: Link | undefined };
+type Guest = { readonly socket: Socket; readonly deadline: Deadline; link: Link | undefined; unfinishedBytes: number };
 
 type State = {
   readonly config: ListenerConfig;
@@ -171,7 +174,7 @@ function admit(state: State, socket: Socket): void {
     if (config.isReading?.() === false) deadline.expectWithin(unknownMs ?? 0);
     else end(state, guest, "app: did not say who it is");
   });
-  const guest: Guest = { socket, deadline, link: undefined };
+  const guest: Guest = { socket, deadline, link: undefined, unfinishedBytes: 0 };
   if (unknownMs !== undefined) deadline.expectWithin(unknownMs);
   const key = keyOf(state, socket);
   guests.set(key, guest);
@@ -220,6 +223,7 @@ function open(state: State, socket: Socket): void {
       config.onOpen?.(link);
     },
     onFrame: (frame) => config.onFrame(link, frame),
+    onUnfinished: (bytes) => limitUnfinished(state, guest, bytes),
     onClose: (reason) => {
       links.delete(link);
       forget(state, guest);
@@ -230,6 +234,20 @@ function open(state: State, socket: Socket): void {
   });
   links.set(link, { link, outbox, guest });
   guest.link = link;
+}
+
+/** Closes a member's connection with the largest unfinished frame if all of them together take too much memory. */
+function limitUnfinished(state: State, guest: Guest, bytes: number): void {
+  const { unfinishedBytesMax } = state.config.limits;
+  guest.unfinishedBytes = bytes;
+  if (unfinishedBytesMax === undefined || bytes === 0) return;
+  let sum = 0;
+  let largest = guest;
+  for (const fellow of fellowsOf(state.places, guest)) {
+    sum += fellow.unfinishedBytes;
+    if (fellow.unfinishedBytes > largest.unfinishedBytes) largest = fellow;
+  }
+  if (sum > unfinishedBytesMax) end(state, largest, "app: too many unfinished frames");
 }
 
 function statsOf({ totals, links, closed }: State): ListenerStats {

@@ -53,3 +53,9 @@ export function whoGivesWay<Guest>({ unknown, known }: Places<Guest>): Guest | u
   for (const oldest of most ?? []) return oldest;
   return undefined;
 }
+
+/** The connections of the same member as this one; all unknown connections count as one member's. */
+export function fellowsOf<Guest>({ unknown, known, memberOf }: Places<Guest>, guest: Guest): ReadonlySet<Guest> {
+  const member = memberOf.get(guest);
+  return (member === undefined ? undefined : known.get(member)) ?? unknown;
+}

@@ -103,6 +103,8 @@ function limitsOf(setup: NodeSetup): ListenerLimits {
   return {
     connectionsMax,
     unknownMs,
+    // A client gets its answers on at most eight connections.
+    unfinishedBytesMax: 8 * frameBytesMax,
     handshakeMs: 5_000,
     frameMs: 30_000,
     frameBytesMax,

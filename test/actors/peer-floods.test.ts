@@ -1,5 +1,6 @@
 /** The cost of one peer's valid but useless messages: signatures checked, mail passed on, and connections not read. */
 import test from "ava";
+import { balanceMax, deliveryCost } from "../../actors/receiver/accounts.ts";
 import { greetingOf } from "../../wire/greeting.ts";
 import type { Body, LogIndex, NodeId, Term } from "../../wire/types.ts";
 import { bodyOf } from "../wire/bodies.ts";
@@ -62,7 +63,7 @@ test("if messages arrive too fast, the newest is passed on 20 ms later", (t) => 
 test("a peer that floods new votes is paused once its share is used up, while others are read; later it is read again", (t) => {
   const bench = receiverBench(100, 0, 100);
   bench.frame("peer", voteAt(1));
-  peerOf(bench, liarsConnection).share.left = 1_000;
+  peerOf(bench, liarsConnection).account.left = 1_000;
   let sent = 1;
   while (bench.holds.length === 0) bench.frame("peer", voteAt(++sent));
   t.deepEqual(bench.holds, [`${liarsConnection} held`]);
@@ -83,14 +84,14 @@ test("an idle leader's heartbeats use up none of its share", (t) => {
     bench.answerAll();
     pass(bench, 1);
   }
-  const { share, repeats } = peerOf(bench, liarsConnection);
-  t.deepEqual([share.refunds.size, repeats.recent.size], [0, 0]);
+  const { account, repeats } = peerOf(bench, liarsConnection);
+  t.deepEqual([account.left, repeats.recent.size], [balanceMax, 0]);
 });
 
 test("a paused peer's new connection is paused too", (t) => {
   const bench = receiverBench(100, 0, 100);
   bench.frame("peer", voteAt(1));
-  peerOf(bench, liarsConnection).share.left = -1_000;
+  peerOf(bench, liarsConnection).account.left = -1_000;
   bench.frame("peer", voteAt(2));
   bench.frame("peer", voteAt(3), 77);
   t.deepEqual(bench.holds, [`${liarsConnection} held`, "77 held"]);
@@ -111,16 +112,12 @@ test("a peer gets the cost of entries back when they are committed, and that of 
   const body = bodyOf("appendEntries");
   const value = { ...body.value, leader: 2 as NodeId, prevIndex: 10 as LogIndex, proof: undefined };
   bench.frame("peer", frameOf({ ...body, value }));
-  const { share } = peerOf(bench, 102);
-  const before = share.left;
-  bench.mail({ kind: "committedUpTo", index: 11 as LogIndex });
-  t.is(share.left, before, "the last of its entries is at 12");
-  bench.mail({ kind: "committedUpTo", index: 12 as LogIndex });
-  t.true(share.left > before + 60);
-  t.is(share.refunds.size, 0);
-  share.left = 0;
+  const { account } = peerOf(bench, 102);
+  account.left = 0;
+  bench.mail({ kind: "committedUpTo", index: 12 as LogIndex, bytes: 0 });
+  t.is(account.left, 12 * deliveryCost);
   bench.mail({ kind: "certified", of: "commit", term: 5 as Term, index: 12 as LogIndex });
-  t.true(share.left > 100);
+  t.true(account.left > 12 * deliveryCost + 100);
 });
 
 test("messages of past terms and elections are dropped without verification", (t) => {

@@ -89,7 +89,12 @@ test("the first valid message identifies a connection, which then keeps its plac
   bench.frame("peer", frameOf(bodyOf("commitVote")), 4);
   bench.frame("peer", frameOf(greetingOf(1 as NodeId, 0 as NodeId)), 5);
   const { node } = bodyOf("commitVote").value;
-  t.deepEqual(bench.known, ["1: client 7", "2: client 8", `4: node ${node}, which did not greet`, "5: node 1"]);
+  t.deepEqual(bench.known, [
+    "1: client 7, which did not greet",
+    "2: client 8",
+    `4: node ${node}, which did not greet`,
+    "5: node 1",
+  ]);
   t.deepEqual(bench.closes, ["3: invalid signature"]);
 });
 

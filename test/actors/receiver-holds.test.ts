@@ -46,7 +46,7 @@ test("votes beyond a quorum wait, and are dropped if the quorum succeeds without
   bench.answerAll();
   t.is(bench.posts.length, 3, "the quorum did not come, so it is checked");
   for (const node of [1, 2, 3]) bench.frame("peer", voteAt(8, node));
-  bench.mail({ kind: "committedUpTo", index: 8 as LogIndex });
+  bench.mail({ kind: "committedUpTo", index: 8 as LogIndex, bytes: 0 });
   bench.mail({ kind: "later", passedMs: 20 });
   t.is(bench.state.counters["late messages"], 1, "the quorum came");
 });

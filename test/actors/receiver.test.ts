@@ -254,11 +254,7 @@ test("only the envelope of a stranger's batch is checked", (t) => {
   t.is(bench.open.length, 1);
   bench.answerAll();
   t.is(told(bench).length, 100);
-  t.is(
-    bench.state.counters["signatures checked"],
-    103,
-    "the envelope's twice, since it is the first on its connection",
-  );
+  t.is(bench.state.counters["signatures checked"], 102);
 });
 
 test("a message that is not admitted closes its connection without verification", (t) => {
@@ -280,8 +276,9 @@ test("a vote of another configuration is dropped, and consensus hears of a membe
   const bench = receiverBench();
   const vote = frameOf(bodyOf("commitVote"), { cluster: digest(9) });
   const forged = vote.with(-1, (vote.at(-1) ?? 0) ^ 1);
-  for (const frame of [vote, forged, vote]) bench.frame("peer", frame, 1);
-  t.deepEqual([bench.open.length, bench.closes], [0, []]);
+  for (const frame of [vote, vote]) bench.frame("peer", frame, 1);
+  bench.frame("peer", forged, 2);
+  t.deepEqual([bench.open.length, bench.closes], [0, ["2: invalid signature"]]);
   const { node } = bodyOf("commitVote").value as { node: NodeId };
   t.deepEqual(bench.posts, [{ to: "consensus", mail: { kind: "laterConfiguration", node } }]);
 });
@@ -301,7 +298,7 @@ test("only votes and chunks below the commit index are dropped without verificat
   t.is(bench.open.length, 0);
   t.is(bench.state.counters["late messages"], 6);
   bench.frame("peer", voteAt(11));
-  bench.mail({ kind: "committedUpTo", index: 20 as LogIndex });
+  bench.mail({ kind: "committedUpTo", index: 20 as LogIndex, bytes: 0 });
   bench.frame("peer", voteAt(20));
   bench.frame("peer", voteAt(21));
   bench.frame("peer", chunkTo(21));

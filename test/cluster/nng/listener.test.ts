@@ -316,3 +316,17 @@ test("close ends open and half-open connections and may be called twice", async 
   t.like(heard.listener.stats(), { open: 0, halfOpen: 0, closed: { shutdown: 2 } });
   await t.throwsAsync(rawPeer(t, heard.listener.address), { code: "ECONNREFUSED" });
 });
+
+test("unknown connections share a bound for unfinished frames, and a member has its own", async (t) => {
+  const heard = await hear(t, { limits: { ...limits, frameMs: 60_000, unfinishedBytesMax: 200 } });
+  const frame = framed("x".repeat(100));
+  const member = await honest(t, heard);
+  await waitUntil("it is open", () => heard.opened.length === 1);
+  for (const connection of heard.opened) heard.listener.known(connection, "member");
+  const peers = [member, await honest(t, heard), await honest(t, heard), await honest(t, heard)];
+  for (const peer of peers) peer.socket.write(frame.subarray(0, 50));
+  await waitUntil("one is closed", () => peers.some((peer) => peer.closed()));
+  for (const peer of peers) if (!peer.closed()) peer.socket.write(frame.subarray(50));
+  await waitUntil("the others are heard", () => heard.frames.length === 3);
+  t.deepEqual([heard.closed, member.closed()], [["app: too many unfinished frames"], false]);
+});

@@ -109,7 +109,7 @@ export const commitMutants: readonly Mutant[] = [
     name: "applied-twice",
     breaks: "a command that is in the log twice takes effect twice (I40, B24)",
     file: "actors/apply-segment.ts",
-    find: '      case "repeat":\n        tally(state.counters, "repeats");\n        queueResultAgain(client.results, request, digestAt(entries.leaves, row));\n        break;',
+    find: '      case "repeat":\n        tally(state.counters, "repeats");\n        queueResultAgain(client.results, request, digestAt(entries.leaves, row), unaskedBytesMax);\n        break;',
     replace:
       '      case "repeat":\n        addResult(client.results, request, markAt(entries.leaves, row), index, state.io.machine.apply(payloadAt(entries, row), id, index));\n        break;',
   },
