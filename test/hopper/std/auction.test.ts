@@ -16,11 +16,11 @@ testStandardModule("std/auction", [
   ["the lot goes to two", "  emit Ended", "  deposit(main(row.seller), lot)\n  emit Ended", "used-twice"],
   ["without a bid the lot is lost", "Nothing => deposit(main(row.seller), lot)", "Nothing => ()", "one-branch"],
   ["a shown bid loses its deposit", "  put bids[id, bidder] = Bid(hidden, held)\n", "", "never-used"],
-  ["a loser gets nothing", "  deposit(main(bidder), held)\n  emit GivenBack", "  emit GivenBack", "never-used"],
+  ["a loser gets nothing", "  deposit(main(if wasShown then bidder else row.seller), held)\n", "", "never-used"],
   [
     "a loser is counted after the payment",
-    "  let n = held.amount\n  deposit(main(bidder), held)\n",
-    "  deposit(main(bidder), held)\n  let n = held.amount\n",
+    "emit GivenBack { id, bidder, n }",
+    "emit GivenBack { id, bidder, n = held.amount }",
     "read-after-use",
   ],
   ["a deposit is kept in Data", "asset Bid =", "data Bid =", "asset-in-data"],
@@ -64,7 +64,7 @@ function started(): Machine {
   return machine;
 }
 
-test("whatever is bid, the losers get all back, and the seller what the winner bid", (t) => {
+test("whatever is bid, losers who show it get all back, and the seller the best bid and the other deposits", (t) => {
   const property = fc.property(fc.array(bidder, { maxLength: 6 }), (bidders) => {
     const machine = started();
     const call = (of: string, name: string, args: readonly Value[], signer: string, now: number): boolean => {
@@ -87,8 +87,8 @@ test("whatever is bid, the losers get all back, and the seller what the winner b
     for (const [i, { bid, deposit, shows }] of bidders.entries()) {
       if (!shows) continue;
       const isShown = call(ir.hash, "show", [id, person(`p${i}`), bid, { bytes: String(i) }], "anyone", bidsEnd);
-      if (isShown !== (floor <= bid && bid <= deposit)) throw new Error("shown where it should not be, or not shown");
-      if (isShown && (best === undefined || best.bid < bid)) best = { name: `p${i}`, bid };
+      must(isShown);
+      if (floor <= bid && bid <= deposit && (best === undefined || best.bid < bid)) best = { name: `p${i}`, bid };
     }
     must(call(ir.hash, "settle", [id], "anyone", showsEnd));
     for (const [i] of bidders.entries()) {
@@ -99,11 +99,13 @@ test("whatever is bid, the losers get all back, and the seller what the winner b
     const hasExactly = (unit: Data, name: string, n: number): boolean =>
       call(coinHash, "retire", [unit, accountOf(name), n], name, showsEnd) &&
       !call(coinHash, "retire", [unit, accountOf(name), 1], name, showsEnd);
-    for (const [i] of bidders.entries()) {
-      must(hasExactly(usd, `p${i}`, best?.name === `p${i}` ? funds - best.bid : funds));
+    for (const [i, { deposit, shows }] of bidders.entries()) {
+      const lost = shows ? 0 : deposit;
+      must(hasExactly(usd, `p${i}`, funds - (best?.name === `p${i}` ? best.bid : lost)));
     }
     must(hasExactly(gold, best?.name ?? "seller", 7));
-    if (best !== undefined) must(hasExactly(usd, "seller", best.bid));
+    const earned = bidders.reduce((sum, { deposit, shows }) => sum + (shows ? 0 : deposit), best?.bid ?? 0);
+    if (earned > 0) must(hasExactly(usd, "seller", earned));
   });
   hold(t, property, 60);
 });

@@ -38,6 +38,7 @@ const dataRows: Readonly<Record<string, readonly string[]>> = {
   "std/auction": [
     "put new terms[id] = row else IdTaken",
     "put new used[id, hidden] = bidder else HashTaken",
+    "put shown[id, bidder] = true",
     "put terms[id] = Terms(row.seller, row.pays, row.floor, row.bidsEnd, row.showsEnd, best, Open)",
     "put terms[id] = Terms( row.seller, row.pays, row.floor, row.bidsEnd, row.showsEnd, row.best, Settled )",
   ],
@@ -56,7 +57,9 @@ const dataRows: Readonly<Record<string, readonly string[]>> = {
     "put proposals[group, id] = Proposal(act, until, version, approvals, true)",
   ],
   "demo/library": ["put clerks[org, clerk] = until", "put requests[org, id, by] = ask(org, id, by, auth)"],
-  "std/note": ["put new claims[id, seal] = Claim { to, from } else SealTaken"],
+  "std/escrow": ["put new used[id] = () else IdTaken"],
+  "std/lease": ["put ends[org, id] = now + longestInAll()"],
+  "std/note": ["put new used[id] = () else IdTaken", "put new claims[id, seal] = Claim { to, from } else SealTaken"],
   "std/object": ["put new made[maker, id] = content else IdTaken"],
   "std/roles": ["put grants[org, role, who] = Grant { by, until }", "put board[org, id] = text"],
   "std/route": ["put terms[u, via] = Terms { each, left = left - n, fee }", "put terms[u, via] = offer"],

@@ -58,7 +58,7 @@ testStandardModule("std/note", [
   ["a cashed note pays nobody", "  deposit(to, held)\n", "", "never-used"],
   ["a note pays twice", "  deposit(to, held)\n", "  deposit(to, held)\n  deposit(to, held)\n", "used-twice"],
   ["what is due goes nowhere", "  deposit(by, held)\n", "", "never-used"],
-  ["a note is not written down", "  put new notes[id] = Note { by, due, lock, held } else IdTaken\n", "", "never-used"],
+  ["a note is not written down", "  put notes[id] = Note { by, due, lock, held }\n", "", "never-used"],
   [
     "a note holds a second coin",
     "Note { by, due, lock, held }",
@@ -69,7 +69,7 @@ testStandardModule("std/note", [
     "a note stays where it is",
     "{ lock, due, held, .. } = take notes[id]",
     "{ lock, due, held, .. } = get notes[id]",
-    "get-asset",
+    "effect-missing, get-asset",
   ],
   [
     "`..` passes over the coin",

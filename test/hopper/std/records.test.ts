@@ -89,7 +89,12 @@ const changedGroup = "put groups[group] = checked(need, members, row.version + 1
 
 testStandardModule("std/multisig", [
   ["what is paid goes nowhere", paid, "{ let c = withdraw(u, vault(group), n, selfAuth) }", "never-used"],
-  ["what is paid is dropped", paid, "{ withdraw(u, vault(group), n, selfAuth) }", "unused-value, wrong-type"],
+  [
+    "what is paid is dropped",
+    paid,
+    "{ withdraw(u, vault(group), n, selfAuth) }",
+    "unused-value, never-used, wrong-type, wrong-type",
+  ],
   ["it is paid twice", paid, `{\n let c = ${paid.slice(12, -1)}\n deposit(to, c)\n deposit(to, c) }`, "used-twice"],
   [
     "what is paid in goes nowhere",
