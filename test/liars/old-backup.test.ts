@@ -22,6 +22,11 @@ test("a node that goes on from an old backup of its store ends, and says why", a
   cpSync(data, backup, { recursive: true });
   cluster.start(2);
   for (const amount of [1, 2, 3]) await client.send(`AdjustAccount a ${amount}`);
+  // Two nodes answer the client, and a commit certificate may wait for the next write: the note has only what is on the disk.
+  await eventually(
+    "the commits on the disk",
+    async () => (await cluster.status(2))?.durable?.commitIndex === 4 || undefined,
+  );
   await cluster.end(2, "SIGTERM");
   rmSync(data, { recursive: true });
   cpSync(backup, data, { recursive: true });
@@ -29,7 +34,7 @@ test("a node that goes on from an old backup of its store ends, and says why", a
   t.is(await cluster.start(2).exited, 1);
   t.regex(
     cluster.processes[2]?.output ?? "",
-    /an old copy: it ends at index \d+ in term \d+, and this node was at index [34] in term /,
+    /an old copy: it ends at index \d+ in term \d+, and this node was at index 4 in term /,
   );
   // Where the whole machine was set back, the note is too.
   rmSync(reachedFile(join(layout.nodes[2]?.dir ?? "", "key.pem")));
