@@ -6,7 +6,7 @@ import { brotliDecompressSync } from "node:zlib";
 
 /**
  * Copies a folder into a new one under `name`, and returns its path. Files that end in `.br` are decompressed, keys get the mode that
- * git does not keep, and TCP ports in configurations become sockets in the folder.
+ * git does not keep, and members' addresses in configurations become sockets in the folder. HTTP gets free ports.
  */
 export function unpack(folder: URL, name: string): string {
   const outside = mkdtempSync(join(tmpdir(), "juno-up-"));
@@ -25,5 +25,9 @@ export function unpack(folder: URL, name: string): string {
 function contentOf(file: string, bytes: Buffer, outside: string): Buffer | string {
   if (file.endsWith(".br")) return brotliDecompressSync(bytes);
   if (!file.endsWith("config.toml")) return bytes;
-  return bytes.toString().replaceAll(/tcp:\/\/127\.0\.0\.1:(\d+)/g, `ipc://${outside}/$1`);
+  return bytes
+    .toString()
+    .replaceAll(/ipc:\/\/[^"\n]*\/(node\d)\/(\w+)\.sock/g, `ipc://${outside}/$1-$2`)
+    .replaceAll(/^(http|listen) = "http:.*"/gm, '$1 = "http://127.0.0.1:0"')
+    .replaceAll(/tcp:\/\/127\.0\.0\.1:(\d+)/g, `ipc://${outside}/$1`);
 }

@@ -1,0 +1,139 @@
+/** The files and programs of version 0.2 keep working, and its cluster goes on under rules 3 (0.2/README.md). */
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { globSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import test, { type ExecutionContext } from "ava";
+import { showOutcome } from "../../client/shown-outcome.ts";
+import { findCluster } from "../../cluster/files/cluster-layout.ts";
+import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
+import { createNodeStateMachine } from "../../cluster/node/node-state-machine.ts";
+import { audit } from "../../ledger/audit.ts";
+import { loadEngine } from "../../pools/engine.ts";
+import { configurationOf } from "../../wire/configuration.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
+import { clusterOf, eventually, junoEntry } from "../e2e/cluster-processes.ts";
+import { unpack } from "./unpack.ts";
+
+const root = join(import.meta.dirname, "../..");
+const dir = unpack(new URL("0.2/cluster/", import.meta.url), "juno-data");
+const at = (name: string) => join(dir, name);
+const { commitIndex, logHash, stateHash, bank, alice, keyedIndex } = JSON.parse(
+  readFileSync(at("expected.json"), "utf8"),
+);
+const { entries } = JSON.parse(readFileSync(at("entries.json"), "utf8"));
+const usd = `Unit(${bank}, "USD")`;
+const layout = findCluster(dir);
+const founding = readGenesisFile(at("genesis.json"));
+if (!layout.ok || !founding.ok) throw new Error("the folder has no cluster");
+const cluster = clusterOf(layout.value);
+
+test.after.always(async () => {
+  await cluster.dispose();
+  rmSync(dirname(dir), { recursive: true, force: true });
+});
+
+async function juno(t: ExecutionContext, code: number, ...args: string[]): Promise<string> {
+  const ended = await runJunoHere([...args, "--dir", dir]);
+  t.is(ended.code, code, `${args.join(" ")}: ${ended.stdout}${ended.stderr}`);
+  return ended.stdout + ended.stderr;
+}
+
+/** Starts a program, which ends with the test, and waits for output that matches. */
+async function printed(t: ExecutionContext, program: string, args: string[], wanted: RegExp): Promise<string> {
+  const child = spawn(program, args, { cwd: dirname(dir) });
+  const closed = once(child, "close");
+  t.teardown(() => child.kill() && closed);
+  let output = "";
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.on("data", (data) => {
+      output += data;
+    });
+  }
+  await eventually(`${wanted}`, async () => wanted.test(output) || child.stdout.closed || undefined);
+  t.regex(output, wanted);
+  return wanted.exec(output)?.[0] ?? "";
+}
+
+/** Runs a program of that version's pages, with today's modules in place of the package. */
+async function runProgram(t: ExecutionContext, name: string, wanted: RegExp, gateway = ""): Promise<void> {
+  const program = name.endsWith(".py") ? "python3" : process.execPath;
+  if (spawnSync(program, ["--version"]).error) return t.log(`${program} is not installed`);
+  const text = readFileSync(new URL(`0.2/${name}.txt`, import.meta.url), "utf8")
+    .replace('"juno-bft"', '"./client/index.ts"')
+    .replace('"juno-bft/http"', '"./sdk/index.ts"')
+    .replaceAll("http://localhost:10300", gateway);
+  writeFileSync(join(dirname(dir), name), name.endsWith(".py") ? text : `${text}console.log("the end");`);
+  await printed(t, program, [name], wanted);
+}
+
+test.serial("the log replays to the outcomes and hashes that version 0.2 gave it", async (t) => {
+  const { genesis, clusterId } = founding.value;
+  const machine = createNodeStateMachine(clusterId, configurationOf(genesis));
+  const { verify } = await loadEngine("simd");
+  t.true(entries.length >= keyedIndex);
+  const report = audit({
+    file: at("node0/data/ledger.sqlite"),
+    genesis,
+    verify,
+    onCommitted: ({ payload, client, index }) => {
+      const entry = entries[index - 1];
+      if (entry?.repeat) return;
+      const { ok, text, diff: changes } = showOutcome(machine.apply(payload, client, index));
+      if (entry !== undefined) t.like(entry, { index, ok, text, changes });
+    },
+  });
+  t.like(report, { ok: true, commitIndex, head: logHash });
+  t.is(Buffer.from(machine.stateHash()).toString("hex"), stateHash);
+});
+
+test.serial("its archive and backups audit, answer queries, and make a new node", async (t) => {
+  await juno(t, 0, "audit", ...globSync(at("node1/data/*.sqlite")));
+  for (const backup of ["backup.sqlite", "backup-pruned.sqlite"]) await juno(t, 0, "audit", at(backup));
+  const balance = `get purse[${usd}, main(${alice})].amount`;
+  t.regex(await juno(t, 0, "contract", "query", "std/money", balance, "--ledger", at("backup.sqlite")), /^73 for/);
+  await juno(t, 0, "restore", at("backup-pruned.sqlite"), "--host", "127.0.0.1");
+});
+
+test.serial("nodes and gateway continue from its folders, and serve the programs of its pages", async (t) => {
+  t.timeout(240_000);
+  for (const node of [0, 1, 2])
+    cluster.start(node, { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", JUNO_THREADS_LAYOUT: "single" });
+  await juno(t, 0, "send", "ObserveAccounts", "--timeout", "120");
+  for (const folder of ["client", "cluster", "state-machine", "sdk"])
+    symlinkSync(join(root, folder), join(dirname(dir), folder));
+  await runProgram(t, "readme-client.mjs", /^at index \d+, say validators \d and \d: Success.*the end/s);
+  await runProgram(t, "guide-client.mjs", /^the end/);
+  const config = at("gateway/config.toml");
+  const url = await printed(
+    t,
+    process.execPath,
+    [junoEntry, "gateway", "--config", config],
+    /http:\/\/127\.0\.0\.1:\d+/,
+  );
+  await runProgram(t, "api-send.py", /^Created Account: "Python"/, url);
+  await runProgram(t, "api-client.mjs", /CreateAccount JavaScript/, url);
+  await runProgram(t, "api-follow.py", /^1 CreateAccount Acct1\n.*CreateAccount JavaScript/s, url);
+  const repeat = { method: "POST", headers: { "Idempotency-Key": "order 17" }, body: "AdjustAccount Acct1 5%1" };
+  t.like(await (await fetch(`${url}/v1/commands?wait=30`, repeat)).json(), { ok: true, index: keyedIndex });
+  await runProgram(t, "guide-modules.ts", /^\d+ \[ \d, \d \] Success.*the end/s);
+});
+
+test.serial("rules 3 stop the module that steals, and keep balances, rows and callers", async (t) => {
+  t.regex(await juno(t, 0, "status", "--timeout", "0"), /WARNING: under rules 2/);
+  t.regex(await juno(t, 1, "contract", "submit", at("pay-3.json"), "--yes"), /run before.*signs what it submits/s);
+  const listed = await juno(t, 0, "rules", "3", "--force");
+  t.deepEqual(listed.match(/^\S+(?= does not check)/gm), ["orders"]);
+  t.regex(listed, /they can upgrade std\/coin/);
+
+  const source = readFileSync(at("orders.hop"), "utf8");
+  writeFileSync(at("orders.hop"), source.replace("signed by a.from", "signed by b.from"));
+  const theft = `settle(${usd}, Order("s", 1, main(${bank})), Order("s", 1, main(${alice})), 10)`;
+  t.regex(await juno(t, 1, "contract", "call", at("orders.hop"), theft), /^Fault ModuleStopped/);
+  await juno(t, 0, "contract", "publish", at("orders.hop"));
+  t.regex(await juno(t, 1, "contract", "call", at("orders.hop"), theft), /^Fault NotSigned/);
+  t.regex(await juno(t, 0, "contract", "query", "orders", "get settled[1]"), /^10 for/);
+  await juno(t, 0, "contract", "call", at("till.hop"), `fetch(${usd}, ${alice})`, "--client", "1");
+  await juno(t, 0, "contract", "call", "std/money", `retire(${usd}, main(${alice}), 93)`, "--client", "1");
+  await cluster.agreement();
+});
