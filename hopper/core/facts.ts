@@ -1,5 +1,7 @@
 /** Equalities that hold at a place in a program, since a `require` or a `match` before it has checked them. */
+
 import { step } from "./budget.ts";
+import { checkerRules } from "./checker-rules.ts";
 import { type Facts, isRecord, isSameForm, type Normal, normal, type Rule, unlessStuck } from "./normal.ts";
 import type { Type } from "./type.ts";
 import { partOf } from "./value.ts";
@@ -19,7 +21,7 @@ export function learn(facts: Facts, a: Type, b: Type): Facts {
     if (u.kind === "made" && v.kind === "made") {
       // Values with different constructors are never equal, so what follows never runs.
       if (isSameForm(u.by, v.by) && u.args.length === v.args.length)
-        open.push(...u.args.map((arg, i) => [arg, v.args[i] ?? arg] as const));
+        open.push(...u.args.map((arg, i) => [arg, v.args[i] ?? arg] as const), ...equalWholes(u.args, v.args, now));
       continue;
     }
     if (x.isKnown && y.isKnown) continue;
@@ -28,6 +30,14 @@ export function learn(facts: Facts, a: Type, b: Type): Facts {
     now = { rules, memo: new WeakMap() };
   }
   return now;
+}
+
+/** `(u.issuer, u.code) == (v.issuer, v.code)` compares all fields, and so shows that u equals v. */
+function equalWholes(xs: readonly Type[], ys: readonly Type[], facts: Facts): readonly (readonly [Type, Type])[] {
+  const [first] = xs;
+  if (checkerRules() < 3 || first?.kind !== "part" || first.count !== xs.length) return [];
+  const [x, y] = [xs, ys].map((args) => unlessStuck(() => normal({ kind: "made", by: first.by, args }, facts).value));
+  return x && y && x.kind !== "made" && y.kind !== "made" ? [[x, y]] : [];
 }
 
 /** Known values are smallest. The order is kept when equal parts of two values are replaced. */

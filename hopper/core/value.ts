@@ -1,5 +1,5 @@
 /**
- * The values that types name, such as `u` in `Coin(u)`. Only the checker knows them. They are kept as they are written; normal.ts computes
+ * The values that types name, such as `u` in `Coin(u)`. Rows do not hold them. They are kept as they are written; normal.ts computes
  * them when two types are compared.
  */
 import type { Literal, Ref, Term } from "./term.ts";

@@ -51,4 +51,4 @@ export type RowGuard = {
 };
 
 /** In gas. Guards are free up to `allowance` in each command, so ordinary commands cost the same as without them. */
-export const guardCosts = { allowance: 4000, visit: 8, part: 2, bytesPerGas: 4 } as const;
+export const guardCosts = { allowance: 4000, visit: 8, part: 2, bytesPerGas: 4, cheapBytes: 128 } as const;

@@ -101,7 +101,9 @@ export class Assets {
 
   #chargeComparison(value: Value): void {
     if (value !== this.#weighed) {
-      this.#weighedGas = Math.ceil(weight(value) / guardCosts.bytesPerGas);
+      const size = weight(value);
+      // Large values may consist of parts that are slow to weigh, so each further byte costs a gas more.
+      this.#weighedGas = Math.ceil(size / guardCosts.bytesPerGas) + Math.max(0, size - guardCosts.cheapBytes);
       this.#weighed = value;
     }
     this.charge(this.#weighedGas);

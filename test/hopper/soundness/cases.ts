@@ -4,10 +4,8 @@ import { type Checked, checkModule } from "../../../hopper/check/module.ts";
 import { accepted, moneySource } from "../check/modules.ts";
 
 export const money: CheckedModule = accepted(moneySource, 3);
-export const pairs: CheckedModule = accepted(
-  "module pairs\npub fn second {A, B : Data} (p : (A, B)) -> B = match p { (_, b) => b }\n",
-  3,
-);
+export const pairsSource = "module pairs\npub fn second {A, B : Data} (p : (A, B)) -> B = match p { (_, b) => b }\n";
+export const pairs: CheckedModule = accepted(pairsSource, 3);
 
 export function sourceOf(declarations: string): string {
   return `module user upgrade by key("eve")

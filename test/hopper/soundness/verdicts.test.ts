@@ -28,6 +28,12 @@ fn f (p, q : (Nat, Nat, Nat)) -> () =
     "ok",
     "wrong-type",
   ],
+  [
+    "a unit with all fields equal",
+    "fn f (u, v : Unit, c : Coin(u)) -> Coin(v) =\nrequire (u.issuer, u.code) == (v.issuer, v.code) else No\nc",
+    "ok",
+    "ok",
+  ],
   ["a record that is built again", "fn f (u : Unit, c : Coin(u)) -> Coin(Unit(u.issuer, u.code)) = c", "ok", "ok"],
   ["a bare constructor with an asset", bareConstructor, "ok", "dropped"],
   [
