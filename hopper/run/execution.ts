@@ -74,6 +74,8 @@ export type Ground = {
 /** Each comparison of a row with a `moves` is charged once more for every so many bytes of its unit and accounts. */
 const promiseBytes = 512;
 const accountBytes = 128;
+/** From rules 3 on, also for every so many tables that it observes. */
+const promiseTables = 16;
 
 // Start lists with their first item: V8 reserves room for 17 when an empty list is pushed to. Until then all share one.
 const noEvents: Emitted[] = [];
@@ -95,6 +97,8 @@ export class Execution {
   depth = 0;
   #visited = 0;
   nesting = 0;
+  /** Modules that have signed in this command: their tables need no second look. */
+  readonly actors: Set<Linked> = new Set();
   /** Modules that the command has entered. The first is kept apart, since there is mostly no other. */
   #first: Linked | undefined;
   readonly #others = new Set<Linked>();
@@ -121,6 +125,7 @@ export class Execution {
     this.#visited = 0;
     this.nesting = 0;
     this.#first = undefined;
+    if (this.actors.size > 0) this.actors.clear();
     if (this.#others.size > 0) this.#others.clear();
   }
 
@@ -171,7 +176,8 @@ export class Execution {
     if (table === undefined) throw new Error("assert: a promise is about tables");
     let size = 0;
     for (const account of one.accounts) size += accountBytes + table.weighKey([0, one.unit, account]);
-    const more = Math.floor(size / promiseBytes);
+    const ofTables = this.ground.rules.number >= 3 ? Math.floor(one.tables.length / promiseTables) : 0;
+    const more = Math.floor(size / promiseBytes) + ofTables;
     this.spend(more * this.costs.movesRow);
     this.visit(size - accountBytes * one.accounts.length);
     this.promised += 1 + more;

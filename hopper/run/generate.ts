@@ -263,7 +263,7 @@ function expressionOf(body: Body, code: Code): string {
     }
     case "primitive": {
       if (code.name === "self") return constant(module, selfOf(module.linked));
-      if (code.name === "selfAuth") return doneAt(body, code.place, `${constant(module, actorOf)}(module)`);
+      if (code.name === "selfAuth") return doneAt(body, code.place, `${constant(module, actorOf)}(x, module)`);
       const primitive = primitives.get(code.name);
       if (primitive === undefined) throw new Error(`assert: ${code.name} is no primitive`);
       const [a = "0", b = "0", c = "0"] = code.args.map(inner);

@@ -189,7 +189,7 @@ function act(code: Acting, parts: readonly Value[], module: Linked, execution: E
   switch (code.op) {
     case "primitive": {
       if (code.name === "self") return selfOf(module);
-      if (code.name === "selfAuth") return actorOf(module);
+      if (code.name === "selfAuth") return actorOf(execution, module);
       const primitive = primitives.get(code.name);
       if (primitive === undefined) throw new Error(`assert: ${code.name} is no primitive`);
       return primitive(execution, a, b, c);

@@ -56,15 +56,25 @@ function refuse({ table }: Seen): never {
   return fault("BadArgument", table.isClosed ? "UpgradeUnderWay" : "TableMigrated");
 }
 
+const principals = new WeakMap<Linked, Data>();
+
 /** The principal of a module. */
-export function selfOf({ lineage }: Linked): Data {
-  return [principal.module, { bytes: bytesOfHex(lineage) }];
+export function selfOf(module: Linked): Data {
+  const before = principals.get(module);
+  if (before !== undefined) return before;
+  const self: Data = [principal.module, { bytes: bytesOfHex(module.lineage) }];
+  principals.set(module, self);
+  return self;
 }
 
 /** The same where the module signs. A version loses this right once one of its tables is closed to it. */
-export function actorOf(module: Linked): Data {
-  const closed = module.tables.find(isClosedTo);
-  return closed === undefined ? selfOf(module) : refuse(closed);
+export function actorOf({ actors }: Execution, module: Linked): Data {
+  if (!actors.has(module)) {
+    const closed = module.tables.find(isClosedTo);
+    if (closed !== undefined) refuse(closed);
+    actors.add(module);
+  }
+  return selfOf(module);
 }
 
 /**

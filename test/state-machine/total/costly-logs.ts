@@ -156,13 +156,20 @@ export const costlyCalls: Logs = {
       "atLeast(1, [atLeast(0, copies(atLeast(0, []), 15))])",
       'signer(role(a, "")) || signer(atLeast(1, copies(a, 5)))',
     ),
-  "evidence of a module with many tables": () => repeated("0", "let _ = selfAuth", many(990, (i) => `table t${i} : Nat => Nat`)),
-  "the module's principal in an interpreted function": () => evaluated(`size([${list(120, "size(range(0))")}])`, `[${list(120, "self")}]`),
+  "evidence of a module with many tables": () =>
+    repeated(
+      "0",
+      "let _ = selfAuth",
+      many(990, (i) => `table t${i} : Nat => Nat`),
+    ),
+  "the module's principal in an interpreted function": () =>
+    evaluated(`size([${list(120, "size(range(0))")}])`, `[${list(120, "self")}]`),
   "digests of many parts": () => evaluated("copies(range(0), 18)", "digest(a)"),
   "printing a long number": () => evaluated("power(3, 15)", "showInt(a)"),
   "sums beyond 53 bits": () => evaluated("power(256, 3)", "a + b + a + b + a"),
   "negating a long number": () => evaluated("power(3, 15)", "(-a, abs(a), days(a))"),
   "dividing a long number by a short one": () => evaluated("-power(3, 15)", "div(a, 7)"),
   "keys of names": () => evaluated("0", 'key("a")'),
+  "repeated moves over many tables": () => repeated(`[${list(120, "size(range(0))")}]`, "moves 1 : 1 + 0", purses),
   hashing: () => evaluated('utf8("")', "sha256(a)"),
 };
