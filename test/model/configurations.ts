@@ -46,6 +46,21 @@ export const configurations: readonly Configuration[] = [
     moreGoals: ["a commit in term 1", "a commit in term 2", "a commit in term 3"],
   },
   {
+    name: "recovery",
+    about: "four nodes, one of them signs anything; three terms, logs of three entries, two crashes; all commit again",
+    bounds: { termMax: 3, indexMax: 3, crashesMax: 2, lies: true, tears: false, recovers: true },
+    quick: 2500,
+    goals: [
+      "the liar is elected",
+      "a commit in term 1",
+      "a commit in term 2",
+      "a commit in term 3",
+      "a lock is carried over an election",
+      "a node restarts after its vote",
+    ],
+    moreGoals: ["a suffix is displaced and kept aside", "a displaced suffix is proposed again"],
+  },
+  {
     name: "honest",
     about: "four nodes, one of them away; two commands, three terms, logs of two entries, no crash",
     bounds: { termMax: 3, indexMax: 2, crashesMax: 0, lies: false, tears: false },

@@ -1,9 +1,12 @@
 /** Explores worlds depth first in a random order, each once, until none is left or the requested number is reached. */
+
+import type { NodeId } from "../../wire/types.ts";
 import type { Random } from "../sim/random.ts";
 import { seededTape } from "../sim/tape.ts";
 import { type Bounds, type Move, movesOf, play } from "./moves.ts";
 import { flawOf, goalsOf } from "./properties.ts";
 import { StateSet } from "./state-set.ts";
+import { walkTerms } from "./walk-terms.ts";
 import { firstWorld, type Known, keyOfSaid, type World } from "./world.ts";
 
 export type Exploration = {
@@ -60,10 +63,13 @@ export function explore(plan: Plan): Exploration {
     depth: 0,
   };
   search.seen.add(wholeKey(first));
-  const fromFirst = descend(search, [frameOf(search, first, "start")]);
+  const exploreMore = plan.bounds.recovers ? walk : exploreElsewhere;
+  const fromFirst = plan.bounds.recovers
+    ? { complete: false, counterexample: walk(search) }
+    : descend(search, [frameOf(search, first, "start")]);
   const { complete } = fromFirst;
   let { counterexample } = fromFirst;
-  while (!complete && counterexample === undefined && !isOver(search)) counterexample = exploreElsewhere(search);
+  while (!complete && counterexample === undefined && !isOver(search)) counterexample = exploreMore(search);
   const { seen, moves, depth, goals } = search;
   return { distinct: seen.size, moves, depth, goals, complete, counterexample };
 }
@@ -93,6 +99,34 @@ function exploreElsewhere(search: Search): Counterexample {
   // Only worlds behind the last one are explored.
   for (const frame of path.slice(0, -1)) frame.moves.length = 0;
   return descend(search, path).counterexample;
+}
+
+/** Goes from the first world through all terms, and checks each new world on the way. */
+function walk(search: Search): Counterexample {
+  const { plan, known, seen } = search;
+  const path: string[] = [];
+  const listed = new Map<NodeId, readonly Move[]>();
+  let world = search.first;
+  const movesAt = (node: NodeId): readonly Move[] => {
+    const moves = listed.get(node) ?? movesOf(world, known, plan.bounds, [node]);
+    listed.set(node, moves);
+    return moves;
+  };
+  for (const move of walkTerms(movesAt, search.random, plan.bounds.termMax)) {
+    if (isOver(search)) break;
+    search.moves++;
+    path.push(textOf(move));
+    const next = play(world, move, known);
+    const isNew = seen.add(wholeKey(next.world));
+    const flaw = next.flaw ?? (isNew ? flawOf(next.world, plan.bounds, known) : undefined);
+    if (flaw !== undefined) return { flaw, path };
+    if (isNew) for (const goal of goalsOf(world, next.world, plan.bounds)) count(search, goal);
+    world = next.world;
+    listed.clear();
+  }
+  search.depth = Math.max(search.depth, path.length);
+  plan.onProgress?.(seen.size);
+  return undefined;
 }
 
 /** Explores depth first from the end of a path. It is complete where every world within the bounds was seen. */

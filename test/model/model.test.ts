@@ -60,3 +60,26 @@ for (const { name, within, flaw } of canaries) {
     t.deepEqual(shorten(bounds, []), []);
   });
 }
+
+test("canary: the search finds a commit that leaves overtaken entries in the displaced suffix", async (t) => {
+  const bounds = configurations.find(({ name }) => name === "recovery")?.bounds;
+  if (bounds === undefined) throw new Error("no configuration");
+  const broken = await explorerWith({
+    name: "overtaken-suffix-kept",
+    breaks: "a candidate restores entries below its commit index",
+    file: "consensus/log.ts",
+    find: "state.displaced = usableDisplaced(state);",
+    replace: "if ((endOfSegments(state.displaced) ?? 0) <= certificate.index) state.displaced = [];",
+  });
+  const { counterexample } = broken.explore({ bounds, statesMax: 60_000, ...order, seed: 3 });
+  t.regex(counterexample?.flaw ?? "", /^NeverThrows: Error: would truncate to \d, below the commit index/);
+  t.is(replay(bounds, counterexample?.path ?? []).flaw, undefined);
+});
+
+test("canary: the search finds nodes that never commit again", async (t) => {
+  const bounds = configurations.find(({ name }) => name === "recovery")?.bounds;
+  const mutant = allMutants.find(({ name }) => name === "quorum-of-timeouts-plus-one");
+  if (bounds === undefined || mutant === undefined) throw new Error("no configuration or mutant");
+  const { counterexample } = (await explorerWith(mutant)).explore({ bounds, statesMax: 1000, ...order });
+  t.regex(counterexample?.flaw ?? "", /^CommitsAgain/);
+});

@@ -1,10 +1,11 @@
 /** All possible next moves in a world: each is one event at one honest node, or its crash. */
 import type { Event } from "../../consensus/protocol.ts";
-import type { State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";
 import { lastHash, lastIndex } from "../../consensus/tail.ts";
-import { digestAt, type Entries, emptyColumns } from "../../wire/entries.ts";
+import type { Entries } from "../../wire/entries.ts";
 import type { Certificate, Digest, NodeId, Point, RequestVote, Term } from "../../wire/types.ts";
+import { entriesBetween, noteChain } from "./chains.ts";
+import { forgedFor } from "./forged-moves.ts";
 import {
   carryOut,
   certificateOf,
@@ -36,6 +37,8 @@ export type Bounds = {
   readonly lies: boolean;
   /** Whether a crash may also come while an event's writes are under way. */
   readonly tears: boolean;
+  /** The liar signs anything, the search goes term by term, and the honest nodes must recover from each world. */
+  readonly recovers?: true;
 };
 
 export type Move = {
@@ -58,16 +61,19 @@ function certified(world: World, { lies }: Bounds): Certified {
   return { replicated, committed };
 }
 
-export function movesOf(world: World, known: Known, bounds: Bounds): Move[] {
+export function movesOf(world: World, known: Known, bounds: Bounds, nodes: readonly NodeId[] = honest): Move[] {
   const moves: Move[] = [];
   const sure = certified(world, bounds);
-  for (const node of honest) {
+  for (const node of nodes) {
     const one = world.nodes[node];
     if (one === undefined) continue;
     ownMoves(moves, world, node, one, bounds);
     termMoves(moves, world, node, one, bounds, sure);
     appendMoves(moves, world, node, one, known, bounds);
     certificateMoves(moves, node, one, sure, known);
+    if (bounds.recovers)
+      for (const { text, event } of forgedFor(one.core, world, known, bounds.indexMax))
+        moves.push({ node, text, event });
   }
   if (bounds.tears && world.crashes < bounds.crashesMax) moves.push(...moves.flatMap(tornOf));
   return moves;
@@ -255,33 +261,6 @@ function syncMove(
   moves.push({ node, text: `SYNC to ${shown(end.value)}`, event: { kind: "syncResponse", header, entries } });
 }
 
-/** The entries of a chain that leads from one hash to another; undefined where none is known, or there are none. */
-function entriesBetween(known: Known, from: Digest, to: Digest): Entries | undefined {
-  const steps: { term: Term; command: number }[] = [];
-  for (let at = hex(to); at !== hex(from); ) {
-    const entry = known.get(at);
-    if (entry === undefined) return undefined;
-    steps.unshift(entry);
-    at = entry.prev;
-  }
-  if (steps.length === 0) return undefined;
-  const columns = emptyColumns(steps.length);
-  const data = new Uint8Array(steps.length);
-  for (const [row, { term, command }] of steps.entries()) {
-    const one = entriesOf(command, term);
-    data[row] = one.data[0] ?? 0;
-    columns.starts[row] = row;
-    columns.ends[row] = row + 1;
-    columns.payloadStarts[row] = row;
-    columns.payloadEnds[row] = row + 1;
-    columns.clients[row] = one.clients[0] ?? 0;
-    columns.requests[row] = one.requests[0] ?? 0;
-    columns.terms[row] = term;
-    columns.leaves.set(one.leaves, row * 32);
-  }
-  return { count: steps.length, data, ...columns };
-}
-
 export type Next = {
   readonly world: World;
   /** How the move itself broke an invariant. */
@@ -291,7 +270,15 @@ export type Next = {
 };
 
 /** Returns the world after a move; the old one does not change. */
-export function play(world: World, { node, event, tornAfter }: Move, known: Known): Next {
+export function play(world: World, move: Move, known: Known): Next {
+  try {
+    return playOrThrow(world, move, known);
+  } catch (error) {
+    return { world, flaw: `NeverThrows: ${String(error)}`, accused: [] };
+  }
+}
+
+function playOrThrow(world: World, { node, event, tornAfter }: Move, known: Known): Next {
   const before = world.nodes[node];
   if (before === undefined) throw new Error(`no node ${node}`);
   if (event === "crash") {
@@ -325,20 +312,6 @@ export function play(world: World, { node, event, tornAfter }: Move, known: Know
   const refused = seeks ? kept | bit : kept;
   const crashes = tornAfter === undefined ? world.crashes : world.crashes + 1;
   return { world: { nodes: world.nodes.with(node, after), said, refused, crashes }, flaw, accused };
-}
-
-/** The entries of a log above its commit index, over all its segments. */
-function noteChain(known: Known, { tail }: State): void {
-  let prev = tail.baseHash;
-  for (const { first, entries, hashes } of tail.segments) {
-    for (let row = 0; row < entries.count; row++) {
-      const hash = digestAt(hashes, row);
-      if (!known.has(hex(hash))) {
-        extend(known, prev, first + row - 1, (entries.requests[row] ?? 1) - 1, (entries.terms[row] ?? 0) as Term);
-      }
-      prev = hash;
-    }
-  }
 }
 
 function shown(point: Point | Certificate | undefined): string {

@@ -6,10 +6,11 @@ import type { Durable } from "../../wire/durable.ts";
 import { digestAt, type Segment } from "../../wire/entries.ts";
 import { type Certificate, type Point, sameBytes } from "../../wire/types.ts";
 import type { Bounds } from "./moves.ts";
+import { flawOfRecovery } from "./recovery.ts";
 import { enoughWith, hex, honest, type Known, liar, type World } from "./world.ts";
 
 /** The invariant that a world breaks, with details; undefined if it breaks none. */
-export function flawOf(world: World, { lies }: Bounds, known: Known): string | undefined {
+export function flawOf(world: World, { lies, recovers }: Bounds, known: Known): string | undefined {
   const enough = enoughWith(lies);
   const committed: { term: number; index: number; hash: string }[] = [];
   const replicated = new Map<string, string>();
@@ -57,7 +58,7 @@ export function flawOf(world: World, { lies }: Bounds, known: Known): string | u
       }
     }
   }
-  return silencedByHonest(world) ?? flawOfNodes(world, committed);
+  return silencedByHonest(world) ?? flawOfNodes(world, committed) ?? (recovers && flawOfRecovery(world, known));
 }
 
 /** Only a leader that signed two logs can have made a node acknowledge what a commit displaces. */

@@ -63,6 +63,13 @@ const configs = new Map(honest.map((id) => [id, configOf(id)]));
 /** Two commands, as a client has signed them. */
 export const commands: readonly Uint8Array[] = [Uint8Array.of(1), Uint8Array.of(2)];
 
+const leaves: Digest[] = [];
+
+function leafOf(command: number): Digest {
+  leaves[command] ??= leafHash(sha256, commands[command] ?? new Uint8Array(1));
+  return leaves[command];
+}
+
 /** One command as entries of a term. */
 export function entriesOf(command: number, term: Term): Entries {
   const data = commands[command] ?? new Uint8Array(1);
@@ -74,7 +81,7 @@ export function entriesOf(command: number, term: Term): Entries {
   columns.clients[0] = 7 as ClientId;
   columns.requests[0] = (command + 1) as RequestId;
   columns.terms[0] = term;
-  columns.leaves.set(leafHash(sha256, data));
+  columns.leaves.set(leafOf(command));
   return { count: 1, data, ...columns };
 }
 
@@ -94,11 +101,18 @@ export type Known = Map<
   }
 >;
 
-export const hex = (bytes: Uint8Array): string => Buffer.from(bytes.buffer, bytes.byteOffset, 6).toString("hex");
+const hexOfByte = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+
+/** The first six bytes. A table is several times as fast as a Buffer, and searches spend much of their time here. */
+export function hex(bytes: Uint8Array): string {
+  let text = "";
+  for (let at = 0; at < 6; at++) text += hexOfByte[bytes[at] ?? 0];
+  return text;
+}
 
 /** The hash behind a point with one more entry; noted, so that the chain can be shown. */
 export function extend(known: Known, prevHash: Digest, prevIndex: number, command: number, term: Term): Digest {
-  const leaf = leafHash(sha256, commands[command] ?? new Uint8Array(1));
+  const leaf = leafOf(command);
   const hash = chain(prevHash, (prevIndex + 1) as LogIndex, term, leaf);
   known.set(hex(hash), { prev: hex(prevHash), prevHash, index: prevIndex + 1, term, command });
   return hash;
