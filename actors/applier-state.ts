@@ -23,6 +23,8 @@ export type StateMachine = {
    * it takes effect whatever its request number. Default: there are none.
    */
   readonly isChange?: (client: ClientId) => boolean;
+  /** The clients whose request numbers begin again after the change that was applied last (wire/stolen-keys.ts). */
+  readonly renumbered?: () => readonly ClientId[];
   /** Why commands of clients are refused now; "" if they are not, as by default. */
   readonly readOnly?: () => string;
   /**

@@ -10,7 +10,7 @@ import { keepPace } from "./checkpoints.ts";
 import { startCheckpoint, startHash } from "./encode-state.ts";
 import { tally } from "./mailbox.ts";
 import { keepReport } from "./reported-states.ts";
-import { addResult, createResultsKept, markAt, queueRefusal, queueResultAgain } from "./results-kept.ts";
+import { addResult, createResultsKept, dropResults, markAt, queueRefusal, queueResultAgain } from "./results-kept.ts";
 import type { Client } from "./snapshot.ts";
 import { spendOn } from "./time-spent.ts";
 
@@ -48,11 +48,25 @@ export function applySegment(state: State, { first, entries, hashes }: Segment):
         refuseStale(client, request, digestAt(entries.leaves, row));
         break;
     }
+    if (state.io.machine.isChange?.(id)) renumber(state);
     state.appliedIndex = index;
     if (index === state.queries.next) answerDue(state, index);
     if (state.checkpoints.underWay !== undefined) keepPace(state.checkpoints, index);
     if (index === state.checkpoints.next) startCheckpoint(state, index, digestAt(hashes, row));
     if (index === state.hashes.next) startHash(state);
+  }
+}
+
+/** Forgets the numbers and results of the clients whose stolen keys a change has replaced. */
+function renumber(state: State): void {
+  for (const id of state.io.machine.renumbered?.() ?? []) {
+    state.queries.lastOf.delete(id);
+    const before = state.clients.get(id);
+    if (before === undefined) continue;
+    dropResults(before.results);
+    state.clients.delete(id);
+    // The change's own answer may be among them.
+    clientOf(state, id).results.answers = before.results.answers;
   }
 }
 

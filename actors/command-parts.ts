@@ -5,7 +5,7 @@
 import { type ExpectedWork, roomOf } from "../consensus/command-cost.ts";
 import type { ClientId, Signature } from "../wire/types.ts";
 import type { Admitted } from "./admission.ts";
-import { column, numberAt, rowCount, sliceRows } from "./command-rows.ts";
+import { column, noCommands, numberAt, rowCount, sliceRows } from "./command-rows.ts";
 
 export type CommandPart = {
   readonly admitted: Admitted;
@@ -31,7 +31,8 @@ export function isOfOneClient({ commands }: Admitted): boolean {
 export function partsOf(admitted: Admitted, workOf: ExpectedWork): readonly CommandPart[] {
   const { commands } = admitted;
   const count = rowCount(commands);
-  if (count === 0) return [{ admitted, client: undefined, room: 0 }];
+  // The rows have room for all malformed commands.
+  if (count === 0) return [{ admitted: { ...admitted, commands: noCommands }, client: undefined, room: 0 }];
   const parts: CommandPart[] = [];
   let from = 0;
   let room = 0;

@@ -12,7 +12,7 @@
 
 import { knownIndex } from "../consensus/catch-up/sync.ts";
 import { isActive } from "../consensus/change.ts";
-import { markCommitted, restoreCommitted } from "../consensus/command-pool.ts";
+import { restoreCommitted } from "../consensus/command-pool.ts";
 import { enterNext } from "../consensus/next-core.ts";
 import type { Effect, Event } from "../consensus/protocol.ts";
 import type { RequestWindow } from "../consensus/request-window.ts";
@@ -20,6 +20,7 @@ import { forgottenIn } from "../consensus/rolled-back.ts";
 import { type State as Core, type Config as CoreConfig, commitIndexOf, createState } from "../consensus/state.ts";
 import { step } from "../consensus/step.ts";
 import { lastIndex } from "../consensus/tail.ts";
+import { markUsed } from "../consensus/used-requests.ts";
 import type { Durable } from "../wire/durable.ts";
 import type { Segment } from "../wire/entries.ts";
 import type { ClientId, NodeId, Term } from "../wire/types.ts";
@@ -32,7 +33,12 @@ export type Config = { readonly core: CoreConfig; readonly durable: Durable };
 export type Mail =
   | Event
   /** From log, at the start of the node: entries committed before the restart, whose commands are not pending. */
-  | { readonly kind: "replayed"; readonly segments: readonly Segment[] }
+  | {
+      readonly kind: "replayed";
+      readonly segments: readonly Segment[];
+      /** The rules that decide about the first entry; by default those in force now. */
+      readonly rules?: number;
+    }
   /** From applier, if it starts from a checkpoint: the requests that took effect before it, which are not replayed. */
   | { readonly kind: "restored"; readonly clients: readonly (readonly [ClientId, RequestWindow])[] }
   | Configured;
@@ -74,7 +80,8 @@ const noLeader = { term: 0 as Term, leader: undefined };
 /** Throws if the core halts: a node that is not sure of its state must not vote. */
 export function receive(state: State, mail: Mail): readonly Post[] {
   if (mail.kind === "replayed") {
-    for (const { entries } of mail.segments) markCommitted(state.core.pool, entries);
+    const { pool, configuration } = state.core;
+    markUsed(pool, mail.segments, mail.rules ?? configuration.rules, configuration);
     return [];
   }
   if (mail.kind === "restored") {

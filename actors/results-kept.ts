@@ -125,6 +125,11 @@ function forgetOld({ memory, parts, highest }: ResultsKept): void {
   }
 }
 
+/** Frees all results. `kept` takes no more, but a snapshot in progress can still read it. */
+export function dropResults({ memory, parts }: ResultsKept): void {
+  for (const part of parts) dropPart(memory, part);
+}
+
 /** Saves the current results for the snapshot in progress, before they change. */
 function holdNow(kept: ResultsKept): void {
   const { highest, parts } = kept;

@@ -7,13 +7,14 @@ import { compactSegment, digestAt, type Entries, type Segment, sliceSegment } fr
 import type { Certificate, Digest, LogIndex, Point } from "../wire/types.ts";
 import { sameBytes } from "../wire/types.ts";
 import { addCommitted } from "./backlog.ts";
-import { markCommitted, markDisplaced, markLogged } from "./command-pool.ts";
+import { markDisplaced, markLogged } from "./command-pool.ts";
 import { configuredBy } from "./committed-change.ts";
 import { usableDisplaced } from "./displaced.ts";
 import type { Effect } from "./protocol.ts";
 import { commitIndexOf, commitTermOf, endOfSegments, followerOf, type State } from "./state.ts";
 import { advance, append, bytesOf, hashAt, lastIndex, slice, truncateAfter } from "./tail.ts";
 import { resetTimeouts } from "./timers.ts";
+import { markUsed } from "./used-requests.ts";
 
 /** Computes the hash chain of entries that follow (prevIndex, prevHash). */
 export function chainEntries(state: State, prevIndex: LogIndex, prevHash: Uint8Array, entries: Entries): Segment {
@@ -111,8 +112,8 @@ export function commitTo(state: State, certificate: Certificate): Effect[] {
   const segments = advance(state.tail, certificate.index);
   state.commit = certificate;
   state.sync.fetchFailures = 0;
-  for (const segment of segments) markCommitted(state.pool, segment.entries);
   const configured = configuredBy(state.configuration, segments);
+  markUsed(state.pool, segments, state.configuration.rules, (configured ?? state).configuration);
   if (configured !== undefined) {
     state.successor = configured;
     state.role = followerOf(undefined, undefined);

@@ -11,6 +11,7 @@ import { sha256 } from "../../pools/sha256.ts";
 import { encodeOutcomeInPlace } from "../../state-machine/outcome-bytes.ts";
 import { createStateMachine, type StateMachine } from "../../state-machine/state-machine.ts";
 import { isConfigurationCommand } from "../../wire/configuration.ts";
+import { renumberedBy } from "../../wire/stolen-keys.ts";
 import type { ClientId, Configuration, Digest, LogIndex } from "../../wire/types.ts";
 import { keysReplaced, membersOf } from "./changed-members.ts";
 
@@ -20,6 +21,8 @@ const demoSource = readFileSync(new URL("../../hopper/demo/juno.hop", import.met
 export type NodeStateMachine = StateMachine & {
   /** True if this client's commands change the configuration. They always take effect, also with a used request number. */
   readonly isChange: (client: number) => boolean;
+  /** The clients whose request numbers begin again after the change that was applied last. */
+  readonly renumbered: () => readonly ClientId[];
   /** Why commands of clients are refused now; "" if they are not. */
   readonly readOnly: () => string;
   /** The configuration that decides about the next entry. */
@@ -48,10 +51,12 @@ export function createNodeStateMachine(
     ...(state === undefined ? {} : { state }),
   });
   let present = configuration;
+  let renumbered: readonly ClientId[] = [];
   const isChange = (client: number): boolean => isConfigurationCommand(present, client as ClientId);
   return {
     ...machine,
     isChange,
+    renumbered: () => renumbered,
     readOnly: () => present.readOnly,
     configuration: () => present,
     apply: (payload, client, index) => {
@@ -60,6 +65,7 @@ export function createNodeStateMachine(
       const next = afterCommitted(present, command, index as LogIndex);
       machine.changeMembers(membersOf(next), keysReplaced(present, command));
       if (next.rules !== present.rules) machine.changeRules(rulesOf(next.rules));
+      renumbered = renumberedBy({ ...command, index: index as LogIndex, rules: present.rules }, next);
       present = next;
       return encodeOutcomeInPlace({ ok: true, text: `Configuration ${index} is in force`, diff: [] });
     },

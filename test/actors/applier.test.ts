@@ -1,6 +1,8 @@
 import test from "ava";
+import { repeatsCostMax } from "../../actors/applier/answer-repeats.ts";
 import { describe, receive, type State, start } from "../../actors/applier.ts";
 import type { Post } from "../../actors/mailbox.ts";
+import { clientAccountId, peerAccountId } from "../../actors/receiver/accounts.ts";
 import { createResultsMemory, partWidth } from "../../actors/results-memory.ts";
 import type { RepeatedCommand } from "../../consensus/protocol.ts";
 import { requestWindowWidth } from "../../consensus/request-window.ts";
@@ -258,4 +260,30 @@ test("replayed commands are not answered again, but their results are kept", (t)
   apply(after, commands(5, [7, 1, 10]));
   t.deepEqual(answers(after), ["7 1 1 1,10"]);
   t.is(after.machine.applied.length, 3);
+});
+
+test("repeats of a large result are bounded and charged to their deliverer, and only a client gets them answered", (t) => {
+  const { state } = applierAt();
+  const segment = numbered(1, [1], new Uint8Array(64_000));
+  const answeredBytes = (): number =>
+    receive(state, { kind: "drained" }).reduce(
+      (sum, { mail }) => sum + (mail.kind === "results" ? mail.results.length : 0),
+      0,
+    );
+  const repeatAs = (payer: number): readonly Post[] =>
+    receive(state, { kind: "repeat", requests: Array(1000).fill({ ...repeated(segment), payer }) });
+  receive(state, { kind: "apply", segments: [segment] });
+  const resultBytes = answeredBytes();
+
+  const payer = clientAccountId(7 as ClientId, true);
+  const charges = repeatAs(payer).flatMap(({ mail }) => (mail.kind === "charge" ? mail.charges : []));
+  t.deepEqual(
+    charges.map(([id, cost]) => [id, cost >= repeatsCostMax]),
+    [[payer, true]],
+  );
+  t.is(answeredBytes(), 20 * resultBytes);
+
+  repeatAs(peerAccountId(2 as NodeId, true));
+  receive(state, { kind: "apply", segments: [numbered(2, Array(1000).fill(1))] });
+  t.is(answeredBytes(), 0);
 });

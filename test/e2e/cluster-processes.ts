@@ -23,8 +23,8 @@ export type TestCluster = {
   readonly layout: ClusterLayout;
   /** The running process of each node; undefined where none runs. */
   readonly processes: (NodeProcess | undefined)[];
-  /** Its environment has `more` besides. */
-  readonly start: (node: number, more?: Readonly<Record<string, string>>) => NodeProcess;
+  /** Its environment has `more` besides. `entry` is the program, by default this version. */
+  readonly start: (node: number, more?: Readonly<Record<string, string>>, entry?: string) => NodeProcess;
   /** Sends a signal and waits for the end; returns the exit code, null where a signal ended it. */
   readonly end: (node: number, signal: NodeJS.Signals) => Promise<number | null>;
   /** Undefined until the node has started. */
@@ -55,7 +55,7 @@ export function clusterOf(layout: ClusterLayout): TestCluster {
   return {
     layout,
     processes,
-    start: (node, more = {}) => start(state, node, more),
+    start: (node, more = {}, entry = junoEntry) => start(state, node, more, entry),
     end: (node, signal) => end(state, node, signal),
     status: (node) => status(state, node),
     leader: () => eventually("a leader", () => leader(state)),
@@ -68,9 +68,14 @@ export function clusterOf(layout: ClusterLayout): TestCluster {
   };
 }
 
-function start({ layout, processes }: State, node: number, more: Readonly<Record<string, string>>): NodeProcess {
+function start(
+  { layout, processes }: State,
+  node: number,
+  more: Readonly<Record<string, string>>,
+  entry: string,
+): NodeProcess {
   const config = layout.nodes[node]?.config ?? "";
-  const child = spawn(process.execPath, [junoEntry, "start", "--config", config], {
+  const child = spawn(process.execPath, [entry, "start", "--config", config], {
     // The open pipe ties the node's life to ours: should this process die, the node stops.
     stdio: ["pipe", "pipe", "pipe"],
     // All layouts in every cluster: they have to get on with each other.
