@@ -37,9 +37,14 @@ type UnderWay = {
   due: number;
 };
 
+/** The index of a checkpoint, and the length of its snapshot. */
+type Place = { readonly index: number; readonly size: number };
+
 export type Checkpoints = {
   /** The least number of entries between two checkpoints. */
-  readonly every: number;
+  every: number;
+  /** The last checkpoint that validators are known to have made too. */
+  shared: Place;
   /** The index of the next checkpoint; while a state is being encoded, its lowest possible index. */
   next: number;
   underWay: UnderWay | undefined;
@@ -51,6 +56,10 @@ export type Checkpoints = {
   comparedAt: number;
   /** The index of the last agreed checkpoint that is equal to this node's. */
   sameAt: number;
+  /** The last state that was encoded to its end. */
+  encoded: Place | undefined;
+  /** The index of the last agreed checkpoint if this applier made none there; otherwise 0. */
+  missedAt: number;
 };
 
 /** The most checkpoints remembered: far more than are made before validators agree on one. */
@@ -63,13 +72,13 @@ const quickBytes: number = 4 * 1024 * 1024;
 const bytesPerEntry = 16;
 
 /** `last` is the checkpoint that the applier starts from, with the length of its snapshot. */
-export function createCheckpoints(
-  every: number,
-  last: { readonly index: number; readonly size: number } = { index: 0, size: 0 },
-): Checkpoints {
+export function createCheckpoints(every: number, last: Place = { index: 0, size: 0 }): Checkpoints {
   const { index } = last;
   return {
     every,
+    shared: { index, size: last.size },
+    encoded: undefined,
+    missedAt: 0,
     next: nextAfter(every, last),
     underWay: undefined,
     hashing: 0,
@@ -79,8 +88,21 @@ export function createCheckpoints(
   };
 }
 
-function nextAfter(every: number, { index, size }: { readonly index: number; readonly size: number }): number {
+function nextAfter(every: number, { index, size }: Place): number {
   return index + every + Math.ceil(Math.max(0, size - quickBytes) / bytesPerEntry);
+}
+
+/**
+ * For a replica that does not know the validators' interval: takes it from the distance to a checkpoint that it has missed. If validators
+ * skipped one in between, the interval is too long, and the next miss corrects it.
+ */
+export function alignCheckpoints(checkpoints: Checkpoints, missed: Place, applied: LogIndex): void {
+  const every = missed.index - nextAfter(0, checkpoints.shared);
+  checkpoints.shared = missed;
+  if (every <= 0 || checkpoints.underWay !== undefined) return;
+  checkpoints.every = every;
+  const distance = nextAfter(every, missed) - missed.index;
+  checkpoints.next = missed.index + distance * (1 + Math.floor((applied - missed.index) / distance));
 }
 
 /** Starts the checkpoint at `index`, which must be `next`. */
@@ -110,6 +132,7 @@ export function encodePiece(checkpoints: Checkpoints): void {
     return;
   }
   checkpoints.underWay = undefined;
+  checkpoints.encoded = { index, size: underWay.size };
   checkpoints.next = nextAfter(every, underWay);
   const hash = sink.end(value);
   if (hash !== undefined) addOwnHash(checkpoints, index, hash);
@@ -144,6 +167,7 @@ export function compareWithAgreed(checkpoints: Checkpoints, agreed: Checkpoint |
   if (agreed.index === checkpoints.hashing) return { kind: "nothing new" };
   checkpoints.comparedAt = agreed.index;
   const own = checkpoints.own.find(({ index }) => index === agreed.index);
+  checkpoints.missedAt = own === undefined ? agreed.index : 0;
   const hash = own?.format === agreed.format ? own.hash : agreed.format === 1 ? own?.plainHash : undefined;
   // Hashes of different formats cannot be compared.
   if (own === undefined || hash === undefined) return { kind: "nothing new" };
@@ -152,5 +176,6 @@ export function compareWithAgreed(checkpoints: Checkpoints, agreed: Checkpoint |
     return { kind: "other", index: own.index, isNewest, hashes: { own: hash, agreed: agreed.hash } };
   }
   checkpoints.sameAt = own.index;
+  if (checkpoints.encoded?.index === own.index) checkpoints.shared = checkpoints.encoded;
   return { kind: "same", own, isNewest };
 }

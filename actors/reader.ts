@@ -206,12 +206,13 @@ function entriesFor({ config, io, counters }: State, question: Question, commitI
 
 function changesAbove({ config, io, told }: State, { client, connection, fromIndex }: Question): Body {
   const { self: node, version, rules } = config;
+  // Read first: the answer promises that there is no other change up to this index.
+  const commitIndex = io.commitIndex();
   const { newest: configurationIndex, proofs } = io.configurations(fromIndex);
   told.delete(connection);
   told.set(connection, { client, index: configurationIndex });
   // Most likely, the oldest ones are closed.
   for (const oldest of told.keys()) if (told.size > toldMax) told.delete(oldest);
-  const commitIndex = io.commitIndex();
   const value = { node, fromIndex, proofs, configurationIndex, commitIndex, version, rules };
   return { $case: "configurationResponse", value };
 }

@@ -1,5 +1,5 @@
 /**
- * A client's connections, one to each validator. Each begins with a signed HELLO, so that the validator knows where to send this
+ * The connections of a client or a learner, one to each node. Those of a client begin with a signed HELLO, so that the validator knows where to send this
  * client's answers. They are dialed forever; commands go to open connections only, and to the other validators by a retry.
  */
 
@@ -17,9 +17,11 @@ type LinksConfig = {
   /** For `tls+tcp` URLs. */
   readonly tls?: TlsOptions;
   /** The first frame on each new connection. */
-  readonly hello: (node: NodeId) => Uint8Array;
+  readonly hello?: (node: NodeId) => Uint8Array;
   readonly onOpen: (node: NodeId) => void;
   readonly onClose: (node: NodeId) => void;
+  /** `follow` has skipped an address. */
+  readonly onFlaw?: (reason: string) => void;
   /** The frame owns its memory. */
   readonly onFrame: (node: NodeId, frame: Uint8Array<ArrayBuffer>) => void;
 };
@@ -72,8 +74,9 @@ export function openLinks(config: LinksConfig): Links {
       for (const [node, url] of urls) {
         try {
           if (!links.has(node)) open(node, url);
-        } catch {
+        } catch (error) {
           // The configuration has an address that cannot be used here, such as one without TLS: the others suffice.
+          config.onFlaw?.(error instanceof Error ? error.message : String(error));
         }
       }
     },
@@ -95,7 +98,7 @@ function dialTo(config: LinksConfig, node: NodeId, url: string, isOurs: () => bo
     limits: { handshakeMs: 5000, frameMs: 30_000, frameBytesMax, queueBytesMax, queueFramesMax: 65_536 },
     backoffMs: { min: 50, max: 1000 },
     checkMs: 2000,
-    greeting: config.hello(node),
+    ...(config.hello === undefined ? {} : { greeting: config.hello(node) }),
     onOpen: () => isOurs() && config.onOpen(node),
     onClose: () => isOurs() && config.onClose(node),
     onFrame: (frame) => isOurs() && config.onFrame(node, frame),

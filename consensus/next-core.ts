@@ -7,21 +7,11 @@ import { sameBytes } from "../wire/types.ts";
 import { removeApplied } from "./backlog.ts";
 import { answerHeld, onSyncRequest } from "./catch-up/serve.ts";
 import { onLearned } from "./catch-up/sync.ts";
-import { isActive, mayCommand } from "./change.ts";
+import { mayCommand } from "./change.ts";
 import { addCommands, dropWaiting } from "./command-pool.ts";
 import type { Effect, Event } from "./protocol.ts";
 import { relayToAny } from "./relay.ts";
 import { createState, type State } from "./state.ts";
-
-/** After so many requests without a useful answer, a validator also asks as a learner: its peers may all have been replaced. */
-const failuresMin = 3;
-
-/** Whether this node follows the log as a learner. A validator that began to do so goes on until there is a leader to follow. */
-export function needsLearner(state: State, isLearning: boolean): boolean {
-  const { role, sync } = state;
-  const hasLeader = role.kind === "leader" || (role.kind === "follower" && role.leader !== undefined);
-  return !isActive(state) || sync.fetchFailures >= failuresMin || (isLearning && !hasLeader);
-}
 
 /**
  * Handles an event in a core that is closed, or of a node that is no validator. Commands wait for the next core; a node that

@@ -1,5 +1,5 @@
 /** Turns a stored chunk back into log entries, for a replica that starts again. */
-import { entriesOf } from "../cluster/learner/read-answer.ts";
+import { entriesOf } from "../consensus/catch-up/read-answer.ts";
 import { sha256 } from "../pools/sha256.ts";
 import { chained } from "../wire/chain.ts";
 import type { CommandReader } from "../wire/command-reader.ts";
@@ -19,7 +19,7 @@ export function segmentOf(chunk: Chunk, reader: CommandReader): Segment | undefi
     ends[row] = at;
   }
   const carried = { count: commands.length, starts, ends, terms: Float64Array.from(terms) };
-  const entries = entriesOf(Buffer.concat(commands), carried, reader);
+  const entries = entriesOf(sha256, Buffer.concat(commands), carried, reader);
   const segment = entries && chained(sha256, prevHash, first, entries);
   return segment && sameBytes(digestAt(segment.hashes, commands.length - 1), hash) ? segment : undefined;
 }

@@ -30,9 +30,6 @@ export const statusTimeoutMs = 1_000;
 /** Longer answers are no status of a node. */
 export const statusBytesMax: number = 1024 * 1024;
 
-/** How long a new gateway waits for nodes that may have the log's first entry, and until it asks again if it gets neither that nor a state. */
-export const firstAnswerMs = 3_000;
-export const firstStateMs = 10_000;
 /** How long a node may take to show changes of the configuration, and how long its answers are given to other callers too. */
 export const changesMs = 3_000;
 export const changesMaxAgeMs = 1_000;
@@ -63,10 +60,8 @@ export const outcomeBytesMax = 4096;
 export const entriesWaitingMax = 4096;
 /** The replica applies entries for at most this long before other work has its turn. */
 export const applyMs = 5;
-/** As on nodes, unless their configuration says otherwise: then the gateway keeps no checkpoint, and its starts take longer. */
+/** The default of nodes. If they use another interval, the gateway takes it from their checkpoints. */
 export const checkpointEntries = 65_536;
-/** A replica answers questions if it is at most this many entries behind. */
-export const entriesBehindMax = 1024;
 
 /** Entries in one answer of /v1/entries. */
 export const entriesPerPageMax = 1_000;

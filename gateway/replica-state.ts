@@ -2,21 +2,21 @@
  * The state machine of the gateway's replica: the applier that nodes run, with its checkpoints, but without clients. It also returns the
  * outcome of each entry, which the log does not hold.
  */
+
 import { join } from "node:path";
-import { type Mail, receive, type State, start } from "../actors/applier.ts";
-import { createResultsMemory } from "../actors/results-memory.ts";
-import { decodeSnapshot, snapshotFormat } from "../actors/snapshot.ts";
-import { createNodeStateMachine } from "../cluster/node/node-state-machine.ts";
+import { type Mail, receive } from "../actors/applier.ts";
+import { alignCheckpoints } from "../actors/checkpoints.ts";
 import { createCheckpointFiles, forgetCheckpoint } from "../cluster/replica/checkpoint-files.ts";
+import type { Trust } from "../cluster/replica/known-log.ts";
+import { type ApplierOptions, type OpenApplier, openApplier, startEmpty } from "../cluster/replica/open-applier.ts";
 import { createHashRequests } from "../cluster/replica/state-hashes.ts";
-import { readCheckpoint } from "../ledger/checkpoint-file.ts";
 import { createScratchFile } from "../ledger/scratch-file.ts";
-import { sha256 } from "../pools/sha256.ts";
 import type { StateMachine } from "../state-machine/state-machine.ts";
 import { lastOf, type Segment } from "../wire/entries.ts";
-import { clusterIdOf, originIndexOf } from "../wire/genesis.ts";
-import type { Configuration, Digest, Genesis, LogIndex } from "../wire/types.ts";
+import type { Genesis, LogIndex, SnapshotManifest } from "../wire/types.ts";
 import { checkpointEntries } from "./limits.ts";
+import { logOfResults } from "./replica-log.ts";
+import type { Results } from "./results.ts";
 
 export type ReplicaState = {
   readonly genesis: Genesis;
@@ -31,44 +31,29 @@ export type ReplicaState = {
   readonly idle: () => void;
   /** Hash of the state in hex, as `juno status` shows it for nodes. */
   readonly stateHash: () => Promise<{ readonly index: LogIndex; readonly hash: string }>;
+  /** The index of the last agreed checkpoint if this replica made none there; otherwise 0. */
+  readonly missedCheckpoint: () => LogIndex;
+  /** Makes the next checkpoints where validators do, given one that was missed. */
+  readonly alignWith: (missed: SnapshotManifest) => void;
   readonly close: () => void;
 };
 
 /** The replica or the validators computed something wrong: nothing that it has stored can be trusted. */
 export class Diverged extends Error {}
 
-type Options = {
-  readonly genesis: Genesis;
+type Options = Trust & {
+  readonly results: Results;
   readonly folder: string;
   readonly warn: (text: string) => void;
   /** Called with what `apply` would throw, if it turns out later. */
   readonly onFailure: (error: unknown) => void;
-  /** The last entry that is missing at the log's beginning; 0 if none is. */
-  readonly missing: LogIndex;
-  /** The log's chain hash at an index; undefined if it is not known. A checkpoint of another log is not used. */
-  readonly hashAt: (index: LogIndex) => Digest | undefined;
-  /** The configuration that decides about the entry after this one. */
-  readonly configurationAfter: (index: LogIndex) => Configuration;
 };
 
 /** Continues from the last checkpoint that validators agreed on, if there is one. */
 export function openReplicaState(options: Options): ReplicaState {
-  const { genesis, folder, warn, onFailure, missing, hashAt, configurationAfter } = options;
+  const { genesis, folder, warn, onFailure } = options;
   const file = join(folder, "checkpoint");
   const spill = createScratchFile(join(folder, "outcomes"));
-  const read = readCheckpoint(file, snapshotFormat, (state) => decodeSnapshot(state, createResultsMemory(spill)));
-  if (!read.ok) warn(`${read.reason}; the log is replayed from its beginning`);
-  const kept = read.ok ? read.value : undefined;
-  const isOfThisLog = kept !== undefined && Buffer.compare(hashAt(kept.index) ?? new Uint8Array(0), kept.logHash) === 0;
-  const from = isOfThisLog ? kept : undefined;
-  if (from === undefined && missing > 0) throw new Error(`${file} is damaged: delete it, and start the gateway again`);
-  if (from === undefined && originIndexOf(genesis) > 0) {
-    throw new Error(
-      `${file} is missing or damaged; copy a node's data/checkpoint there, since this cluster continues another one`,
-    );
-  }
-  const configuration = configurationAfter(from?.index ?? (0 as LogIndex));
-  const machine = createNodeStateMachine(clusterIdOf(sha256, genesis), configuration, from?.machine);
   let outcomes = new Map<LogIndex, Uint8Array>();
   let timer: NodeJS.Timeout | undefined;
   const receiveLater = (mail: Mail): void => {
@@ -85,32 +70,30 @@ export function openReplicaState(options: Options): ReplicaState {
     warn,
   );
   const hashes = createHashRequests((at) => receiveLater({ kind: "hashState", at }));
-  const state: State = start(
-    { checkpointEvery: checkpointEntries, ...(isOfThisLog ? { restored: kept } : {}) },
-    {
-      machine: {
-        ...machine,
-        apply: (payload, client, index) => {
-          const outcome = machine.apply(payload, client, index);
-          outcomes.set(index, outcome.slice());
-          return outcome;
-        },
-      },
-      spill,
-      checkpoint: files.begin,
-      hashState: hashes.begin,
-      agreed: (index) => files.keep(index),
-      diverged: (index) => {
-        forgetCheckpoint(file);
-        throw new Diverged(`the gateway's state at index ${index} differs from the one that validators agree on`);
-      },
-      now: () => performance.now(),
-      later: (ms) => {
-        clearTimeout(timer);
-        timer = setTimeout(receiveLater, ms, { kind: "later" });
+  const ioOf: ApplierOptions["ioOf"] = (machine) => ({
+    machine: {
+      ...machine,
+      apply: (payload, client, index) => {
+        const outcome = machine.apply(payload, client, index);
+        outcomes.set(index, outcome.slice());
+        return outcome;
       },
     },
-  );
+    checkpoint: files.begin,
+    hashState: hashes.begin,
+    agreed: files.keep,
+    diverged: (index) => {
+      forgetCheckpoint(file);
+      throw new Diverged(`the gateway's state at index ${index} differs from the one that validators agree on`);
+    },
+    now: () => performance.now(),
+    later: (ms) => {
+      clearTimeout(timer);
+      timer = setTimeout(receiveLater, ms, { kind: "later" });
+    },
+  });
+  const config = { checkpointEvery: checkpointEntries };
+  const { state, machine } = openWithResults(options, { folders: [{ path: folder }], config, spill, ioOf, warn });
   return {
     genesis,
     machine,
@@ -124,9 +107,26 @@ export function openReplicaState(options: Options): ReplicaState {
     },
     idle: () => void receive(state, { kind: "drained" }),
     stateHash: () => hashes.ask(state.appliedIndex, state.appliedIndex),
+    missedCheckpoint: () => state.checkpoints.missedAt as LogIndex,
+    alignWith: ({ index, length: size }) => alignCheckpoints(state.checkpoints, { index, size }, state.appliedIndex),
     close: () => {
       clearTimeout(timer);
       spill.close();
     },
   };
+}
+
+/** Lets the stored entries continue from the state. In a recovered cluster, the state is empty until a snapshot has come. */
+function openWithResults({ results, ...trust }: Options, parts: Omit<ApplierOptions, "log">): OpenApplier {
+  const log = logOfResults(results, trust);
+  const applier = openApplier({ ...parts, log });
+  if (applier === undefined) {
+    // Without the state before them, the entries are of no use.
+    results.begin(undefined);
+    return startEmpty({ ...parts, log });
+  }
+  const { from } = applier;
+  if (from !== undefined && from.point.index > log.last)
+    results.begin({ ...from.point, configurations: from.configurations.slice(1) });
+  return applier;
 }

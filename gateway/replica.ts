@@ -1,26 +1,18 @@
-/**
- * The gateway's own copy of the ledger: follows the committed log, applies it, and stores each entry's outcome.
- *
- * In    entries from the learner, which has checked them; at the start those in results.sqlite
- * Out   results and the state, for reads
- * Owns  results.sqlite, the checkpoint
- * Rule  entries are applied for a few milliseconds at a time, so that HTTP requests do not wait
- */
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { because } from "../cluster/files/because.ts";
-import { type FollowOptions, followLog, type LogFollower } from "../cluster/learner/follow-log.ts";
+import type { HostOptions } from "../cluster/replica/catch-up-host.ts";
+import { followLog, type LogFollower } from "../cluster/replica/follow-log.ts";
+import type { Install, Need, StageName } from "../consensus/catch-up/protocol.ts";
 import { sha256 } from "../pools/sha256.ts";
 import { type CommandReader, createCommandReader } from "../wire/command-reader.ts";
-import { configurationOf, type InForce, inForceAtFirst } from "../wire/configuration.ts";
+import { type InForce, inForceAtFirst } from "../wire/configuration.ts";
 import { commandAt, digestAt, lastOf, type Segment, sliceSegment } from "../wire/entries.ts";
-import { clusterIdOf } from "../wire/genesis.ts";
-import type { Certificate, Configuration, Digest, LogIndex, Term } from "../wire/types.ts";
+import { clusterIdOf, originIndexOf } from "../wire/genesis.ts";
+import type { Certificate, Digest, LogIndex, Term } from "../wire/types.ts";
 import { type Chunk, lastIndexOf } from "./chunk.ts";
 import { segmentOf } from "./chunk-segment.ts";
 import { cutOutcome } from "./cut-outcome.ts";
-import { firstState } from "./first-state.ts";
-import { aliveMs, applyMs, chunkEntriesMax, entriesBehindMax, entriesWaitingMax } from "./limits.ts";
+import { aliveMs, applyMs, chunkEntriesMax, entriesWaitingMax } from "./limits.ts";
 import { Diverged, openReplicaState, type ReplicaState } from "./replica-state.ts";
 import { openResults, type Results } from "./results.ts";
 
@@ -30,7 +22,7 @@ export type Replica = {
   readonly progress: () => Progress;
   /** The newest configuration that is proven. */
   readonly newest: () => InForce;
-  /** Resolves if the log's first entries are gone and a later state is in the folder: the next start goes on from it. */
+  /** Resolves if the next entries are gone and a later state is in the folder: the next start goes on from it. */
   readonly hasState: Promise<void>;
   /** Calls `listener` after new entries, and from time to time without any. Returns a function that ends the calls. */
   readonly onNews: (listener: () => void) => () => void;
@@ -43,14 +35,14 @@ export type Progress = {
   readonly committed: LogIndex | undefined;
   /** False during the first replay: the state is old then. */
   readonly isReady: boolean;
+  /** True until then, and whenever it has lacked a committed entry for seconds. */
+  readonly isBehind: boolean;
+  readonly stage: StageName;
   /** The reason if the replica has stopped until the next start. */
   readonly failure: string | undefined;
 };
 
-type Options = Omit<FollowOptions, "from" | "inForce" | "onCommitted" | "onConfigured" | "onLie" | "onConflict"> & {
-  readonly folder: string;
-  readonly warn: (text: string) => void;
-};
+type Options = Omit<HostOptions, "onTransferEnded">;
 
 /** Entries that wait to be applied. */
 type Work = {
@@ -69,8 +61,12 @@ type Own = Omit<Replica, "close" | "progress" | "newest" | "hasState" | "onNews"
   waiting: Work[];
   /** Applied entries that are not stored yet. */
   gathered: Chunk | undefined;
+  readonly installed: PromiseWithResolvers<void>;
+  /** The first commit index that was known: from there on, the state is recent enough for reads. */
+  readyAt: number | undefined;
+  /** The last missed checkpoint for which a transfer has ended. */
+  fetchedUpTo: number;
   isWorking: boolean;
-  isReady: boolean;
   isClosed: boolean;
   failure: string | undefined;
 };
@@ -80,47 +76,27 @@ const entriesPerLook = 16;
 
 /** Throws one line that says what to correct if a file or an address cannot be used. */
 export function openReplica(options: Options): Replica {
-  const { genesis, folder, warn } = options;
+  const { genesis, folder, onNote } = options;
   const cluster = clusterIdOf(sha256, genesis);
   const results = openResults(join(folder, "results.sqlite"), cluster);
-  // Without that state, the entries after it are of no use.
-  if (results.beginning() !== undefined && !existsSync(join(folder, "checkpoint"))) results.begin(undefined);
-  const reader = createCommandReader(cluster);
-  const hashAt = (index: LogIndex): Digest | undefined => {
-    // A recovered cluster begins with a state of the one before.
-    if (index === genesis.origin?.index) return genesis.origin.hash as Digest;
-    const beginning = results.beginning();
-    if (index === beginning?.index) return beginning.hash;
-    const chunk = results.chunkAt(index);
-    const segment = chunk && segmentOf(chunk, reader);
-    return segment && digestAt(segment.hashes, index - segment.first);
-  };
-  const configurationAfter = (index: LogIndex): Configuration =>
-    results.configurationAfter(index)?.configuration ?? configurationOf(genesis);
+  const warn = (text: string): void => onNote("warn", text);
   const own: Own = {
     options,
-    reader,
+    reader: createCommandReader(cluster),
     results,
-    state: openReplicaState({
-      genesis,
-      folder,
-      warn,
-      onFailure: (error) => fail(own, error),
-      missing: results.beginning()?.index ?? (0 as LogIndex),
-      hashAt,
-      configurationAfter,
-    }),
+    state: openReplicaState({ ...options, results, warn, onFailure: (error) => fail(own, error) }),
     listeners: new Set(),
     follower: undefined,
     waiting: [],
     gathered: undefined,
     isWorking: false,
-    isReady: false,
+    installed: Promise.withResolvers(),
+    readyAt: undefined,
+    fetchedUpTo: 0,
     isClosed: false,
     failure: undefined,
   };
   const alive = setInterval(ring, aliveMs / 4, own);
-  const stopping = new AbortController();
   wake(own);
   return {
     results,
@@ -128,14 +104,13 @@ export function openReplica(options: Options): Replica {
     progress: () => progressOf(own),
     newest: () =>
       own.follower?.newest() ?? results.configurationAfter(results.last) ?? inForceAtFirst(genesis, cluster),
-    hasState: results.last === 0 ? firstState(options, results, stopping.signal) : new Promise(() => undefined),
+    hasState: own.installed.promise,
     onNews: (listener) => {
       own.listeners.add(listener);
       return () => own.listeners.delete(listener);
     },
     close: async () => {
       own.isClosed = true;
-      stopping.abort();
       clearInterval(alive);
       ring(own);
       await own.follower?.close();
@@ -147,9 +122,18 @@ export function openReplica(options: Options): Replica {
 
 function progressOf(own: Own): Progress {
   const applied = own.state.appliedIndex();
-  const committed = own.follower?.commitIndex();
-  own.isReady ||= committed !== undefined && applied + entriesBehindMax >= committed;
-  return { applied, committed, isReady: own.isReady && own.failure === undefined, failure: own.failure };
+  const { failure } = own;
+  const { knownIndex, isBehind = true, stage = "learning" } = own.follower?.standing() ?? {};
+  own.readyAt ??= knownIndex;
+  const isReady = own.readyAt !== undefined && applied >= own.readyAt && failure === undefined;
+  return {
+    applied,
+    committed: knownIndex as LogIndex | undefined,
+    isReady,
+    isBehind: isBehind || !isReady,
+    stage,
+    failure,
+  };
 }
 
 function ring({ listeners }: Own): void {
@@ -175,7 +159,7 @@ function work(own: Own): void {
     fail(own, error);
     return;
   }
-  own.follower?.setRoom(own.waiting.reduce((sum, { segment }) => sum + segment.entries.count, 0) < entriesWaitingMax);
+  own.follower?.setRoom(hasRoom(own));
   if (own.waiting.length > 0 || own.follower === undefined) wake(own);
 }
 
@@ -184,8 +168,8 @@ function fail(own: Own, error: unknown): void {
   own.failure = because(error);
   own.waiting = [];
   void own.follower?.close();
-  if (error instanceof Diverged) own.results.removeAfter(0 as LogIndex);
-  own.options.warn(`the ledger cannot be read here: ${own.failure}. Start the gateway again`);
+  if (error instanceof Diverged) own.results.begin(undefined);
+  own.options.onNote("warn", `the ledger cannot be read here: ${own.failure}. Start the gateway again`);
   ring(own);
 }
 
@@ -215,7 +199,10 @@ function nextStored(own: Own): Work | undefined {
   if (chunk === undefined) return undefined;
   const segment = segmentOf(chunk, own.reader);
   if (segment === undefined) {
-    own.options.warn(`results.sqlite is damaged at index ${chunk.first}; the rest is read from the nodes again`);
+    own.options.onNote(
+      "warn",
+      `results.sqlite is damaged at index ${chunk.first}; the rest is read from the nodes again`,
+    );
     own.results.removeAfter((chunk.first - 1) as LogIndex);
     return undefined;
   }
@@ -225,13 +212,20 @@ function nextStored(own: Own): Work | undefined {
 function follow(own: Own): LogFollower {
   const { options, results } = own;
   const chunk = results.chunkAt(results.last);
-  const from = chunk === undefined ? results.beginning() : { index: lastIndexOf(chunk), hash: chunk.hash };
-  const inForce = results.configurationAfter(results.last);
+  const first = inForceAtFirst(options.genesis, clusterIdOf(sha256, options.genesis));
+  const committed =
+    chunk === undefined ? (results.beginning() ?? first.origin) : { index: lastIndexOf(chunk), hash: chunk.hash };
+  const inForce = results.configurationAfter(results.last) ?? first;
   return followLog({
     ...options,
-    ...(inForce === undefined ? {} : { inForce }),
+    position: () => ({
+      committed,
+      inForce,
+      appliedIndex: own.state.appliedIndex(),
+      hasRoom: hasRoom(own),
+      need: needOf(own),
+    }),
     onConfigured: results.addConfiguration,
-    ...(from === undefined ? {} : { from }),
     onCommitted: (segments, certificate) => {
       for (const segment of segments) {
         own.waiting.push({
@@ -242,9 +236,32 @@ function follow(own: Own): LogFollower {
       }
       wake(own);
     },
-    onLie: (node, reason) => options.warn(`validator ${node} sent ${reason}`),
+    onTransferEnded: (installed) => onTransferEnded(own, installed),
     onConflict: (reason) => fail(own, new Diverged(reason)),
   });
+}
+
+/** A recovered cluster begins with a state of the one before. */
+function lacksState({ state }: Own): boolean {
+  return state.appliedIndex() < originIndexOf(state.genesis);
+}
+
+function hasRoom(own: Own): boolean {
+  const waiting = own.waiting.reduce((sum, { segment }) => sum + segment.entries.count, 0);
+  return waiting < entriesWaitingMax && !lacksState(own);
+}
+
+function needOf(own: Own): Need | undefined {
+  if (lacksState(own)) return { why: "lost", index: originIndexOf(own.state.genesis) };
+  const index = own.state.missedCheckpoint();
+  // Nodes keep only their last snapshots.
+  return !progressOf(own).isBehind && index > own.fetchedUpTo ? { why: "missed", index } : undefined;
+}
+
+function onTransferEnded(own: Own, installed: Install | undefined): void {
+  own.fetchedUpTo = installed?.manifest.index ?? own.state.missedCheckpoint();
+  if (installed?.why === "missed") own.state.alignWith(installed.manifest);
+  else if (installed !== undefined) own.installed.resolve();
 }
 
 /** Adds applied entries to those that are stored next. */

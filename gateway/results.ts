@@ -17,8 +17,16 @@ import { encodeCertificate } from "../wire/certificate.ts";
 import { decodeConfiguration, encodeConfiguration, type InForce } from "../wire/configuration.ts";
 import type { Digest, LogIndex, Term } from "../wire/types.ts";
 import { type Chunk, lastIndexOf, packBody, unpackBody } from "./chunk.ts";
-import type { Beginning } from "./first-state.ts";
 import { chunkEntriesMax, chunksCachedMax } from "./limits.ts";
+
+/** Where a copy of the log begins that lacks the first entries. */
+type Beginning = {
+  /** The last entry that is missing, and the chain hash there. */
+  readonly index: LogIndex;
+  readonly hash: Digest;
+  /** All configurations up to there but that of the genesis. */
+  readonly configurations: readonly InForce[];
+};
 
 export type Results = {
   /** The first and the last entry; 0 if there is none. Without entries after the beginning, `first` is above `last`. */

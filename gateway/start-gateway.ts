@@ -8,6 +8,7 @@
  *     console.log(gateway.value.url);
  *     await gateway.value.stop();
  */
+
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { JunoClient } from "../client/client.ts";
@@ -40,6 +41,7 @@ import { statusReader } from "./node-status.ts";
 import { oldRoutes } from "./old-routes.ts";
 import { openapiRoute } from "./openapi.ts";
 import { probeRoutes } from "./probe-routes.ts";
+import { logCheck, progressGauges } from "./progress.ts";
 import { publishedSources } from "./published-sources.ts";
 import { type Files, readFiles } from "./read-files.ts";
 import type { Replica } from "./replica.ts";
@@ -81,12 +83,14 @@ export async function startGateway(
     await old.stop();
     const next = await startOnce({ ...config, gateway: { ...config.gateway, listen: url } }, surroundings);
     if (!next.ok) surroundings.onNote("warn", `the gateway has stopped: ${next.reason}`);
+    else void next.value.hasState.then(onState);
     return next.ok ? next.value : old;
   };
-  void started.value.hasState.then(() => {
+  const onState = (): void => {
     surroundings.onNote("info", "starting again with the state of the nodes, which no longer have the whole log");
     current = current.then(startAgain);
-  });
+  };
+  void started.value.hasState.then(onState);
   const stop = async (): Promise<void> => {
     isStopping = true;
     await (await current).stop();
@@ -109,7 +113,7 @@ async function startOnce(
   const client = await openClientOf(config.gateway.client, env);
   if (!client.ok) return { ...client, configuration: true };
   opened.use(client.value.client);
-  const replica = await startReplica(files.value.client, config.gateway.data, (text) => onNote("warn", text));
+  const replica = await startReplica(files.value.client, config.gateway.data, onNote);
   if (!replica.ok) return { ...replica, configuration: false };
   opened.defer(replica.value.close);
   const guests = createGuests(await guestsConfig(files.value, replica.value.newest));
@@ -225,13 +229,10 @@ function routesOf({ config: { gateway }, files, keyed, guests, replica, metrics,
     ...replicaRoutes(replica),
     ...consoleRoutes(),
     ...probeRoutes({
-      checks: () => [connectionCheck(client, validators())],
+      checks: () => [connectionCheck(client, validators()), logCheck(replica.progress())],
       metrics: () =>
         metricsText(metrics, facts, {
-          juno_gateway_applied_index: {
-            help: "The last log entry that this gateway has applied.",
-            samples: [[{}, replica.progress().applied]],
-          },
+          ...progressGauges(replica.progress()),
           juno_http_streams: { help: "Answers without end that are under way.", samples: [[{}, streams()]] },
         }),
     }),

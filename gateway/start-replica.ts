@@ -7,8 +7,8 @@ import { loadEngine } from "../pools/engine.ts";
 import { sha256 } from "../pools/sha256.ts";
 import { createCommandReader } from "../wire/command-reader.ts";
 import { clusterIdOf } from "../wire/genesis.ts";
-import type { Checked, ClientId, LogIndex, NodeId } from "../wire/types.ts";
-import { type Changes, openChanges } from "./changes-routes.ts";
+import type { Checked, ClientId, NodeId } from "../wire/types.ts";
+import { type Changes, openChanges } from "./changes.ts";
 import { createEntryWriter } from "./entry-text.ts";
 import { logRoutes } from "./log-routes.ts";
 import { openReplica, type Replica } from "./replica.ts";
@@ -21,7 +21,7 @@ export type StartedReplica = Replica & { readonly changes: Changes };
 export async function startReplica(
   config: ClientConfig,
   folder: string,
-  warn: (text: string) => void,
+  onNote: (level: "info" | "warn", text: string) => void,
 ): Promise<Checked<StartedReplica>> {
   const identity = readClientIdentity(config);
   if (!identity.ok) return identity;
@@ -38,9 +38,8 @@ export async function startReplica(
       urls: new Map(config.nodes.map(({ id, url }) => [id as NodeId, url])),
       ...(tls === undefined ? {} : { tls: tls.value }),
     };
-    const replica = openReplica({ ...asker, folder, warn });
-    const before = (index: LogIndex) => replica.results.configurationAfter((index - 1) as LogIndex);
-    const changes = openChanges(asker, { newest: replica.newest, before });
+    const replica = openReplica({ ...asker, folder, onNote });
+    const changes = openChanges(asker, replica.newest);
     const close = async (): Promise<void> => void (await Promise.all([changes.close(), replica.close()]));
     return { ok: true, value: { ...replica, changes, close } };
   } catch (error) {

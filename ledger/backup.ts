@@ -2,11 +2,15 @@
  * Backups: one file with a node's committed entries, the last agreed state and the genesis. It has no vote, lock or key, so
  * it can found a new member, but not replace an old one.
  */
-import { closeSync, existsSync, openSync, rmSync } from "node:fs";
-import type { Digest } from "../wire/types.ts";
-import { attachBytes, attachFile } from "./attachments.ts";
-import { checkpointIndexIn } from "./checkpoint-file.ts";
+
+import { closeSync, existsSync, openSync, readFileSync, rmSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { Digest, LogIndex } from "../wire/types.ts";
+import { attachBytes, attachFile, writeAttached } from "./attachments.ts";
+import { checkpointIndexIn, headBytes, readCheckpointIndex } from "./checkpoint-file.ts";
 import { type Copy, copyLog, type Range } from "./copy-log.ts";
+import { readSnapshotPart, snapshotFile } from "./snapshot-files.ts";
+import { proofsName, readProofs } from "./snapshot-proofs.ts";
 import type { Database } from "./sqlite.ts";
 
 export type BackupOptions = {
@@ -46,6 +50,11 @@ function tryBackUp({ store, checkpoint, genesis, cluster, target, onProgress }: 
     const index = state === undefined ? 0 : checkpointIndexIn(state);
     if (state === undefined || index < first - 1 || index > last) return;
     attachFile(copy, "checkpoint", state);
+    // The log may end before the reports that certify the state.
+    const folder = dirname(checkpoint);
+    const head = readSnapshotPart(folder, index as LogIndex, 0).content;
+    if (head.length > 0) attachBytes(copy, "head", head);
+    if (readProofs(folder, index) !== undefined) attachBytes(copy, "proofs", readFileSync(join(folder, proofsName)));
     stateIndex = index;
   };
   try {
@@ -55,4 +64,22 @@ function tryBackUp({ store, checkpoint, genesis, cluster, target, onProgress }: 
   } finally {
     if (state !== undefined) closeSync(state);
   }
+}
+
+/** Writes a backup's checkpoint and its proofs into a folder, unchecked; returns the files. */
+export function unpackState(backup: Database, folder: string): readonly string[] {
+  const checkpoint = join(folder, "checkpoint");
+  if (!writeAttached(backup, "checkpoint", checkpoint)) return [];
+  const hasIndex = statSync(checkpoint).size >= headBytes + 8;
+  if (!hasIndex) return [checkpoint];
+  const proofs = {
+    head: `${snapshotFile(folder, readCheckpointIndex(checkpoint))}.head`,
+    proofs: join(folder, proofsName),
+  };
+  const written = [checkpoint];
+  for (const [name, file] of Object.entries(proofs)) {
+    rmSync(file, { force: true });
+    if (writeAttached(backup, name, file)) written.push(file);
+  }
+  return written;
 }

@@ -40,8 +40,11 @@ export type CheckpointWriter = {
    * the system's error.
    */
   readonly end: (start: Uint8Array) => Promise<Content>;
-  /** After `end`: syncs the file and replaces the previous checkpoint with it. Rejects with the system's error. */
-  readonly keep: () => Promise<void>;
+  /**
+   * After `end`: syncs the file, calls `before` with its temporary name, and replaces the previous checkpoint with it. Rejects
+   * with the system's error.
+   */
+  readonly keep: (before?: (file: string) => Promise<void>) => Promise<void>;
   /** After `end`: deletes the file. */
   readonly discard: () => Promise<void>;
 };
@@ -94,10 +97,11 @@ export function createCheckpointWriter(path: string, format: number, index: numb
       await writeAll(file, headOf(format, content.hash), 0);
       return content;
     },
-    keep: async () => {
+    keep: async (before) => {
       const file = await last;
       await file.sync();
       await file.close();
+      await before?.(name);
       await rename(name, path);
       await syncFolderOf(path);
     },
@@ -174,10 +178,15 @@ export function removeUnfinished(path: string): void {
 export type Source = { readonly length: number; readonly read: (at: number, length: number) => Uint8Array };
 
 /**
- * Calls `restore` with the checkpointed state after checking it; the state can be read only during that call. The value
+ * Calls `restore` with the checkpointed state if its checksum is right; cluster/replica/open-state.ts decides whether
+ * it is the true one. The state can be read only during that call. The value
  * is undefined if there is no file, and the reason says what is damaged or which format the file has.
  */
-export function readCheckpoint<T>(path: string, format: number, restore: (state: Source) => T): Checked<T | undefined> {
+export function readCheckpoint<T>(
+  path: string,
+  format: number,
+  restore: (state: Source, content: Content) => T,
+): Checked<T | undefined> {
   let file: number;
   try {
     file = openSync(path, "r");
@@ -186,10 +195,9 @@ export function readCheckpoint<T>(path: string, format: number, restore: (state:
     return { ok: false, reason: error instanceof Error ? error.message : String(error) };
   }
   try {
-    const flaw = flawOf(file, format);
-    return flaw === undefined
-      ? { ok: true, value: restore(sourceOf(file, headBytes)) }
-      : { ok: false, reason: `${path} ${flaw}` };
+    const content = contentOf(file, format);
+    if (typeof content === "string") return { ok: false, reason: `${path} ${content}` };
+    return { ok: true, value: restore(sourceOf(file, headBytes), content) };
   } finally {
     closeSync(file);
   }
@@ -210,17 +218,23 @@ export function checkpointIndexIn(file: number): number {
   return Number(Buffer.from(sourceOf(file, headBytes).read(0, 8)).readBigUInt64BE());
 }
 
-function flawOf(file: number, format: number): string | undefined {
+/** Returns the flaw if the file is damaged. */
+function contentOf(file: number, format: number): Content | string {
   const source = sourceOf(file, 0);
   if (source.length < headBytes) return "is cut short";
   const head = source.read(0, headBytes);
   const found = new DataView(head.buffer, head.byteOffset).getUint32(0);
   if (found !== format) return `has format ${found}, and this program writes ${format}`;
-  const hash = createHash("sha256");
-  for (let at = headBytes; at < source.length; at += blockBytes) {
-    hash.update(source.read(at, Math.min(blockBytes, source.length - at)));
+  const length = source.length - headBytes;
+  const whole = createHash("sha256");
+  const chunkHashes = new Uint8Array(32 * Math.ceil(length / chunkBytesMax));
+  for (let at = 0; at < length; at += chunkBytesMax) {
+    const chunk = source.read(headBytes + at, Math.min(chunkBytesMax, length - at));
+    whole.update(chunk);
+    chunkHashes.set(createHash("sha256").update(chunk).digest(), (32 * at) / chunkBytesMax);
   }
-  return sameBytes(hash.digest(), head.subarray(4, headBytes)) ? undefined : "is damaged";
+  const hash = new Uint8Array(whole.digest());
+  return sameBytes(hash, head.subarray(4, headBytes)) ? { length, hash, chunkHashes } : "is damaged";
 }
 
 /** The part of the file after `start`. Small reads are served from a cached block, since they are mostly sequential. */

@@ -51,7 +51,9 @@ export function openLogReader(file: string, cluster: Digest): LogReader {
     lastUpTo: db.prepare(`${certificates} BETWEEN ? AND ? ORDER BY commit_index DESC LIMIT 1`),
     firstFrom: db.prepare(`${certificates} >= ? ORDER BY commit_index LIMIT 1`),
   };
-  const commitIndex = (): LogIndex => (integerOf(statements.newest.get()?.newest) ?? 0) as LogIndex;
+  // After a snapshot transfer, the store has no certificate yet.
+  const commitIndex = (): LogIndex =>
+    (integerOf(statements.newest.get()?.newest) ?? readBase(db, cluster)?.index ?? 0) as LogIndex;
   return {
     commitIndex,
     read: (from, entriesMax, bytesMax) =>

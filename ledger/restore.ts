@@ -1,11 +1,13 @@
 /** Makes a new node's data folder from a backup. The node begins without a vote, so its key must never have signed. */
+
 import { constants, copyFileSync, existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { sha256 } from "../pools/sha256.ts";
 import type { InForce } from "../wire/configuration.ts";
 import { clusterIdOf, decodeGenesis } from "../wire/genesis.ts";
 import type { Checked, Genesis, NodeId, VerifySignature } from "../wire/types.ts";
-import { attachedBytes, writeAttached } from "./attachments.ts";
+import { attachedBytes } from "./attachments.ts";
+import { unpackState } from "./backup.ts";
 import { readConfigurations } from "./configuration-rows.ts";
 import { syncFile } from "./copy-log.ts";
 import { kindOf, makeStore, ownerOf } from "./schema.ts";
@@ -60,7 +62,7 @@ export function restoreBackup({ file: backup, owner }: Backup, dataFolder: strin
   rmSync(part, { force: true });
   try {
     copyFileSync(backup, part, constants.COPYFILE_FICLONE);
-    if (become(part, owner, node, checkpoint)) syncFile(checkpoint);
+    for (const file of become(part, owner, node, dataFolder)) syncFile(file);
     syncFile(part);
     // The store comes last: a folder without one is restored again.
     renameSync(part, store);
@@ -71,17 +73,17 @@ export function restoreBackup({ file: backup, owner }: Backup, dataFolder: strin
   }
 }
 
-/** Turns a copy of a backup into a node's store, and takes the state out of it; false if it has none. */
-function become(file: string, owner: Owner, node: NodeId, checkpoint: string): boolean {
+/** Turns a copy of a backup into a node's store, and takes the state out of it; returns the files of the state. */
+function become(file: string, owner: Owner, node: NodeId, folder: string): readonly string[] {
   const db = openDatabase(file, "build");
   try {
     const state = readState(db, owner);
     if (state === undefined) throw new Error("the backup is damaged");
-    const hasState = writeAttached(db, "checkpoint", checkpoint);
+    const files = unpackState(db, folder);
     db.exec("BEGIN; DROP TABLE attachment");
     makeStore(db, { ...owner, node }, state);
     db.exec("COMMIT");
-    return hasState;
+    return files;
   } finally {
     db.close();
   }

@@ -14,12 +14,11 @@ import { snapshotFile } from "./snapshot-files.ts";
 import { syncFolder } from "./sync-folder.ts";
 
 export type Download = {
-  /** Chunks that are not there yet; they count from 0. */
-  readonly missing: Set<number>;
-  /** Returns false if the content is not that of the chunk. */
-  readonly add: (chunk: number, content: Uint8Array) => Promise<boolean>;
-  /** With all chunks there: makes the file the node's checkpoint. */
-  readonly finish: (checkpoint: string) => Promise<void>;
+  /** Chunks that were not there when it was opened; they count from 0. */
+  readonly missing: ReadonlySet<number>;
+  readonly add: (chunk: number, content: Uint8Array) => Promise<void>;
+  /** With all chunks there: calls `before` with the file's present name, and makes it the node's checkpoint. */
+  readonly finish: (checkpoint: string, before: (file: string) => Promise<void>) => Promise<void>;
   readonly close: () => Promise<void>;
 };
 
@@ -44,21 +43,15 @@ export async function openDownload(folder: string, manifest: SnapshotManifest): 
   return {
     missing,
     add: async (chunk, content) => {
-      if (
-        content.length !== lengthOfChunk(manifest, chunk) ||
-        !sameBytes(sha256(content), hashOfChunk(manifest, chunk))
-      )
-        return false;
       await file.write(content, 0, content.length, headBytes + chunk * chunkBytesMax);
-      missing.delete(chunk);
-      return true;
     },
-    finish: async (checkpoint) => {
+    finish: async (checkpoint, before) => {
       const { hash, chunkHashes } = await hashesOf(file, manifest.length);
       if (!sameBytes(chunkHashes, manifest.chunkHashes)) throw new Error(`${path} is not what was written to it`);
       await file.write(headOf(manifest.format, hash), 0, headBytes, 0);
       await file.truncate(headBytes + manifest.length);
       await file.sync();
+      await before(path);
       await rename(path, checkpoint);
       syncFolder(folder);
     },

@@ -33,19 +33,14 @@ export async function keepSnapshot(checkpoint: string, index: LogIndex, head: Ui
   await rm(file, { force: true });
   // Some file systems have no links.
   await link(checkpoint, file).catch(() => copyFile(checkpoint, file));
-  await writeFile(`${file}.new`, head);
+  await writeFile(`${file}.new`, head, { flush: true });
   await rename(`${file}.new`, `${file}.head`);
   removeOldSnapshots(folder);
 }
 
-/** For a folder from which no other node gets snapshots. */
-export function removeSnapshots(folder: string): void {
-  removeOldSnapshots(folder, 0);
-}
-
 /** Deletes all but the two newest snapshots, and what was left when one was not completed. */
-export function removeOldSnapshots(folder: string, count: number = keptMax): void {
-  const kept = new Set(snapshotsIn(folder).slice(0, count));
+function removeOldSnapshots(folder: string): void {
+  const kept = new Set(snapshotsIn(folder).slice(0, keptMax));
   for (const name of readdirSync(folder)) {
     const index = /^snapshot-(\d+)(\.head|\.new)?$/.exec(name)?.[1];
     if (index !== undefined && !kept.has(Number(index) as LogIndex)) rmSync(join(folder, name), { force: true });

@@ -10,10 +10,11 @@ import { readConfigurations } from "./configuration-rows.ts";
 import { loadDurable } from "./load-durable.ts";
 import { type LogRows, logRows } from "./log-rows.ts";
 import { kindOf, ownerOf } from "./schema.ts";
-import { explain } from "./sqlite.ts";
+import { type Database, explain } from "./sqlite.ts";
 
 export type Survivor = {
   readonly file: string;
+  readonly db: Database;
   readonly node: NodeId;
   /** False for a backup, which does not know what its node has signed. */
   readonly isStore: boolean;
@@ -47,6 +48,7 @@ export function openSurvivor(path: string, genesis: Genesis, verify: VerifySigna
     if (!configurations.ok) return refuse(`${file}: ${configurations.reason}`);
     const value: Survivor = {
       file,
+      db,
       node: owner.value.node,
       isStore: kindOf(db) === undefined,
       durable: durable.value,

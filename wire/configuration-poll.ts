@@ -34,11 +34,11 @@ type Parts = {
   /** Asks a node for the configurations after the one of this index. */
   readonly ask: (node: NodeId, from: LogIndex) => void;
   /** A proven change, with its proof. */
-  readonly onChange: (newest: InForce, proof: ConfigurationProof) => void;
+  readonly onChange?: (newest: InForce, proof: ConfigurationProof) => void;
   /** f+1 validators of this configuration have confirmed it, or of a later one: it may be stored. */
-  readonly onConfirmed: (inForce: InForce) => void;
+  readonly onConfirmed?: (inForce: InForce) => void;
   /** Two changes of one configuration are confirmed: nothing that validators say can be believed. */
-  readonly onConflict: (reason: string) => void;
+  readonly onConflict?: (reason: string) => void;
 };
 
 export type Follower = Parts & {
@@ -52,6 +52,8 @@ export type Follower = Parts & {
   readonly askedAt: Map<NodeId, number>;
   /** Nodes of version 0.1 close the connection that brings a request: when they did. */
   readonly closedAt: Map<NodeId, number>;
+  /** When each node was last asked again although its answer had proved nothing new. */
+  readonly repeatedAt: Map<NodeId, number>;
   /** The node whose answer is due. */
   waitingFor: NodeId | undefined;
   /** No node is asked before this time. */
@@ -80,6 +82,7 @@ export function createFollower(parts: Parts, newest: InForce): Follower {
     connected: new Set(),
     askedAt: new Map(),
     closedAt: new Map(),
+    repeatedAt: new Map(),
     waitingFor: undefined,
     restsUntil: 0,
     refused: new Map(),
@@ -129,10 +132,11 @@ export function receiveConfiguration(follower: Follower, from: NodeId, frame: Ui
   if (!beginsWith(frame, follower.prefix)) return false;
   const { changes } = follower;
   const before = changes.newest;
+  const known = changes.all.size;
   const answer = changes.conflict === undefined ? receiveProofs(changes, from, frame) : undefined;
   if (answer === undefined) return true;
   if (changes.conflict !== undefined) {
-    follower.onConflict(conflictText(changes.conflict));
+    follower.onConflict?.(conflictText(changes.conflict));
     return true;
   }
   adopt(follower, before);
@@ -143,7 +147,8 @@ export function receiveConfiguration(follower: Follower, from: NodeId, frame: Ui
     follower.reports.set(from, report);
     if (follower.waitingFor === from) follower.waitingFor = undefined;
   }
-  if (askAgainFrom !== undefined) askNode(follower, from, now, askAgainFrom);
+  if (askAgainFrom !== undefined && (changes.all.size > known || mayRepeat(follower, from, now)))
+    askNode(follower, from, now, askAgainFrom);
   else if (follower.confirmed !== changes.newest) {
     follower.restsUntil = now;
     askNext(follower, now);
@@ -151,15 +156,22 @@ export function receiveConfiguration(follower: Follower, from: NodeId, frame: Ui
   return true;
 }
 
+/** A node that answers each request with a false proof gets one more request in each pause, not one for each answer. */
+function mayRepeat({ repeatedAt }: Follower, node: NodeId, now: number): boolean {
+  if (now - (repeatedAt.get(node) ?? Number.NEGATIVE_INFINITY) < restMs) return false;
+  repeatedAt.set(node, now);
+  return true;
+}
+
 function adopt(follower: Follower, before: Proven): void {
   const { changes, confirmed } = follower;
   for (const { inForce, proof } of wayTo(changes.newest, before)) {
     follower.newest = inForce;
-    if (proof !== undefined) follower.onChange(inForce, proof);
+    if (proof !== undefined) follower.onChange?.(inForce, proof);
   }
   follower.newest = changes.newest.inForce;
   follower.confirmed = newestConfirmed(changes);
-  for (const { inForce } of wayTo(follower.confirmed, confirmed)) follower.onConfirmed(inForce);
+  for (const { inForce } of wayTo(follower.confirmed, confirmed)) follower.onConfirmed?.(inForce);
 }
 
 function count({ refused }: Follower, reason: string): void {

@@ -96,6 +96,15 @@ export function flawOfSnapshotCertificate(
   return undefined;
 }
 
+/** The number of validators that have signed the payload in one of these commands. */
+export function countSigners(commands: readonly Uint8Array[], checks: CertificateChecks): number {
+  const hasSigned = (validator: CertificateChecks["validators"][number]): boolean =>
+    commands.some(
+      (command) => flawOfSnapshotCertificate([command], { ...checks, validators: [validator] }) === undefined,
+    );
+  return checks.validators.filter(hasSigned).length;
+}
+
 /** The root of a snapshot. */
 export function rootOf(hash: Hash, manifest: Uint8Array): Digest {
   return hash(manifest) as Digest;

@@ -1,10 +1,12 @@
 /** `juno audit`: checks a node's ledger file, trusting only the genesis. */
+
 import { accessSync, constants, statSync } from "node:fs";
 import { join } from "node:path";
 import { because } from "../../cluster/files/because.ts";
 import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
 import { flawOfOrigin } from "../../cluster/recover/check-origin.ts";
 import { findOldCluster } from "../../cluster/recover/old-cluster.ts";
+import { flawOfState } from "../../cluster/replica/check-state.ts";
 import { auditFiles, type FilesOptions, type FilesReport } from "../../ledger/audit-files.ts";
 import { auditText } from "../../ledger/audit-text.ts";
 import { loadEngine } from "../../pools/engine.ts";
@@ -19,11 +21,21 @@ export async function audit(this: Context, flags: AuditFlags, ...paths: string[]
   const ledger = await ledgerToAudit(this, flags, paths);
   if (ledger === undefined) return;
   const progress = createProgress(this.process.stderr, "entries", this.process.env.NO_COLOR);
-  const report = auditFiles({ ...ledger, onProgress: progress.update });
+  const ofLog = auditFiles({ ...ledger, onProgress: progress.update });
+  const report = ofLog.ok ? (badState(ledger) ?? ofLog) : ofLog;
   progress.finish();
   this.process.stdout.write(renderItems(flags.output, [plain(report)], () => auditText(report)));
   if (!report.ok) this.process.exitCode = exitCodes.verification;
   else if (flags.origin !== undefined) await auditOrigin(this, flags.origin, ledger);
+}
+
+/** The report for the first ledger whose checkpoint is not a certified state. */
+function badState(ledger: Pick<FilesOptions, "files" | "genesis" | "verify">): FilesReport | undefined {
+  for (const file of ledger.files) {
+    const reason = flawOfState(file, ledger);
+    if (reason !== undefined) return { ok: false, index: 0, reason, file };
+  }
+  return undefined;
 }
 
 /** Checks that the cluster continues the one of these folders. */
@@ -36,7 +48,8 @@ async function auditOrigin(
   const old = findOldCluster(paths, undefined, env);
   if (!old.ok) return fail(context, exitCodes.usage, old.reason);
   const progress = createProgress(stderr, "entries", env.NO_COLOR);
-  const flaw = await flawOfOrigin({ ...old.value, successor, verify, onProgress: progress.update });
+  const onWarning = (text: string): void => void stderr.write(`warning: ${text}\n`);
+  const flaw = await flawOfOrigin({ ...old.value, successor, verify, onProgress: progress.update, onWarning });
   progress.finish();
   if (flaw !== undefined) fail(context, exitCodes.verification, `bad origin: ${flaw}`);
   else stderr.write(`origin: the log and state of the cluster before, up to index ${successor.origin?.index}\n`);

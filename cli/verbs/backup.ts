@@ -1,13 +1,16 @@
 /** `juno backup`: copies a node's log and state into one file, while the node runs. */
-import { existsSync, statSync } from "node:fs";
+
+import { existsSync, rmSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { because } from "../../cluster/files/because.ts";
 import { findCluster } from "../../cluster/files/cluster-layout.ts";
 import { type Founding, readGenesisFile } from "../../cluster/files/genesis-file.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
+import { flawOfState } from "../../cluster/replica/check-state.ts";
 import type { Environment } from "../../cluster/settings/layers.ts";
 import { backUp } from "../../ledger/backup.ts";
+import { loadEngine } from "../../pools/engine.ts";
 import { encodeGenesis } from "../../wire/genesis.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
@@ -31,6 +34,14 @@ export async function backup(this: Context, { dir }: BackupFlags, node: string, 
     progress.finish();
     if (made === undefined) return fail(this, exitCodes.failed, `${name} has no committed entries yet`);
     const { first, last, stateIndex } = made;
+    const { verify } = await loadEngine("openssl");
+    // A checkpoint with a damaged index is left out of the copy.
+    const flaw = flawOfState(stateIndex === 0 ? store : target, { genesis, verify });
+    if (flaw !== undefined) {
+      rmSync(target);
+      const reason = flaw.replace(`the checkpoint in ${target}`, () => checkpoint);
+      return fail(this, exitCodes.verification, `no backup was made: ${reason}; back up another node`);
+    }
     const state = stateIndex === 0 ? "" : `, and the state at index ${stateIndex}`;
     stdout.write(`${target}: entries ${first} to ${last}${state}; ${megabytes(statSync(target).size)}\n`);
     stderr.write(`Next: ${commandLine("audit", file, "--genesis", genesisFile)}\n`);

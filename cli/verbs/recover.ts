@@ -21,7 +21,15 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
   const { verify } = await loadEngine("simd");
   const nodes = flags.nodes ?? flags.hosts?.length ?? nodesDefault;
   const { genesis, ...founding } = flags;
-  const made = await recoverCluster({ ...founding, ...old.value, nodes, verify, onProgress: progress.update });
+  const onWarning = (text: string): void => void stderr.write(`warning: ${text}\n`);
+  const made = await recoverCluster({
+    ...founding,
+    ...old.value,
+    nodes,
+    verify,
+    onProgress: progress.update,
+    onWarning,
+  });
   progress.finish();
   if (!made.ok) return fail(this, exitCodes.failed, made.reason);
   stdout.write(`${summary(made.value).join("\n")}\n`);

@@ -1,4 +1,5 @@
 /** `juno restore`: makes the folder of a new node, with the log and state of a backup. */
+
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { because } from "../../cluster/files/because.ts";
@@ -8,6 +9,7 @@ import {
   readKnownConfiguration,
   writeKnownConfiguration,
 } from "../../cluster/files/known-configuration.ts";
+import { flawOfState } from "../../cluster/replica/check-state.ts";
 import { type Backup, configurationOfBackup, readBackup, restoreBackup } from "../../ledger/restore.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { type Checked, type NodeId, sameBytes, type VerifySignature } from "../../wire/types.ts";
@@ -18,6 +20,8 @@ import { makeCard, type NodeCardFlags } from "./card.ts";
 export async function restore(this: Context, flags: NodeCardFlags, file: string): Promise<void> {
   const backup = readBackup(file);
   const { verify } = await loadEngine("openssl");
+  const flaw = backup.ok ? flawOfState(file, { genesis: backup.value.genesis, verify }) : undefined;
+  if (flaw !== undefined) return fail(this, exitCodes.verification, `${flaw}; restore another backup`);
   const prepared = backup.ok ? placeMembers(flags.dir, backup.value, verify) : backup;
   if (!backup.ok || !prepared.ok) return fail(this, exitCodes.usage, prepared.ok ? "" : prepared.reason);
   await makeCard(this, flags, "node", ({ member, folder }) =>

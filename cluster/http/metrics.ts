@@ -1,6 +1,8 @@
 /** A node's status in Prometheus' text format. A pure function, so that `/metrics` and `juno status` agree. */
+
 import { quorumOf } from "../../wire/quorum.ts";
 import type { NodeStatus } from "../status/node-status.ts";
+import { catchUpGauges } from "./catch-up-gauges.ts";
 import { histogram, type Labels, metric, type Sample } from "./metrics-text.ts";
 
 /** Facts that do not change while a node runs. */
@@ -38,6 +40,7 @@ export function metricsText(status: NodeStatus, facts: NodeFacts): string {
     metric("juno_applied_index", "gauge", "The last log entry that took effect.", one(status.appliedIndex)),
     metric("juno_last_index", "gauge", "The last log entry.", one(status.lastIndex)),
     metric("juno_checkpoint_index", "gauge", "The last checkpoint agreed on.", one(status.checkpointIndex)),
+    ...catchUpMetrics(status),
     metric("juno_evidence", "gauge", "Proofs of validators' lies that are kept.", one(store.evidence ?? 0)),
     metric("juno_store_bytes", "gauge", "Size of the ledger's files.", one(store.bytes ?? 0)),
     metric("juno_mailbox_depth", "gauge", "Pieces that wait in a queue.", queues(mailboxes, "depth")),
@@ -107,4 +110,9 @@ function events(counters: NodeStatus["counters"]): Sample[] {
           isNamed(actor, event) ? [] : [[{ actor, event }, count]],
         ),
   );
+}
+
+function catchUpMetrics({ catchUp }: NodeStatus): string[] {
+  const gauges = catchUp === undefined ? {} : catchUpGauges(catchUp);
+  return Object.entries(gauges).map(([name, { help, samples }]) => metric(name, "gauge", help, samples));
 }

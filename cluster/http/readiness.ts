@@ -4,7 +4,7 @@ import type { NodeStatus } from "../status/node-status.ts";
 
 export type ReadyCheck = { readonly name: string; readonly ok: boolean; readonly detail: string };
 
-export function readyChecks({ starting, leader, peers, left }: NodeStatus): ReadyCheck[] {
+export function readyChecks({ starting, leader, peers, left, catchUp, commitIndex }: NodeStatus): ReadyCheck[] {
   const validators = peers.length + 1;
   const quorum = quorumOf(validators);
   const connected = 1 + peers.filter((peer) => peer.connected).length;
@@ -15,6 +15,9 @@ export function readyChecks({ starting, leader, peers, left }: NodeStatus): Read
       ok: starting === undefined,
       detail: starting === undefined ? "replayed" : `${starting.applied} of ${starting.total} entries replayed`,
     },
+    ...(catchUp?.isBehind === true
+      ? [{ name: "behind", ok: false, detail: `at index ${commitIndex} of ${catchUp.knownIndex} (${catchUp.stage})` }]
+      : []),
     { name: "leader", ok: leader !== null, detail: leader === null ? "none is known" : `node ${leader}` },
     { name: "quorum", ok: connected >= quorum, detail: `${connected} of ${validators} connected, ${quorum} needed` },
   ];

@@ -3,19 +3,16 @@
  * again. If one part fails, the whole node stops: a node that is not sure of its state must not vote.
  */
 
-import { readProofs, removeProofs } from "../../ledger/snapshot-proofs.ts";
 import type { InForce } from "../../wire/configuration.ts";
-import { type ChainPoint, committedPoint, type Durable } from "../../wire/durable.ts";
-import { type LogIndex, sameBytes } from "../../wire/types.ts";
+import { committedPoint, type Durable } from "../../wire/durable.ts";
+import type { LogIndex } from "../../wire/types.ts";
 import { statusOf } from "../status/collect-status.ts";
 import type { NodeStatus, Wanted } from "../status/node-status.ts";
-import type { NodeSetup, Note } from "../threads/boot.ts";
+import type { NodeSetup, Note, OpenedState } from "../threads/boot.ts";
 import { type Crew, startCrew } from "../threads/crew.ts";
 import { actorNames } from "../threads/layout.ts";
-import { fetchState, startCatchingUp } from "./catch-up.ts";
+import { fetchLostState } from "./fetch-lost-state.ts";
 import { watchOwnKey } from "./own-key.ts";
-import { startPruning } from "./pruning.ts";
-import { startSpeaking } from "./validator-words.ts";
 
 export type RunningNode = {
   /** Where it listens, with the real ports; "" while it has left the others. */
@@ -49,11 +46,10 @@ export async function startNode(setup: NodeSetup, events: NodeEvents, stop?: Abo
   const status = statusOf(setup, crew);
   try {
     const addresses = await Promise.race([startParts(setup, crew, events, stop), crew.failed, rejectionOf(stop)]);
-    const stopSpeaking = startSpeaking(setup.self, crew.controls);
-    const stopPruning = startPruning(setup, crew.controls.log, events.onNote);
     const { onNote, onRestart } = events;
     const onSnapshot = (index: LogIndex): void => onRestart?.("the state of other nodes", { index });
-    const stopCatchingUp = onRestart && startCatchingUp(setup, crew.controls, { onNote, onSnapshot });
+    // It rejects only while the node is stopping.
+    crew.controls.consensus.installed().then(onSnapshot, () => undefined);
     const onKey = (secretSeed: Uint8Array): void => onRestart?.("the node's new key", {}, { secretSeed });
     const stopWatchingKey = onRestart && watchOwnKey(setup, crew.controls, { onNote, onKey });
     let stopping: Promise<void> | undefined;
@@ -62,9 +58,8 @@ export async function startNode(setup: NodeSetup, events: NodeEvents, stop?: Abo
       failed: crew.failed,
       status,
       stop: () => {
-        stopSpeaking();
         stopWatchingKey?.();
-        stopping ??= stopParts(crew, () => Promise.all([stopPruning(), stopCatchingUp?.()]));
+        stopping ??= stopParts(crew);
         return stopping;
       },
     };
@@ -94,30 +89,24 @@ async function startParts(
   if (!opened.ok) throw new Error(opened.reason);
   events.onStore?.(opened.value);
   const base = opened.value.base?.index ?? (0 as LogIndex);
-  let kept = await controls.applier.kept(base);
-  if (base > 0 && (kept === undefined || kept.index < base)) {
-    const note = (text: string): void => events.onNote({ level: "warn", text, facts: { base } });
-    note("the state before the log's first entry is missing or damaged: asking other nodes for it");
-    await fetchState(setup, inForceIn(opened.value), (base - 1) as LogIndex, stop, events.onNote);
-    kept = await controls.applier.kept(base);
+  let state = await controls.applier.open();
+  if (state === undefined) {
+    const text = "the state before the log's first entry is missing or damaged: asking other nodes for it";
+    events.onNote({ level: "warn", text, facts: { base } });
+    await fetchLostState(setup, opened.value, stop, events.onNote);
+    state = await controls.applier.open();
   }
-  const durable = await afterSnapshot(setup.dataFolder, controls.log, opened.value, kept);
-  const commitIndex = committedPoint(durable)?.index ?? (0 as LogIndex);
-  await controls.consensus.load(durable);
-  const hash = kept === undefined || kept.index > commitIndex ? undefined : await controls.log.hashAt(kept.index);
-  const isOfThisLog = kept !== undefined && hash !== undefined && sameBytes(hash, kept.hash);
-  const begun = await controls.applier.begin(isOfThisLog, {
-    first: await controls.log.configurationAt(1 as LogIndex),
-    kept: await controls.log.configurationAt(((kept?.index ?? 0) + 1) as LogIndex),
-  });
-  const from = durable.base?.index ?? 0;
-  if (begun < from) {
+  if (state === undefined) {
     throw new Error(
-      `the log begins after index ${from}, and the checkpoint from which to go on is missing or damaged: restore the ` +
+      `the log begins after index ${base}, and the checkpoint from which to go on is missing or damaged: restore the ` +
         "data folder from a copy of its latest state, or replace this validator",
     );
   }
-  for (let applied = begun; applied < commitIndex; ) {
+  const durable = await afterSnapshot(controls.log, opened.value, state);
+  const commitIndex = committedPoint(durable)?.index ?? (0 as LogIndex);
+  await controls.consensus.load(durable);
+  await controls.applier.begin();
+  for (let applied = state.point.index; applied < commitIndex; ) {
     applied = await controls.log.replay((applied + 1) as LogIndex, commitIndex);
     await controls.applier.appliedThrough(applied as LogIndex);
     events.onReplay?.(applied, commitIndex);
@@ -128,6 +117,8 @@ async function startParts(
   await controls.consensus.begin();
   const listening = await controls.receiver.listen(inForce, commitIndex);
   if (!listening.ok) throw new Error(listening.reason);
+  await controls.applier.beginStatements();
+  await controls.log.beginPruning();
   return listening.value;
 }
 
@@ -137,25 +128,20 @@ function inForceIn({ configuration, origin }: Durable): InForce {
 
 /** If the checkpoint came from other nodes and is above the log, the log goes on from there. */
 async function afterSnapshot(
-  folder: string,
   log: Crew["controls"]["log"],
   durable: Durable,
-  kept: ChainPoint | undefined,
+  { point, proofs }: OpenedState,
 ): Promise<Durable> {
-  const proofs = kept === undefined ? undefined : readProofs(folder, kept.index);
-  if (kept === undefined || proofs === undefined) return durable;
-  const isAbove = kept.index > (committedPoint(durable)?.index ?? 0);
-  const begun = isAbove ? await log.beginAfter(kept, proofs) : { ok: true as const, value: durable };
+  if (point.index <= (committedPoint(durable)?.index ?? 0)) return durable;
+  const begun = await log.beginAfter(point, proofs);
   if (!begun.ok) throw new Error(begun.reason);
-  removeProofs(folder);
   return begun.value;
 }
 
 /** Stops the sockets first, so that nothing new comes in, and then the actors that finish their work. */
-async function stopParts(crew: Crew, stopTasks: () => Promise<unknown>): Promise<void> {
+async function stopParts(crew: Crew): Promise<void> {
   const { controls } = crew;
   const orderly = (async () => {
-    await stopTasks();
     await controls.receiver.stop();
     await controls.consensus.stop();
     await Promise.all(

@@ -19,6 +19,8 @@ type Options = {
   readonly ledgers: readonly string[];
   readonly verify: VerifySignature;
   readonly onProgress: (applied: number, total: number) => void;
+  /** Called with the reason for each checkpoint that is refused. */
+  readonly onWarning?: (text: string) => void;
 };
 
 /** Resolves with what is wrong, in one line; undefined if all is right. */
@@ -39,7 +41,7 @@ export async function flawOfOrigin(options: Options): Promise<string | undefined
     const history = historyUpTo(survivors, end);
     if (history === undefined)
       return `none of these ledgers has the entry at index ${origin.index} that the genesis names`;
-    const state = continueState({ ...options, history, scratch });
+    const state = continueState({ ...options, history, survivors, scratch });
     try {
       const root = await state.write(join(scratch, "checkpoint"), configurationOf(successor));
       return sameBytes(root, origin.root) ? undefined : `another state follows from the log up to index ${end.index}`;

@@ -2,22 +2,22 @@
  * The state with which a successor begins: that of the old cluster at the end of its history, with its clients' request windows and
  * results, and without what the old validators reported.
  */
-import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
+
+import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { type Io, receive, type State, start } from "../../actors/applier.ts";
-import { createResultsMemory } from "../../actors/results-memory.ts";
-import { decodeSnapshot, freezeSnapshot, placeOf, type ReadSnapshot, snapshotFormat } from "../../actors/snapshot.ts";
-import { createCheckpointWriter, readCheckpoint } from "../../ledger/checkpoint-file.ts";
-import { inForceAt } from "../../ledger/configuration-rows.ts";
-import { type History, hashIn, readHistory } from "../../ledger/history-to-continue.ts";
+import type { State } from "../../actors/applier.ts";
+import { freezeSnapshot, placeOf, snapshotFormat } from "../../actors/snapshot.ts";
+import { createCheckpointWriter } from "../../ledger/checkpoint-file.ts";
+import { type History, historyUpTo, readHistory } from "../../ledger/history-to-continue.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
+import type { Survivor } from "../../ledger/survivor.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { clusterIdOf } from "../../wire/genesis.ts";
 import { encodeManifest, rootOf } from "../../wire/snapshot.ts";
-import { type Configuration, type Digest, type Genesis, type LogIndex, sameBytes } from "../../wire/types.ts";
+import type { Configuration, Digest, LogIndex } from "../../wire/types.ts";
 import { membersOf } from "../node/changed-members.ts";
-import { createNodeStateMachine, type NodeStateMachine } from "../node/node-state-machine.ts";
+import type { NodeStateMachine } from "../node/node-state-machine.ts";
+import { type KnownLog, stateFolderOf, type Trust } from "../replica/known-log.ts";
+import { replayUpTo } from "../replica/open-applier.ts";
 
 export type ContinuedState = {
   /** The old cluster's configuration after the last entry. */
@@ -27,39 +27,32 @@ export type ContinuedState = {
   readonly close: () => void;
 };
 
-type Options = {
+type Options = Trust & {
   readonly history: History;
-  /** Of the old cluster. */
-  readonly genesis: Genesis;
+  readonly survivors: readonly Survivor[];
   /** A folder for data that does not fit into memory. */
   readonly scratch: string;
   readonly onProgress: (applied: number, total: number) => void;
+  /** Called with the reason for each checkpoint that is refused. */
+  readonly onWarning?: (text: string) => void;
 };
 
-/** Entries that are applied at a time. */
-const replayedMax = 8192;
-
-/** Starts from the checkpoint next to the history's ledger, if there is a usable one. Throws an error of one line. */
-export function continueState({ history, genesis, scratch, onProgress }: Options): ContinuedState {
-  const { source, end } = history;
+/** Starts from a certified checkpoint of any survivor, if there is one. `genesis` is the old cluster's. Throws an error of one line. */
+export function continueState(options: Options): ContinuedState {
+  const { history, survivors, scratch, onProgress, onWarning: warn = () => undefined } = options;
+  const { end } = history;
+  const log = logOf(options);
+  const folders = survivors.flatMap(({ db, file }) => stateFolderOf(db, file, scratch) ?? []);
   const spill = createScratchFile(join(scratch, "results"));
-  const kept = keptState(history, createResultsMemory(spill));
-  const from = kept?.index ?? (0 as LogIndex);
-  const { index: base } = source.log.base();
-  if (from < base) {
-    throw new Error(`${source.file} begins after index ${base}, and the checkpoint next to it is missing or damaged`);
+  const applier = replayUpTo({ log, folders, upTo: end.index, spill, warn, onProgress });
+  if (applier === undefined) {
+    spill.close();
+    throw new Error(
+      `${history.source.file} begins after index ${log.base}, and the checkpoint from which it continues is missing, damaged or ` +
+        "not certified: add another node's folder or a backup",
+    );
   }
-  const { configuration } = inForceAt(source.configurations, from + 1);
-  const machine = createNodeStateMachine(clusterIdOf(sha256, genesis), configuration, kept?.machine);
-  const state = start(
-    { checkpointEvery: Number.MAX_SAFE_INTEGER, ...(kept === undefined ? {} : { restored: kept }) },
-    applierIo(machine, spill),
-  );
-  for (let next = from + 1; next <= end.index; next += replayedMax) {
-    const last = Math.min(end.index, next + replayedMax - 1) as LogIndex;
-    receive(state, { kind: "replay", segments: readHistory(history, next as LogIndex, last) });
-    onProgress(last - from, end.index - from);
-  }
+  const { state, machine } = applier;
   return {
     configuration: machine.configuration(),
     write: (file, successor) => writeState(state, machine, { file, successor, logHash: end.hash }),
@@ -67,30 +60,22 @@ export function continueState({ history, genesis, scratch, onProgress }: Options
   };
 }
 
-/** The checkpoint next to the history's ledger, if it belongs to the history. */
-function keptState(history: History, results: ReturnType<typeof createResultsMemory>): ReadSnapshot | undefined {
-  const file = join(dirname(history.source.file), "checkpoint");
-  if (!existsSync(file)) return undefined;
-  const read = readCheckpoint(file, snapshotFormat, (state) => decodeSnapshot(state, results));
-  if (!read.ok || read.value === undefined || read.value.index > history.end.index) return undefined;
-  const hash = hashIn(history, read.value.index);
-  return hash !== undefined && sameBytes(hash, read.value.logHash) ? read.value : undefined;
-}
-
-/** Nothing is compared or encoded while the log is replayed. */
-function applierIo(machine: NodeStateMachine, spill: Io["spill"]): Io {
-  const never = (): never => {
-    throw new Error("assert: no checkpoint is due, and no state is compared");
-  };
+/** The history's entries. Those that its source has pruned come from the survivor whose log reaches back furthest. */
+function logOf({ history, survivors, genesis, verify }: Options): KnownLog {
+  const { source, end } = history;
+  const start = source.log.base();
+  const longestFirst = survivors.toSorted((a, b) => a.log.base().index - b.log.base().index);
+  const earlier = historyUpTo(longestFirst, start) ?? history;
   return {
-    machine: { ...machine, agreed: () => undefined },
-    spill,
-    checkpoint: never,
-    hashState: never,
-    agreed: never,
-    diverged: never,
-    now: () => performance.now(),
-    later: () => undefined,
+    genesis,
+    verify,
+    configurations: source.configurations,
+    base: earlier.source.log.base().index,
+    last: end.index,
+    read: (from, to) => [
+      ...(from > start.index ? [] : readHistory(earlier, from, Math.min(to, start.index) as LogIndex)),
+      ...(to <= start.index ? [] : readHistory(history, Math.max(from, start.index + 1) as LogIndex, to)),
+    ],
   };
 }
 

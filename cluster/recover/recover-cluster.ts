@@ -35,6 +35,8 @@ export type RecoverOptions = Omit<InitOptions, "clients" | "admins" | "threshold
   readonly keys: readonly KeyPair[];
   readonly verify: VerifySignature;
   readonly onProgress: (applied: number, total: number) => void;
+  /** Called with the reason for each checkpoint that is refused. */
+  readonly onWarning?: (text: string) => void;
 };
 
 export type Recovered = {
@@ -73,7 +75,7 @@ async function found(
   history: History,
   scratch: string,
 ): Promise<Checked<Recovered>> {
-  const state = continueState({ ...options, history, scratch });
+  const state = continueState({ ...options, history, survivors, scratch });
   try {
     const before = state.configuration;
     const validators = Array.from({ length: options.nodes }, (_, id) => ({

@@ -64,13 +64,14 @@ export function createCheckpointFiles(
       newest = undefined;
       if (writer === undefined) return;
       const head = manifest && certificate?.length && encodeSnapshotHead({ manifest, certificate });
-      const offer = async (): Promise<void> => {
+      const offer = async (file: string): Promise<void> => {
         if (!head) return;
-        await keepSnapshot(path, index as LogIndex, head).catch((error) =>
+        await keepSnapshot(file, index as LogIndex, head).catch((error) =>
           warn(`other nodes do not get the state at index ${index} here: ${because(error)}`),
         );
       };
-      writer.keep().then(offer, (error) => {
+      // The certificate comes first, so that no crash leaves a checkpoint without its proof.
+      writer.keep(offer).catch((error) => {
         warn(`the state at index ${index} is not kept: ${because(error)}; the next start takes longer`);
         return writer.discard();
       });
@@ -87,14 +88,12 @@ export function createCheckpointFiles(
   };
 }
 
-/**
- * The log index from which a start can go on even if the last checkpoint is damaged: that of the one before, if there is one. 0 if there
- * is no checkpoint.
- */
-export function keptCheckpointIndex(dataFolder: string): number {
+/** The indexes of the agreed checkpoints from which a start can go on, the newest first. */
+export function keptCheckpoints(dataFolder: string): readonly number[] {
   const path = join(dataFolder, "checkpoint");
-  const newest = existsSync(path) ? readCheckpointIndex(path) : 0;
-  return snapshotsIn(dataFolder).find((index) => index < newest) ?? newest;
+  if (!existsSync(path)) return [];
+  const newest = readCheckpointIndex(path);
+  return [newest, ...snapshotsIn(dataFolder).filter((index) => index < newest)];
 }
 
 /** Deletes a checkpoint that may have led to a wrong state. */

@@ -34,6 +34,7 @@ function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy }
   const facts: Record<string, unknown> = { ...actors.consensus.facts, ...actors.applier.facts };
   const cpu = process.cpuUsage();
   const { durable, baseIndex } = Object(actors.log.facts);
+  const { catchUp } = Object(actors.consensus.facts);
   const verifier = Object(Object(actors.receiver.facts).verifier);
   return {
     name: setup.name,
@@ -64,6 +65,7 @@ function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy }
     layout: setup.layout,
     version,
     ...configurationIn(facts),
+    ...(catchUp === undefined ? {} : { catchUp }),
     ...(isTable(durable) ? { durable: reachedIn(durable) } : {}),
     durations: durationsIn({ ...actors.log.facts, ...actors.consensus.facts }),
   };

@@ -1,5 +1,6 @@
 /** The status that a node reports on its control socket and over HTTP, as one JSON document. */
 
+import type { Standing } from "../../consensus/catch-up/catch-up.ts";
 import type { Difference } from "../files/left-file.ts";
 import type { Reached } from "../files/reached.ts";
 import type { Layout } from "../threads/layout.ts";
@@ -44,6 +45,8 @@ export type NodeStatus = {
   readonly readOnly?: string;
   /** The rules of contracts that are in force. */
   readonly rules?: number;
+  /** How it gets the entries that it lacks; absent during the start, and before version 0.3. */
+  readonly catchUp?: Standing;
   /** Of its program. */
   readonly version?: string;
   /** Actors that did not answer in time: their part of the status is older. */

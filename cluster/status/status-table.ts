@@ -1,7 +1,8 @@
 /** The status of a cluster's nodes as a table for people. */
+
+import { stripVTControlCharacters } from "node:util";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { juno } from "../juno-command.ts";
-import { stripVTControlCharacters } from "node:util";
 import type { NodeStatus } from "./node-status.ts";
 
 export type StatusRow = {
@@ -96,7 +97,7 @@ export function renderStatusTable(rows: readonly StatusRow[], options: TableOpti
   const further = [
     ...configurations(rows).map((text) => paint(text, "yellow")),
     ...[...silences(rows), ...prunings(rows)].map((text) => paint(text, "yellow")),
-    ...[...contradictions(rows), ...departures(rows)].map((text) => paint(text, "red")),
+    ...[...contradictions(rows), ...departures(rows), ...laggards(rows)].map((text) => paint(text, "red")),
   ];
   return [titles, ...body, ...further].join("\n");
 }
@@ -197,6 +198,15 @@ function configurations(rows: readonly StatusRow[]): string[] {
     ...(readOnly === "" ? [] : [`READ-ONLY: ${printable(readOnly)}`]),
     ...(rules < newestRules ? [oldRules] : []),
   ];
+}
+
+/** Nodes that lack entries which were committed seconds ago. */
+function laggards(rows: readonly StatusRow[]): string[] {
+  return rows.flatMap(({ status }) => {
+    if (status?.catchUp?.isBehind !== true) return [];
+    const { stage, knownIndex } = status.catchUp;
+    return [printable(`${status.name} is behind: at index ${status.commitIndex} of ${knownIndex} (${stage})`)];
+  });
 }
 
 /** Why a node has left the others. */

@@ -1,27 +1,31 @@
 /** Runs the applier; its state machine holds the demo's accounts and the contracts. */
+import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { describe, receive, type State, start } from "../../actors/applier.ts";
+import { describe, type Io, receive } from "../../actors/applier.ts";
 import type { Hashes } from "../../actors/checkpoints.ts";
 import type { Mailbox, Post } from "../../actors/mailbox.ts";
-import { createResultsMemory } from "../../actors/results-memory.ts";
 import { runShell, type Shell } from "../../actors/shell.ts";
-import { decodeSnapshot, type ReadSnapshot, snapshotFormat } from "../../actors/snapshot.ts";
-import { readCheckpoint } from "../../ledger/checkpoint-file.ts";
+import { createStatements, tickStatements } from "../../actors/statements.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
-import { snapshotFile, snapshotsIn } from "../../ledger/snapshot-files.ts";
+import { keepSnapshot, snapshotFile } from "../../ledger/snapshot-files.ts";
+import { openDatabase } from "../../ledger/sqlite.ts";
+import { commandWriter } from "../../wire/command-writer.ts";
 import { clientIdOf } from "../../wire/commanders.ts";
-import type { ClientId, Configuration, Digest, LogIndex, NodeId } from "../../wire/types.ts";
-import { because } from "../files/because.ts";
+import type { ClientId, LogIndex } from "../../wire/types.ts";
 import { noteAgreement, noteDifference } from "../files/left-file.ts";
-import { createNodeStateMachine, type NodeStateMachine } from "../node/node-state-machine.ts";
-import { isOriginState } from "../recover/origin-state.ts";
+import type { NodeStateMachine } from "../node/node-state-machine.ts";
 import { type CheckpointFiles, createCheckpointFiles, forgetCheckpoint } from "../replica/checkpoint-files.ts";
+import { logIn } from "../replica/known-log.ts";
+import { type OpenApplier, openApplier } from "../replica/open-applier.ts";
 import { createHashRequests, type HashRequests } from "../replica/state-hashes.ts";
 import type { ApplierControl, Boot } from "./boot.ts";
 import { watchLongCommands } from "./long-commands.ts";
+import { askerOf } from "./node-asker.ts";
 
 /** How long results may wait here while more entries are applied. */
 const turnMs = 5;
+/** How often the node checks whether a statement is due. */
+const statementsMs = 1_000;
 
 type Warn = (text: string) => void;
 
@@ -34,15 +38,12 @@ type HostState = {
   readonly files: CheckpointFiles;
   readonly spill: ReturnType<typeof createScratchFile>;
   readonly hashes: HashRequests;
-  /** The last checkpoint's state, until the applier starts. */
-  kept: ReadSnapshot | undefined;
+  statementsTimer: NodeJS.Timeout | undefined;
 };
-
-type Running = { readonly state: State; readonly stateMachine: NodeStateMachine };
 
 /** The applier once it runs, and the calls that wait until it has applied an entry. */
 type Progress = {
-  running: Running | undefined;
+  running: OpenApplier | undefined;
   waiters: readonly { readonly index: LogIndex; readonly resolve: () => void }[];
 };
 
@@ -70,24 +71,27 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
     ),
     spill: createScratchFile(join(setup.dataFolder, "results")),
     hashes: createHashRequests((at) => shell.deliver({ kind: "hashState", at })),
-    kept: undefined,
+    statementsTimer: undefined,
   };
   return {
-    kept: async (base) => readKept(own, base),
-    begin: async (useKept, configurations) => {
-      progress.running = begin(own, useKept, configurations);
-      return progress.running.state.appliedIndex;
+    open: async () => {
+      progress.running = await open(own);
+      const { point = { index: 0 as LogIndex, hash: setup.cluster }, proofs = [] } = progress.running?.from ?? {};
+      return progress.running && { point, proofs };
     },
+    begin: async () => {
+      const clients = [...runningIn(progress).state.clients].map(
+        ([id, { window }]) => [id as ClientId, window] as const,
+      );
+      shell.send({ to: "consensus", mail: { kind: "restored", clients } });
+    },
+    beginStatements: () => beginStatements(own, runningIn(progress)),
     appliedThrough: (index) => appliedThrough(progress, index),
     ownKey: async () => {
-      const { validators = [], standbys = [] } = progress.running?.stateMachine.configuration() ?? {};
+      const { validators = [], standbys = [] } = progress.running?.machine.configuration() ?? {};
       return [...validators, ...standbys].find(({ id }) => id === setup.self)?.publicKey;
     },
-    toSay: async () => statementsOf(progress.running, setup.self),
-    stateHash: async (at) => {
-      if (progress.running === undefined) throw new Error("the node is still starting");
-      return own.hashes.ask(at, progress.running.state.appliedIndex);
-    },
+    stateHash: async (at) => own.hashes.ask(at, runningIn(progress).state.appliedIndex),
     status: async () => {
       const state = progress.running?.state;
       return {
@@ -98,6 +102,7 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
     },
     stop: async () => {
       own.timer.stop();
+      clearInterval(own.statementsTimer);
       shell.close();
       own.spill.close();
     },
@@ -141,63 +146,48 @@ function wake(progress: Progress, applied: LogIndex): void {
   progress.waiters = progress.waiters.filter(({ index }) => index > applied);
 }
 
-/** Reads the last checkpoint, or an earlier one if the log begins after `base`; returns undefined if there is no usable one. */
-async function readKept(own: HostState, base: LogIndex): Promise<{ index: LogIndex; hash: Digest } | undefined> {
-  const { dataFolder } = own.setup;
-  const others = base === 0 ? [] : snapshotsIn(dataFolder).filter((index) => index >= base);
-  for (const file of [own.checkpointFile, ...others.map((index) => snapshotFile(dataFolder, index))]) {
-    const results = createResultsMemory(own.spill);
-    const read = readCheckpoint(file, snapshotFormat, (state) => decodeSnapshot(state, results));
-    if (!read.ok)
-      own.warn(`${read.reason}; the log is replayed from ${base === 0 ? "its beginning" : "an earlier state"}`);
-    if (!read.ok || read.value === undefined) continue;
-    own.kept = read.value;
-    const { index, logHash } = read.value;
-    // The first state of a recovered cluster comes from the one before. The genesis names it, so it belongs to this log.
-    const isFirst = await isOriginState(file, own.setup.origin, read.value);
-    return { index, hash: isFirst ? own.setup.cluster : logHash };
-  }
-  return undefined;
+function runningIn({ running }: Progress): OpenApplier {
+  if (running === undefined) throw new Error("the node is still starting");
+  return running;
 }
 
-type Configurations = Parameters<ApplierControl["begin"]>[1];
-
-/** Starts the applier from the last checkpoint, or from an empty state if that is not wanted or fails. */
-function begin(own: HostState, useKept: boolean, { first, kept: later }: Configurations): Running {
-  const { kept } = own;
-  own.kept = undefined;
-  if (!useKept || kept === undefined) return run(own, first, undefined);
+/** Reads the store through a connection of its own; the log actor has checked it, and writes nothing yet. */
+async function open(own: HostState): Promise<OpenApplier | undefined> {
+  const { setup, spill, warn } = own;
+  const trust = await askerOf(setup);
+  const db = openDatabase(setup.storeFile, "read");
   try {
-    return run(own, later, kept);
-  } catch (error) {
-    own.warn(`${own.checkpointFile}: ${because(error)}; the log is replayed from its beginning`);
-    return run(own, first, undefined);
+    const applier = openApplier({
+      log: logIn(db, setup.storeFile, trust),
+      folders: [{ path: setup.dataFolder }],
+      config: { checkpointEvery: setup.checkpointEntries },
+      spill,
+      ioOf: (machine) => ioOf(own, machine),
+      warn,
+    });
+    const from = applier?.from;
+    // New nodes of a recovered cluster get its first state here.
+    if (from?.originHead !== undefined && !existsSync(snapshotFile(setup.dataFolder, from.point.index)))
+      await keepSnapshot(from.file, from.point.index, from.originHead);
+    return applier;
+  } finally {
+    db.close();
   }
 }
 
-function run(own: HostState, configuration: Configuration, from: ReadSnapshot | undefined): Running {
-  const { cluster, checkpointEntries } = own.setup;
-  const stateMachine = createNodeStateMachine(cluster, configuration, from?.machine);
-  const io = {
-    machine: stateMachine,
-    spill: own.spill,
+function ioOf(own: HostState, machine: NodeStateMachine): Omit<Io, "spill"> {
+  return {
+    machine,
     checkpoint: own.files.begin,
     hashState: own.hashes.begin,
-    agreed: (index: number, reports: readonly Uint8Array[]) => {
+    agreed: (index, reports) => {
       noteAgreement(own.setup.dataFolder, index);
       own.files.keep(index, reports);
     },
-    diverged: (index: number, isNewest: boolean, hashes: Hashes) => stopDiverged(own, index, isNewest, hashes),
+    diverged: (index, isNewest, hashes) => stopDiverged(own, index, isNewest, hashes),
     now: () => performance.now(),
     later: own.timer.within,
   };
-  const restored = from === undefined ? {} : { restored: from };
-  const state = start({ checkpointEvery: checkpointEntries, ...restored }, io);
-  if (from !== undefined) {
-    const windows = [...from.clients].map(([id, { window }]) => [id as ClientId, window] as const);
-    own.shell.send({ to: "consensus", mail: { kind: "restored", clients: windows } });
-  }
-  return { stateMachine, state };
 }
 
 function stopDiverged(
@@ -221,16 +211,13 @@ function hexOf(text: string): string {
   return Buffer.from(text, "latin1").toString("hex");
 }
 
-async function statementsOf(running: Running | undefined, self: NodeId): ReturnType<ApplierControl["toSay"]> {
-  const { state, stateMachine } = running ?? {};
-  const { validators = [], readOnly = "" } = stateMachine?.configuration() ?? {};
-  const isHeard = readOnly === "" && validators.some(({ id }) => id === self);
-  return {
-    clockShown: isHeard ? stateMachine?.clockShown(self) : undefined,
-    checkpoint: isHeard ? state?.checkpoints.own.at(-1) : undefined,
-    saidUpTo: stateMachine?.saidUpTo(self) ?? 0,
-    lastRequest: state?.clients.get(clientIdOf(self))?.window.highest ?? 0,
-  };
+async function beginStatements(own: HostState, { state: applier, machine }: OpenApplier): Promise<void> {
+  const { self, cluster } = own.setup;
+  const write = commandWriter(cluster, clientIdOf(self), (await askerOf(own.setup)).sign);
+  const statements = createStatements({ self, applier, machine, write });
+  own.statementsTimer = setInterval(() => {
+    for (const post of tickStatements(statements, Date.now(), performance.now())) own.shell.send(post);
+  }, statementsMs);
 }
 
 type Timer = { readonly within: (ms: number) => void; readonly stop: () => void };

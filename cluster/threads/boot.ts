@@ -1,24 +1,13 @@
 /** The data that the main thread passes to each thread and actor at the start, and the calls by which it controls them. */
 import type { MessagePort } from "node:worker_threads";
-import type { Checkpoint } from "../../actors/checkpoints.ts";
 import type { ActorName } from "../../actors/mailbox.ts";
 import type { Port } from "../../actors/port.ts";
 import type { EdgeStatus } from "../../actors/shell.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import type { ChainPoint, Durable, Write } from "../../wire/durable.ts";
-import type {
-  ClientId,
-  Configuration,
-  ConfigurationProof,
-  Digest,
-  LogIndex,
-  NodeId,
-  Origin,
-  RequestId,
-} from "../../wire/types.ts";
+import type { ConfigurationProof, Digest, LogIndex, NodeId, Origin } from "../../wire/types.ts";
 import type { TlsOptions } from "../nng/credentials.ts";
-import type { Membership } from "../status/node-status.ts";
 import type { Layout } from "./layout.ts";
 
 /** A node's setup, resolved and checked. Its actors start from it. Times are in milliseconds. */
@@ -111,13 +100,8 @@ export type Control = {
 };
 
 export type LogControl = Control & {
-  /** The log's chain hash after an entry; undefined above its end. */
-  hashAt(index: LogIndex): Promise<Digest | undefined>;
-  /** The configuration that decides about the entry at an index. */
-  configurationAt(index: LogIndex): Promise<Configuration>;
   /** Opens and checks the store; the reason is one line. */
   open(): Promise<{ ok: true; value: Durable } | { ok: false; reason: string }>;
-  commitIndex(): Promise<LogIndex>;
   /** The newest configuration in the store. */
   inForce(): Promise<InForce>;
   /**
@@ -128,36 +112,28 @@ export type LogControl = Control & {
     point: ChainPoint,
     proofs: readonly ConfigurationProof[],
   ): Promise<{ ok: true; value: Durable } | { ok: false; reason: string }>;
-  /** Deletes some of the oldest entries up to `limit`; returns the index after which the log then begins. */
-  prune(limit: LogIndex): Promise<LogIndex>;
+  /** From now on, old entries go to archives. To be called after the replay. */
+  beginPruning(): Promise<void>;
   /** Posts committed entries from `from` on to applier and consensus, a bounded number; returns the last index posted. */
   replay(from: LogIndex, to: LogIndex): Promise<LogIndex>;
 };
 
+/** The last entry in a state, and the changes up to it that the store lacks. */
+export type OpenedState = { readonly point: ChainPoint; readonly proofs: readonly ConfigurationProof[] };
+
 export type ApplierControl = Control & {
-  /** The log index of the last usable checkpoint's state, for a log that begins after `base`; undefined if there is none. */
-  kept(base: LogIndex): Promise<{ index: LogIndex; hash: Digest } | undefined>;
-  /**
-   * Starts from that state, or from an empty one; returns the index of the last entry in it. `configurations` are those that decide about
-   * the first entry of the log, and about the first one after that state.
-   */
-  begin(useKept: boolean, configurations: { first: Configuration; kept: Configuration }): Promise<LogIndex>;
+  /** Opens the last certified state from which the store continues, or an empty one; undefined if the log needs one that is missing. */
+  open(): Promise<OpenedState | undefined>;
+  /** Tells consensus which requests have taken effect in that state. */
+  begin(): Promise<void>;
+  /** From now on, a validator reports its time and its checkpoints. To be called once the receiver listens. */
+  beginStatements(): Promise<void>;
   /** Resolves once the entry at `index` is applied. */
   appliedThrough(index: LogIndex): Promise<void>;
   /** Hash of the state in hex, once the entry at `at` is applied; `index` is the last entry in it. */
   stateHash(at: LogIndex): Promise<{ index: LogIndex; hash: string }>;
   /** This node's public key in the configuration in force; undefined if it is no member, or still starting. */
   ownKey(): Promise<Uint8Array | undefined>;
-  /** The statements that this validator may have to put into the log, and those that are there. */
-  toSay(): Promise<{
-    /** The last time that it stated, in milliseconds since 1970; undefined while no contract asks for the time. */
-    clockShown: number | undefined;
-    checkpoint: Checkpoint | undefined;
-    /** The last checkpoint whose state it has stated. */
-    saidUpTo: number;
-    /** The highest number of its own commands that took effect. */
-    lastRequest: number;
-  }>;
 };
 
 export type ConsensusControl = Control & {
@@ -165,8 +141,8 @@ export type ConsensusControl = Control & {
   load(durable: Durable): Promise<void>;
   /** Starts the clock. */
   begin(): Promise<void>;
-  /** What this node is in the configuration in force, and the one for which it is ready to become a validator. */
-  standing(): Promise<{ readonly membership: Membership; readonly readyFor: LogIndex | undefined }>;
+  /** Resolves when a snapshot from other nodes has become the checkpoint: the next start goes on from it. */
+  installed(): Promise<LogIndex>;
 };
 
 export type ReceiverControl = Control & {
@@ -175,8 +151,6 @@ export type ReceiverControl = Control & {
     inForce: InForce,
     commitIndex: LogIndex,
   ): Promise<{ ok: true; value: { peers: string; clients: string } } | { ok: false; reason: string }>;
-  /** Submits a command of this node, like that of a client; `request` must be above all earlier ones. The default is its id as a validator. */
-  command(request: RequestId, payload: Uint8Array, client?: ClientId): Promise<void>;
 };
 
 export type SenderControl = Control & {

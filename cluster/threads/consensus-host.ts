@@ -1,16 +1,17 @@
 /** Runs consensus, with a clock. */
-import { describe, membershipOf, receive, releaseHeld, type State, start } from "../../actors/consensus.ts";
+import { describe, receive, releaseHeld, type State, start } from "../../actors/consensus.ts";
 import type { Mailbox } from "../../actors/mailbox.ts";
 import { runShell } from "../../actors/shell.ts";
-import type { State as Core, Config as CoreConfig } from "../../consensus/state.ts";
+import type { Config as CoreConfig } from "../../consensus/state.ts";
 import { createEntryChain } from "../../pools/entry-chain.ts";
 import { publicKeyOf } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { expectedWork } from "../../state-machine/expected-work.ts";
-import { closeFollower, createNodeFollower, knownIndexOf, readyFor, updateFollower } from "../learner/node-follower.ts";
+import type { LogIndex } from "../../wire/types.ts";
 import type { Boot, ConsensusControl, NodeSetup } from "./boot.ts";
 import { createCommitTimes, watchCommits } from "./commit-times.ts";
 import { durationsOf } from "./histogram.ts";
+import { type RunningCatchUp, startCatchUp } from "./node-catch-up.ts";
 import { createStandstill } from "./standstill.ts";
 
 export function host({ setup, ports, notes }: Boot): ConsensusControl {
@@ -35,39 +36,30 @@ export function host({ setup, ports, notes }: Boot): ConsensusControl {
       );
     },
   };
-  const coreNow = (): Core => {
-    if (state === undefined) throw new Error("the node is still starting");
-    return state.core;
-  };
-  const follower = createNodeFollower({
-    setup,
-    deliver: (mail) => shell.deliver(mail),
-    note: (level, text) => notes.postMessage({ level, text, facts: {} }),
-  });
-  const moreFacts = (core: Core): object => ({
-    knownIndex: knownIndexOf(follower, core),
-    commit_duration: durationsOf(commits.histogram),
-  });
+  let catchUp: RunningCatchUp | undefined;
+  const installed = Promise.withResolvers<LogIndex>();
+  const moreFacts = (): object => ({ catchUp: catchUp?.standing(), commit_duration: durationsOf(commits.histogram) });
   return {
     load: async (durable) => {
       state = start({ core: coreConfig(setup), durable }, io);
     },
     begin: async () => {
+      catchUp = await startCatchUp({ setup, notes }, shell, installed.resolve);
       const missed = createStandstill(setup.tickMs);
       clock = setInterval(() => {
         shell.deliver({ kind: "tick", missed: missed() });
-        updateFollower(follower, coreNow);
+        if (state !== undefined) catchUp?.tick(state.core);
       }, setup.tickMs);
     },
-    standing: async () => ({ membership: membershipOf(coreNow()), readyFor: readyFor(follower, coreNow()) }),
+    installed: () => installed.promise,
     status: async () => ({
       edges: shell.status(),
       counters: state?.counters ?? {},
-      facts: state === undefined ? {} : { ...describe(state), ...moreFacts(state.core) },
+      facts: state === undefined ? {} : { ...describe(state), ...moreFacts() },
     }),
     stop: async () => {
       clearInterval(clock);
-      await closeFollower(follower);
+      await catchUp?.close();
       if (state !== undefined) for (const post of releaseHeld(state)) shell.send(post);
       shell.close();
     },

@@ -1,19 +1,21 @@
 /** Runs the log, with its SQLite file. */
+
 import { receive, type State, start } from "../../actors/log.ts";
 import type { Mailbox } from "../../actors/mailbox.ts";
 import { runShell } from "../../actors/shell.ts";
-import { nothingMore } from "../../consensus/state.ts";
+import { writeOfSnapshot } from "../../consensus/catch-up/log-base.ts";
 import { archiveLog } from "../../ledger/archive.ts";
 import { openStore, type Store } from "../../ledger/store.ts";
 import { loadEngine } from "../../pools/engine.ts";
-import { type ChainPoint, committedPoint, type Durable, type Write } from "../../wire/durable.ts";
+import { committedPoint, type Write } from "../../wire/durable.ts";
 import { lastOf } from "../../wire/entries.ts";
 import { decodeGenesis } from "../../wire/genesis.ts";
 import { commandsPerMessageMax } from "../../wire/limits.ts";
-import type { ConfigurationProof, LogIndex } from "../../wire/types.ts";
+import type { LogIndex } from "../../wire/types.ts";
 import type { Reached } from "../files/reached.ts";
 import type { Boot, LogControl } from "./boot.ts";
 import { createHistogram, durationsOf, type Histogram, observe } from "./histogram.ts";
+import { startPruning } from "./pruning.ts";
 
 /**
  * Entries in one answer to a node that catches up. Each answer waits for its turn on every thread between two nodes; with fewer entries,
@@ -43,20 +45,10 @@ function reachedAfter(before: Required<Reached>, { term, commit, base, configure
   };
 }
 
-/** Later changes of the configuration end all promises; otherwise this node keeps them, and acknowledges nothing more in its term. */
-function writeOfBase(
-  { term, origin, acknowledged }: Durable,
-  base: ChainPoint,
-  proofs: readonly ConfigurationProof[],
-): Write {
-  const later = proofs.filter(({ commit }) => (commit?.index ?? 0) > (origin?.index ?? 0));
-  if (later.length > 0 || acknowledged?.term !== term) return { base, proofs: later };
-  return { base, acknowledged: { term, index: nothingMore } };
-}
-
 export function host({ setup, ports, notes }: Boot): LogControl {
   let store: Store | undefined;
   let state: State | undefined;
+  let stopPruning: (() => Promise<void>) | undefined;
   const syncs = createHistogram(0.0005, 15);
   const behaviour = {
     receive: (mail: Mailbox["log"]) => {
@@ -104,11 +96,6 @@ export function host({ setup, ports, notes }: Boot): LogControl {
       state = start({ chunkCommandsMax }, { store: { ...store, write } });
       return loadStore(store);
     },
-    hashAt: async (index) => store?.hashAt(index),
-    configurationAt: async (index) => {
-      if (store === undefined) throw new Error("a question before the store is open");
-      return store.inForceAt(index).configuration;
-    },
     inForce: async () => {
       if (store === undefined) throw new Error("a question before the store is open");
       return store.inForceAt(Number.POSITIVE_INFINITY as LogIndex);
@@ -118,20 +105,12 @@ export function host({ setup, ports, notes }: Boot): LogControl {
       const before = store.load();
       if (!before.ok) return before;
       archiveLog(setup.storeFile, setup.cluster, store.commitIndex);
-      store.write([writeOfBase(before.value, point, proofs)]);
+      store.write([writeOfSnapshot(before.value, point, proofs)]);
       return loadStore(store);
     },
-    commitIndex: async () => store?.commitIndex ?? (0 as LogIndex),
-    prune: async (limit) => {
-      try {
-        return store?.prune(limit) ?? limit;
-      } catch (error) {
-        // The caller only gets a rejection, but a store that has failed must end the node.
-        setImmediate(() => {
-          throw error;
-        });
-        throw error;
-      }
+    beginPruning: async () => {
+      if (store === undefined) throw new Error("pruning before the store is open");
+      stopPruning = startPruning(setup, store, (note) => notes.postMessage(note));
     },
     replay: async (from, to) => {
       if (store === undefined) throw new Error("replay before the store is open");
@@ -149,6 +128,7 @@ export function host({ setup, ports, notes }: Boot): LogControl {
       facts: { ...store?.stats(), log_sync_duration: durationsOf(syncs), durable },
     }),
     stop: async () => {
+      await stopPruning?.();
       if (state !== undefined) receive(state, { kind: "drained" });
       shell.close();
       store?.close();

@@ -14,10 +14,8 @@ import { checkCount, type SignatureBatch } from "../../pools/signature-batch.ts"
 import { type Lane, lanes, type Verifier } from "../../pools/verifier.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";
 import { expectedWork } from "../../state-machine/expected-work.ts";
-import { commandWriter } from "../../wire/command-writer.ts";
-import { clientIdOf } from "../../wire/commanders.ts";
 import type { InForce } from "../../wire/configuration.ts";
-import type { ClientId, LogIndex, RequestId } from "../../wire/types.ts";
+import type { LogIndex } from "../../wire/types.ts";
 import { formatAddress } from "../nng/address.ts";
 import type { Listener } from "../nng/listener.ts";
 import type { Boot, NodeSetup, ReceiverControl } from "./boot.ts";
@@ -42,8 +40,6 @@ const priorityOf: Readonly<Record<LaneName, Lane>> = {
   appends: lanes.entries,
   commands: lanes.commands,
 };
-/** Stands for the connection of this node's own commands; real connections are numbered from 1. */
-const ownConnection = 0;
 /** The receiver's interval: it defers votes that may turn out to be unnecessary, and messages that came too soon. */
 const laterMs = 20;
 
@@ -106,7 +102,6 @@ export function host({ setup, ports, notes }: Boot): ReceiverControl {
   const shell = runShell<"receiver">({ ports, behaviour, mailboxMax: setup.mailboxMax });
   return {
     listen: (inForce, commitIndex) => startListening(own, inForce, commitIndex),
-    command: async (request, payload, client = clientIdOf(setup.self)) => submitCommand(own, client, request, payload),
     status: async () => {
       const { state, verifier, checkedHere } = own;
       const facts = {
@@ -205,14 +200,6 @@ async function startListening(
   } catch (error) {
     return { ok: false, reason: error instanceof Error ? error.message : String(error) };
   }
-}
-
-function submitCommand(own: HostState, client: ClientId, request: RequestId, payload: Uint8Array): void {
-  const { engine, setup, deliver } = own;
-  if (engine === undefined) throw new Error("a command before its start");
-  const sign = (message: Uint8Array): Uint8Array => engine.sign(message, setup.secretSeed);
-  const frame = commandWriter(setup.cluster, client, sign)(request, payload);
-  deliver({ kind: "frame", entrance: "client", connection: ownConnection, frame });
 }
 
 /** To be called outside of any promise, so that it ends the thread, and with it the node. */

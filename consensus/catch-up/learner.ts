@@ -5,26 +5,22 @@
  * Out   requests to one node after the other, committed entries, changes of the configuration, nodes that lied
  * Rule  docs/internals/catching-up.md: an answer counts if it continues the chain and ends in a certificate
  *
- * Each certificate is checked with the configuration in force, so a change is the last entry that it covers. No node is trusted: a false chunk is dropped, and its sender is asked again only after a while. Each answer comes from
- * another node than the one before, so that no node can hold the learner back for long.
+ * Each certificate is checked with the configuration in force, so a change is the last entry that it covers. No node is trusted, and
+ * none is waited for: all sources get equal shares of the learner's time, and one that takes longer than its turn is overtaken.
  */
+
 import { flawOfCertificate } from "../../wire/certificate-flaw.ts";
 import { chained, type Hash } from "../../wire/chain.ts";
 import type { InForce } from "../../wire/configuration.ts";
-import { commandBytes, digestAt, type Entries, lastOf, type Segment } from "../../wire/entries.ts";
-import { gatheredBytesMax } from "../../wire/limits.ts";
+import { type Entries, lastOf, type Segment } from "../../wire/entries.ts";
 import { faultyMax } from "../../wire/quorum.ts";
-import {
-  type Certificate,
-  type Digest,
-  type LogIndex,
-  type LogResponse,
-  type NodeId,
-  sameBytes,
-  type VerifySignature,
-} from "../../wire/types.ts";
+import type { Certificate, Digest, LogIndex, LogResponse, NodeId, VerifySignature } from "../../wire/types.ts";
+import type { Bounds } from "../bounds.ts";
 import { configuredBy, isChange } from "../committed-change.ts";
-import { type Failure, nextSource, pause, type Sources, sourcesOf } from "./log-sources.ts";
+import { bytesOf } from "../tail.ts";
+import { collect } from "./gather.ts";
+import { allPartsBytesMax, answerMs, answerMsMax, idleMs, newsMs, turnMs } from "./limits.ts";
+import { type Failure, nextSource, pause, type Source, type Sources, sourcesOf } from "./log-sources.ts";
 
 export type LearnerConfig = {
   /** The nodes that can be asked at first. */
@@ -36,14 +32,17 @@ export type LearnerConfig = {
   readonly from: { readonly index: LogIndex; readonly hash: Digest };
   /** The configuration in force after that entry. */
   readonly inForce: InForce;
+  readonly bounds?: Bounds | undefined;
 };
 
 export type LogAnswer = Omit<LogResponse, "entries">;
 
 export type LearnerEvent =
   | { readonly kind: "answer"; readonly node: NodeId; readonly header: LogAnswer; readonly entries: Entries }
-  /** These nodes can be asked from now on. */
-  | { readonly kind: "nodes"; readonly nodes: readonly NodeId[] }
+  /** The node's answer was refused before it came here. */
+  | { readonly kind: "lied"; readonly node: NodeId; readonly reason: string }
+  /** An honest validator has committed the log up to this index. */
+  | { readonly kind: "known"; readonly index: LogIndex }
   /** The node cannot be reached, or closed the connection, as nodes of version 0.1 do after a request. */
   | { readonly kind: "failed"; readonly node: NodeId }
   /** `now` is a monotonic time in milliseconds; about ten of these events come each second. */
@@ -68,26 +67,13 @@ export type Learner = {
   hash: Digest;
   now: number;
   hasRoom: boolean;
-  /** The request under way. */
-  asked: { readonly node: NodeId; readonly at: number } | undefined;
+  /** The highest index that the caller has shown to be committed. */
+  known: LogIndex | undefined;
   /** No request before this time. */
   askAt: number;
   /** Requests in a row without any answer: the network may be slow. */
   silences: number;
-  /** Entries of one node whose certificate covers more than one answer. Nothing proves them yet. */
-  parts: { readonly node: NodeId; readonly segments: readonly Segment[]; readonly bytes: number } | undefined;
 };
-
-/** How long a node may hold a request while there are no new entries. */
-const newsMs = 1_000;
-/** How long an answer may take, doubled after each silence. */
-const answerMs = 3_000;
-const answerMsMax = 60_000;
-/** The least time between two requests without news: a node that answers at once must not keep this process busy. */
-const idleMs = 100;
-/** Honest parts are at least as large as this, except for the last one. With smaller ones a liar would waste more time. */
-const partEntriesMin = 1024;
-const partBytesMin: number = 512 * 1024;
 
 export function createLearner(config: LearnerConfig): Learner {
   const { nodes, from, inForce } = config;
@@ -99,29 +85,33 @@ export function createLearner(config: LearnerConfig): Learner {
     hash: from.hash,
     now: 0,
     hasRoom: true,
-    asked: undefined,
+    known: undefined,
     askAt: 0,
     silences: 0,
-    parts: undefined,
   };
+}
+
+/** These nodes can be asked from now on. */
+export function setSources(learner: Learner, nodes: readonly NodeId[]): void {
+  learner.sources = sourcesOf(nodes, learner.sources);
 }
 
 export function learn(learner: Learner, event: LearnerEvent): LearnerEffect[] {
   switch (event.kind) {
     case "answer":
       return [...onAnswer(learner, event.node, event.header, event.entries), ...askIfDue(learner)];
-    case "nodes":
-      learner.sources = sourcesOf(event.nodes, learner.sources);
-      if (learner.asked !== undefined && !learner.sources.has(learner.asked.node)) learner.asked = undefined;
-      if (learner.parts !== undefined && !learner.sources.has(learner.parts.node)) learner.parts = undefined;
-      break;
+    case "lied":
+      pauseSource(learner, event.node, "lied");
+      return [event, ...askIfDue(learner)];
     case "failed":
-      if (learner.asked?.node === event.node) learner.asked = undefined;
       pauseSource(learner, event.node, "failed");
+      break;
+    case "known":
+      learner.known = Math.max(learner.known ?? 0, event.index) as LogIndex;
       break;
     case "tick":
       learner.now = event.now;
-      endSilence(learner);
+      endSilences(learner);
       break;
     case "room":
       learner.hasRoom = event.hasRoom;
@@ -130,108 +120,144 @@ export function learn(learner: Learner, event: LearnerEvent): LearnerEffect[] {
   return askIfDue(learner);
 }
 
-/**
- * The commit index that f+1 validators report to have reached, so at least one honest one has. It may be below the
- * learner's own index, and is undefined before f+1 of them have answered.
- */
-export function knownCommitIndex({ sources, inForce }: Learner): LogIndex | undefined {
-  const validators = inForce.configuration.validators.flatMap(({ id }) => sources.get(id as NodeId) ?? []);
-  const claims = validators.flatMap(({ commitIndex }) => commitIndex ?? []).sort((a, b) => b - a);
-  return claims[faultyMax(validators.length)];
+/** The commit index that an honest validator has reached; undefined before f+1 of them have answered. */
+export function knownCommitIndex(learner: Learner): LogIndex | undefined {
+  const { known, index } = learner;
+  const claimed = vouchedFor(learner, ({ commitIndex }) => commitIndex);
+  return (claimed ?? known) === undefined ? undefined : (Math.max(claimed ?? 0, known ?? 0, index) as LogIndex);
+}
+
+/** The highest value that f+1 validators reach, so that liars cannot raise it. */
+function vouchedFor({ sources, inForce }: Learner, read: (source: Source) => number | undefined): number | undefined {
+  const { validators } = inForce.configuration;
+  const values = validators.flatMap(({ id }) => sources.get(id as NodeId) ?? []).flatMap((one) => read(one) ?? []);
+  return values.sort((a, b) => b - a)[faultyMax(validators.length)];
+}
+
+export function isUpToDate(learner: Learner): boolean {
+  return knownCommitIndex(learner) === learner.index;
 }
 
 function askIfDue(learner: Learner): LearnerEffect[] {
-  const { asked, hasRoom, now, askAt, parts } = learner;
-  if (asked !== undefined || !hasRoom || now < askAt) return [];
-  const node = parts?.node ?? nextSource(learner.sources, now, learner.inForce.configuration);
-  if (node === undefined) return [];
-  learner.asked = { node, at: now };
-  // The first answers must come at once, since the caller waits for the commit index.
-  const wait = knownCommitIndex(learner) === undefined ? 0 : newsMs;
-  return [{ kind: "ask", node, fromIndex: (lastKnown(learner).index + 1) as LogIndex, wait }];
+  const { sources, hasRoom, now, askAt, index, inForce } = learner;
+  if (!hasRoom || now < askAt) return [];
+  const mayWait = isUpToDate(learner);
+  const open = [...sources.values()].flatMap(({ asked }) =>
+    asked !== undefined && asked.fromIndex > index ? asked : [],
+  );
+  if (open.some((one) => now < one.at + (mayWait ? one.wait : 0) + one.turnMs)) return [];
+  const node = nextSource(sources, now, inForce.configuration);
+  const source = node === undefined ? undefined : sources.get(node);
+  if (node === undefined || source === undefined) return [];
+  const lastPart = source.parts.at(-1);
+  const fromIndex = (Math.max(index, lastPart === undefined ? 0 : lastOf(lastPart)) + 1) as LogIndex;
+  const wait = mayWait ? newsMs : 0;
+  // On a slow network turns are longer: otherwise all sources would send the same entries.
+  const usualMs = vouchedFor(learner, (one) => one.answerMs) ?? 0;
+  source.asked = { at: now, fromIndex, wait, turnMs: Math.max(turnMs, 2 * usualMs) };
+  return [{ kind: "ask", node, fromIndex, wait }];
 }
 
-/** The last entry, including parts that no certificate proves yet. */
-function lastKnown({ parts, index, hash }: Learner): { readonly index: LogIndex; readonly hash: Digest } {
-  const last = parts?.segments.at(-1);
-  return last === undefined
-    ? { index, hash }
-    : { index: lastOf(last), hash: digestAt(last.hashes, last.entries.count - 1) };
+function endSilences(learner: Learner): void {
+  const patienceMs = Math.min(answerMs * 2 ** learner.silences, answerMsMax);
+  for (const [node, { asked }] of learner.sources) {
+    if (asked === undefined || learner.now < asked.at + patienceMs) continue;
+    learner.silences++;
+    pauseSource(learner, node, "silent");
+  }
 }
 
-function endSilence(learner: Learner): void {
-  const { asked, now, silences } = learner;
-  if (asked === undefined || now - asked.at < Math.min(answerMs * 2 ** silences, answerMsMax)) return;
-  learner.silences++;
-  learner.asked = undefined;
-  pauseSource(learner, asked.node, "silent");
+function pauseSource({ sources, now }: Learner, node: NodeId, why: Failure): void {
+  const source = sources.get(node);
+  if (source === undefined) return;
+  endRequest(source, Number.POSITIVE_INFINITY);
+  pause(source, now, why);
 }
 
-function pauseSource(learner: Learner, node: NodeId, why: Failure): void {
-  if (learner.parts?.node === node) learner.parts = undefined;
-  const source = learner.sources.get(node);
-  if (source !== undefined) pause(source, learner.now, why);
+/** Charges the source for its time, up to a whole turn. */
+function endRequest(source: Source, ms: number): void {
+  source.spentMs += Math.min(Math.max(1, ms), source.asked?.turnMs ?? 0);
+  source.asked = undefined;
 }
 
 function onAnswer(learner: Learner, node: NodeId, header: LogAnswer, entries: Entries): LearnerEffect[] {
-  const { asked, sources } = learner;
-  const source = sources.get(node);
-  // A late answer to an earlier request: its entries were asked for again.
-  if (source === undefined || asked?.node !== node || header.prevIndex !== lastKnown(learner).index) return [];
-  learner.asked = undefined;
-  learner.silences = 0;
-  source.commitIndex = header.commitIndex;
-  if (header.commit === undefined) {
-    if (learner.parts?.node === node) learner.parts = undefined;
-    learner.askAt = Math.max(learner.now, asked.at + idleMs);
+  const { now } = learner;
+  const source = learner.sources.get(node);
+  if (source?.asked === undefined) return [];
+  const { asked } = source;
+  const { commit, commitIndex, prevIndex } = header;
+  if (prevIndex + 1 !== asked.fromIndex) {
+    // It may be the late answer to an earlier request.
+    pauseSource(learner, node, "failed");
     return [];
   }
-  const result = check(learner, node, header, header.commit, entries);
-  if (typeof result === "string") {
-    pauseSource(learner, node, "lied");
-    return [{ kind: "lied", node, reason: result }];
+  endRequest(source, commit === undefined ? asked.turnMs : now - asked.at);
+  learner.silences = 0;
+  source.commitIndex = commitIndex;
+  source.hasPruned = commit === undefined && commitIndex >= asked.fromIndex;
+  const effects = commit === undefined ? [] : check(learner, source, header, commit, entries);
+  if (typeof effects === "string") {
+    pause(source, now, "lied");
+    return [{ kind: "lied", node, reason: effects }];
   }
-  source.failures = 0;
-  // Up to date: entries of one tick share the next answer, since an answer costs nodes more than a command does.
-  if (header.commitIndex <= learner.index) learner.askAt = learner.now + 1;
-  return result;
+  if (commit === undefined) {
+    source.parts = [];
+    source.awayUntil = asked.at + (source.hasPruned ? newsMs : idleMs);
+  } else {
+    source.failures = 0;
+    if (asked.wait === 0) source.answerMs = now - asked.at;
+  }
+  const isLevel = Math.max(commitIndex, knownCommitIndex(learner) ?? 0) <= learner.index;
+  if (isLevel) learner.askAt = asked.at + idleMs;
+  return effects;
 }
 
 /** Checks the entries and adopts them; returns what is wrong with them otherwise. */
 function check(
   learner: Learner,
-  node: NodeId,
+  source: Source,
   { prevIndex, prevHash }: LogAnswer,
   commit: Certificate,
   entries: Entries,
 ): LearnerEffect[] | string {
-  const { config, parts, inForce } = learner;
-  if (!sameBytes(prevHash, lastKnown(learner).hash)) return "entries that do not continue the log";
-  const end = prevIndex + entries.count;
-  if (entries.count === 0 || end > commit.index) return "entries beyond their certificate";
+  const { config, inForce } = learner;
   const { configuration, origin } = inForce;
-  const last = end === commit.index ? entries.count - 1 : entries.count;
+  const held = source.parts;
+  source.parts = [];
+  if (entries.count === 0) return "a certificate without entries";
+  // Another source was faster.
+  if (prevIndex + entries.count <= learner.index) return [];
+  const last = Math.min(entries.count, commit.index - prevIndex - 1);
   for (let row = 0; row < last; row++)
     if (isChange(configuration, entries, row)) return "entries behind a change, with one certificate for both";
   const proof = { kind: "commit", certificate: commit } as const;
   const flaw = flawOfCertificate(configuration.validators, origin.hash, proof, config.verify);
   if (flaw !== undefined) return `a certificate that does not hold: ${flaw}`;
   const segment = chained(config.hash, prevHash, (prevIndex + 1) as LogIndex, entries);
-  const segments = [...(parts?.segments ?? []), segment];
-  const endHash = digestAt(segment.hashes, entries.count - 1);
-  if (end === commit.index) {
-    if (!sameBytes(endHash, commit.hash)) return "entries that their certificate does not cover";
-    learner.parts = undefined;
-    learner.index = commit.index;
-    learner.hash = endHash.slice() as Digest;
-    const next = configuredBy(configuration, segments);
-    learner.inForce = next ?? inForce;
-    const committed: LearnerEffect = { kind: "committed", segments, certificate: commit };
-    return next === undefined ? [committed] : [committed, { kind: "configured", inForce: next }];
+  const collected = collect(held, learner, { prevHash, segment, certified: commit }, config.bounds);
+  if (collected.kind === "false") return collected.reason;
+  if (collected.kind === "stale") return [];
+  const { segments } = collected;
+  if (collected.kind === "part") {
+    source.parts = segments;
+    limitParts(learner);
+    return [];
   }
-  const bytes = (parts?.bytes ?? 0) + commandBytes(entries);
-  const isFull = entries.count >= partEntriesMin || commandBytes(entries) >= partBytesMin;
-  if (!isFull || bytes > gatheredBytesMax) return "a certificate that its entries do not reach";
-  learner.parts = { node, segments, bytes };
-  return [];
+  learner.index = commit.index;
+  learner.hash = commit.hash.slice() as Digest;
+  for (const other of learner.sources.values()) {
+    const isPassed = other.parts.every((part) => lastOf(part) <= commit.index);
+    if (isPassed) other.parts = [];
+  }
+  const next = configuredBy(configuration, segments);
+  learner.inForce = next ?? inForce;
+  const committed: LearnerEffect = { kind: "committed", segments, certificate: commit };
+  return next === undefined ? [committed] : [committed, { kind: "configured", inForce: next }];
+}
+
+/** If the parts of all sources take too much memory, the source with the most loses them. */
+function limitParts(learner: Learner): void {
+  const held = [...learner.sources].map(([node, { parts }]) => ({ node, bytes: bytesOf(parts) }));
+  if (held.reduce((sum, { bytes }) => sum + bytes, 0) <= allPartsBytesMax) return;
+  pauseSource(learner, held.reduce((most, one) => (one.bytes > most.bytes ? one : most)).node, "silent");
 }

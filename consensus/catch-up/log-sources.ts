@@ -1,6 +1,16 @@
 /** The nodes that a learner asks for the log. Source: docs/internals/catching-up.md. */
+
 import { removedNodes } from "../../wire/configuration.ts";
+import type { Segment } from "../../wire/entries.ts";
 import type { Configuration, LogIndex, NodeId } from "../../wire/types.ts";
+
+/** `wait` is how long the node may wait for new entries; after that and `turnMs`, the next source is asked too. */
+export type Request = {
+  readonly at: number;
+  readonly fromIndex: LogIndex;
+  readonly wait: number;
+  readonly turnMs: number;
+};
 
 export type Source = {
   /** Failures in a row, and until when the node is not asked because of them. */
@@ -8,8 +18,16 @@ export type Source = {
   awayUntil: number;
   /** It left a request without an answer: until then, others are asked first. */
   silentUntil: number;
-  /** When it was last asked, as a number of requests. */
-  turn: number;
+  /** The time that the learner has spent waiting for it alone. The source with the least is asked next. */
+  spentMs: number;
+  /** The request under way. */
+  asked: Request | undefined;
+  /** Its entries for a certificate that covers more than one answer. Nothing proves them yet. */
+  parts: readonly Segment[];
+  /** How long its last answer with entries took. */
+  answerMs: number;
+  /** It has committed the entry that it was last asked for, and did not send it. */
+  hasPruned: boolean;
   /** The commit index that it last reported; undefined before its first answer. */
   commitIndex: LogIndex | undefined;
 };
@@ -48,29 +66,35 @@ export function sourcesOf(nodes: readonly NodeId[], known: Sources): Sources {
     failures: 0,
     awayUntil: 0,
     silentUntil: 0,
-    turn: 0,
+    spentMs: 0,
+    asked: undefined,
+    parts: [],
+    answerMs: 0,
+    hasPruned: false,
     commitIndex: undefined,
   });
   return new Map(nodes.map((node) => [node, known.get(node) ?? unknown()]));
 }
 
 /**
- * The next node in turn that is not paused after a failure. A silent one, or a standby, which may be behind, only if there is
- * no other.
+ * The free node that has cost the least time, so that f slow ones get no more than their share of it. A silent one, or a standby,
+ * which may be behind, only if there is no other.
  */
 export function nextSource(sources: Sources, now: number, { standbys }: Configuration): NodeId | undefined {
-  const here = [...sources].filter(([, { awayUntil }]) => awayUntil <= now);
-  const inTurn = here.sort(([, a], [, b]) => a.turn - b.turn);
+  const here = [...sources].filter(([, { awayUntil, asked }]) => awayUntil <= now && asked === undefined);
+  const inTurn = here.sort(([, a], [, b]) => a.spentMs - b.spentMs);
   const isStandby = (node: NodeId): boolean => standbys.some(({ id }) => id === node);
   const best = inTurn.find(([node, { silentUntil }]) => silentUntil <= now && !isStandby(node));
   const [node, source] = best ?? inTurn[0] ?? [];
-  if (source !== undefined) source.turn = 1 + Math.max(...[...sources.values()].map(({ turn }) => turn));
+  // A node saves up no time while it is away.
+  for (const other of sources.values()) other.spentMs = Math.max(other.spentMs, source?.spentMs ?? 0);
   return node;
 }
 
 export function pause(source: Source, now: number, why: Failure): void {
   const ms = why === "lied" ? liarMs : Math.min(awayMs * 2 ** source.failures, awayMsMax);
-  source.awayUntil = now + ms;
+  source.awayUntil = Math.max(source.awayUntil, now + ms);
+  source.parts = [];
   if (why === "silent") source.silentUntil = now + silentMs;
   source.failures++;
 }

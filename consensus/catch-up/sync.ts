@@ -5,28 +5,19 @@
  */
 import type { Write } from "../../wire/durable.ts";
 import { type Entries, lastOf, type Segment } from "../../wire/entries.ts";
-import {
-  type Certificate,
-  type Digest,
-  type LogIndex,
-  type NodeId,
-  type Point,
-  type SyncRequest,
-  sameBytes,
-  type Term,
-} from "../../wire/types.ts";
+import type { Certificate, LogIndex, NodeId, Point, SyncRequest, Term } from "../../wire/types.ts";
 import { conflictsWithCommit, retryPending } from "../certify.ts";
 import { isActive } from "../change.ts";
 import { enterTerm, raiseLock } from "../election.ts";
 import { entriesAbove } from "../follow.ts";
 import { propose } from "../lead.ts";
-import { adopt, chainEntries, commitTo, divergence, endHashOf } from "../log.ts";
+import { adopt, chainEntries, commitTo, divergence } from "../log.ts";
 import type { Effect, SyncHeader } from "../protocol.ts";
 import { contradictedLeader } from "../shown-lies.ts";
 import { commitIndexOf, comparePoints, endOfSegments, nothingMore, pointOf, type State } from "../state.ts";
-import { hashIn, lastIndex } from "../tail.ts";
+import { lastIndex } from "../tail.ts";
 import { mayAsk } from "../timers.ts";
-import { keepParts, mayBePart, partsBefore } from "./gather.ts";
+import { collect } from "./gather.ts";
 
 /**
  * After this many election timeouts without progress, a node asks whether others have made some. A single one may just
@@ -126,38 +117,33 @@ export function onSyncResponse(state: State, header: SyncHeader, entries: Entrie
   const { prevIndex, prevHash, end } = header;
   if (end === undefined) return [];
   const certificate = end.value;
-  const whole = chainEntries(state, prevIndex, prevHash, entries);
+  const { sync, tail, config } = state;
   const endIndex = prevIndex + entries.count;
-  const reaches = endIndex === certificate.index && sameBytes(endHashOf(whole, prevHash), certificate.hash);
-  // Parts from other nodes are ignored, even if they are correct.
-  if (!reaches && endIndex < certificate.index && header.node !== state.sync.askedNode) return [];
-  const before = prevIndex <= commitIndexOf(state) ? [] : partsBefore(state, header);
-  if (before === undefined || (!reaches && !mayBePart(state, header, entries))) return [unusable(state, header)];
-  if (endIndex <= commitIndexOf(state)) {
-    return reaches && end.$case === "commit" ? conflictsWithCommit(state, certificate) : [];
-  }
-  const fresh = aboveCommit(state, [...before, whole], before.length === 0 ? prevHash : state.tail.baseHash);
-  if (fresh === undefined) return [unusable(state, header)];
-  if (!reaches) return askOn(state, header, fresh);
-  state.sync.gathered = undefined;
-  if (state.sync.askedFrom <= endIndex) state.sync.askedNode = undefined;
+  const isPart = endIndex < certificate.index;
+  // Parts from other nodes are ignored, even if they are correct: false ones would spoil those that are held.
+  if (isPart && header.node !== sync.askedNode) return [];
+  if (isPart && end.$case === "replication" && !isSought(state, certificate)) return [unusable(state, header)];
+  const held = sync.gathered?.node === header.node ? sync.gathered.segments : [];
+  const answer = { prevHash, segment: chainEntries(state, prevIndex, prevHash, entries), certified: certificate };
+  const collected = collect(held, { index: tail.base, hash: tail.baseHash }, answer, config.bounds);
+  if (collected.kind === "false") return [unusable(state, header)];
+  if (collected.kind === "stale")
+    return !isPart && end.$case === "commit" ? conflictsWithCommit(state, certificate) : [];
+  const fresh = collected.segments;
+  if (isPart) return askOn(state, header, fresh);
+  sync.gathered = undefined;
+  if (sync.askedFrom <= endIndex) sync.askedNode = undefined;
   return end.$case === "commit" ? adoptCommitted(state, certificate, fresh) : adoptLocked(state, certificate, fresh);
 }
 
-/** The entries above the commit index; undefined if they do not continue this node's commit. */
-function aboveCommit(state: State, chain: readonly Segment[], prevHash: Digest): Segment[] | undefined {
-  const { base, baseHash } = state.tail;
-  const theirs = (chain[0]?.first ?? 0) > base ? prevHash : hashIn(chain, base);
-  if (theirs === undefined || !sameBytes(baseHash, theirs)) return undefined;
-  return chain.flatMap((segment) => entriesAbove(segment, base) ?? []);
+/** Whether this node is a candidate that fetches the entries of this lock. */
+function isSought({ role }: State, lock: Certificate): boolean {
+  return role.kind === "candidate" && role.seeking !== undefined && comparePoints(lock, role.seeking) === 0;
 }
 
 /** Keeps a part that ends before its certificate, and asks the same node for the next. */
 function askOn(state: State, { node, end }: SyncHeader, fresh: readonly Segment[]): Effect[] {
-  if (!keepParts(state, node, fresh)) {
-    const text = `node ${node} sent more entries for one certificate than this node can keep: copy another node's store`;
-    return [{ kind: "note", level: "warn", text }];
-  }
+  state.sync.gathered = { node, segments: fresh };
   const want = end?.$case === "replication" ? pointOf(state, end.value) : undefined;
   return ask(state, node, ((endOfSegments(fresh) ?? 0) + 1) as LogIndex, want);
 }
@@ -224,8 +210,7 @@ function stopAcknowledging(state: State, from: LogIndex, commit: Certificate): W
 
 /** Handles the entries up to a higher lock. Only a candidate that was refused because of its lock asked for them. */
 function adoptLocked(state: State, lock: Certificate, fresh: readonly Segment[]): Effect[] {
-  const { role } = state;
-  if (role.kind !== "candidate" || role.seeking === undefined || comparePoints(lock, role.seeking) !== 0) return [];
+  if (!isSought(state, lock)) return [];
   if (comparePoints(lock, pointOf(state, state.lock)) <= 0) return [];
   const effects = adoptAll(state, fresh).map((write): Effect => ({ kind: "write", write, release: [] }));
   return [...effects, ...raiseLock(state, lock)];

@@ -3,8 +3,6 @@ import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import test from "ava";
 import { type Io, type Question, receive, type State, start } from "../../actors/reader.ts";
-import { hasBegun, isReport, reportedCommitIndex } from "../../cluster/learner/node-reports.ts";
-import { readAnswer } from "../../cluster/learner/read-answer.ts";
 import {
   createLearner,
   type Learner,
@@ -12,6 +10,8 @@ import {
   type LearnerEvent,
   learn,
 } from "../../consensus/catch-up/learner.ts";
+import { hasBegun, reportedCommitIndex } from "../../consensus/catch-up/node-reports.ts";
+import { readAnswer } from "../../consensus/catch-up/read-answer.ts";
 import { configuredBy } from "../../consensus/committed-change.ts";
 import { createCheckpointWriter } from "../../ledger/checkpoint-file.ts";
 import { openLogReader } from "../../ledger/log-reader.ts";
@@ -99,7 +99,7 @@ function questionOf(client: number, from: number): Question {
 }
 
 function answerOf(frame: Uint8Array | undefined, node: NodeId): Extract<LearnerEvent, { kind: "answer" }> {
-  const read = readAnswer(frame ?? new Uint8Array(), 0 as NodeId, cluster, createCommandReader(cluster));
+  const read = readAnswer(sha256, frame ?? new Uint8Array(), 0 as NodeId, cluster, createCommandReader(cluster));
   if (!read.ok) throw new Error(read.reason);
   return { kind: "answer", node, ...read.value };
 }
@@ -317,7 +317,6 @@ test("the proofs in a report lead to the present members, also a learner that is
   receive(reader.state, { kind: "request", question: { ...questionOf(1, 1), about, fromIndex: 0 as LogIndex } });
   receive(reader.state, { kind: "later" });
   const frame = reader.frames.get(1) ?? new Uint8Array();
-  t.true(isReport(frame, cluster));
   const first = inForceAtFirst(genesis, cluster);
   const changes = createProvenChanges(sha256, checksFor(cluster), first);
   const answer = receiveProofs(changes, 0 as NodeId, frame);

@@ -1,4 +1,5 @@
 /** A flood of HTTP requests at the gateway and the nodes, while learners read the log: votes must not wait, and memory must stay flat. */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync } from "node:fs";
@@ -10,10 +11,13 @@ import { readClientConfig } from "../../cluster/client-config.ts";
 import { readGatewayConfig } from "../../cluster/gateway-config.ts";
 import { readClientIdentity } from "../../cluster/identity.ts";
 import { initCluster } from "../../cluster/init/init-cluster.ts";
-import { followLog } from "../../cluster/learner/follow-log.ts";
+import { followLog } from "../../cluster/replica/follow-log.ts";
 import { loadEngine } from "../../pools/engine.ts";
+import { sha256 } from "../../pools/sha256.ts";
 import { openLedger } from "../../sdk/index.ts";
+import { inForceAtFirst } from "../../wire/configuration.ts";
 import { lastOf } from "../../wire/entries.ts";
+import { clusterIdOf } from "../../wire/genesis.ts";
 import type { ClientId, NodeId } from "../../wire/types.ts";
 import { clusterOf, eventually, junoEntry, type TestCluster } from "../e2e/cluster-processes.ts";
 import { slopeOf } from "./measure-flood.ts";
@@ -97,6 +101,7 @@ async function startLearner(cluster: TestCluster, client: number): Promise<() =>
   if (!config.ok || !identity.ok) throw new Error("the client's files are wrong");
   const { genesis, secretSeed } = identity.value;
   const engine = await loadEngine("openssl");
+  const inForce = inForceAtFirst(genesis, clusterIdOf(sha256, genesis));
   let learned = 0;
   const follow = () => {
     const follower = followLog({
@@ -105,11 +110,14 @@ async function startLearner(cluster: TestCluster, client: number): Promise<() =>
       sign: (message) => engine.sign(message, secretSeed),
       verify: engine.verify,
       urls: new Map(config.value.nodes.map(({ id, url }) => [id as NodeId, url])),
+      folder: cluster.layout.dir,
+      position: () => ({ committed: inForce.origin, inForce, appliedIndex: inForce.origin.index, hasRoom: true }),
+      onNote: () => undefined,
       onConflict: (reason) => Promise.reject(new Error(reason)),
       onCommitted: (segments) => {
         for (const { entries } of segments) learned += entries.count;
         const last = segments.at(-1);
-        if (last === undefined || lastOf(last) < (follower.commitIndex() ?? Number.POSITIVE_INFINITY)) return;
+        if (last === undefined || lastOf(last) < (follower.standing().knownIndex ?? Number.POSITIVE_INFINITY)) return;
         void follower.close();
         current = follow();
       },

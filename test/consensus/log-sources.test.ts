@@ -21,7 +21,12 @@ test("standbys are asked while no validator answers: they may be the only known 
   const nodes = [...logSources(reached, reached, [])];
   t.deepEqual(nodes.sort(), [0, 1, 4]);
   const sources = sourcesOf(nodes, new Map());
-  const ask = () => nextSource(sources, 0, reached);
+  const ask = (): NodeId | undefined => {
+    const node = nextSource(sources, 0, reached);
+    const source = node === undefined ? undefined : sources.get(node);
+    if (source !== undefined) source.spentMs += 10;
+    return node;
+  };
   t.deepEqual([ask(), ask(), ask()], [0, 1, 0] as NodeId[]);
   for (const node of [0, 1] as NodeId[]) {
     const source = sources.get(node);

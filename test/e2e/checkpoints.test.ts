@@ -2,19 +2,18 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { snapshotFormat } from "../../actors/snapshot.ts";
+import { reportPayload } from "../../actors/snapshot.ts";
 import type { JunoClient } from "../../client/client.ts";
 import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
-import { checkSnapshotHead } from "../../cluster/learner/check-snapshot.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
-import { createCheckpointWriter, readCheckpoint } from "../../ledger/checkpoint-file.ts";
 import { readSnapshotPart } from "../../ledger/snapshot-files.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { configurationOf } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
+import { flawOfSnapshotCertificate, readSnapshotHead, rootOf } from "../../wire/snapshot.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
+import { editCheckpoint } from "../ledger/edit-checkpoint.ts";
 import { eventually, makeCluster } from "./cluster-processes.ts";
 
 const every = { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "200" };
@@ -50,8 +49,19 @@ test("a node starts from the last checkpoint; a node with a different state stop
   if (!founding.ok) return t.fail(founding.reason);
   const { genesis } = founding.value;
   const id = clusterIdOf(sha256, genesis);
-  const snapshot = checkSnapshotHead(head, id, configurationOf(genesis), (await loadEngine("openssl")).verify);
-  t.is(snapshot.ok ? snapshot.value.uncertified : snapshot.reason, undefined);
+  const snapshot = readSnapshotHead(head);
+  if (!snapshot.ok) return t.fail(snapshot.reason);
+  const payload = reportPayload(first, rootOf(sha256, snapshot.value.manifest));
+  const { verify } = await loadEngine("openssl");
+  t.is(
+    flawOfSnapshotCertificate(snapshot.value.certificate, {
+      cluster: id,
+      validators: genesis.validators,
+      payload,
+      verify,
+    }),
+    undefined,
+  );
   await cluster.agreement();
 
   t.is(await cluster.end(3, "SIGTERM"), 0);
@@ -61,50 +71,37 @@ test("a node starts from the last checkpoint; a node with a different state stop
   const { applied = 0 } = (await cluster.status(3))?.counters.applier ?? {};
   t.true(applied > 0 && applied <= appliedIndex - first, `${applied} of ${appliedIndex} commands applied`);
 
-  // A bit that flipped in memory, say, before the state was hashed.
+  // An edited checkpoint is refused. This node then computes another state from the log.
   await cluster.end(3, "SIGKILL");
-  const read = readCheckpoint(file, snapshotFormat, (source) => Buffer.from(source.read(0, source.length)));
-  const state = (read.ok ? read.value : undefined) ?? Buffer.alloc(0);
-  // The balance of account a, in CBOR: a fraction of 199 and 1.
-  const at = state.lastIndexOf(Buffer.from([0x82, 0x18, 199, 0x01]));
-  t.true(at > 0);
-  state[at + 2] = 198;
-  const damage = async () => {
-    const writer = createCheckpointWriter(file, snapshotFormat, 0);
-    writer.write(state);
-    await writer.end(state.subarray(0, 1));
-    await writer.keep();
-  };
-  await damage();
-  const wrong = cluster.start(3, every);
-  await eventually("it to run", async () => (await cluster.status(3)) && true);
-  await flood(client, 250);
+  editCheckpoint(file, "forged");
+  const faulty = { ...every, NODE_OPTIONS: `--import=${new URL("./other-demo.ts", import.meta.url)}` };
+  const wrong = cluster.start(3, faulty);
   t.is(await wrong.exited, 1);
+  t.regex(wrong.output, /checkpoint is not the state that validators certified at index 200/);
   t.regex(
     wrong.output,
-    /this node's state at index 4\d\d differs from the one that validators agree on, and is kept in /,
+    /this node's state at index 200 differs from the one that validators agree on, and is kept in /,
   );
   const [dump = ""] = readdirSync(data).filter((name) => name.startsWith("diverged-"));
   t.true(readFileSync(join(data, dump)).length > 100);
   t.false(existsSync(file));
 
   // Its state differs again while it replays the log: it leaves the others, and stays up to say so, also after a restart.
-  await damage();
   const config = cluster.layout.nodes[3]?.config ?? "";
   const settings = readNodeConfig(config, {}, {});
   for (const signal of ["SIGTERM", undefined] as const) {
-    const away = cluster.start(3, every);
+    const away = cluster.start(3, faulty);
     const { left, peers } = await eventually("the node to leave", async () => {
       const status = await cluster.status(3);
       return status?.membership === "left" ? status : undefined;
     });
-    t.like(left, { index: 400, dump: join(data, "diverged-400") });
+    t.like(left, { index: 200, dump: join(data, "diverged-200") });
     t.regex(`${left?.ownHash} ${left?.agreedHash}`, /^([0-9a-f]{64}) (?!\1)[0-9a-f]{64}$/);
     t.true(existsSync(left?.dump ?? ""));
     t.false(peers.some(({ connected }) => connected));
     t.regex(away.output, /this node has left the others.*juno rejoin --config/);
     const metrics = await fetch(`${settings.ok && settings.value.listen.http}/metrics`);
-    t.regex(await metrics.text(), /^juno_left\{index="400",own_hash="[^"]+",agreed_hash="[^"]+",dump="[^"]+"\} 1$/m);
+    t.regex(await metrics.text(), /^juno_left\{index="200",own_hash="[^"]+",agreed_hash="[^"]+",dump="[^"]+"\} 1$/m);
     if (signal !== undefined) t.is(await cluster.end(3, signal), 0);
     else {
       t.is((await runJunoHere(["rejoin", "--config", config])).code, 0);
@@ -114,6 +111,7 @@ test("a node starts from the last checkpoint; a node with a different state stop
   t.is((await runJunoHere(["rejoin", "--config", config])).code, 1);
 
   cluster.start(3, every);
+  await flood(client, 250);
   await agreedAt(3, 400);
   t.truthy(await cluster.agreement());
 });

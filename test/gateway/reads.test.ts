@@ -167,7 +167,7 @@ test.serial("one lying node of four changes no answer: the state is that of the 
   const folder = join(cluster.layout.dir, "replica");
   mkdirSync(folder);
   const warnings: string[] = [];
-  const replica = await startReplica({ ...config.value, nodes }, folder, (text) => warnings.push(text));
+  const replica = await startReplica({ ...config.value, nodes }, folder, (_, text) => warnings.push(text));
   if (!replica.ok) return t.fail(replica.reason);
   try {
     const agreed = await cluster.agreement();
@@ -177,7 +177,7 @@ test.serial("one lying node of four changes no answer: the state is that of the 
       hash: agreed.stateHash,
     });
     t.true(replica.value.progress().isReady);
-    t.deepEqual([...new Set(warnings)], ["validator 1 sent entries that do not continue the log"]);
+    t.deepEqual([...new Set(warnings)], ["node 1 sent entries that do not continue the log"]);
   } finally {
     await replica.value.close();
     await liar.close();

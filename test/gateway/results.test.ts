@@ -67,7 +67,14 @@ test("entries before the first stored one are gone, and the answer names the fir
   const results = openResults(join(folder.path, "results.sqlite"), digest(7));
   t.teardown(results.close);
   const last = 9 as LogIndex;
-  const progress = () => ({ applied: last, committed: last, isReady: true, failure: undefined });
+  const progress = () => ({
+    applied: last,
+    committed: last,
+    isReady: true,
+    isBehind: false,
+    stage: "learning" as const,
+    failure: undefined,
+  });
   const routes = logRoutes({
     replica: { results, progress, onNews: () => () => undefined },
     entries: { write: ({ first }) => [{ index: first, json: String(first) }] },

@@ -51,7 +51,7 @@ export async function hunt(mutant: Mutant, seeds: Iterable<number>, short = fals
 }
 
 /** Short schedules: a broken rule shows early or not at all, and the next seed is another chance. */
-const sizes = { commands: 12, faultMs: 2_000, burst: 0 } as const;
+const sizes = { commands: 12, faultMs: 2_000, burst: 0, checkpointEvery: 0, sourceLie: "" } as const;
 
 /** Most clusters are small, since a quorum of few is easily fooled. */
 const nodes = [4, 5, 4, 7] as const;

@@ -9,7 +9,7 @@ import { planCuts } from "./cuts.ts";
 import { frameDescriber } from "./describe-frame.ts";
 import { createDisk } from "./disk.ts";
 import { createEnding } from "./ending.ts";
-import { createFollowers } from "./followers.ts";
+import { createHosts } from "./hosts.ts";
 import { allInvariants } from "./invariants/all.ts";
 import { createLair } from "./lair.ts";
 import { createMarkers } from "./markers.ts";
@@ -97,7 +97,10 @@ export function createStage(run: Run): Stage {
   const stage: Stage = {
     ...ground,
     ...{ trace, clients, world, invariants, network, cuts, faults, tricks, ending },
-    followers: options.changeEveryMs > 0 ? createFollowers(operator) : undefined,
+    hosts:
+      options.changeEveryMs > 0 || options.checkpointEvery > 0
+        ? createHosts({ ...operator, choose: tape.stream("hosts"), count: marks.count })
+        : undefined,
     describe: trace.isOn ? frameDescriber(members.cluster) : () => "",
     watchers: watchersOf(invariants),
     markers: marks.counts,
@@ -115,7 +118,7 @@ function drawGround(run: Run): Ground {
   const crypto = run.crypto ?? idealCrypto();
   const tape = run.tape ?? seededTape(run.seed, false);
   // Liars learn the members when they start.
-  const fixed = run.adversary === undefined || run.adversary === nobody ? {} : { changeEveryMs: 0 };
+  const fixed = run.adversary === undefined || run.adversary === nobody ? {} : { changeEveryMs: 0, checkpointEvery: 0 };
   const options = swarm(tape.stream("options"), { ...fixed, ...run.options });
   const changes = options.changeEveryMs > 0;
   const members = simMembers(crypto, options.nodes, options.clients, changes);

@@ -2,13 +2,24 @@
  * A node's disk in the simulator. Data is durable once `write` returns. A crash during a sync leaves any of its pages, torn or whole; a
  * journal with checksums then applies the whole transaction or nothing.
  */
+
 import type { Store } from "../../actors/log.ts";
 import type { Bounds } from "../../consensus/bounds.ts";
+import { afterCommitted } from "../../consensus/committed-change.ts";
 import type { InForce } from "../../wire/configuration.ts";
-import type { Durable, Evidence, Write } from "../../wire/durable.ts";
+import type { ChainPoint, Durable, Evidence, Write } from "../../wire/durable.ts";
 import { commandAt, digestAt, lastOf, type Segment, sliceSegment } from "../../wire/entries.ts";
-import type { Certificate, ConfigurationProof, Digest, LogIndex, Term } from "../../wire/types.ts";
+import { open } from "../../wire/envelope.ts";
+import {
+  type Certificate,
+  type ConfigurationProof,
+  type Digest,
+  type LogIndex,
+  sameBytes,
+  type Term,
+} from "../../wire/types.ts";
 import type { Random } from "./random.ts";
+import type { Snapshot } from "./snapshots.ts";
 
 /** Small, so that answers in parts and followers that are far behind are common. */
 export const simBounds: Bounds = {
@@ -20,7 +31,7 @@ export const simBounds: Bounds = {
 
 export type Disk = Store & {
   readonly durable: () => Durable;
-  /** Entries of the whole log. */
+  /** All entries above the base. */
   readonly segments: () => readonly Segment[];
   readonly hashAt: (index: LogIndex) => Digest | undefined;
   readonly lastIndex: () => number;
@@ -28,11 +39,10 @@ export type Disk = Store & {
   /** The proofs of all configurations after the first. */
   readonly proofs: () => readonly ConfigurationProof[];
   readonly commitIndex: () => LogIndex;
-  /** The entries from an index on up to the next certificate; none if there is no certificate. */
-  readonly certified: (from: LogIndex) => {
-    readonly segments: readonly Segment[];
-    readonly commit: Certificate | undefined;
-  };
+  /** The log begins after this index. */
+  readonly baseIndex: () => number;
+  /** Agreed checkpoints, the newest first. */
+  readonly snapshots: Snapshot[];
   /** The node stops during these writes; returns what is left of them. */
   readonly crash: (pending: readonly Write[], choose: Random) => "nothing pending" | Fate;
 };
@@ -47,12 +57,14 @@ type State = {
   /** The chain hash at index 0. */
   readonly cluster: Digest;
   readonly atomicity: Atomicity;
-  readonly segments: Segment[];
+  base: ChainPoint | undefined;
+  segments: Segment[];
   kept: Omit<Durable, "tail" | "displaced">;
   displaced: readonly Segment[];
-  readonly certificates: Certificate[];
+  certificates: Certificate[];
   /** All configurations after the first. */
   readonly changes: InForce[];
+  readonly proofs: ConfigurationProof[];
   readonly evidence: Evidence[];
 };
 
@@ -65,6 +77,8 @@ export function createDisk({ configuration, origin }: InForce, atomicity: Atomic
     displaced: [],
     certificates: [],
     changes: [],
+    proofs: [],
+    base: undefined,
     evidence: [],
   };
   return {
@@ -74,18 +88,16 @@ export function createDisk({ configuration, origin }: InForce, atomicity: Atomic
     },
     committedChunk: (from, commandsMax) => committedChunk(disk, from, commandsMax),
     durable: () => {
-      const { kept, displaced } = disk;
-      return { ...kept, tail: slice(disk, (kept.commit?.index ?? 0) + 1, lastIndex(disk)), displaced };
+      const { kept, displaced, base } = disk;
+      return { ...kept, ...(base && { base }), tail: slice(disk, commitIndex(disk) + 1, lastIndex(disk)), displaced };
     },
     segments: () => disk.segments,
     hashAt: (index) => hashAt(disk, index),
     lastIndex: () => lastIndex(disk),
-    proofs: () => disk.changes.map(({ origin }) => proofAt(disk, origin.index)),
-    commitIndex: () => disk.kept.commit?.index ?? (0 as LogIndex),
-    certified: (from) => {
-      const commit = disk.certificates.find(({ index }) => index >= from);
-      return { commit, segments: commit === undefined ? [] : slice(disk, from, commit.index) };
-    },
+    proofs: () => disk.proofs,
+    commitIndex: () => commitIndex(disk),
+    baseIndex: () => disk.base?.index ?? 0,
+    snapshots: [],
     crash: (pending, choose) => crash(disk, pending, choose),
   };
 }
@@ -126,7 +138,7 @@ function keepCertificate({ certificates, changes }: State, commit: Certificate):
 
 function lastIndex(disk: State): number {
   const last = disk.segments.at(-1);
-  return last === undefined ? 0 : lastOf(last);
+  return last === undefined ? (disk.base?.index ?? 0) : lastOf(last);
 }
 
 function slice(disk: State, from: number, to: number): Segment[] {
@@ -138,14 +150,27 @@ function slice(disk: State, from: number, to: number): Segment[] {
 }
 
 function hashAt(disk: State, index: LogIndex): Digest | undefined {
-  if (index === 0) return disk.cluster;
+  if (index === (disk.base?.index ?? 0)) return disk.base?.hash ?? disk.cluster;
   const segment = disk.segments.findLast((one) => one.first <= index);
   if (segment === undefined || index > lastOf(segment)) return undefined;
   return digestAt(segment.hashes, index - segment.first);
 }
 
+function commitIndex({ kept, base }: State): LogIndex {
+  return (kept.commit ?? base)?.index ?? (0 as LogIndex);
+}
+
+/** Like the real store (ledger/apply-write.ts): entries above the base stay if they follow it. */
+function beginAfter(disk: State, base: ChainPoint): void {
+  const own = hashAt(disk, base.index);
+  disk.segments = own !== undefined && sameBytes(own, base.hash) ? slice(disk, base.index + 1, lastIndex(disk)) : [];
+  disk.certificates = disk.certificates.filter(({ index }) => index > base.index);
+  disk.kept = { ...disk.kept, commit: disk.certificates.at(-1) };
+  disk.base = base;
+}
+
 function truncate(disk: State, after: LogIndex): void {
-  if (after < (disk.kept.commit?.index ?? 0)) throw new Error("truncation below the commit index");
+  if (after < commitIndex(disk)) throw new Error("truncation below the commit index");
   while (disk.segments.length > 0) {
     const last = disk.segments.at(-1);
     if (last === undefined || lastOf(last) <= after) return;
@@ -156,6 +181,8 @@ function truncate(disk: State, after: LogIndex): void {
 
 function take(disk: State, write: Write): void {
   if (write.displaced !== undefined) disk.displaced = write.displaced;
+  if (write.base !== undefined) beginAfter(disk, write.base);
+  for (const proof of write.proofs ?? []) addChange(disk, configuredByProof(disk, proof), proof);
   if (write.truncateAfter !== undefined) truncate(disk, write.truncateAfter);
   if (write.append !== undefined) {
     if (write.append.first !== lastIndex(disk) + 1) throw new Error("append with a gap");
@@ -172,7 +199,20 @@ function enterConfiguration(disk: State, { configuration, origin }: InForce): vo
   const { commit } = disk.kept;
   if (commit?.index !== origin.index) throw new Error("a configuration without the commit that created it");
   if (lastIndex(disk) !== origin.index) throw new Error("the log goes on after a change of the configuration");
-  disk.kept = { configuration, origin, ...noVotes, term: origin.term, commit };
+  addChange(disk, { configuration, origin }, proofAt(disk, origin.index));
+}
+
+function configuredByProof({ cluster, kept }: State, { entry, commit }: ConfigurationProof): InForce {
+  const opened = entry && open(entry.command, cluster);
+  if (!entry || !commit || !opened?.ok || opened.value.body.$case !== "command")
+    throw new Error("a proof without a change");
+  const configuration = afterCommitted(kept.configuration, opened.value.body.value, commit.index);
+  return { configuration, origin: { term: entry.term, index: commit.index, hash: commit.hash } };
+}
+
+function addChange(disk: State, { configuration, origin }: InForce, proof: ConfigurationProof): void {
+  disk.kept = { configuration, origin, ...noVotes, term: origin.term, commit: disk.kept.commit };
+  disk.proofs.push(proof);
   disk.displaced = [];
   disk.changes.push({ configuration, origin });
 }

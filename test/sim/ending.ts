@@ -183,7 +183,7 @@ function standing(node: SimNode | undefined): string | undefined {
   // A waiting change of the members would begin a new term.
   if (core.successor !== undefined || (core.origin.index > 0 && core.pool.waitingCount > 0)) return undefined;
   if (node.actors?.applier.appliedIndex !== core.tail.base) return undefined;
-  if ((node.disk.durable().commit?.index ?? 0) !== core.tail.base) return undefined;
+  if (node.disk.commitIndex() !== core.tail.base) return undefined;
   return `${core.tail.base} ${Buffer.from(core.tail.baseHash).toString("hex")}`;
 }
 

@@ -37,6 +37,7 @@ const others = [
   "the fairness timer fires",
   "a log ends at a heartbeat",
   "a node catches up from genesis",
+  "a node restarts from a checkpoint",
   "a term ends without a leader",
   "the election timer fires six times without progress",
   "a leader gives way to a higher term",
@@ -54,9 +55,17 @@ const others = [
   "a node applies what it had committed in an earlier life",
 ] as const;
 
-export type Marker = (typeof others)[number] | ChangeMarker;
+/** Counted by hosts.ts. */
+const ofHosts = [
+  "a node prunes its log",
+  "a node installs a snapshot",
+  "a snapshot brings changes of the members",
+  "a source lies to a node that catches up",
+] as const;
 
-export const markers: readonly Marker[] = [...others, ...changeMarkers];
+export type Marker = (typeof others)[number] | (typeof ofHosts)[number] | ChangeMarker;
+
+export const markers: readonly Marker[] = [...others, ...ofHosts, ...changeMarkers];
 
 /** Knowledge of each node, by id. */
 type Book = {
@@ -106,6 +115,7 @@ function hit({ counts }: Book, marker: Marker): void {
 }
 
 function onBoot(seen: Book, node: SimNode): void {
+  if ((node.actors?.restoredIndex ?? 0) > 0) hit(seen, "a node restarts from a checkpoint");
   seen.before.delete(node.id);
   seen.leading.delete(node.id);
   seen.running.delete(node.id);

@@ -1,4 +1,5 @@
 /** Options of a run: sizes, timing, and the strength of each fault. A seed draws them, or a test sets them. */
+import { lies } from "./lying-sources.ts";
 import type { Random } from "./random.ts";
 
 /** Times are virtual milliseconds, probabilities in [0, 1]; 0 turns a fault off. */
@@ -77,6 +78,13 @@ export type Options = {
   /** Mean time between partitions of the present validators and all other nodes, in runs with changes. */
   readonly formerCutEveryMs: number;
 
+  /** Entries between two checkpoints that validators report; 0 for no reports. It must exceed the number of validators. */
+  readonly checkpointEvery: number;
+  /** Entries that a node keeps when it prunes its log; 0 for all. */
+  readonly keepEntries: number;
+  /** The lie that f nodes tell to those that catch up (lying-sources.ts); "" for none. */
+  readonly sourceLie: string;
+
   /** Whether up to f nodes stay cut off in the heal phase. */
   readonly coreOnly: boolean;
   /** Whether all nodes are restarted at the end, and must still have everything they answered (L8). */
@@ -153,6 +161,9 @@ export const calm: Options = {
   burst: 0,
   changeEveryMs: 0,
   formerCutEveryMs: 0,
+  checkpointEvery: 0,
+  keepEntries: 0,
+  sourceLie: "",
   coreOnly: false,
   totalRestart: false,
 };
@@ -203,7 +214,14 @@ export function swarm(choose: Random, given: Partial<Options> = {}): Options {
     changeEveryMs: maybe(from(100, 1_500)),
     formerCutEveryMs: maybe(from(150, 1_500)),
   };
-  return { ...drawn, ...given };
+  // Reports are entries too: with too few between two checkpoints, they would never end.
+  const validatorsMax = Math.max(7, given.nodes ?? drawn.nodes);
+  const catchingUp = {
+    checkpointEvery: maybe(from(validatorsMax + 5, validatorsMax + 15)),
+    keepEntries: choose.pick([0, 1, 1, 8]),
+    sourceLie: choose.chance(0.5) ? choose.pick(Object.keys(lies)) : "",
+  };
+  return { ...drawn, ...catchingUp, ...given };
 }
 
 /** Variants of a run's options with one fault less each, for the shrinker. */
@@ -231,6 +249,9 @@ export function milder(options: Options): Options[] {
     { burst: 0 },
     { changeEveryMs: 0 },
     { formerCutEveryMs: 0 },
+    { checkpointEvery: 0 },
+    { keepEntries: 0 },
+    { sourceLie: "" },
     { coreOnly: false },
     { totalRestart: false },
     { clients: 1 },

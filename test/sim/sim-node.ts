@@ -4,20 +4,23 @@ import type * as applier from "../../actors/applier.ts";
 import type * as commitTracker from "../../actors/commit-tracker.ts";
 import type * as consensus from "../../actors/consensus.ts";
 import type * as log from "../../actors/log.ts";
-import type { ActorName, Mailbox } from "../../actors/mailbox.ts";
+import type { ActorName, Mailbox, Post } from "../../actors/mailbox.ts";
 import type { Members } from "../../actors/members.ts";
+import type { Question } from "../../actors/reader.ts";
 import type * as receiver from "../../actors/receiver.ts";
 import type * as sender from "../../actors/sender.ts";
 import type { Bounds } from "../../consensus/bounds.ts";
 import type { Config as CoreConfig } from "../../consensus/state.ts";
+import { partsBetween } from "../../consensus/tail.ts";
 import type { Durable } from "../../wire/durable.ts";
-import { sliceSegment } from "../../wire/entries.ts";
-import type { LogIndex, NodeId } from "../../wire/types.ts";
+import type { ClientId, LogIndex, NodeId } from "../../wire/types.ts";
 import type { SimCrypto } from "./crypto.ts";
 import { createDisk, type Disk } from "./disk.ts";
 import { beginIntervalLater, beginLife, deliver, isAlive, type Life, later } from "./life.ts";
 import type { Random } from "./random.ts";
 import type { Pace } from "./schedule.ts";
+import type { SimMachine } from "./sim-machine.ts";
+import { openSnapshot } from "./snapshots.ts";
 import { startActors } from "./start-actors.ts";
 
 export type Actors = {
@@ -27,6 +30,9 @@ export type Actors = {
   readonly tracker: commitTracker.State;
   readonly applier: applier.State;
   readonly sender: sender.State;
+  readonly machine: SimMachine;
+  /** The index of the checkpoint from which they started. */
+  readonly restoredIndex: number;
 };
 
 export type SimNode = {
@@ -60,6 +66,9 @@ export type Surroundings = {
   readonly chunkCommandsMax: number;
   /** A cluster under load: as large as real ones, with threads that take virtual time. */
   readonly load?: Load;
+  /** Entries between two checkpoints that validators report; without it they report none. */
+  readonly checkpointEvery?: number;
+  readonly askReader?: (question: Question) => void;
   readonly remember: (durable: Durable) => Durable;
   readonly transmit: (from: NodeId, to: NodeId, frame: Uint8Array) => void;
   readonly reply: (from: NodeId, connection: number, frame: Uint8Array) => void;
@@ -113,16 +122,25 @@ const lives = new WeakMap<SimNode, Life>();
 
 export function boot(node: SimNode, around: Surroundings, secretSeed: Uint8Array): void {
   const life = beginLife(node, around);
+  const snapshot = openSnapshot(node.disk);
   const durable = around.remember(node.disk.durable());
   const { commit } = durable;
-  node.actors = startActors(life, durable, secretSeed);
-  if (commit !== undefined && commit.index > 0) replay(life, commit.index);
+  node.actors = startActors(life, durable, secretSeed, snapshot);
+  const {
+    restoredIndex,
+    applier: { clients },
+  } = node.actors;
+  if (restoredIndex > 0) {
+    const windows = [...clients].map(([id, { window }]) => [id as ClientId, window] as const);
+    deliver(life, "consensus", { kind: "restored", clients: windows });
+  }
+  if (commit !== undefined && commit.index > restoredIndex) replay(life, restoredIndex, commit.index);
   later(life, "clock", around.random.next() * around.tickMs, () => tick(life));
   lives.set(node, life);
 }
 
-function replay(life: Life, commitIndex: LogIndex): void {
-  const segments = upTo(life.node.disk.segments(), commitIndex);
+function replay(life: Life, after: number, commitIndex: LogIndex): void {
+  const segments = partsBetween(life.node.disk.segments(), (after + 1) as LogIndex, commitIndex);
   deliver(life, "applier", { kind: "replay", segments });
   if (isAlive(life)) deliver(life, "consensus", { kind: "replayed", segments });
 }
@@ -152,21 +170,19 @@ export function tickNow(node: SimNode): void {
   if (life !== undefined) deliver(life, "consensus", { kind: "tick" });
 }
 
-/** The node's learner has committed entries for consensus. */
-export function learnNow(node: SimNode, mail: Extract<Mailbox["consensus"], { readonly kind: "learned" }>): void {
+/** Mail from a host to one of the node's actors. */
+export function postNow(node: SimNode, { to, mail }: Post): void {
   const life = lifeOf(node);
-  if (life !== undefined) later(life, "learner to consensus", 0, () => deliver(life, "consensus", mail));
+  if (life !== undefined) later(life, `host to ${to}`, 0, () => deliver(life, to, mail));
+}
+
+/** Runs a function in the node's present life, in order with others of the same way. */
+export function runLater(node: SimNode, way: string, delay: number, run: () => void): void {
+  const life = lifeOf(node);
+  if (life !== undefined) later(life, way, delay, run);
 }
 
 /** Undefined while the node is down. */
 function lifeOf(node: SimNode): Life | undefined {
   return node.actors === undefined ? undefined : lives.get(node);
-}
-
-function upTo(segments: ReturnType<Disk["segments"]>, to: LogIndex): ReturnType<Disk["segments"]> {
-  return segments.flatMap((segment) => {
-    if (segment.first > to) return [];
-    const last = Math.min(to, segment.first + segment.entries.count - 1) as LogIndex;
-    return [sliceSegment(segment, segment.first, last)];
-  });
 }

@@ -9,7 +9,7 @@ import { nodeName } from "./cluster.ts";
 import { type SimCrypto, seedFor } from "./crypto.ts";
 import { openAny } from "./describe-frame.ts";
 import type { Ending } from "./ending.ts";
-import type { Followers } from "./followers.ts";
+import type { Hosts } from "./hosts.ts";
 import type { createMarkers } from "./markers.ts";
 import type { Network } from "./network.ts";
 import type { NodeFaults } from "./node-faults.ts";
@@ -40,8 +40,8 @@ export type Stage = Ground & {
   readonly faults: NodeFaults;
   readonly tricks: Tricks;
   readonly ending: Ending;
-  /** Undefined in runs whose members do not change. */
-  readonly followers: Followers | undefined;
+  /** Undefined in runs without changes of the members and without agreed checkpoints. */
+  readonly hosts: Hosts | undefined;
   events: number;
   clientDeliveries: number;
   healed: boolean;
@@ -180,11 +180,14 @@ function aroundOf(stage: Stage, node: SimNode): Surroundings {
     tickMs: stage.options.tickMs,
     core: coreOf(stage.options),
     chunkCommandsMax: stage.options.chunkCommandsMax,
+    ...(stage.options.checkpointEvery > 0 ? { checkpointEvery: stage.options.checkpointEvery } : {}),
+    askReader: (question) => stage.hosts?.askReader(node, question),
     remember: (durable) =>
       watched ? (stage.run.remember?.(durable) ?? durable) : (stage.tricks.remember?.(node.id, durable) ?? durable),
     transmit: (_, to, frame) => transmit(stage, node, to, frame),
     reply: (_, connection, frame) => reply(stage, node, connection, frame),
     close: (_, connection) => {
+      stage.hosts?.onClosed(connection);
       if (connection < peerConnections) stage.clients.close(node, connection);
       else stage.schedule.after(0, () => closeConnection(node, connection));
     },
@@ -197,7 +200,7 @@ function aroundOf(stage: Stage, node: SimNode): Surroundings {
     onMoment: stage.faults.onMoment,
     onStep: (_, actor, mail) => {
       stage.trace.mix((node.slot << 16) | (actor.charCodeAt(0) << 8) | mail.kind.length);
-      if (actor === "consensus" && mail.kind === "tick") stage.followers?.tick(node);
+      if (actor === "consensus" && mail.kind === "tick") stage.hosts?.tick(node);
       if (!watched) {
         if (actor === "consensus" && mail.kind === "tick") stage.tricks.tick?.(node.id, node.copy);
         return;

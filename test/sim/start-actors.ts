@@ -1,35 +1,45 @@
 /** Starts the real actors of a simulated node, with the simulator in place of threads, disk and sockets. */
+
 import * as applier from "../../actors/applier.ts";
 import * as commitTracker from "../../actors/commit-tracker.ts";
 import * as consensus from "../../actors/consensus.ts";
 import * as log from "../../actors/log.ts";
 import { membersOf } from "../../actors/members.ts";
 import * as receiver from "../../actors/receiver.ts";
+import { createResultsMemory } from "../../actors/results-memory.ts";
 import * as sender from "../../actors/sender.ts";
+import { decodeSnapshot } from "../../actors/snapshot.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { checkCount, type SignatureBatch } from "../../pools/signature-batch.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";
 import { expectedWork } from "../../state-machine/expected-work.ts";
-import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";
+import { validatorClientsFrom } from "../../wire/commanders.ts";
 import type { InForce } from "../../wire/configuration.ts";
-import type { Durable } from "../../wire/durable.ts";
+import { committedPoint, type Durable } from "../../wire/durable.ts";
 import type { LogIndex } from "../../wire/types.ts";
-import { fileInMemory, frozen, idleIo } from "../actors/echo-machine.ts";
-import { apply, createLedger, stateHash } from "../state-machine/demo/model-ledger.ts";
+import { fileInMemory, idleIo } from "../actors/echo-machine.ts";
 import { simBounds } from "./disk.ts";
 import { beginIntervalLater, deliver, isAlive, type Life, later } from "./life.ts";
+import { plainMachine, reportingMachine } from "./sim-machine.ts";
 import type { Actors } from "./sim-node.ts";
+import { checkpointIo, type Snapshot } from "./snapshots.ts";
 
 /** `durable` is what the node finds on its disk. */
-export function startActors(life: Life, durable: Durable, secretSeed: Uint8Array): Actors {
+export function startActors(
+  life: Life,
+  durable: Durable,
+  secretSeed: Uint8Array,
+  snapshot: Snapshot | undefined,
+): Actors {
   const { node, around } = life;
-  const commitIndex = durable.commit?.index ?? (0 as LogIndex);
+  const commitIndex = committedPoint(durable)?.index ?? (0 as LogIndex);
   return {
     receiver: startReceiver(life, durable, commitIndex),
     consensus: startConsensus(life, durable),
     log: log.start({ chunkCommandsMax: around.chunkCommandsMax }, { store: node.disk }),
     tracker: commitTracker.start({ ...durable, commitIndex }),
-    applier: startApplier(life),
+    ...startApplier(life, snapshot),
+    restoredIndex: snapshot?.index ?? 0,
     sender: startSender(life, durable, secretSeed),
   };
 }
@@ -53,7 +63,7 @@ function startReceiver(life: Life, durable: Durable, commitIndex: LogIndex): rec
       verify: (task, batch) => verify(life, task, batch),
       reply: (connection, frame) => around.reply(node.id, connection, frame),
       later: () => beginIntervalLater(life),
-      askReader: () => undefined,
+      askReader: (question) => around.askReader?.(question),
       hold: () => undefined,
       known: () => undefined,
       close: (connection) => around.close?.(node, connection),
@@ -89,25 +99,34 @@ function startConsensus({ node, around }: Life, durable: Durable): consensus.Sta
   );
 }
 
-function startApplier(life: Life): applier.State {
+function startApplier(life: Life, snapshot: Snapshot | undefined): Pick<Actors, "applier" | "machine"> {
   const { node, around } = life;
-  const ledger = createLedger();
-  return applier.start(
-    { checkpointEvery: around.load?.checkpointEvery ?? 7 },
+  const { checkpointEvery, members, load } = around;
+  const spill = fileInMemory();
+  const source = snapshot && {
+    length: snapshot.state.length,
+    read: (at: number, length: number) => snapshot.state.slice(at, at + length),
+  };
+  const restored = source && decodeSnapshot(source, createResultsMemory(spill));
+  const isReporting = checkpointEvery !== undefined;
+  const machine = isReporting
+    ? reportingMachine(members.configuration, restored?.machine)
+    : plainMachine(members.configuration);
+  const state = applier.start(
+    { checkpointEvery: checkpointEvery ?? load?.checkpointEvery ?? 7, ...(restored && { restored }) },
     {
       machine: {
-        apply: (payload) => {
-          around.onApply(node, payload);
-          life.appliedMs += around.load?.apply(payload) ?? 0;
-          return encodeOutcome(apply(ledger, payload));
+        ...machine,
+        apply: (payload, client, index) => {
+          // Watchers tell commands apart by their payloads, and validators' reports are equal.
+          if (!isReporting || client < validatorClientsFrom) around.onApply(node, payload);
+          life.appliedMs += load?.apply(payload) ?? 0;
+          return machine.apply(payload, client, index);
         },
-        query: (question) => question,
-        stateHash: () => stateHash(ledger),
-        freeze: () => frozen(stateHash(ledger)),
-        agreed: () => undefined,
       },
       ...idleIo,
-      spill: fileInMemory(),
+      ...(isReporting ? checkpointIo(node.disk) : {}),
+      spill,
       now: () => life.appliedMs,
       later: (ms) =>
         later(life, "answers", ms, () => {
@@ -116,6 +135,7 @@ function startApplier(life: Life): applier.State {
         }),
     },
   );
+  return { applier: state, machine };
 }
 
 function startSender(life: Life, inForce: InForce, secretSeed: Uint8Array): sender.State {

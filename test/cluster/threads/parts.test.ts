@@ -9,7 +9,7 @@ import { createCommitTimes, watchCommits } from "../../../cluster/threads/commit
 import { type Crew, startCrew } from "../../../cluster/threads/crew.ts";
 import { createHistogram, durationsOf, observe } from "../../../cluster/threads/histogram.ts";
 import { createStandstill } from "../../../cluster/threads/standstill.ts";
-import type { LogIndex, RequestId } from "../../../wire/types.ts";
+import type { LogIndex } from "../../../wire/types.ts";
 import { temporaryFolder } from "../temporary-folder.ts";
 
 // Only where a segment ends is looked at.
@@ -81,6 +81,7 @@ type Case = {
   /** Comes before its time, so the actor throws. */
   readonly call: (controls: Crew["controls"]) => Promise<unknown>;
   readonly actor: ActorName;
+  readonly layout: NodeSetup["layout"];
 };
 
 const cases: readonly Case[] = [
@@ -88,17 +89,19 @@ const cases: readonly Case[] = [
     reason: "log: replay before the store is open",
     call: ({ log }) => log.replay(1 as LogIndex, 1 as LogIndex),
     actor: "log",
+    layout: "packed",
   },
   {
-    reason: "protocol: a command before its start",
-    call: ({ receiver }) => receiver.command(1 as RequestId, new Uint8Array()),
-    actor: "receiver",
+    reason: "the node is still starting",
+    call: ({ applier }) => applier.begin(),
+    actor: "applier",
+    layout: "single",
   },
 ];
 
-for (const { reason, call, actor } of cases) {
+for (const { reason, call, actor, layout } of cases) {
   test(`an actor that throws inside a call ends its node, though nobody waits for the answer: ${actor}`, async (t) => {
-    const crew = startCrew(await setupIn(temporaryFolder(t)), () => undefined);
+    const crew = startCrew({ ...(await setupIn(temporaryFolder(t))), layout }, () => undefined);
     t.teardown(crew.terminate);
     call(crew.controls).catch(() => undefined);
     const next = crew.controls[actor].status().then(() => t.fail("the thread runs on after the failure"));

@@ -9,12 +9,12 @@
  * | I26 VerifierAgreement, I27 CacheSound | all engines give one verdict in test/pools; there is no cache of verdicts |
  * | I28 NonMemberInert | liars send as strangers; whatever came of it would break another invariant |
  * | I29 ClockIndependence | every run has drifting, jumping and stopping clocks |
- * | I37, I38 checkpoints | test/actors/checkpoints.test.ts, test/e2e/checkpoints.test.ts |
  * | I44 DeterministicCost | gas is the same in both evaluators: test/hopper/run |
  * | I47 ReadFresh | a question is a command like others: RealTimeOrder |
  * | I50 Accountable, I51 HaltNotDiverge | need more than f liars |
  * | I52 InputTotality | the simulator itself: an honest actor that throws ends the run as `NoThrow` |
  */
+
 import type { Invariant } from "../world.ts";
 import { answeredIsForever, realTimeOrder, repliesAgree, replyBacked, stateMachineSafety } from "./answers.ts";
 import { bounded, fitsAFrame, logBounds } from "./bounds.ts";
@@ -29,6 +29,7 @@ import {
   leaderAppendOnly,
   lockChainKept,
 } from "./log.ts";
+import { promisesKept, stateKept } from "./snapshots.ts";
 import { backedByVotes, electionSafety, oneChainPerTermAck, oneVotePerTerm } from "./votes.ts";
 
 export function allInvariants(): Invariant[] {
@@ -57,6 +58,8 @@ export function allInvariants(): Invariant[] {
     oneSuccessor(),
     votesAtHome(),
     proofsKept(),
+    stateKept(),
+    promisesKept(),
     bounded(),
     fitsAFrame(),
     realTimeOrder(),

@@ -15,9 +15,10 @@ export function answeredIsForever(): Invariant {
             log.set(first + row, Buffer.from(payloadAt(entries, row)).toString());
           }
         }
-        const committed = node.disk.durable().commit?.index ?? 0;
+        const committed = node.disk.commitIndex();
         for (const { payload, index, answeredAt } of operations) {
-          if (answeredAt === undefined || index === undefined || index > committed) continue;
+          if (answeredAt === undefined || index === undefined || index > committed || index <= node.disk.baseIndex())
+            continue;
           if (log.get(index) !== payload) broken(name, `node ${node.id} has lost ${payload}, answered at ${index}`);
         }
       }

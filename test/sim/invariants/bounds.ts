@@ -92,7 +92,7 @@ export function logBounds(): Invariant {
         }
         case "log": {
           if (mail.kind !== "drained") return;
-          const written = node.disk.durable().commit?.index ?? 0;
+          const written = node.disk.commitIndex();
           if (written < (durable.get(id) ?? 0))
             broken(name, `the commit on the disk of node ${id} goes back to ${written}`);
           durable.set(id, written);
@@ -104,7 +104,7 @@ export function logBounds(): Invariant {
       }
     },
     onBoot: (_, node) => {
-      const written = node.disk.durable().commit?.index ?? 0;
+      const written = node.disk.commitIndex();
       if (written < (durable.get(node.id) ?? 0)) broken(name, `node ${node.id} restarts below what it had committed`);
     },
   };

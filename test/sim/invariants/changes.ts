@@ -44,6 +44,7 @@ export function oneSuccessor(): Invariant {
     if (other === bytes) return;
     if (other !== undefined) broken(name, `node ${node.id} has another configuration of entry ${origin.index}`);
     known.set(origin.index, bytes);
+    if (origin.index <= node.disk.baseIndex()) return;
     const segment = node.disk.segments().findLast(({ first }) => first <= origin.index);
     const row = origin.index - (segment?.first ?? 0);
     if (segment === undefined || !sameBytes(digestAt(segment.hashes, row), origin.hash))

@@ -28,7 +28,7 @@ export function durableBeforeSent(): Invariant {
           if (durable.term > term) return;
           // So may have a commit of another chain, in the same sync: of what is committed nobody counts acknowledgements any
           // more, and this node gives no other in the term. The commit itself may be written later.
-          const committed = Math.max(durable.commit?.index ?? 0, node.actors?.consensus.core.tail.base ?? 0);
+          const committed = Math.max(node.disk.commitIndex(), node.actors?.consensus.core.tail.base ?? 0);
           if (committed >= index) return;
           const own = node.disk.hashAt(index);
           if (own === undefined) broken(name, `node ${node.id} acknowledges ${index} without having it`);
@@ -92,8 +92,8 @@ export function committedIsDurable(): Invariant {
 }
 
 function isOnDisk({ disk }: SimNode, { term, index, hash }: Certificate): boolean {
-  const { lock, commit, displaced } = disk.durable();
-  if ((commit?.index ?? 0) >= index) return true;
+  const { lock, displaced } = disk.durable();
+  if (disk.commitIndex() >= index) return true;
   if (lock === undefined || lock.term < term || (lock.term === term && lock.index < index)) return false;
   const own = disk.hashAt(index);
   if (own !== undefined && sameBytes(own, hash)) return true;
@@ -109,7 +109,8 @@ export function replayedFromGenesis(): Invariant {
   const name = "StateHashEqual, Conservation";
 
   function check(node: SimNode): void {
-    if (node.actors === undefined) return;
+    // The state of a pruned node is compared with that of the others: StateMachineSafety.
+    if (node.actors === undefined || node.disk.baseIndex() > 0) return;
     const { appliedIndex, io } = node.actors.applier;
     const ledger = createLedger();
     const done = new Set<string>();

@@ -94,7 +94,7 @@ export function agreementOnCommit(): Invariant {
     onStep: (_, node, actor, mail) => {
       if (actor !== "applier" || (mail.kind !== "apply" && mail.kind !== "replay")) return;
       const life = `${node.id}/${node.life}`;
-      let last = reached.get(life) ?? 0;
+      let last = reached.get(life) ?? node.actors?.restoredIndex ?? 0;
       for (const segment of mail.segments) {
         for (let row = 0; row < segment.entries.count; row++) {
           const index = segment.first + row;
@@ -189,7 +189,9 @@ export function lockChainKept(): Invariant {
     name,
     onStep: (_, node, actor, mail) => {
       const core = node.actors?.consensus.core;
-      if (core === undefined) return;
+      // A snapshot may have overtaken the lock; only the next commit certificate shows its term.
+      if (core === undefined || (node.disk.baseIndex() > 0 && node.disk.baseIndex() === node.disk.commitIndex()))
+        return;
       if (actor === "consensus" && !holdsLockChain(core)) {
         broken(name, `node ${node.id} has let go of the chain of its lock (${core.lock?.term}, ${core.lock?.index})`);
       }

@@ -2,15 +2,18 @@
  * Prunes a node's log: after each agreed checkpoint, entries before it go to an archive, except for the last `keepEntries`, and
  * then leave the store a few at a time.
  */
+
 import { extname } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
+import { prunePoint } from "../../consensus/catch-up/log-base.ts";
+import type { Store } from "../../ledger/store.ts";
 import { threadMemory } from "../../pools/thread-memory.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { because } from "../files/because.ts";
-import { keptCheckpointIndex } from "../replica/checkpoint-files.ts";
-import type { ArchiveBoot, FromArchive } from "../threads/archive-thread.ts";
-import type { Controls, NodeSetup, Note } from "../threads/boot.ts";
+import { keptCheckpoints } from "../replica/checkpoint-files.ts";
+import type { ArchiveBoot, FromArchive } from "./archive-thread.ts";
+import type { NodeSetup, Note } from "./boot.ts";
 
 type Setup = Pick<NodeSetup, "name" | "cluster" | "dataFolder" | "storeFile" | "keepEntries">;
 
@@ -19,10 +22,10 @@ const lookEveryMs = 2_000;
 /** Pause between two deletions, in which the log's writes go on. */
 const pauseMs = 10;
 
-/** Returns a function that stops it; to be called before the log actor stops. */
+/** Returns a function that stops it; to be called before the store is closed. */
 export function startPruning(
   setup: Setup,
-  log: Pick<Controls["log"], "prune" | "commitIndex">,
+  store: Pick<Store, "prune" | "commitIndex">,
   onNote: (note: Note) => void,
 ): () => Promise<void> {
   if (setup.keepEntries === 0) return async () => undefined;
@@ -30,15 +33,16 @@ export function startPruning(
   let doneFor = 0;
   let round: Promise<void> | undefined;
   const prune = async (): Promise<void> => {
-    const checkpoint = keptCheckpointIndex(setup.dataFolder);
+    const kept = keptCheckpoints(setup.dataFolder);
+    const [checkpoint = 0] = kept;
     if (checkpoint <= doneFor) return;
     // After a failure, such as on a full disk, the next checkpoint is the next attempt.
     doneFor = checkpoint;
-    const upTo = Math.min(checkpoint, (await log.commitIndex()) - setup.keepEntries) as LogIndex;
+    const upTo = prunePoint(kept, store.commitIndex, setup.keepEntries);
     const archive = upTo <= 0 ? undefined : await archiveOnThread({ ...setup, upTo }, stopping.signal);
     if (archive === undefined) return;
     const { last, file } = archive;
-    while (!stopping.signal.aborted && (await log.prune(last)) < last) await setTimeout(pauseMs);
+    while (!stopping.signal.aborted && pruneSome(store, last) < last) await setTimeout(pauseMs);
     onNote({ level: "info", text: "old entries are in an archive, no longer in the log", facts: { file, upTo: last } });
   };
   const look = (): void => {
@@ -59,10 +63,22 @@ export function startPruning(
   };
 }
 
+function pruneSome(store: Pick<Store, "prune">, limit: LogIndex): LogIndex {
+  try {
+    return store.prune(limit);
+  } catch (error) {
+    // Outside of any promise: a store that has failed must end the node.
+    setImmediate(() => {
+      throw error;
+    });
+    throw error;
+  }
+}
+
 function archiveOnThread(boot: ArchiveBoot, stop: AbortSignal): Promise<FromArchive> {
   const { name, cluster, dataFolder, storeFile, upTo } = boot;
   const workerData: ArchiveBoot = { name, cluster, dataFolder, storeFile, upTo };
-  const worker = new Worker(new URL(`../threads/archive-thread${extname(import.meta.filename)}`, import.meta.url), {
+  const worker = new Worker(new URL(`./archive-thread${extname(import.meta.filename)}`, import.meta.url), {
     name: `${name}/archive`,
     workerData,
     resourceLimits: threadMemory,

@@ -4,15 +4,9 @@
  */
 import type { InForce } from "../../wire/configuration.ts";
 import { faultyMax } from "../../wire/quorum.ts";
-import { beginsWith, signedPrefix } from "../../wire/signed-prefix.ts";
-import type { ConfigurationResponse, Digest, LogIndex, NodeId } from "../../wire/types.ts";
+import type { ConfigurationResponse, LogIndex, NodeId } from "../../wire/types.ts";
 
 export type NodeReports = ReadonlyMap<NodeId, Pick<ConfigurationResponse, "commitIndex" | "configurationIndex">>;
-
-/** True for an answer to a request for the configuration. */
-export function isReport(frame: Uint8Array, cluster: Digest): boolean {
-  return beginsWith(frame, signedPrefix("configurationResponse", cluster));
-}
 
 /** The highest commit index that f+1 validators report, so at least one honest one has it; undefined before so many have answered. */
 export function reportedCommitIndex(reports: NodeReports, { configuration }: InForce): LogIndex | undefined {

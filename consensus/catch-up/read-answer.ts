@@ -1,18 +1,19 @@
 /** Decodes a node's answer to a client that follows the log, and hashes its commands. */
-import type { LogAnswer } from "../../consensus/catch-up/learner.ts";
-import { sha256 } from "../../pools/sha256.ts";
+
 import type { Carried } from "../../wire/carried.ts";
-import { leafHash } from "../../wire/chain.ts";
+import { type Hash, leafHash } from "../../wire/chain.ts";
 import type { CommandReader } from "../../wire/command-reader.ts";
 import { type Entries, emptyColumns } from "../../wire/entries.ts";
 import { openInPlace } from "../../wire/envelope.ts";
 import type { Checked, Digest, NodeId } from "../../wire/types.ts";
+import type { LogAnswer } from "./learner.ts";
 
 /**
  * The answer of `node`, without a check of its signature: certificates prove the entries, independent of the sender. `reader` is
  * one of this cluster. The entries keep the frame in memory.
  */
 export function readAnswer(
+  hash: Hash,
   frame: Uint8Array,
   node: NodeId,
   cluster: Digest,
@@ -24,13 +25,14 @@ export function readAnswer(
   const { body } = opened;
   if (body.$case !== "logResponse") return { ok: false, reason: `${body.$case} instead of entries` };
   if (body.value.node !== node) return { ok: false, reason: "an answer of another node" };
-  const entries = entriesOf(frame, carried, reader);
+  const entries = entriesOf(hash, frame, carried, reader);
   if (entries === undefined) return { ok: false, reason: "an entry that is no command" };
   return { ok: true, value: { header: body.value, entries } };
 }
 
 /** Commands at these places of `frame` as entries; undefined if one does not belong to this cluster. */
 export function entriesOf(
+  hash: Hash,
   frame: Uint8Array,
   { count, starts, ends, terms }: Carried,
   reader: CommandReader,
@@ -43,7 +45,7 @@ export function entriesOf(
     columns.payloadEnds[row] = reader.payloadEnd;
     columns.clients[row] = reader.client;
     columns.requests[row] = reader.request;
-    columns.leaves.set(leafHash(sha256, frame.subarray(start, end)), row * 32);
+    columns.leaves.set(leafHash(hash, frame.subarray(start, end)), row * 32);
   }
   columns.starts.set(starts);
   columns.ends.set(ends);

@@ -1,0 +1,178 @@
+/**
+ * The sockets and files for catching up (consensus/catch-up/), for nodes and gateways. It decides nothing.
+ *
+ * The connections are its own: a node of version 0.1 closes the one that brings a request for the log, and results of commands must not
+ * wait behind entries.
+ */
+import { join } from "node:path";
+import { reportPayload, snapshotFormat } from "../../actors/snapshot.ts";
+import type { Config, DownloadEffect, Effect, Event, Install } from "../../consensus/catch-up/protocol.ts";
+import { type Download, openDownload, unfinishedDownload } from "../../ledger/snapshot-download.ts";
+import { keepSnapshot } from "../../ledger/snapshot-files.ts";
+import { writeProofs } from "../../ledger/snapshot-proofs.ts";
+import { flawOfPublicKey } from "../../pools/public-key.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import { clientsUrlOf } from "../../wire/configuration.ts";
+import { encodeSigned } from "../../wire/envelope.ts";
+import { clusterIdOf } from "../../wire/genesis.ts";
+import { seal } from "../../wire/signature-input.ts";
+import type { ClientId, Configuration, Digest, NodeId } from "../../wire/types.ts";
+import { because } from "../files/because.ts";
+import { type Links, openLinks } from "../links.ts";
+import type { TlsOptions } from "../nng/credentials.ts";
+import type { Trust } from "./known-log.ts";
+
+/** A client that reads from nodes. */
+export type Asker = Trust & {
+  readonly client: ClientId;
+  /** Signs with this client's key. */
+  readonly sign: (message: Uint8Array) => Uint8Array;
+  /** Where nodes listen for clients; these take precedence over the addresses in the configuration. */
+  readonly urls: ReadonlyMap<NodeId, string>;
+  /** For `tls+tcp` URLs. */
+  readonly tls?: TlsOptions | undefined;
+};
+
+export type HostOptions = Asker & {
+  /** Where snapshots are stored. */
+  readonly folder: string;
+  readonly onNote: (level: "info" | "warn", text: string) => void;
+  /** A transfer has ended; with `installed`, its snapshot is the folder's checkpoint. */
+  readonly onTransferEnded?: (installed: Install | undefined) => void;
+};
+
+export type CatchUpHost = {
+  readonly options: HostOptions;
+  readonly cluster: Digest;
+  readonly links: Links;
+  readonly deliver: (event: Event) => void;
+  newest: Configuration | undefined;
+  download: Download | undefined;
+  /** The last operation on the download. */
+  disk: Promise<void>;
+  isClosed: boolean;
+};
+
+export function catchUpConfig({ genesis, verify, client, urls, folder }: HostOptions): Omit<Config, "reportMs"> {
+  return {
+    hash: sha256,
+    checks: { cluster: clusterIdOf(sha256, genesis), verify, flawOfKey: flawOfPublicKey },
+    client,
+    peers: [...urls.keys()],
+    snapshotFormat,
+    reportPayload,
+    originRoot: genesis.origin?.root,
+    begun: unfinishedDownload(folder),
+  };
+}
+
+export function openCatchUpHost(options: HostOptions, onEvent: (event: Event) => void): CatchUpHost {
+  const { genesis, tls, onNote } = options;
+  // Deferred, so that no event arrives while the effects of another are carried out.
+  const deliver = (event: Event): void => queueMicrotask(() => host.isClosed || onEvent(event));
+  const links = openLinks({
+    urls: new Map(),
+    ...(tls === undefined ? {} : { tls }),
+    otherwise: (node) => host.newest && clientsUrlOf(host.newest, node),
+    onOpen: (node) => deliver({ kind: "opened", node }),
+    onClose: (node) => deliver({ kind: "closed", node }),
+    onFrame: (node, frame) => deliver({ kind: "frame", node, frame }),
+    onFlaw: (reason) => onNote("warn", `an address cannot be used: ${reason}`),
+  });
+  const host: CatchUpHost = {
+    options,
+    cluster: clusterIdOf(sha256, genesis),
+    links,
+    deliver,
+    newest: undefined,
+    download: undefined,
+    disk: Promise.resolve(),
+    isClosed: false,
+  };
+  return host;
+}
+
+/** The addresses of those of these nodes that have one. */
+export function urlsOf(
+  { urls }: Asker,
+  nodes: Iterable<NodeId>,
+  configurations: readonly Configuration[],
+): ReadonlyMap<NodeId, string> {
+  const found = new Map<NodeId, string>();
+  for (const node of nodes) {
+    const url = urls.get(node) ?? configurations.flatMap((one) => clientsUrlOf(one, node) ?? [])[0];
+    if (url !== undefined) found.set(node, url);
+  }
+  return found;
+}
+
+export function carryOut(
+  host: CatchUpHost,
+  effect: Exclude<Effect, { kind: "committed" | "configured" | "halt" }>,
+): void {
+  const { options, cluster, links } = host;
+  if (host.isClosed) return;
+  switch (effect.kind) {
+    case "connect":
+      host.newest = effect.configurations[0];
+      links.follow(urlsOf(options, effect.nodes, effect.configurations));
+      return;
+    case "ask": {
+      const { node, body } = effect;
+      links.send(node, seal(sha256, body.$case, encodeSigned(cluster, options.client, body), options.sign));
+      return;
+    }
+    case "note":
+      options.onNote(effect.level, effect.text);
+      return;
+    default:
+      host.disk = host.disk
+        .then(() => changeDownload(host, effect))
+        .catch(async (error) => {
+          await closeDownload(host);
+          host.deliver({ kind: "diskFailed", reason: because(error) });
+        });
+  }
+}
+
+async function changeDownload(host: CatchUpHost, effect: DownloadEffect): Promise<void> {
+  const { options, download, deliver } = host;
+  if (host.isClosed) return;
+  switch (effect.kind) {
+    case "openDownload":
+      await closeDownload(host);
+      host.download = await openDownload(options.folder, effect.manifest);
+      deliver({ kind: "downloadOpened", index: effect.manifest.index, missing: [...host.download.missing] });
+      return;
+    case "storeChunk":
+      await download?.add(effect.chunk, effect.content);
+      deliver({ kind: "chunkStored" });
+      return;
+    case "install": {
+      if (download === undefined) return;
+      const { index } = effect.manifest;
+      if (effect.why !== "missed") writeProofs(options.folder, index, effect);
+      await download.finish(join(options.folder, "checkpoint"), (file) => keepSnapshot(file, index, effect.head));
+      await closeDownload(host);
+      options.onTransferEnded?.(effect);
+      deliver({ kind: "installed" });
+      return;
+    }
+    case "closeDownload":
+      await closeDownload(host);
+      options.onTransferEnded?.(undefined);
+  }
+}
+
+async function closeDownload(host: CatchUpHost): Promise<void> {
+  const { download } = host;
+  host.download = undefined;
+  // An error changes nothing here: a finished file was synced, and the chunks of another are checked when it is opened again.
+  await download?.close().catch(() => undefined);
+}
+
+export async function closeCatchUpHost(host: CatchUpHost): Promise<void> {
+  host.isClosed = true;
+  await Promise.all([host.links.close(0), host.disk]);
+  await closeDownload(host);
+}

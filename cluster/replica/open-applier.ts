@@ -1,0 +1,120 @@
+/** Starts an applier from a certified state from which its log continues: for nodes, gateways, recovery and offline queries. */
+import { join } from "node:path";
+import { type Config, type Io, receive, type State, start } from "../../actors/applier.ts";
+import { createResultsMemory } from "../../actors/results-memory.ts";
+import { decodeSnapshot, type ReadSnapshot } from "../../actors/snapshot.ts";
+import { inForceAt } from "../../ledger/configuration-rows.ts";
+import { snapshotFile, snapshotsIn } from "../../ledger/snapshot-files.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import { lastOf } from "../../wire/entries.ts";
+import { clusterIdOf } from "../../wire/genesis.ts";
+import type { LogIndex } from "../../wire/types.ts";
+import { because } from "../files/because.ts";
+import { createNodeStateMachine, type NodeStateMachine } from "../node/node-state-machine.ts";
+import { type KnownLog, type StateFolder, segmentsOf } from "./known-log.ts";
+import { type CertifiedState, openState } from "./open-state.ts";
+
+export type ApplierOptions = {
+  readonly log: KnownLog;
+  /** Where checkpoints may be, in the order in which they are tried. */
+  readonly folders: readonly StateFolder[];
+  /** No later state is used. Without it, a state from a snapshot transfer may be ahead of the log. */
+  readonly upTo?: LogIndex;
+  readonly config: Omit<Config, "restored">;
+  readonly spill: Io["spill"];
+  readonly ioOf: (machine: NodeStateMachine) => Omit<Io, "spill">;
+  /** Called with the reason for each checkpoint that is refused. */
+  readonly warn: (text: string) => void;
+};
+
+export type OpenApplier = {
+  readonly state: State;
+  readonly machine: NodeStateMachine;
+  /** The checkpoint that it starts from; undefined for the empty state. */
+  readonly from: (CertifiedState & { readonly file: string }) | undefined;
+};
+
+/** Undefined if the log lacks its first entries, and no certified state takes their place. */
+export function openApplier(options: ApplierOptions): OpenApplier | undefined {
+  const { log, folders, warn } = options;
+  for (const folder of folders) {
+    // A complete log needs no earlier snapshot, and a node whose state has differed must replay all of it.
+    const earlier = log.base === 0 ? [] : snapshotsIn(folder.path).filter((index) => index >= log.base);
+    for (const file of [join(folder.path, "checkpoint"), ...earlier.map((index) => snapshotFile(folder.path, index))]) {
+      const opened = startFrom(file, options);
+      if (typeof opened === "string") warn(`${inWordsOf(folder, opened)}; it is not used`);
+      else if (opened !== undefined) return opened;
+    }
+  }
+  return log.base === 0 ? startEmpty(options) : undefined;
+}
+
+/** An applier to which nothing was applied. */
+export function startEmpty(options: ApplierOptions): OpenApplier {
+  return startApplier(options, undefined, undefined);
+}
+
+/** Names the backup in a reason, instead of the temporary file that was unpacked from it. */
+export function inWordsOf({ path, backup }: StateFolder, reason: string): string {
+  return backup === undefined ? reason : reason.replace(join(path, "checkpoint"), () => `the checkpoint in ${backup}`);
+}
+
+/** Returns the reason for a refusal; undefined if the file is missing or the log does not continue from it. */
+function startFrom(file: string, options: ApplierOptions): OpenApplier | string | undefined {
+  const { log, upTo, spill } = options;
+  try {
+    const opened = openState(file, log, (state, bytes) => {
+      const { index } = state.point;
+      const indexMax = upTo ?? (state.proofs === undefined ? log.last : index);
+      if (index < log.base || index > indexMax) return undefined;
+      const restored = decodeSnapshot(bytes, createResultsMemory(spill));
+      return startApplier(options, { ...state, file }, restored);
+    });
+    return opened.ok ? opened.value : opened.reason;
+  } catch (error) {
+    return `${file}: ${because(error)}`;
+  }
+}
+
+function startApplier(
+  { log, config, spill, ioOf }: ApplierOptions,
+  from: OpenApplier["from"],
+  restored: ReadSnapshot | undefined,
+): OpenApplier {
+  const { configuration } = inForceAt((from ?? log).configurations, (from?.point.index ?? 0) + 1);
+  const machine = createNodeStateMachine(clusterIdOf(sha256, log.genesis), configuration, restored?.machine);
+  const state = start(restored === undefined ? config : { ...config, restored }, { ...ioOf(machine), spill });
+  return { state, machine, from };
+}
+
+type ReplayOptions = Required<Omit<ApplierOptions, "config" | "ioOf">> & {
+  readonly onProgress?: ((applied: number, total: number) => void) | undefined;
+};
+
+/** Opens an applier that makes no checkpoints, and applies the log up to `upTo`. */
+export function replayUpTo(options: ReplayOptions): OpenApplier | undefined {
+  const { log, upTo, onProgress } = options;
+  const applier = openApplier({ ...options, config: { checkpointEvery: Number.MAX_SAFE_INTEGER }, ioOf: offlineIo });
+  if (applier === undefined) return undefined;
+  const from = applier.state.appliedIndex;
+  for (const segment of segmentsOf(log, from, upTo)) {
+    receive(applier.state, { kind: "replay", segments: [segment] });
+    onProgress?.(lastOf(segment) - from, upTo - from);
+  }
+  return applier;
+}
+
+function offlineIo(machine: NodeStateMachine): Omit<Io, "spill"> {
+  const never = (): never => {
+    throw new Error("assert: no checkpoint is due, and no state is compared");
+  };
+  return {
+    machine: { ...machine, agreed: () => undefined },
+    checkpoint: never,
+    hashState: never,
+    agreed: never,
+    diverged: never,
+    now: () => performance.now(),
+    later: () => undefined,
+  };
+}

@@ -1,0 +1,64 @@
+/** Runs catching up on the thread of consensus. */
+import type { Shell } from "../../actors/shell.ts";
+import { ownCommand } from "../../actors/statements.ts";
+import { type Standing, standingOf } from "../../consensus/catch-up/catch-up.ts";
+import { catchUpNode, createNodeCatchUp, type NodeEffect, tickNode } from "../../consensus/catch-up/node.ts";
+import type { State as Core } from "../../consensus/state.ts";
+import { commandWriter } from "../../wire/command-writer.ts";
+import type { LogIndex } from "../../wire/types.ts";
+import {
+  carryOut,
+  catchUpConfig,
+  closeCatchUpHost,
+  type HostOptions,
+  openCatchUpHost,
+} from "../replica/catch-up-host.ts";
+import type { Boot } from "./boot.ts";
+import { askerOf } from "./node-asker.ts";
+
+export type RunningCatchUp = {
+  readonly tick: (core: Core) => void;
+  readonly standing: () => Standing;
+  readonly close: () => Promise<void>;
+};
+
+const reportMs = 1_000;
+/** A new node replays up to this many entries instead of fetching a snapshot: its log is then complete. */
+const replayedMax = 100_000;
+
+/** `onInstalled` is called when a snapshot has become the node's checkpoint: the next start goes on from it. */
+export async function startCatchUp(
+  { setup, notes }: Pick<Boot, "setup" | "notes">,
+  shell: Shell<"consensus">,
+  onInstalled: (index: LogIndex) => void,
+): Promise<RunningCatchUp> {
+  const options: HostOptions = {
+    ...(await askerOf(setup)),
+    folder: setup.dataFolder,
+    onNote: (level, text) => notes.postMessage({ level, text, facts: {} }),
+    onTransferEnded: (installed) => installed && onInstalled(installed.manifest.index),
+  };
+  const node = createNodeCatchUp(setup.name, {
+    ...catchUpConfig(options),
+    self: setup.self,
+    reportMs,
+    replayedMax,
+    allocate: (bytes) => new Uint8Array(new SharedArrayBuffer(bytes)),
+  });
+  const host = openCatchUpHost(options, (event) => catchUpNode(node, event, performance.now()).forEach(handle));
+
+  function handle(effect: NodeEffect): void {
+    if (effect.kind === "halt") throw new Error(`${effect.reason}. This node cannot go on: put a new one in its place`);
+    if (effect.kind === "learned") shell.deliver(effect);
+    else if (effect.kind === "command") {
+      const write = commandWriter(setup.cluster, effect.client, options.sign);
+      shell.send(ownCommand(write(effect.request, effect.payload)));
+    } else carryOut(host, effect);
+  }
+
+  return {
+    tick: (core) => tickNode(node, core, performance.now()).forEach(handle),
+    standing: () => standingOf(node.state),
+    close: () => closeCatchUpHost(host),
+  };
+}

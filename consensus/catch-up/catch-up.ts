@@ -1,0 +1,260 @@
+/**
+ * Catching up: decides how a replica gets what it lacks. Nodes, gateways and the simulator run it; their hosts keep the sockets, files
+ * and timers.
+ *
+ *     const state = createCatchUp(config);
+ *     for (const effect of catchUp(state, { kind: "tick", position }, now)) carryOut(effect);
+ *
+ * In    the replica's position at each tick, connections that open and close, frames of nodes, the disk's answers
+ * Out   requests, committed entries, chunks of a snapshot and its installation (protocol.ts)
+ * Owns  the stage, and how far the replica is behind
+ * Rule  docs/internals/catching-up.md
+ */
+
+import { removedNodes } from "../../wire/configuration.ts";
+import { beginsWith, signedPrefix } from "../../wire/signed-prefix.ts";
+import type { LogIndex, NodeId } from "../../wire/types.ts";
+import { knownCommitIndex } from "./learner.ts";
+import { behindMs, logBudgetMs, nearEntriesMax, retryMs, retryMsMax, stalledMs, syncMs, tickMsMax } from "./limits.ts";
+import { faultyIn } from "./offers.ts";
+import type { Config, Effect, Event, Need, Position, SessionEvent, StageName } from "./protocol.ts";
+import {
+  knownIndexOf,
+  newestOf,
+  onClosed,
+  onFrame,
+  onOpened,
+  openSession,
+  pollMembers,
+  runLearner,
+  type Session,
+} from "./session.ts";
+import {
+  advanceTransfer,
+  beginTransfer,
+  forgetRequest,
+  onDownloadOpened,
+  onSnapshotFrame,
+  type Transfer,
+} from "./transfer.ts";
+
+export type Stage =
+  /** A validator that lacks nothing, or gets it by SYNC (sync.ts). */
+  | { readonly kind: "current" | "syncing" }
+  | { readonly kind: "learning"; readonly session: Session }
+  /** The learner goes on meanwhile, and may make the snapshot needless. */
+  | { readonly kind: "fetchingSnapshot"; readonly session: Session; readonly transfer: Transfer }
+  | { readonly kind: "installing"; readonly session: Session; readonly why: Need["why"] };
+
+/** The oldest commit index that the replica knows of and has not applied. */
+type Lag = {
+  readonly index: number;
+  readonly since: number;
+  /** The part of the time since then in which it had room for entries. */
+  waitedMs: number;
+};
+
+export type CatchUp = {
+  readonly config: Config;
+  readonly effects: Effect[];
+  stage: Stage;
+  tickedAt: number | undefined;
+  /** True if the replica started without any entry, until it has caught up or asked for a snapshot. */
+  isNew: boolean;
+  knownIndex: number | undefined;
+  lag: Lag | undefined;
+  isBehind: boolean;
+  /** The index of the snapshot whose chunks may be on the disk. */
+  begun: number | undefined;
+  /** Transfers in a row without success, and the earliest time for the next. */
+  failures: number;
+  retryAt: number;
+};
+
+export type Standing = {
+  readonly stage: StageName;
+  /** How far the log is committed; undefined before enough validators have answered. */
+  readonly knownIndex: number | undefined;
+  readonly isBehind: boolean;
+};
+
+export function createCatchUp(config: Config): CatchUp {
+  return {
+    config,
+    effects: [],
+    stage: { kind: "current" },
+    tickedAt: undefined,
+    isNew: false,
+    knownIndex: undefined,
+    lag: undefined,
+    isBehind: false,
+    begun: config.begun,
+    failures: 0,
+    retryAt: 0,
+  };
+}
+
+export function sessionOf({ stage }: CatchUp): Session | undefined {
+  return "session" in stage ? stage.session : undefined;
+}
+
+/** Summary for status, readiness and metrics. */
+export function standingOf({ stage, knownIndex, isBehind }: CatchUp): Standing {
+  return { stage: stage.kind, knownIndex, isBehind };
+}
+
+/** Changes `state` by one event and returns the effects to carry out, in order. `now` is a monotonic time in milliseconds. */
+export function catchUp(state: CatchUp, event: Event, now: number): Effect[] {
+  const session = sessionOf(state);
+  if (session?.isHalted === true) return [];
+  if (session !== undefined) session.now = now;
+  if (event.kind === "tick") onTick(state, event.position, now);
+  else if (session !== undefined) onEvent(state, session, event);
+  const { stage } = state;
+  if (stage.kind === "fetchingSnapshot" && !stage.session.isHalted)
+    continueTransfer(state, stage.session, stage.transfer);
+  return state.effects.splice(0);
+}
+
+function onEvent(state: CatchUp, session: Session, event: SessionEvent): void {
+  const { stage, config } = state;
+  const transfer = stage.kind === "fetchingSnapshot" ? stage.transfer : undefined;
+  switch (event.kind) {
+    case "room":
+      runLearner(session, event);
+      return;
+    case "opened":
+      onOpened(session, event.node);
+      return;
+    case "closed":
+      onClosed(session, event.node);
+      if (transfer !== undefined) forgetRequest(transfer, event.node, session.now);
+      return;
+    case "frame": {
+      const { node, frame } = event;
+      if (!beginsWith(frame, signedPrefix("snapshotResponse", config.checks.cluster))) onFrame(session, node, frame);
+      else if (transfer !== undefined) onSnapshotFrame(session, transfer, node, frame);
+      return;
+    }
+    case "downloadOpened":
+      state.begun = event.index;
+      if (transfer !== undefined) onDownloadOpened(transfer, event.index, event.missing);
+      return;
+    case "chunkStored":
+      if (transfer !== undefined) transfer.storing = Math.max(0, transfer.storing - 1);
+      return;
+    case "installed":
+      state.begun = undefined;
+      state.failures = 0;
+      if (stage.kind === "installing" && stage.why === "missed") state.stage = { kind: "learning", session };
+      return;
+    case "diskFailed":
+      if (stage.kind !== "learning") endTransfer(state, session, event.reason);
+  }
+}
+
+function onTick(state: CatchUp, position: Position, now: number): void {
+  // The first entry may have come with the node's folder.
+  if (state.tickedAt === undefined) state.isNew = position.committed.index <= 1;
+  const waitedMs = position.hasRoom ? Math.min(now - (state.tickedAt ?? now), tickMsMax) : 0;
+  state.tickedAt = now;
+  measureLag(state, position, now, waitedMs);
+  if (state.stage.kind === "installing") return;
+  chooseWay(state, position, now);
+  const { stage } = state;
+  if (!("session" in stage)) return;
+  const { session } = stage;
+  const { learner } = session;
+  if (position.committed.index > learner.index) {
+    learner.index = position.committed.index;
+    learner.hash = position.committed.hash;
+    session.stalledMs = 0;
+  }
+  session.stalledMs += waitedMs;
+  const isWaiting = learner.index < (knownCommitIndex(learner) ?? 0);
+  session.budgetMs = isWaiting ? Math.max(0, session.budgetMs - waitedMs) : logBudgetMs;
+  pollMembers(session, stage.kind === "fetchingSnapshot");
+  learner.hasRoom = position.hasRoom;
+  if (session.hasReached) runLearner(session, { kind: "tick", now });
+  const need =
+    stage.kind === "learning" && now >= state.retryAt ? (needOf(state, session) ?? position.need) : undefined;
+  if (need === undefined) return;
+  state.isNew = false;
+  state.stage = { kind: "fetchingSnapshot", session, transfer: beginTransfer(session, need, state.begun) };
+}
+
+function measureLag(state: CatchUp, { appliedIndex, syncIndex }: Position, now: number, waitedMs: number): void {
+  const session = sessionOf(state);
+  // The word of f+1 validators counts more than that of the leader alone.
+  state.knownIndex = (session && knownIndexOf(session)) ?? syncIndex;
+  const known = state.knownIndex ?? 0;
+  if (state.lag !== undefined && appliedIndex < Math.min(state.lag.index, known)) state.lag.waitedMs += waitedMs;
+  else state.lag = appliedIndex < known ? { index: known, since: now, waitedMs: 0 } : undefined;
+  if (appliedIndex > 1 && appliedIndex === known) state.isNew = false;
+  const isLate = state.lag !== undefined && now >= state.lag.since + behindMs;
+  const isBehind = isLate || (state.isBehind && known > appliedIndex + nearEntriesMax);
+  if (isBehind === state.isBehind) return;
+  state.isBehind = isBehind;
+  const text = isBehind
+    ? `behind the cluster: at index ${appliedIndex} of ${known}`
+    : `caught up at index ${appliedIndex}`;
+  state.effects.push({ kind: "note", level: isBehind ? "warn" : "info", text });
+}
+
+/** Opens or closes the session. */
+function chooseWay(state: CatchUp, position: Position, now: number): void {
+  const { stage, lag, knownIndex = 0, effects } = state;
+  const session = sessionOf(state);
+  const isFar = session !== undefined && knownIndex > position.appliedIndex + nearEntriesMax;
+  const isSyncSlow = lag !== undefined && lag.waitedMs >= syncMs;
+  const isDownloading = stage.kind === "fetchingSnapshot" && stage.transfer.chosen !== undefined;
+  const needsSession = position.needsLearner || isSyncSlow || isFar || isDownloading;
+  // SYNC has brought a change that the learner has not seen.
+  const isOutdated = session !== undefined && position.inForce.origin.index > session.learner.inForce.origin.index;
+  if (needsSession && !isOutdated && position.isRetired !== true) {
+    if (session === undefined)
+      state.stage = { kind: "learning", session: openSession(state.config, position, now, effects) };
+    return;
+  }
+  if (stage.kind === "fetchingSnapshot") effects.push({ kind: "closeDownload" });
+  if (session !== undefined) effects.push({ kind: "connect", nodes: [], configurations: [] });
+  state.stage = { kind: lag === undefined ? "current" : "syncing" };
+}
+
+/** The log is preferred while any source delivers it at a good pace, since a replica has no entries before its snapshot. */
+function needOf({ isNew, knownIndex = 0, config }: CatchUp, session: Session): Need | undefined {
+  const { sources, index: reached } = session.learner;
+  const index = (reached + 1) as LogIndex;
+  if (isNew && knownIndex - reached > (config.replayedMax ?? Number.POSITIVE_INFINITY)) return { why: "new", index };
+  const pruned = [...sources.values()].filter(({ hasPruned }) => hasPruned);
+  const newest = newestOf(session);
+  if (pruned.length === 0 || (config.self !== undefined && removedNodes(newest.configuration).has(config.self)))
+    return undefined;
+  const validators = newest.configuration.validators.flatMap(({ id }) => sources.get(id as NodeId) ?? []);
+  if (validators.filter(({ hasPruned }) => hasPruned).length > faultyIn(newest)) {
+    return pruned.length === sources.size || session.budgetMs === 0 ? { why: "pruned", index } : undefined;
+  }
+  const level = validators.filter(({ commitIndex }) => commitIndex !== undefined && commitIndex <= reached);
+  const isCurrent = level.length >= newest.configuration.validators.length - faultyIn(newest);
+  return session.stalledMs >= stalledMs && !isCurrent ? { why: "stalled", index } : undefined;
+}
+
+function continueTransfer(state: CatchUp, session: Session, transfer: Transfer): void {
+  const end = advanceTransfer(session, transfer);
+  if (end === "needless") endTransfer(state, session, undefined);
+  else if (end === "late")
+    endTransfer(state, session, `none sends a certified state from index ${transfer.need.index} on`);
+  else if (end !== undefined) {
+    state.stage = { kind: "installing", session, why: end.why };
+    state.effects.push(end);
+  }
+}
+
+function endTransfer(state: CatchUp, session: Session, failure: string | undefined): void {
+  state.stage = { kind: "learning", session };
+  if (failure !== undefined) {
+    state.retryAt = session.now + Math.min(retryMs * 2 ** state.failures++, retryMsMax);
+    state.effects.push({ kind: "note", level: "warn", text: `cannot get the state from other nodes: ${failure}` });
+  }
+  state.effects.push({ kind: "closeDownload" });
+}

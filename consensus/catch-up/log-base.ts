@@ -1,0 +1,28 @@
+/** Decides where a node's log begins: after an installed snapshot, and after pruning. Source: docs/internals/catching-up.md. */
+import type { ChainPoint, Durable, Write } from "../../wire/durable.ts";
+import type { ConfigurationProof, LogIndex } from "../../wire/types.ts";
+import { nothingMore } from "../state.ts";
+
+/**
+ * Lets the log go on from a snapshot above the commit index. Changes of the configuration up to there end all promises. Otherwise the
+ * node keeps its vote and lock, and acknowledges nothing more in its term: it may no longer have what it acknowledged before.
+ */
+export function writeOfSnapshot(durable: Durable, base: ChainPoint, proofs: readonly ConfigurationProof[]): Write {
+  const { term, origin, acknowledged } = durable;
+  const later = proofs.filter(
+    ({ commit }) => commit !== undefined && commit.index > origin.index && commit.index <= base.index,
+  );
+  const write: Write = { base, proofs: later };
+  return later.length > 0 || acknowledged?.term !== term
+    ? write
+    : { ...write, acknowledged: { term, index: nothingMore } };
+}
+
+/**
+ * The index up to which the log may be pruned. `kept` are the agreed checkpoints on the disk, the newest first: the log goes on from the
+ * one before the newest, so that a node starts even if one file is damaged.
+ */
+export function prunePoint(kept: readonly number[], commitIndex: LogIndex, keepEntries: number): LogIndex {
+  const checkpoint = kept[1] ?? kept[0] ?? 0;
+  return Math.min(checkpoint, commitIndex - keepEntries) as LogIndex;
+}

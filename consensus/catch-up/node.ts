@@ -1,0 +1,133 @@
+/**
+ * Catching up for a node: reads its position from the consensus core, hands learned entries to the core, and decides when a standby is
+ * ready to become a validator. Source: docs/internals/catching-up.md.
+ */
+import { encodeReady } from "../../wire/change.ts";
+import { clientIdOf } from "../../wire/commanders.ts";
+import { standbyClientOf, whyUnchangeable } from "../../wire/configuration.ts";
+import type { ClientId, Configuration, NodeId, RequestId } from "../../wire/types.ts";
+import { isActive } from "../change.ts";
+import type { Event as CoreEvent } from "../protocol.ts";
+import { type State as Core, commitIndexOf } from "../state.ts";
+import { type CatchUp, catchUp, createCatchUp, sessionOf } from "./catch-up.ts";
+import { nearEntriesMax } from "./limits.ts";
+import { hasBegun, reportedCommitIndex } from "./node-reports.ts";
+import type { Config, Effect, Event, Position } from "./protocol.ts";
+import { newestOf, type Session } from "./session.ts";
+import { knownIndex } from "./sync.ts";
+
+type Learned = Extract<CoreEvent, { kind: "learned" }>;
+
+export type NodeEffect =
+  | Exclude<Effect, { kind: "committed" | "configured" }>
+  /** An event for the core. */
+  | Learned
+  /** Sign this command with the node's key, and submit it like a client's. */
+  | { readonly kind: "command"; readonly client: ClientId; readonly request: RequestId; readonly payload: Uint8Array };
+
+export type NodeCatchUp = {
+  readonly name: string;
+  readonly state: CatchUp;
+  /** Entries that wait until the core has entered their configuration. */
+  readonly waiting: Learned[];
+  /** The configuration for which this standby last said that it is ready, and when. */
+  ready: { readonly base: number; readonly at: number } | undefined;
+  /** Set once this node was removed and nobody needs it any more: it asks no more then. */
+  farewell: string | undefined;
+  /** The last advice to the operator, and its time. */
+  noted: { readonly text: string; readonly at: number } | undefined;
+};
+
+/** No more entries are requested while the state machine has so much work ahead, in microseconds, or so many answers wait. */
+const aheadWorkMax = 1_000_000;
+const waitingMax = 4;
+/** After so many SYNC requests without a useful answer, a validator also asks as a learner: its peers may all have been replaced. */
+const failuresMin = 3;
+const noteMs = 60_000;
+/** Members answer within this time. */
+const answerMs = 5_000;
+
+export function createNodeCatchUp(name: string, config: Config): NodeCatchUp {
+  return { name, state: createCatchUp(config), waiting: [], ready: undefined, farewell: undefined, noted: undefined };
+}
+
+/** A node may have become or ceased to be a validator without knowing, so it asks like a standby. Old clusters have none. */
+export function askingIdOf(self: NodeId, configuration: Configuration): ClientId {
+  return whyUnchangeable(configuration) === undefined ? standbyClientOf(self) : clientIdOf(self);
+}
+
+export function catchUpNode({ state, waiting }: NodeCatchUp, event: Event, now: number): NodeEffect[] {
+  const effects: NodeEffect[] = [];
+  for (const effect of catchUp(state, event, now)) {
+    if (effect.kind === "committed") waiting.push({ ...effect, kind: "learned" });
+    else if (effect.kind !== "configured") effects.push(effect);
+  }
+  return effects;
+}
+
+/** To be called after each tick of the core. */
+export function tickNode(node: NodeCatchUp, core: Core, now: number): NodeEffect[] {
+  // The core takes a moment to enter a configuration.
+  if (core.successor !== undefined) return [];
+  const learned = node.waiting.splice(0, 1);
+  const effects = catchUpNode(node, { kind: "tick", position: positionOf(node, core) }, now);
+  if (!isActive(core)) effects.push(...sayReady(node, core, now), ...advise(node, core, now));
+  return [...effects, ...learned];
+}
+
+function positionOf({ state, waiting, farewell }: NodeCatchUp, core: Core): Position {
+  const { configuration, origin, tail, role, sync, backlog } = core;
+  const hasLeader = role.kind === "leader" || (role.kind === "follower" && role.leader !== undefined);
+  // A validator that began to learn goes on until there is a leader to follow.
+  const isLost = sync.fetchFailures >= failuresMin || (sessionOf(state) !== undefined && !hasLeader);
+  return {
+    committed: { index: tail.base, hash: tail.baseHash },
+    inForce: { configuration, origin },
+    appliedIndex: tail.base,
+    hasRoom: backlog.committedWork < aheadWorkMax && waiting.length < waitingMax,
+    needsLearner: !isActive(core) || isLost,
+    syncIndex: knownIndex(core),
+    isRetired: farewell !== undefined,
+  };
+}
+
+/** Repeated until it is in the log. A later configuration gives it a higher request number. */
+function sayReady(node: NodeCatchUp, core: Core, now: number): NodeEffect[] {
+  const { joining, index: base } = core.configuration;
+  const { self } = core.config;
+  const session = sessionOf(node.state);
+  if (session === undefined || joining?.join.includes(self) !== true || joining.ready.includes(self)) return [];
+  const reported = reportedCommitIndex(session.members.reports, core);
+  if (reported === undefined || commitIndexOf(core) + nearEntriesMax < reported) return [];
+  if (node.ready?.base === base && now < node.ready.at + session.config.reportMs) return [];
+  node.ready = { base, at: now };
+  const request = (base + 1) as RequestId;
+  return [{ kind: "command", client: standbyClientOf(self), request, payload: encodeReady({ base }) }];
+}
+
+/** Tells the operator, once a minute, what can be done with a node that is no member. */
+function advise(node: NodeCatchUp, core: Core, now: number): NodeEffect[] {
+  const session = sessionOf(node.state);
+  const text = node.farewell ?? (session && adviceFor(node, session, core));
+  const { noted } = node;
+  if (text === undefined || (text === noted?.text && now < noted.at + noteMs)) return [];
+  node.noted = { text, at: now };
+  return [{ kind: "note", level: "info", text }];
+}
+
+function adviceFor(node: NodeCatchUp, session: Session, { configuration, config }: Core): string | undefined {
+  const { reports } = session.members;
+  const hasWaited = session.now >= session.begunAt + answerMs;
+  if (hasWaited && !session.hasReached)
+    return "no node answers at the known addresses: add a [[peer]] with the clients address of a present member";
+  if (configuration.standbys.some(({ id }) => id === config.self)) return undefined;
+  const removal = configuration.retired.find(({ role, id }) => role === "node" && id === config.self);
+  if (removal === undefined) {
+    const isUnknown = hasWaited && reports.size === 0;
+    return isUnknown ? `no member knows this node yet. Next: juno member add ${node.name}.card` : undefined;
+  }
+  // Before, this node may be one of those that alone have the certificate of its removal.
+  if (hasBegun(reports, newestOf(session)))
+    node.farewell = `this node was removed at #${removal.lastIndex} and may be switched off`;
+  return node.farewell;
+}
