@@ -91,6 +91,13 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
             optional: true,
             variadic: true,
           },
+          args: {
+            kind: "parsed",
+            parse: pathOf,
+            brief: "The arguments as a JSON object: its file, - for the standard input, or the object itself",
+            placeholder: "file",
+            optional: true,
+          },
           gas: {
             kind: "parsed",
             parse: wholeNumberIn(1, 10_000_000),
@@ -113,8 +120,12 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
         positional: {
           kind: "tuple",
           parameters: [
-            { brief: "The module's file", placeholder: "file", parse: pathOf },
-            { brief: "A command with its arguments, in the language's notation", placeholder: "call", parse: textOf },
+            { brief: "A published module's path, or its file", placeholder: "module", parse: pathOf },
+            {
+              brief: "A command with its arguments in the language's notation; with --args, its name",
+              placeholder: "call",
+              parse: textOf,
+            },
           ],
         },
       },
@@ -122,6 +133,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
         brief: "Call a command of a published module, signed by this client",
         customUsage: [
           { input: 'hopper/std/coin.hop \'issue(Unit(key("..."), "USD"), main(key("...")), 100)\'', brief: "one call" },
+          { input: "std/money transfer --args pay.json", brief: "with values from a program" },
           {
             input: "FILE 'COMMAND(...)' --keys HEX,HEX --until 5000 --out pay.json",
             brief: "for two keys to sign; then: contract sign, contract submit",

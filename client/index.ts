@@ -11,9 +11,20 @@
  * `send` rejects with `Refused` if the ledger refuses the command, and with `StillPending` if its signal ends the waiting.
  */
 
+export type { JsonValue } from "../hopper/json/interface.ts";
 export type { Change } from "../state-machine/outcome.ts";
+export type { ChangedRow, ContractEvent } from "../state-machine/typed-outcome.ts";
 export type { ConnectOptions, SendOptions } from "./client.ts";
 export type { ClientStatus } from "./client-status.ts";
-export { ConflictingChanges, ReadOnly, RequestTaken, StillPending } from "./job.ts";
-export { type CallOptions, connect, type Ledger, type QueryResult, Refused, type Result } from "./ledger.ts";
+export type { ContractCall } from "./contracts/encode-call.ts";
+export { ConflictingChanges, ReadOnly, RequestTaken, StillPending, TooOldToTell } from "./job.ts";
+export {
+  type CallOptions,
+  type Command,
+  connect,
+  type Ledger,
+  type QueryResult,
+  Refused,
+  type Result,
+} from "./ledger.ts";
 export type { AskOptions } from "./queries.ts";

@@ -8,20 +8,23 @@
  *     const balance = await ledger.query("std/coin", 'get purse[Unit(key("..."), "USD"), main(key("..."))].amount');
  *     await ledger.close();
  */
+import { addAbortListener } from "node:events";
 import { encodeContractCommand } from "../state-machine/contract-command.ts";
 import type { Change } from "../state-machine/outcome.ts";
+import { type TypedOutcome, typedAnswer, typedOutcome } from "../state-machine/typed-outcome.ts";
 import { type ConnectOptions, connect as connectClient, type JunoClient, type SendOptions } from "./client.ts";
 import type { ClientStatus } from "./client-status.ts";
-import { readSource } from "./find-source.ts";
-import type { Receipt } from "./job.ts";
+import type { ContractCall } from "./contracts/encode-call.ts";
+import { createKnownModules, type KnownModules, resolveCall } from "./contracts/known-modules.ts";
+import { publishedModules } from "./contracts/published-modules.ts";
+import { type Receipt, StillPending } from "./job.ts";
 import { tooOldNode } from "./node-version.ts";
 import { openClientOf } from "./open-client.ts";
 import type { AskOptions } from "./queries.ts";
-import { readCall } from "./read-call.ts";
 import { showOutcome } from "./shown-outcome.ts";
 
 /** A command's result, as f+1 validators agree on it. */
-export type Result = {
+export type Result = TypedOutcome & {
   /** The number that this client gave the command. */
   readonly request: number;
   /** The command's log index. */
@@ -36,12 +39,12 @@ export type Result = {
   readonly nodes: readonly number[];
 };
 
-export type QueryResult = Pick<Result, "index" | "ok" | "text" | "nodes">;
+export type QueryResult = Pick<Result, "index" | "ok" | "text" | "nodes" | "gas" | "value" | "fault" | "cut">;
 
-export type CallOptions = SendOptions & {
-  /** The most gas that the command may use. Default: 100,000. */
-  readonly gas?: number;
-};
+export type CallOptions = SendOptions & Omit<ContractCall, "module" | "command">;
+
+/** A command of the demo, the bytes of any command, or a call of a contract. */
+export type Command = string | Uint8Array | ContractCall;
 
 /** The ledger refused the command: it is in the log and changed nothing. */
 export class Refused extends Error {
@@ -59,10 +62,10 @@ export type Ledger = {
    * Sends a command and waits until f+1 validators agree on its result. Rejects with `Refused` if the ledger refuses it, and with
    * `StillPending` if the signal ends the waiting: the command may still take effect then.
    */
-  send(command: string | Uint8Array, options?: SendOptions): Promise<Result>;
+  send(command: Command, options?: SendOptions): Promise<Result>;
   /** Sends many commands in a few messages. Results are in the order of the commands; a refused command has `ok: false`. */
-  sendAll(commands: readonly (string | Uint8Array)[], options?: SendOptions): Promise<Result[]>;
-  /** Calls a command of a published contract: `call("std/coin", 'issue(...)')`. The module is a file or a standard module's path. */
+  sendAll(commands: readonly Command[], options?: SendOptions): Promise<Result[]>;
+  /** Calls a command of a published contract: `call("std/money", "issue", { args })`. The module is a path or a file. */
   call(module: string, call: string, options?: CallOptions): Promise<Result>;
   /** Reads the state of contracts, without an entry in the log: `query("std/coin", "get purse[...].amount")`. */
   query(module: string, expression: string, options?: AskOptions): Promise<QueryResult>;
@@ -72,8 +75,6 @@ export type Ledger = {
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 };
-
-const gasDefault = 100_000;
 
 /**
  * Connects as the client of a configuration file, such as `juno-data/client1/config.toml`, or with the given options. Does not wait
@@ -92,19 +93,29 @@ async function clientOf(file: string): Promise<JunoClient> {
 }
 
 function ledgerOf(client: JunoClient): Ledger {
-  const send = async (command: string | Uint8Array, options?: SendOptions): Promise<Result> => {
-    const result = resultOf(await client.send(command, options));
+  const known = createKnownModules((path) => publishedModules(client, { path }));
+  const send = async (command: Command, options?: SendOptions): Promise<Result> => {
+    const payload = isPayload(command) ? command : await untilAborted(payloadOf(known, command), options?.signal);
+    const result = resultOf(await client.send(payload, options));
     if (!result.ok) throw new Refused(result);
     return result;
   };
   return {
     send,
-    sendAll: async (commands, options) => (await Promise.all(client.sendBatch(commands, options))).map(resultOf),
-    call: async (module, call, { gas = gasDefault, ...options } = {}) => send(encodeCall(module, call, gas), options),
+    sendAll: async (commands, options) => {
+      const payloads = commands.every(isPayload)
+        ? commands
+        : await untilAborted(Promise.all(commands.map((one) => payloadOf(known, one))), options?.signal);
+      return (await Promise.all(client.sendBatch(payloads, options))).map(resultOf);
+    },
+    call: (module, command, options = {}) => {
+      const { signal: _signal, onSigned: _onSigned, ...members } = options;
+      return send({ ...members, module, command }, options);
+    },
     query: async (module, expression, options) => {
       const { index, nodes, outcome } = await client.query(`${module}\n${expression}`, options);
       const { ok, text } = showOutcome(outcome);
-      return { index, ok, text, nodes };
+      return { index, ok, text, nodes, ...typedAnswer({ ok, text }) };
     },
     status: client.status,
     close: client.close,
@@ -114,13 +125,25 @@ function ledgerOf(client: JunoClient): Ledger {
 
 function resultOf({ request, index, nodes, outcome }: Receipt): Result {
   const { ok, text, diff: changes } = showOutcome(outcome);
-  return { request, index, ok, text, changes, nodes };
+  return { request, index, ok, text, changes, nodes, ...typedOutcome({ ok, text, changes }) };
 }
 
-function encodeCall(module: string, call: string, gas: number): Uint8Array {
-  const source = readSource(module);
-  if (!source.ok) throw new Error(source.reason);
-  const read = readCall(source.value, [], call, gas);
-  if (!read.ok) throw new Error(read.reason);
-  return encodeContractCommand(read.value);
+function isPayload(command: Command): command is string | Uint8Array {
+  return typeof command === "string" || command instanceof Uint8Array;
+}
+
+async function payloadOf(known: KnownModules, command: Command): Promise<string | Uint8Array> {
+  if (isPayload(command)) return command;
+  const call = await resolveCall(known, command);
+  if (!call.ok) throw new Error(call.reason);
+  return encodeContractCommand(call.value);
+}
+
+/** Calls share the question for their module, so a signal ends only its own call's wait. Nothing was sent by then. */
+function untilAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return work;
+  return new Promise((resolve, reject) => {
+    const listener = addAbortListener(signal, () => reject(new StillPending([], signal.reason)));
+    work.then(resolve, reject).finally(listener[Symbol.dispose]);
+  });
 }

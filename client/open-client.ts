@@ -1,4 +1,5 @@
 /** Connects a client whose keys and addresses are in a cluster's files. */
+
 import { dirname } from "node:path";
 import { type ClientConfig, readClientConfig } from "../cluster/client-config.ts";
 import { findMembers } from "../cluster/files/cluster-layout.ts";
@@ -7,7 +8,8 @@ import { readClientIdentity } from "../cluster/identity.ts";
 import { juno } from "../cluster/juno-command.ts";
 import type { Environment } from "../cluster/settings/layers.ts";
 import { readTls } from "../cluster/settings/tls-setting.ts";
-import type { Checked } from "../wire/types.ts";
+import { configurationOf } from "../wire/configuration.ts";
+import type { Checked, Member } from "../wire/types.ts";
 import { connect, type JunoClient } from "./client.ts";
 
 /** Which client to act as: the one of `config`, or the one with the id `client` in the cluster's folder `dir`, by default the first. */
@@ -58,6 +60,17 @@ async function connectAs({ file, config }: FoundClient): Promise<Checked<OpenedC
   } catch (error) {
     return { ok: false, reason: error instanceof Error ? error.message : String(error) };
   }
+}
+
+/** All members that a client knows from its files; none if these have a mistake. */
+export function readMembers(which: WhichClient, env: Environment): readonly Member[] {
+  const found = findClient(which, env);
+  const identity = found.ok ? readClientIdentity(found.value.config) : found;
+  if (!found.ok || !identity.ok) return [];
+  const { genesis, clusterId } = identity.value;
+  const { clients, admins, validators } =
+    newestKnown(found.value.config.client, clusterId)?.configuration ?? configurationOf(genesis);
+  return [...clients, ...admins, ...validators];
 }
 
 /** Reads a client's key and genesis, without dialing anyone. */

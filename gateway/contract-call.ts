@@ -1,14 +1,13 @@
 /** Reads calls of contracts, as callers write them: `{"module":"std/coin","command":"issue(...)"}`. */
-import { sourceFinder, standardSource } from "../client/find-source.ts";
-import { readCall } from "../client/read-call.ts";
-import { readExpectation } from "../client/read-expectation.ts";
-import type { Table } from "../cluster/settings/layers.ts";
-import { pathOf, type Source } from "../hopper/tools/load-modules.ts";
-import { type ContractExpectation, encodeContractCommand } from "../state-machine/contract-command.ts";
+import { encodeCall as encodeAnyCall, type FindModule } from "../client/contracts/encode-call.ts";
+import { checkSource } from "../client/contracts/known-modules.ts";
+import { standardSource } from "../client/find-source.ts";
+import { isTable, type Table } from "../cluster/settings/layers.ts";
+import type { CheckedModule } from "../hopper/check/checked-module.ts";
+import { encodeContractCommand } from "../state-machine/contract-command.ts";
+import { gasDefault } from "../state-machine/typed-call.ts";
 import type { Checked } from "../wire/types.ts";
 import { argumentGasMax, callCharactersMax } from "./limits.ts";
-
-const gasDefault = 100_000;
 
 export const callSchema: object = {
   type: "object",
@@ -29,8 +28,8 @@ export const callSchema: object = {
  * The command's payload. Only `published` and standard modules can be called, by their paths: a caller must not read the gateway's files.
  */
 export function encodeCall(
-  { module, command, gas = gasDefault, expect = [] }: Table,
-  published: readonly Source[] = [],
+  { module, command, args, gas = gasDefault, expect = [] }: Table,
+  published: FindModule = () => undefined,
 ): Checked<Uint8Array> {
   const refuse = (reason: string): Checked<never> => ({ ok: false, reason });
   if (typeof module !== "string" || typeof command !== "string") return refuse("a call needs a module and a command");
@@ -41,15 +40,17 @@ export function encodeCall(
   if (command.length + expect.join("").length > callCharactersMax) {
     return refuse(`a call has at most ${callCharactersMax} characters`);
   }
-  const source = published.find(({ text }) => pathOf(text) === module) ?? standardSource(module);
-  if (source === undefined) return refuse(`no module ${JSON.stringify(module)} is published`);
-  const read = readCall(source, published, command, gas, argumentGasMax);
-  if (!read.ok) return read;
-  const expected: ContractExpectation[] = [];
-  for (const written of expect) {
-    const one = readExpectation(written, source, sourceFinder([source, ...published]), argumentGasMax);
-    if (!one.ok) return one;
-    expected.push(one.value);
-  }
-  return { ok: true, value: encodeContractCommand({ ...read.value, expect: expected }) };
+  if (args !== undefined && !isTable(args)) return refuse("args must be an object with a member for each parameter");
+  const call = { module, command, gas, expect, ...(args === undefined ? {} : { args }) };
+  const read = encodeAnyCall(call, (path) => published(path) ?? standardModule(path), argumentGasMax);
+  return read.ok ? { ok: true, value: encodeContractCommand(read.value) } : read;
+}
+
+const standardModules = new Map<string, CheckedModule>();
+
+function standardModule(path: string): CheckedModule | undefined {
+  const source = standardModules.has(path) ? undefined : standardSource(path);
+  const checked = source && checkSource(source);
+  if (checked?.ok) standardModules.set(path, checked.value);
+  return standardModules.get(path);
 }

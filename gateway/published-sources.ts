@@ -1,13 +1,10 @@
-/** The sources of published contracts, for reading calls of them. */
-import type { Source } from "../hopper/tools/load-modules.ts";
+/** The published contracts, for reading calls of them. */
+import type { FindModule } from "../client/contracts/encode-call.ts";
 import type { Replica } from "./replica.ts";
 
-/** The newest version of each; none until the replica has read the log. */
-export function publishedSources({ progress, state }: Replica): readonly Source[] {
-  if (!progress().isReady) return [];
-  const { names, modules } = state.machine.contracts.machine;
-  return [...names].flatMap(([path, { current }]) => {
-    const module = modules.get(current);
-    return module === undefined ? [] : [{ file: `${path}.hop`, text: module.source }];
-  });
+/** Finds the newest version of a path, with the imports that it was published with; none until the replica has read the log. */
+export function publishedSources({ progress, state }: Replica): FindModule {
+  if (!progress().isReady) return () => undefined;
+  const { machine, checked } = state.machine.contracts;
+  return (path) => checked.get(machine.names.get(path)?.current ?? "");
 }

@@ -1,6 +1,7 @@
 /** Reads the commands in a request's body: plain text, or a JSON document. */
+
+import type { FindModule } from "../client/contracts/encode-call.ts";
 import { isTable } from "../cluster/settings/layers.ts";
-import type { Source } from "../hopper/tools/load-modules.ts";
 import { parse } from "../state-machine/demo/parse.ts";
 import type { Checked } from "../wire/types.ts";
 import { encodeCall } from "./contract-call.ts";
@@ -12,7 +13,7 @@ export type ReadCommand =
   | { readonly ok: false; readonly reason: string; readonly position?: number };
 
 /** The contracts that can be called, besides the standard modules. */
-export type Published = () => readonly Source[];
+export type Published = () => FindModule;
 
 const forms = 'write a command as plain text, {"command":"..."} or {"call":{"module":"...","command":"..."}}';
 

@@ -24,7 +24,7 @@ export function placeOf(source: string, offset: number): string {
 }
 
 /** The limit for an outcome's value, and again for all its events together. */
-const textLettersMax = 100_000;
+export const textLettersMax = 100_000;
 /** The limit for all rows of an outcome, unless each has only `sideLettersMin`. With both limits an outcome fits into a wire frame. */
 const rowsLettersMax = 300_000;
 const sideLettersMin = 80;

@@ -1,6 +1,7 @@
 /** Asks the cluster for its published modules, for a verb that can go on without them. */
+
+import { type PublishedModules, publishedModules } from "../../client/contracts/published-modules.ts";
 import { openClient } from "../../client/open-client.ts";
-import { type PublishedModules, publishedModules } from "../../client/published-modules.ts";
 import type { Context } from "../context.ts";
 import type { ClientFlags } from "../with-client.ts";
 

@@ -1,4 +1,5 @@
 /** `juno contract publish`: sends modules, writes one for several keys to sign, or only checks them against the cluster's versions. */
+
 import { readSource, sourceFinder } from "../../client/find-source.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
 import { checkModule } from "../../hopper/check/module.ts";
@@ -12,6 +13,7 @@ import type { Checked } from "../../wire/types.ts";
 import { listOf } from "../change/describe.ts";
 import { type Context, fail } from "../context.ts";
 import { askModules } from "../contract/ask-modules.ts";
+import { publishedPart, warnOfDeadKeys } from "../contract/dead-keys.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type ForSigning, sendOrPropose } from "./contract-sign.ts";
 import { type SendFlags, sendPayloads } from "./send.ts";
@@ -24,6 +26,7 @@ export async function contractPublish(this: Context, flags: PublishFlags, ...fil
   const read = readModules(files);
   if (!read.ok) return fail(this, exitCodes.usage, read.reason);
   const modules = read.value;
+  for (const { text } of modules) warnOfDeadKeys(this, flags, publishedPart(text));
   if (flags.check) return checkAgainstCluster(this, flags, modules);
   const commands = modules.map(({ path, text }): PlainCommand => ({ kind: "publish", path, source: text }));
   if (flags.keys !== undefined || flags.out !== undefined || flags.until !== undefined) {

@@ -3,6 +3,7 @@
 import type { Answer } from "../../client/queries.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { stateAt } from "../../cluster/node/state-at.ts";
+import { typedAnswer } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
@@ -50,7 +51,7 @@ async function askCluster(context: Context, flags: QueryFlags, module: string, e
     const { ok, text } = showOutcome(outcome);
     const validators = nodes.toSorted((a, b) => a - b);
     const place = `  at index ${index}, say validators ${validators.join(" and ")}`;
-    const items = [{ index, ok, text, validators }];
+    const items = [{ index, ok, text, validators, ...typedAnswer({ ok, text }) }];
     context.process.stdout.write(renderItems(flags.output, items, () => `${text}\n${place}`));
     if (!ok) context.process.exitCode = exitCodes.failed;
   });
@@ -75,6 +76,12 @@ async function askLedger(
   const { stateMachine, index } = state.value;
   const bytes = new TextEncoder().encode(`${module}\n${expression}`);
   const { ok, text } = showOutcome(stateMachine.query(bytes));
-  stdout.write(renderItems(flags.output, [{ index, ok, text }], () => `${text}\n  at index ${index}`));
+  stdout.write(
+    renderItems(
+      flags.output,
+      [{ index, ok, text, ...typedAnswer({ ok, text }) }],
+      () => `${text}\n  at index ${index}`,
+    ),
+  );
   if (!ok) context.process.exitCode = exitCodes.failed;
 }

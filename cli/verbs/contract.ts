@@ -1,15 +1,20 @@
 /** `juno contract call` and `policy`. */
 
-import { readSource, sourceFinder } from "../../client/find-source.ts";
-import { readCall } from "../../client/read-call.ts";
-import { readExpectation } from "../../client/read-expectation.ts";
+import type { ContractCall } from "../../client/contracts/encode-call.ts";
+import { createKnownModules, resolveCall } from "../../client/contracts/known-modules.ts";
+import { readSource } from "../../client/find-source.ts";
+import { unreadable } from "../../cluster/files/because.ts";
+import { readTextFile } from "../../cluster/files/text-file.ts";
+import { isTable } from "../../cluster/settings/layers.ts";
 import type { Data } from "../../hopper/run/value.ts";
 import type { Source } from "../../hopper/tools/load-modules.ts";
 import { runLine } from "../../hopper/tools/run-line.ts";
 import { emptySource, startSession } from "../../hopper/tools/session.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import type { ContractExpectation } from "../../state-machine/contract-command.ts";
+import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
+import { askModules } from "../contract/ask-modules.ts";
+import { warnOfDeadKeys } from "../contract/dead-keys.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { principalOf } from "../hopper/signers.ts";
 import { type ForSigning, sendOrPropose } from "./contract-sign.ts";
@@ -19,37 +24,49 @@ export type CallFlags = SendFlags & {
   /** Files of modules that the called module uses. */
   readonly with?: readonly string[];
   readonly gas: number;
+  readonly args?: string;
   /** As in `std/coin.purse[usd, alice] >= -30`. */
   readonly expect?: readonly string[];
 } & ForSigning;
 
 export async function contractCall(this: Context, flags: CallFlags, file: string, call: string): Promise<void> {
-  const sources: Source[] = [];
-  for (const one of [file, ...(flags.with ?? [])]) {
+  const given: Source[] = [];
+  for (const one of flags.with ?? []) {
     const source = readSource(one);
-    if (!source.ok) {
-      fail(this, exitCodes.usage, source.reason);
-      return;
-    }
-    sources.push(source.value);
+    if (!source.ok) return fail(this, exitCodes.usage, source.reason);
+    given.push(source.value);
   }
-  const [module, ...others] = sources;
-  if (module === undefined) throw new Error("assert: the first of them was read");
-  const read = readCall(module, others, call, flags.gas);
-  if (!read.ok) {
-    fail(this, exitCodes.usage, read.reason);
-    return;
+  const values = readArguments(flags.args);
+  if (!values.ok) return fail(this, exitCodes.usage, values.reason);
+  const known = createKnownModules((path) => askModules(this, flags, path), given);
+  const read = await resolveCall(known, {
+    module: file,
+    command: call,
+    gas: flags.gas,
+    expect: flags.expect ?? [],
+    ...values.value,
+  });
+  if (!read.ok) return fail(this, exitCodes.usage, read.reason);
+  warnOfDeadKeys(this, flags, flags.args === undefined ? call : JSON.stringify(values.value));
+  await sendOrPropose(this, flags, read.value);
+}
+
+/** `given` is a file, `-` for the standard input, or the JSON itself. */
+function readArguments(given: string | undefined): Checked<Pick<ContractCall, "args">> {
+  if (given === undefined) return { ok: true, value: {} };
+  try {
+    const args: unknown = JSON.parse(given.startsWith("{") ? given : readTextFile(given === "-" ? 0 : given));
+    if (isTable(args)) return { ok: true, value: { args } };
+    return { ok: false, reason: "--args: expected a JSON object with a member for each parameter" };
+  } catch (error) {
+    return {
+      ok: false,
+      reason:
+        error instanceof SyntaxError
+          ? `--args: not JSON: ${error.message}`
+          : unreadable(error, given, "correct the path"),
+    };
   }
-  const expect: ContractExpectation[] = [];
-  for (const written of flags.expect ?? []) {
-    const expected = readExpectation(written, module, sourceFinder([module, ...others]));
-    if (!expected.ok) {
-      fail(this, exitCodes.usage, expected.reason);
-      return;
-    }
-    expect.push(expected.value);
-  }
-  await sendOrPropose(this, flags, { ...read.value, expect });
 }
 
 /** Changes the policy of a key or role: who signs for it. */
@@ -68,6 +85,7 @@ export async function contractPolicy(
     fail(this, exitCodes.usage, `${why}\na principal is key("..."), atLeast(2, [...]) or role(key("..."), "name")`);
     return;
   }
+  warnOfDeadKeys(this, flags, principalOf(policy));
   const [, of, by] = value as Data;
   await sendOrPropose(this, flags, { kind: "policy", who: of as Data, policy: by as Data });
 }

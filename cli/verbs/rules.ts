@@ -1,7 +1,7 @@
 /** `juno rules`: shows the rules that decide what commands lead to, or puts newer ones into force. */
 
+import { publishedModules } from "../../client/contracts/published-modules.ts";
 import type { Survey } from "../../client/operator.ts";
-import { publishedModules } from "../../client/published-modules.ts";
 import { newestRules, rulesOf } from "../../hopper/ir/rules.ts";
 import { type Recheck, startRecheck } from "../../state-machine/recheck.ts";
 import type { Step } from "../../wire/change.ts";

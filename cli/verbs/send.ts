@@ -5,6 +5,7 @@ import { ReadOnly, StillPending } from "../../client/job.ts";
 import type { ShownOutcome } from "../../client/shown-outcome.ts";
 import { juno } from "../../cluster/juno-command.ts";
 import { parse } from "../../state-machine/demo/parse.ts";
+import { typedOutcome } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";
 import { sendWhole } from "../contract/send-whole.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -52,7 +53,8 @@ async function sendInOrder(
   const items: Sent[] = [];
   for (const command of commands) {
     try {
-      items.push(await sendWhole(context, client, command, signal));
+      const outcome = await sendWhole(context, client, command, signal);
+      items.push({ ...outcome, ...typedOutcome({ ...outcome, changes: outcome.diff }) });
     } catch (error) {
       if (!(error instanceof StillPending)) throw error;
       const readOnly = error instanceof ReadOnly ? { readOnly: error.reason } : {};

@@ -165,7 +165,7 @@ export function checkTest(
   names: Names,
   report: Reporter,
   node: Node<"test">,
-  commands: readonly CoreCommand[],
+  commands: readonly CommandSignature[],
 ): CoreTest {
   const body = startBody(names, report, "pure", [], inferExpr);
   const lets: { readonly level: number; readonly value: Term }[] = [];
@@ -196,7 +196,7 @@ export function checkTest(
 function checkCall(
   body: Body,
   step: Extract<StepNode, { kind: "call" }>,
-  commands: readonly CoreCommand[],
+  commands: readonly CommandSignature[],
   close: (term: Term) => Term,
 ): readonly TestStep[] {
   const { call, expect, span } = step;
@@ -237,9 +237,10 @@ function checkCall(
   ];
 }
 
-type FoundCommand = { readonly command: CoreCommand; readonly ref: Ref };
+export type CommandSignature = Pick<CoreCommand, "name" | "params" | "result">;
+type FoundCommand = { readonly command: CommandSignature; readonly ref: Ref };
 
-function findCommand(names: Names, to: Expr, own: readonly CoreCommand[]): FoundCommand | undefined {
+function findCommand(names: Names, to: Expr, own: readonly CommandSignature[]): FoundCommand | undefined {
   if (to.kind === "name") {
     const index = names.commands.get(to.name)?.index ?? -1;
     const command = own[index];

@@ -161,18 +161,29 @@ export function lowerAddedCommand(
   checked: CheckedModule,
   ir: IrModule,
   command: CoreCommand,
-  { number, costs }: Rules,
+  rules: Rules,
 ): IrModule | null {
+  const lowered = continueLowering(checked, ir, rules);
+  const added = withinBudget(() => lowerCommand(lowered, command), budgetOf(rules.number, false));
+  return added && { ...ir, shapes: lowered.shapes.found, functions: whole(lowered), commands: [...ir.commands, added] };
+}
+
+/** The same with a function without parameters for each term, and the indices of these. */
+export function lowerAddedTerms(
+  checked: CheckedModule,
+  ir: IrModule,
+  terms: readonly Term[],
+  rules: Rules,
+): { readonly ir: IrModule; readonly functions: readonly number[] } | null {
+  const lowered = continueLowering(checked, ir, rules);
+  const add = (term: Term): number => addFunction(lowered, lowerBody(lowered, "argument", term, 0));
+  const functions = withinBudget(() => terms.map(add), budgetOf(rules.number, false));
+  return functions && { ir: { ...ir, shapes: lowered.shapes.found, functions: whole(lowered) }, functions };
+}
+
+function continueLowering({ core }: CheckedModule, ir: IrModule, { number, costs }: Rules): Lowered {
   const shapes: Shapes = { ...startShapes(), found: [...ir.shapes] };
-  const lowered: Lowered = {
-    functions: [...ir.functions],
-    shapes,
-    costs,
-    owner: checked.core.owner,
-    isGuarded: number >= 3,
-  };
-  const added = withinBudget(() => lowerCommand(lowered, command), budgetOf(number, false));
-  return added && { ...ir, shapes: shapes.found, functions: whole(lowered), commands: [...ir.commands, added] };
+  return { functions: [...ir.functions], shapes, costs, owner: core.owner, isGuarded: number >= 3 };
 }
 
 function withGuards({ core, migrations, rules }: CheckedModule, module: IrModule): IrModule {

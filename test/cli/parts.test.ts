@@ -9,13 +9,15 @@ import { showCommand } from "../../cli/contract/show-command.ts";
 import { secondsOf } from "../../cli/flags.ts";
 import { plainReason } from "../../cli/plain-reason.ts";
 import { engineOverrides, flawOfFlags } from "../../cli/verbs/up-flags.ts";
+import { checkSource } from "../../client/contracts/known-modules.ts";
+import { readWrittenExpectation } from "../../client/contracts/written-call.ts";
 import { readSource, sourceFinder } from "../../client/find-source.ts";
 import { readCall } from "../../client/read-call.ts";
-import { readExpectation } from "../../client/read-expectation.ts";
 import { initCluster } from "../../cluster/init/init-cluster.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
 import { encode } from "../../hopper/run/canonical.ts";
 import { accountExists, invalidAccounts, sourceTooSmall } from "../../state-machine/demo/texts.ts";
+import { accepted } from "../cluster/reason-of.ts";
 
 for (const [answer, expected] of [
   ["y\n", true],
@@ -66,7 +68,11 @@ test("a command is shown with its arguments, and an expectation with whose row i
   if (!coin.ok) return t.fail(coin.reason);
   const usd = 'Unit(key("bank"), "USD")';
   const call = readCall(coin.value, [], `transfer(${usd}, main(key("ann")), main(key("bob")), 30)`, 1000);
-  const expected = readExpectation(`purse[${usd}, main(key("ann"))] >= -30`, coin.value, sourceFinder());
+  const expected = readWrittenExpectation(
+    accepted(checkSource(coin.value)),
+    `purse[${usd}, main(key("ann"))] >= -30`,
+    10_000,
+  );
   if (!call.ok || !expected.ok) return t.fail(call.ok ? (expected.ok ? "" : expected.reason) : call.reason);
   const shown = showCommand({ ...call.value, expect: [expected.value] }, sourceFinder());
   const account = 'Account \\{ owner = key\\("([0-9a-f]{64})"\\), name = "main" \\}';

@@ -1,7 +1,9 @@
 /** A new cluster of four has the newest rules without a further command; its users and admins act by the documented verbs. */
+
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { connect } from "../../client/index.ts";
 import { findCluster } from "../../cluster/files/cluster-layout.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
@@ -98,4 +100,32 @@ test.serial("the admins name publishers, and turn the demo off and on, also from
   await juno(t, 0, "contract", "submit", at("on.json"));
   await juno(t, 0, "send", "CreateAccount A");
   await juno(t, 0, "audit", at("node0/data"));
+});
+
+test.serial("programs call a published module by its path, with JSON values, also after an upgrade", async (t) => {
+  const owner = await juno(t, 0, "contract", "who", "--client", "1");
+  const source = `module memos upgrade by ${owner}\ntable notes : Nat => Text\ncommand note (n : Nat, memo : Text) = put notes[n] = memo\n`;
+  const publish = (text: string) => {
+    writeFileSync(at("m.hop"), text);
+    return juno(t, 0, "contract", "publish", at("m.hop"), "--client", "1");
+  };
+  await publish(source);
+  const memo = 'José", 500) -- \r\n\u202e';
+  writeFileSync(at("args.json"), `\ufeff${JSON.stringify({ n: 1, memo })}\r\n`, "utf16le");
+  const [{ rows }] = JSON.parse(
+    await juno(t, 0, "contract", "call", "memos", "note", "--args", at("args.json"), "-o", "json"),
+  );
+  t.deepEqual(rows, [{ module: "memos", table: "notes", key: ["1"], before: null, after: memo }]);
+
+  await using ledger = await connect(at("client2/config.toml"));
+  const results = await ledger.sendAll([2n, 3n].map((n) => ({ module: "memos", command: "note", args: { n, memo } })));
+  t.like(await ledger.query("memos", "get notes[3]", { atLeast: results[1]?.index ?? 0 }), { value: memo });
+  await t.throwsAsync(ledger.call("memos", "note", { args: { n: -1, memo } }), { message: /^args.n: expected/ });
+  await t.throwsAsync(ledger.call("none", "note()"), { message: /no such module is published/ });
+  t.regex(
+    await publish(`${source}command who () = key("client1")\n`),
+    /nobody can sign for key\("client1"\).*client1 is key/,
+  );
+  await cluster.agreement();
+  t.regex(String((await ledger.call("memos", "who()")).value), /^key:/);
 });

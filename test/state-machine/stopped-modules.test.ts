@@ -1,5 +1,5 @@
 import test from "ava";
-import { publishedModules } from "../../client/published-modules.ts";
+import { publishedModules } from "../../client/contracts/published-modules.ts";
 import { rules3 } from "../../hopper/ir/rules.ts";
 import { call, keyedLedger, publish, signedBy } from "./keyed-ledger.ts";
 

@@ -1,4 +1,5 @@
 /** Parses expressions, statements and patterns. */
+import { daysSince1970 } from "../../core/calendar.ts";
 import { checkerRules } from "../../core/checker-rules.ts";
 import { canonical, gcd } from "../../run/integer.ts";
 import type { Absent, BinaryOperator, CaseNode, Expr, FieldNode, Pattern, Statement } from "../../syntax/tree.ts";
@@ -374,14 +375,8 @@ function readNumber(cursor: Cursor, text: string): { numerator: bigint; denomina
   return { numerator: n / by, denominator: d / by, isExact: true };
 }
 
-/** Counts days with Howard Hinnant's days_from_civil, without a clock. */
 function readTime(text: string): bigint {
   const [year = 0, month = 1, day = 1, hour = 0, minute = 0] = text.split(/[-T:Z]/).map(Number);
-  const y = month <= 2 ? year - 1 : year;
-  const era = Math.floor(y / 400);
-  const inYear = Math.floor((153 * (month + (month > 2 ? -3 : 9)) + 2) / 5) + day - 1;
-  const yearOfEra = y - era * 400;
-  const days =
-    era * 146_097 + yearOfEra * 365 + Math.floor(yearOfEra / 4) - Math.floor(yearOfEra / 100) + inYear - 719_468;
+  const days = daysSince1970(year, month, day);
   return BigInt(((days * 24 + hour) * 60 + minute) * 60_000);
 }

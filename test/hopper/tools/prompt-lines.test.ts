@@ -3,9 +3,10 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import test from "ava";
 import { principalsOf } from "../../../cli/hopper/signers.ts";
+import { checkSource } from "../../../client/contracts/known-modules.ts";
+import { readWrittenExpectation } from "../../../client/contracts/written-call.ts";
 import { readSource, sourceFinder } from "../../../client/find-source.ts";
 import { readCall } from "../../../client/read-call.ts";
-import { readExpectation } from "../../../client/read-expectation.ts";
 import { completeLine, promptWords } from "../../../hopper/tools/complete.ts";
 import { createLibrary, loadModule } from "../../../hopper/tools/load-modules.ts";
 import { runLine } from "../../../hopper/tools/run-line.ts";
@@ -14,6 +15,7 @@ import { showDiagnostics } from "../../../hopper/tools/show-diagnostics.ts";
 import { testModule } from "../../../hopper/tools/test-module.ts";
 import { wantsMore } from "../../../hopper/tools/whole-line.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { accepted } from "../../cluster/reason-of.ts";
 import { coinSource, escrowSource } from "../check/modules.ts";
 
 // The modules that docs/hopper/tools.md shows are right, and their tests and laws hold.
@@ -118,11 +120,15 @@ test("errors in a call are reported with their position", (t) => {
 
 test("an expectation is about the module's own table unless it names another", (t) => {
   const [named, own] = ["std/coin.", ""].map((path) =>
-    readExpectation(`${path}purse[Unit(key("b"), "USD"), main(key("a"))] >= -30`, coin, sourceFinder([coin])),
+    readWrittenExpectation(
+      accepted(checkSource(coin)),
+      `${path}purse[Unit(key("b"), "USD"), main(key("a"))] >= -30`,
+      10_000,
+    ),
   );
   t.true(named?.ok && named.value.table === "std/coin.purse" && named.value.least === -30);
   t.deepEqual(own, named);
-  const none = readExpectation("-30 <= purse", coin, sourceFinder([coin]));
+  const none = readWrittenExpectation(accepted(checkSource(coin)), "-30 <= purse", 10_000);
   t.regex(none.ok ? "" : none.reason, /an expectation is TABLE\[UNIT, ACCOUNT\] >= LEAST/);
 });
 

@@ -1,9 +1,9 @@
 /** Gets the sources of published modules, and the rules in force, from f+1 validators. */
-import type { ModuleListing } from "../state-machine/module-listing.ts";
-import type { PublishedSource } from "../state-machine/recheck.ts";
-import type { JunoClient } from "./client.ts";
-import type { AskOptions } from "./queries.ts";
-import { showOutcome } from "./shown-outcome.ts";
+import type { ModuleListing } from "../../state-machine/module-listing.ts";
+import type { PublishedSource } from "../../state-machine/recheck.ts";
+import type { JunoClient } from "../client.ts";
+import type { AskOptions } from "../queries.ts";
+import { showOutcome } from "../shown-outcome.ts";
 
 export type PublishedModules = Omit<ModuleListing, "next">;
 

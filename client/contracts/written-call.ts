@@ -1,0 +1,137 @@
+/**
+ * Reads calls and expectations in Hopper's notation, such as `transfer(usd, alice, bob, 5)`. Only the text is checked and evaluated, among
+ * the names of a module that is prepared once.
+ */
+import { addedCallOffset, checkAddedCall } from "../../hopper/check/added-command.ts";
+import type { CheckedModule } from "../../hopper/check/checked-module.ts";
+import type { Diagnostic } from "../../hopper/check/report.ts";
+import type { Term } from "../../hopper/core/term.ts";
+import { partsOf } from "../../hopper/core/type.ts";
+import { newestRules, rulesOf } from "../../hopper/ir/rules.ts";
+import { interfaceOf, type ModuleInterface } from "../../hopper/json/interface.ts";
+import { lowerAddedTerms, lowerModule } from "../../hopper/lower/lower-module.ts";
+import { encode } from "../../hopper/run/canonical.ts";
+import type { Linked } from "../../hopper/run/execution.ts";
+import { canonical } from "../../hopper/run/integer.ts";
+import { interpret } from "../../hopper/run/interpret.ts";
+import { addVersion, attempt, createMachine, link, type Machine } from "../../hopper/run/machine.ts";
+import { partsOfKey } from "../../hopper/run/table.ts";
+import { unit, type Value } from "../../hopper/run/value.ts";
+import { ofPiece } from "../../hopper/tools/of-piece.ts";
+import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import type { ContractExpectation } from "../../state-machine/contract-command.ts";
+import type { CallCommand } from "../../state-machine/typed-call.ts";
+import type { Checked } from "../../wire/types.ts";
+
+/** A module in a machine of its own, without rows. */
+type Prepared = { readonly machine: Machine; readonly linked: Linked; readonly interface: ModuleInterface };
+
+const rules = rulesOf(newestRules);
+const prepared = new WeakMap<CheckedModule, Prepared>();
+
+/** The module after all that it imports, at any depth. */
+export function withImports(module: CheckedModule, found: Set<CheckedModule> = new Set()): ReadonlySet<CheckedModule> {
+  for (const used of module.used) if (!found.has(used)) withImports(used, found);
+  return found.add(module);
+}
+
+function prepare(module: CheckedModule): Prepared {
+  const known = prepared.get(module);
+  if (known !== undefined) return known;
+  const machine = createMachine({ sha256, rules, evaluator: "reference" });
+  const install = (one: CheckedModule): Linked =>
+    addVersion(machine, link(machine, lowerModule(one, rules), one.hash, one.core.imports), "").linked;
+  for (const used of withImports(module)) if (used !== module) install(used);
+  const linked = install(module);
+  const made = { machine, linked, interface: interfaceOf(linked.ir, module.core) };
+  prepared.set(module, made);
+  return made;
+}
+
+/** Computed once for each module. */
+export function interfaceOfModule(module: CheckedModule): ModuleInterface {
+  return prepare(module).interface;
+}
+
+/** A call of a command of the module, or of one that it imports (`coin.issue(…)`). `gas` limits what computing the arguments may cost. */
+export function readWrittenCall(
+  module: CheckedModule,
+  text: string,
+  gas: number,
+): Checked<Pick<CallCommand, "module" | "command" | "args">> {
+  const checked = checkAddedCall(module, text, module.core.commands);
+  if (!checked.ok) return refusal("call", text, checked.diagnostics);
+  const { linked } = prepare(module);
+  const { ir } = linked.modules.get(checked.command.hash ?? "") ?? linked;
+  const command = ir.commands[checked.command.index];
+  if (command === undefined) throw new Error("assert: a checked call names a command");
+  return evaluate(module, checked.args, gas, (values) => {
+    const args = command.params.map(({ shape }, i) => encode(values[i] ?? unit, shape, ir.shapes));
+    return { module: ir.path, command: command.name, args };
+  });
+}
+
+const expectationForm = /^\s*(?:([\w/]+)\.)?(\w+)\s*\[(.*)\]\s*>=\s*(-?\d+)\s*$/s;
+
+/** The path in an expectation such as `std/coin.purse[usd, alice] >= -30`; undefined if it has none. */
+export function pathOfExpectation(text: string): string | undefined {
+  return expectationForm.exec(text)?.[1];
+}
+
+/** `module` has the table. The key may use every name that this module can use. */
+export function readWrittenExpectation(module: CheckedModule, text: string, gas: number): Checked<ContractExpectation> {
+  const [, , name, inside, least = ""] = expectationForm.exec(text) ?? [];
+  const refuse = (reason: string): Checked<never> => ({ ok: false, reason: `${text}\n${reason}` });
+  if (name === undefined)
+    return refuse("an expectation is TABLE[UNIT, ACCOUNT] >= LEAST, as in: std/coin.purse[usd, alice] >= -30");
+  const { tables, shapes } = prepare(module).linked.ir;
+  const index = tables.findIndex((one) => one.name === name);
+  const [table, declared] = [tables[index], module.core.tables[index]];
+  if (table === undefined || declared === undefined) return refuse(`${module.path} has no table ${name}`);
+  // The key is checked as the arguments of a command that has the table's name and columns.
+  const types = table.key.of === "tuple" ? partsOf(declared.key) : [declared.key];
+  const call = `${name}(${inside})`;
+  const checked = checkAddedCall(module, call, [
+    { name, result: { kind: "tuple", items: [] }, params: types.map((type) => ({ name, type })) },
+  ]);
+  if (!checked.ok) return refusal("expectation", call, checked.diagnostics);
+  const [unitShape, accountShape] = partsOfKey(table);
+  return evaluate(module, checked.args, gas, (values) => {
+    const [first = unit, second = unit] = values;
+    const key: Value = table.key.of === "tuple" ? [0, ...values] : first;
+    return {
+      table: `${module.path}.${name}`,
+      unit: unitShape === undefined ? "" : encode(first, unitShape, shapes),
+      account: encode(unitShape === undefined ? key : second, accountShape, shapes),
+      least: canonical(BigInt(least)),
+    };
+  });
+}
+
+/** `finish` may fault like the terms, as encoding a value does that is too large. */
+function evaluate<T>(
+  module: CheckedModule,
+  terms: readonly Term[],
+  gasLimit: number,
+  finish: (values: readonly Value[]) => T,
+): Checked<T> {
+  const { machine, linked } = prepare(module);
+  const lowered = lowerAddedTerms(module, linked.ir, terms, rules);
+  if (lowered === null) return { ok: false, reason: "the types of the arguments grow too large" };
+  const extended = { ...linked, ir: lowered.ir };
+  let value: T | undefined;
+  const { failure } = attempt(machine, { signers: new Set(), now: 0, gasLimit }, false, (execution) => {
+    value = finish(lowered.functions.map((index) => interpret(extended, index, [], execution)));
+    return unit;
+  });
+  return value === undefined ? { ok: false, reason: `an argument fails with ${failure?.name}` } : { ok: true, value };
+}
+
+function refusal(name: string, text: string, diagnostics: readonly Diagnostic[]): Checked<never> {
+  if (diagnostics.length === 0)
+    return { ok: false, reason: `${text} is not a single call; write one, as in issue(usd, 5)` };
+  const isBehind = ({ span }: Diagnostic): boolean => span.start > addedCallOffset + text.length;
+  const inCall = diagnostics.map((one) => (isBehind(one) ? { ...one, message: "the call ends too soon" } : one));
+  return { ok: false, reason: showDiagnostics(name, text, ofPiece(inCall, text.length, addedCallOffset)) };
+}

@@ -1,0 +1,47 @@
+/** Reads numbers and times as programs write them in JSON. Each function returns undefined for anything else. */
+import { daysSince1970, isDate } from "../core/calendar.ts";
+import { limits } from "../ir/cost-table.ts";
+
+/** Checked before a conversion, whose time grows faster than the length. */
+const digitsMax = Math.ceil(limits.integerBits * Math.log10(2));
+const integerEnd = 1n << BigInt(limits.integerBits);
+/** Reducing a fraction takes quadratic time: about a millisecond at this length. */
+export const fractionLettersMax = 1000;
+
+export function readInteger(json: unknown): bigint | undefined {
+  if (typeof json === "bigint") return readInteger(String(json));
+  if (typeof json === "number") return Number.isSafeInteger(json) ? BigInt(json) : undefined;
+  if (typeof json !== "string" || json.length > digitsMax + 1 || !/^-?\d+$/.test(json)) return undefined;
+  const value = BigInt(json);
+  return (value < 0n ? -value : value) < integerEnd ? value : undefined;
+}
+
+/** Numerator and denominator, reduced, of `"3%2"`, `"1.5"` or a whole number. */
+export function readFraction(json: unknown): readonly [bigint, bigint] | undefined {
+  const text = Number.isSafeInteger(json) ? String(json) : json;
+  if (typeof text !== "string" || text.length > fractionLettersMax) return undefined;
+  const [, whole, below, decimals = ""] = /^(-?\d+)(?:%(\d+)|\.(\d+))?$/.exec(text) ?? [];
+  if (whole === undefined) return undefined;
+  const numerator = BigInt(whole + decimals);
+  const denominator = below === undefined ? 10n ** BigInt(decimals.length) : BigInt(below);
+  if (denominator === 0n) return undefined;
+  let [divisor, rest] = [denominator, numerator < 0n ? -numerator : numerator];
+  while (rest > 0n) [divisor, rest] = [rest, divisor % rest];
+  return [numerator / divisor, denominator / divisor];
+}
+
+const timeForm =
+  /^(\d{4})-(\d\d)-(\d\d)[T ]([01]\d|2[0-3]):([0-5]\d):([0-5]\d)(?:\.(\d+))?(?:Z|([+-])([01]\d|2[0-3]):([0-5]\d))$/i;
+
+/** Milliseconds since 1970, from a whole number or from RFC 3339 with a zone. Parts of a millisecond are dropped. */
+export function readTime(json: unknown): bigint | undefined {
+  const parts = typeof json === "string" ? timeForm.exec(json) : null;
+  if (parts === null) return readInteger(json);
+  const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = parts.slice(1, 7).map(Number);
+  const [decimals = "", sign, zoneHours = "0", zoneMinutes = "0"] = parts.slice(7);
+  if (!isDate(year, month, day)) return undefined;
+  const days = daysSince1970(year, month, day);
+  const zone = (sign === "-" ? -1 : 1) * (Number(zoneHours) * 60 + Number(zoneMinutes));
+  const seconds = ((days * 24 + hour) * 60 + minute - zone) * 60 + second;
+  return BigInt(seconds * 1000 + Number(decimals.slice(0, 3).padEnd(3, "0")));
+}
