@@ -1,68 +1,25 @@
 /**
- * The console's files: its page, and the modules that it imports, as the browser needs them.
- *
- * Rule  nothing is served but the files listed here at the start, and no secret is among them
+ * Serves the console. Its page names each file with the hash of its content, so browsers keep the files until they change. Addresses are
+ * relative, so a proxy may put the page under any path.
  */
 import { createHash } from "node:crypto";
-import { readdirSync, readFileSync } from "node:fs";
-import { stripTypeScriptTypes } from "node:module";
-import { fileURLToPath } from "node:url";
+import { extname } from "node:path";
+import { type BrowserFile, isBrowserFile, readBrowserFile } from "./console-bundle.ts";
 import { problem } from "./problems.ts";
 import type { Answer, Route } from "./route.ts";
 
-/** `.ts` in a checkout, `.js` in the package. */
-const extension = import.meta.url.slice(import.meta.url.lastIndexOf("."));
-const root = new URL("../", import.meta.url);
-/** Folders whose modules the page may import. */
-const folders = ["gateway/console", "sdk", "wire", "wire/gen"] as const;
-
-/**
- * Files of packages that the page needs. `near` is what Node.js resolves to find their folder; the value of a file is the name by which
- * modules import it, or "" if only its neighbours do.
- */
-const packages: readonly {
-  readonly folder: string;
-  readonly near: string;
-  readonly files: Readonly<Record<string, string>>;
-}[] = [
-  { folder: "preact", near: "preact", files: { "preact.mjs": "preact" } },
-  { folder: "preact-hooks", near: "preact/hooks", files: { "hooks.mjs": "preact/hooks" } },
-  { folder: "uplot", near: "uplot", files: { "uPlot.esm.js": "uplot", "uPlot.min.css": "" } },
-  { folder: "noble-ed25519", near: "@noble/ed25519", files: { "index.js": "@noble/ed25519" } },
-  {
-    folder: "protobuf",
-    near: "@bufbuild/protobuf",
-    files: {
-      "wire/binary-encoding.js": "@bufbuild/protobuf/wire",
-      ...{ "wire/varint.js": "", "wire/text-encoding.js": "", "proto-int64.js": "" },
-    },
-  },
-  {
-    folder: "noble-hashes",
-    near: "@noble/hashes/sha2.js",
-    files: { "sha2.js": "@noble/hashes/sha2.js", "utils.js": "@noble/hashes/utils.js", "_md.js": "", "_u64.js": "" },
-  },
-];
-
-type Asset = {
-  readonly file: URL;
-  readonly type: string;
-  /** Once it was asked for. */
-  content?: string;
-};
+type Asset = { readonly content: string; readonly hash: string };
 
 const types: Readonly<Record<string, string>> = {
-  css: "text/css; charset=utf-8",
-  js: "text/javascript; charset=utf-8",
-  mjs: "text/javascript; charset=utf-8",
-  svg: "image/svg+xml",
-  ts: "text/javascript; charset=utf-8",
+  ".css": "text/css; charset=utf-8",
+  ".js": "text/javascript; charset=utf-8",
+  ".svg": "image/svg+xml",
 };
+
+const assets = new Map<BrowserFile, Promise<Asset>>();
 
 /** The routes of the page and its files. They need no token: the page asks for it, and sends it with its own requests. */
 export function consoleRoutes(): readonly Route[] {
-  const assets = findAssets();
-  const page = pageAnswer();
   return [
     {
       method: "GET",
@@ -70,7 +27,7 @@ export function consoleRoutes(): readonly Route[] {
       summary: "The console, a page for browsers",
       answers: { 200: { about: "The page.", type: "text/html" } },
       isOpen: true,
-      handle: async () => page,
+      handle: pageAnswer,
     },
     {
       method: "GET",
@@ -78,56 +35,44 @@ export function consoleRoutes(): readonly Route[] {
       summary: "The console's files",
       answers: { 200: { about: "The file." } },
       isOpen: true,
-      handle: async ({ params }) => {
-        const asset = assets.get(params.path ?? "");
-        if (asset === undefined) return problem("not-found", "the console has no such file");
-        asset.content ??= contentOf(asset.file);
-        return { status: 200, type: asset.type, content: asset.content };
-      },
+      handle: ({ params }) => assetAnswer(params.path ?? ""),
     },
   ];
 }
 
-function findAssets(): Map<string, Asset> {
-  const assets = new Map<string, Asset>();
-  const add = (path: string, file: URL): void => {
-    const type = types[path.slice(path.lastIndexOf(".") + 1)];
-    if (type !== undefined) assets.set(path, { file, type });
-  };
-  for (const folder of folders) {
-    for (const name of readdirSync(new URL(folder, root))) {
-      if ((name.endsWith(extension) && !name.endsWith(".d.ts")) || /\.(css|svg)$/.test(name)) {
-        add(`${folder}/${name}`, new URL(`${folder}/${name}`, root));
-      }
-    }
-  }
-  for (const { folder, near, files } of packages) {
-    for (const file of Object.keys(files)) add(`packages/${folder}/${file}`, new URL(file, import.meta.resolve(near)));
-  }
-  return assets;
+function assetOf(name: BrowserFile): Promise<Asset> {
+  const asset =
+    assets.get(name) ??
+    readBrowserFile(name).then((content) => ({
+      content,
+      hash: createHash("sha256").update(content).digest("hex").slice(0, 16),
+    }));
+  assets.set(name, asset);
+  return asset;
 }
 
-function contentOf(file: URL): string {
-  const text = readFileSync(file, "utf8");
-  return file.pathname.endsWith(".ts") ? stripTypeScriptTypes(text) : text;
+/** `path` is `HASH/NAME`, or `sdk/index.js` for the SDK. */
+async function assetAnswer(path: string): Promise<Answer> {
+  const [version, name = ""] = /^sdk\/index\.[jt]s$/.test(path) ? ["", "sdk.js"] : path.split("/");
+  const type = types[extname(name)];
+  if (!isBrowserFile(name) || type === undefined) return problem("not-found", "the console has no such file");
+  const { content, hash } = await assetOf(name);
+  const headers = version === hash ? { "Cache-Control": "public, max-age=31536000, immutable" } : {};
+  return { status: 200, type, headers, content };
 }
 
-function pageAnswer(): Answer {
-  const imports: Record<string, string> = {};
-  for (const { folder, files } of packages) {
-    for (const [file, name] of Object.entries(files))
-      if (name !== "") imports[name] = `/assets/packages/${folder}/${file}`;
-  }
-  const importMap = JSON.stringify({ imports });
-  const hash = createHash("sha256").update(importMap).digest("base64");
-  const html = readFileSync(fileURLToPath(new URL("gateway/console/index.html", root)), "utf8");
+async function pageAnswer(): Promise<Answer> {
+  let { content } = await assetOf("index.html");
+  for (const name of ["icon.svg", "console.css", "console.js"] as const)
+    content = content.replace(`"${name}"`, `"assets/${(await assetOf(name)).hash}/${name}"`);
   return {
     status: 200,
     type: "text/html; charset=utf-8",
     headers: {
-      "Content-Security-Policy": `default-src 'self'; script-src 'self' 'sha256-${hash}'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; object-src 'none'`,
+      "Content-Security-Policy":
+        "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; object-src 'none'",
       "Referrer-Policy": "no-referrer",
     },
-    content: html.replace(">{}<", `>${importMap}<`).replace("main.ts", `main${extension}`),
+    content,
   };
 }

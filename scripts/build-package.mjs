@@ -3,7 +3,7 @@
  * install in a checkout, before `npm pack`, and for an install from a git URL; in plain JavaScript, for the Node.js that npm runs on.
  */
 import { execFileSync } from "node:child_process";
-import { chmodSync, cpSync, existsSync, readdirSync, rmSync } from "node:fs";
+import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -13,18 +13,14 @@ rmSync("dist", { recursive: true, force: true });
 const tsc = join(dirname(createRequire(import.meta.url).resolve("typescript/package.json")), "bin", "tsc");
 const compile = (...flags) => execFileSync(process.execPath, [tsc, ...flags], { stdio: "inherit" });
 compile("-p", "tsconfig.build.json");
-// The page for browsers has other types.
-compile("-p", join("gateway", "console"), "--noEmit", "false", "--outDir", "dist", "--rootDir", ".");
+
+const { browserFiles, bundle } = await import("../dist/gateway/console-bundle.js");
+mkdirSync(join("dist", "browser"));
+for (const name of browserFiles) writeFileSync(join("dist", "browser", name), await bundle(process.cwd(), name));
 
 // Files that are read at run time, next to the code that reads them.
 const data = readdirSync("hopper", { recursive: true }).filter((file) => file.endsWith(".hop"));
-const page = ["index.html", "console.css", "icon.svg"].map((name) => join("gateway", "console", name));
-const others = [
-  join("pools", "ed25519-batch.wasm"),
-  join("pools", "entry-chain.wasm"),
-  join("cluster", "ops"),
-  ...page,
-];
+const others = [join("pools", "ed25519-batch.wasm"), join("pools", "entry-chain.wasm"), join("cluster", "ops")];
 for (const file of [...data.map((one) => join("hopper", one)), ...others]) {
   cpSync(file, join("dist", file), { recursive: true });
 }

@@ -20,9 +20,11 @@ export type Api = {
 };
 
 export function openApi(token: string | undefined): Api {
-  const gateway = openGateway(location.origin, token);
+  // A proxy may serve the page under a path.
+  const url = new URL(".", location.href).href;
+  const gateway = openGateway(url, token);
   return {
-    ledger: openLedger(location.origin, token === undefined ? {} : { token }),
+    ledger: openLedger(url, token === undefined ? {} : { token }),
     cluster: () => gateway.json("/v1/cluster"),
     flood: async function* (count, batched) {
       const { body } = await gateway.request("/v1/flood", { method: "POST", body: { count, batched } });

@@ -45,7 +45,12 @@ export function App(): ComponentChild {
     h(
       "header",
       { class: "top" },
-      h("img", { src: "/assets/gateway/console/icon.svg", alt: "", width: 28, height: 28 }),
+      h("img", {
+        src: document.querySelector<HTMLLinkElement>("link[rel=icon]")?.href,
+        alt: "",
+        width: 28,
+        height: 28,
+      }),
       h("h1", null, "Juno", view === undefined ? null : h("small", null, `cluster ${view.name}`)),
       h(
         "p",

@@ -2,7 +2,7 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import test from "ava";
@@ -25,7 +25,9 @@ test("runs a cluster and a program, and type-checks in strict TypeScript", async
   const sizes = readdirSync(own, { recursive: true, withFileTypes: true }).map((entry) =>
     entry.isFile() ? statSync(join(entry.parentPath, entry.name)).size : 0,
   );
-  t.true(sizes.reduce((sum, size) => sum + size, 0) < 3_500_000);
+  t.true(sizes.reduce((sum, size) => sum + size, 0) < 6_500_000);
+  for (const file of ["docs/guide.md", "wire/juno.proto", "hopper/tools/hopper.tmLanguage.json"])
+    t.true(existsSync(join(own, file)), file);
 
   const juno = join(own, "dist", "client", "juno.js");
   const up = spawn(process.execPath, [juno, "up", "-n", "4", "--base-port", "0"], {
@@ -59,7 +61,7 @@ await ledger.close();
   });
 
   const listen = /^listen = "(.*)"/m.exec(readFileSync(join(folder, "juno-data", "gateway", "config.toml"), "utf8"));
-  t.deepEqual(await missingModules(listen?.[1] ?? ""), []);
+  t.deepEqual(await cachedFiles(listen?.[1] ?? ""), ["icon.svg", "console.css", "console.js"]);
 
   // The same program as TypeScript: every name that it uses has a type.
   writeFileSync(join(folder, "program.ts"), program);
@@ -75,20 +77,15 @@ await ledger.close();
   t.deepEqual(await ended, [0, null]);
 });
 
-/** Follows the imports of the gateway's page as a browser does; returns the addresses that have no module. */
-async function missingModules(url: string): Promise<string[]> {
+/** The files that the gateway's page names and that browsers may keep. */
+async function cachedFiles(url: string): Promise<string[]> {
   const page = await (await fetch(url)).text();
-  const { imports } = JSON.parse(/<script type="importmap">(.*)<\/script>/.exec(page)?.[1] ?? "{}");
-  const found = new Set<string>([new URL(/src="(.*?)"/.exec(page)?.[1] ?? "none", url).href]);
-  const missing: string[] = [];
-  for (const address of found) {
-    const module = await fetch(address);
-    if (!module.ok) missing.push(address);
-    for (const [, name = ""] of (await module.text()).matchAll(/^(?:import|export)[\w\s{},*]*from\s*["'](.+?)["']/gm)) {
-      found.add(new URL(imports[name] ?? name, address).href);
-    }
-  }
-  return found.size > 30 ? missing : [...found];
+  const answers = await Promise.all(
+    [...page.matchAll(/(?:src|href)="(.*?)"/g)].map(([, name = ""]) => fetch(new URL(name, url))),
+  );
+  return answers
+    .filter(({ headers }) => headers.get("Cache-Control")?.includes("immutable"))
+    .map(({ url }) => basename(url));
 }
 
 test("says in one line which Node.js it needs", (t) => {

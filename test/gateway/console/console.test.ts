@@ -129,7 +129,7 @@ run(
     const key = /BEGIN PRIVATE KEY-----([^-]*)/.exec(pem)?.[1]?.replaceAll(/\s/g, "");
     const genesis = readFileSync(join(dir, "genesis.json"), "utf8");
     const program = `(async () => {
-    const { openLedger, signerOf } = await import("/assets/sdk/index.ts");
+    const { openLedger, signerOf } = await import("/assets/sdk/index.js");
     const bytes = Uint8Array.from(atob("${key}"), (letter) => letter.charCodeAt(0));
     const key = await crypto.subtle.importKey("pkcs8", bytes, "Ed25519", false, ["sign"]);
     const ledger = openLedger(location.origin, { signer: signerOf(key, 0), genesis: ${genesis} });
