@@ -16,10 +16,8 @@ import { peerOf } from "./peers.ts";
 import { type Account, accountOf, charge, clientAccountId, costs, strangersId } from "./receiver/accounts.ts";
 import { inspectDropped, passGate, unpaidRelay } from "./receiver/gate.ts";
 import type { State } from "./receiver-state.ts";
+import { ownConnection } from "./statements.ts";
 import { type Arrival, forged } from "./verification.ts";
-
-/** Stands for the connection of this node's own commands; real connections are numbered from 1. */
-export const ownConnection = 0;
 
 /** Constant names: a string built for each frame would have to be hashed for each lookup. */
 const framesOf: Readonly<Record<Entrance, string>> = { peer: "peer frames", client: "client frames" };

@@ -18,7 +18,7 @@ const sayEveryMs = 5_000;
 /** While statements do not reach the log, because there is no quorum, they are repeated less and less often, down to this. */
 const sayAtLeastEveryMs = 60_000;
 /** Stands for the connection of a node's own commands; real connections are numbered from 1. */
-const ownConnection = 0;
+export const ownConnection = 0;
 
 /** The state machine's record of validators' statements. */
 export type Heard = {

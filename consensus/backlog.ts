@@ -93,8 +93,14 @@ const learnedWork = 20_000;
 
 /** Commands that take so many times their paced work are a surprise. */
 const surpriseFactor = 8;
+/** Without a surprise, the least pace follows a rising pace by this factor for each report. */
+const leastPaceGrowth = 1.1;
 
-function learnPace(client: { pace: number; probation: number }, took: number, expected: number): void {
+function learnPace(
+  client: { pace: number; leastPace: number; probation: number },
+  took: number,
+  expected: number,
+): void {
   const measured = Math.min(paceMax, Math.max(paceMin, took / expected));
   // Otherwise a client could alternate between a few cheap commands and an oversized batch of expensive ones.
   const isSurprise = took > overloadWorkMin && measured > surpriseFactor * client.pace;
@@ -102,6 +108,7 @@ function learnPace(client: { pace: number; probation: number }, took: number, ex
   if (client.probation > 0 && measured < client.pace) return;
   const shown = Math.max(took, expected);
   client.pace += ((measured - client.pace) * shown) / (shown + learnedWork);
+  client.leastPace = Math.min(1, client.pace, isSurprise ? 1 : client.leastPace * leastPaceGrowth);
 }
 
 /** True if a leader should wait for the state machine before it orders more. */

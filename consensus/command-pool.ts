@@ -32,6 +32,8 @@ type Client = {
   lowestWaiting: number;
   /** Measured work of its commands divided by the expected work; learned from the applier (backlog.ts). */
   pace: number;
+  /** Its lowest pace of late, and at most 1: what a leader may have measured whose machine was undisturbed. */
+  leastPace: number;
   /** Measured work that has to pass before its pace may fall again. */
   probation: number;
 };
@@ -75,6 +77,7 @@ export function clientOf(pool: CommandPool, id: number): Client {
     committed,
     lowestWaiting: Number.POSITIVE_INFINITY,
     pace: 1,
+    leastPace: 1,
     probation: 0,
   };
   pool.clients.set(id, client);

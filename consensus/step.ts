@@ -122,7 +122,7 @@ function onTick(state: State, missed: number): Effect[] {
   // A leader waits for its state machine before it orders more, and it may be as busy as this node's.
   if (applierIsBehind(state.backlog)) pauseTimer(state);
   if (state.tick >= state.deadlineTick) effects.push(...onTimerFired(state));
-  effects.push(...watchLeader(state, missed), ...watchConduct(state), ...joinOthers(state));
+  effects.push(...watchLeader(state, missed), ...watchConduct(state, missed), ...joinOthers(state));
   return [...effects, ...watchFairness(state)];
 }
 

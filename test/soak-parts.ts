@@ -42,6 +42,7 @@ export const parts: readonly Part[] = [
       `${seed}`,
     ],
   },
+  { name: "faulty members", share: 1, command: () => ["node", "test/chaos/faulty-members.ts"] },
   {
     name: "liars",
     share: 2,

@@ -117,7 +117,8 @@ export function host({ setup, ports, notes }: Boot): LogControl {
       const end = Math.min(to, from + replayCommandsMax - 1) as LogIndex;
       const segments = store.read(from, end);
       shell.send({ to: "applier", mail: { kind: "replay", segments } });
-      shell.send({ to: "consensus", mail: { kind: "replayed", segments } });
+      const { rules } = store.inForceAt(from).configuration;
+      shell.send({ to: "consensus", mail: { kind: "replayed", segments, rules } });
       const last = segments.at(-1);
       if (last === undefined) throw new Error(`the store has no entry ${from}`);
       return lastOf(last);

@@ -73,14 +73,15 @@ function turnsFor({ pool }: State, client: number, work: number): number {
   return 1 + (work * clientOf(pool, client).pace) / turnCostMax;
 }
 
-/** Judges the leader for one tick. */
-export function watchConduct(state: State): Effect[] {
+/** Judges the leader for one tick, and for the `missed` ones before it: a breach may be what keeps this node busy. */
+export function watchConduct(state: State, missed: number): Effect[] {
   const { role, config, term } = state;
   if (role.kind !== "follower" || role.leader === undefined) return [];
   const { conduct } = role;
   updateRaces(state, conduct);
   const breach = breachOf(state, conduct);
-  conduct.breachTicks = Math.max(0, conduct.breachTicks + (breach === undefined ? -forgivenPart : 1));
+  const passed = 1 + Math.min(missed, config.electionTimeoutTicksMin / 2);
+  conduct.breachTicks = Math.max(0, conduct.breachTicks + passed * (breach === undefined ? -forgivenPart : 1));
   if (breach === undefined) return [];
   if (conduct.breachTicks < timeoutsAllowed * config.electionTimeoutTicksMax) return showOvertaken(state, conduct);
   // The request is repeated while the breach lasts.

@@ -36,8 +36,8 @@ export function expectedWorkIn(pool: CommandPool, segments: readonly Segment[]):
 }
 
 /**
- * The paced work that a leader could have left for later batches: all but the largest command. A pace above 1 counts
- * as 1, since the leader cannot know that this machine is slow.
+ * The paced work that a leader could have left for later batches: all but the largest command. Each client's least
+ * pace counts, since the leader cannot know that this machine is slow.
  */
 export function avoidableWorkIn(pool: CommandPool, segments: readonly Segment[]): number {
   let paced = 0;
@@ -45,7 +45,7 @@ export function avoidableWorkIn(pool: CommandPool, segments: readonly Segment[])
   for (const { entries } of segments) {
     const work = workIn(pool, entries);
     largest = Math.max(largest, work.largest);
-    for (const [client, expected] of work.byClient) paced += expected * Math.min(1, clientOf(pool, client).pace);
+    for (const [client, expected] of work.byClient) paced += expected * clientOf(pool, client).leastPace;
   }
   return paced - largest;
 }

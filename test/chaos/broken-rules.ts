@@ -6,6 +6,7 @@ import { registerHooks } from "node:module";
 import { fileURLToPath } from "node:url";
 import { mutated } from "../mutants/load-mutant.ts";
 import type { Mutant } from "../mutants/mutant.ts";
+import { faultyRules } from "./faulty-rules.ts";
 
 const rules: readonly Mutant[] = [
   {
@@ -23,6 +24,7 @@ const rules: readonly Mutant[] = [
     replace:
       '      case "repeat":\n        state.io.machine.apply(payloadAt(entries, row), id, index);\n        queueResultAgain(client.results, request, digestAt(entries.leaves, row));\n        break;',
   },
+  ...faultyRules,
 ];
 
 const root = new URL("../../", import.meta.url);

@@ -1,0 +1,81 @@
+/** The faults of faulty-members.ts. Client 0 is honest, client 1 is faulty or helps a faulty node. */
+import { connect } from "node:net";
+import type { JunoClient } from "../../client/client.ts";
+import { encodeFrames } from "../../cluster/nng/frame.ts";
+import { encodeHello } from "../../cluster/nng/hello.ts";
+import { readNodeConfig } from "../../cluster/node-config.ts";
+import { limits } from "../../hopper/ir/cost-table.ts";
+import { encodeContractCommand } from "../../state-machine/contract-command.ts";
+import { commandsPerMessageMax, entriesBytesMax } from "../../wire/limits.ts";
+import type { RequestId, Term } from "../../wire/types.ts";
+import type { TestCluster } from "../e2e/cluster-processes.ts";
+import type { RawClient } from "../e2e/raw-client.ts";
+import { bodyOf } from "../wire/bodies.ts";
+import { frameOf } from "../wire/cluster.ts";
+
+type Stage = {
+  readonly cluster: TestCluster;
+  readonly client: JunoClient;
+  readonly raw: RawClient;
+  readonly leader: number;
+};
+
+export type Fault = {
+  readonly name: string;
+  /** The node that breaks the rule of this name (faulty-rules.ts). */
+  readonly faulty?: "leader" | "follower";
+  readonly withoutQuorum?: true;
+  /** Client 1 sends a command with this payload every 20 ms, also before the fault. */
+  readonly filler?: Uint8Array;
+  /** Returns what is done every 20 ms from then on. */
+  readonly begin?: (stage: Stage) => Promise<(() => void) | undefined>;
+};
+
+let lastRequest = 0;
+
+export function commandOf({ identity }: RawClient, payload: Uint8Array): Uint8Array {
+  return identity.command(++lastRequest as RequestId, payload);
+}
+
+const tiny = Buffer.from("ObserveAccount a");
+
+async function sendExpensiveCall({ raw }: Stage): Promise<undefined> {
+  const call = { kind: "call", module: "any", command: "any", args: [], gasLimit: limits.gas, expect: [] } as const;
+  raw.sendToAll(commandOf(raw, encodeContractCommand(call)));
+}
+
+async function repeatLargeResult({ client, raw }: Stage): Promise<() => void> {
+  await Promise.all(client.sendBatch(Array.from({ length: 1500 }, (_, i) => `CreateAccount ${"a".repeat(28)}${i}`)));
+  const batch = raw.identity.batch(Array(200).fill(commandOf(raw, Buffer.from("ObserveAccounts"))));
+  return () => raw.sendToAll(batch);
+}
+
+/** Some 2.5 MB a second, signed with the keys of another cluster. */
+async function sendForeignAppends({ cluster, leader }: Stage): Promise<() => void> {
+  const config = readNodeConfig(cluster.layout.nodes[leader]?.config ?? "", {}, {});
+  if (!config.ok) throw new Error(config.reason);
+  const port = Number(new URL(config.value.listen.peers).port);
+  const entries = Array(commandsPerMessageMax).fill({ term: 1 as Term, command: Uint8Array.of(1) });
+  const frame = frameOf({ $case: "appendEntries", value: { ...bodyOf("appendEntries").value, entries } });
+  const bytes = Buffer.concat([encodeHello("push"), ...encodeFrames([frame], "stream")]);
+  return () =>
+    connect(port, "127.0.0.1")
+      .on("error", () => undefined)
+      .resume()
+      .end(bytes);
+}
+
+async function sendPadding({ raw }: Stage): Promise<() => void> {
+  const padding = new Uint8Array(entriesBytesMax);
+  return () => raw.sendToAll(raw.identity.batch([commandOf(raw, tiny), padding]));
+}
+
+export const faults: readonly Fault[] = [
+  { name: "one-huge-batch", faulty: "leader", begin: sendExpensiveCall },
+  { name: "forged-relays", faulty: "follower" },
+  { name: "large-repeats", begin: repeatLargeResult },
+  { name: "foreign-appends", begin: sendForeignAppends },
+  { name: "filler-first", faulty: "leader", filler: tiny },
+  { name: "padded-batches", withoutQuorum: true, begin: sendPadding },
+  { name: "old-entries-again", faulty: "leader", filler: new Uint8Array(10_000) },
+];
