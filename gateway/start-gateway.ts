@@ -229,7 +229,7 @@ function routesOf({ config: { gateway }, files, keyed, guests, replica, metrics,
     ...replicaRoutes(replica),
     ...consoleRoutes(),
     ...probeRoutes({
-      checks: () => [connectionCheck(client, validators()), logCheck(replica.progress())],
+      checks: () => [logCheck(replica.progress()), connectionCheck(client, validators())],
       metrics: () =>
         metricsText(metrics, facts, {
           ...progressGauges(replica.progress()),

@@ -1,10 +1,13 @@
 /** Nodes archive old entries and go on without them. */
+
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import test from "ava";
+import test, { type ExecutionContext } from "ava";
+import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
 import { initCluster } from "../../cluster/init/init-cluster.ts";
-import { startGateway } from "../../gateway/start-gateway.ts";
+import { type RunningGateway, startGateway } from "../../gateway/start-gateway.ts";
+import { snapshotsIn } from "../../ledger/snapshot-files.ts";
 import { GatewayError, openLedger } from "../../sdk/index.ts";
 import { runJuno } from "../cli/juno-process.ts";
 import { clusterOf, eventually } from "./cluster-processes.ts";
@@ -15,9 +18,28 @@ const keeping = (entries: number): Record<string, string> => ({
   JUNO_LOG_KEEP_ENTRIES: String(entries),
 });
 
+/** Starts a gateway with the data folder of this name, and waits until `/readyz` says that it has caught up. */
+async function readyGateway(
+  t: ExecutionContext,
+  layout: ClusterLayout,
+  name: string,
+  notes: string[] = [],
+): Promise<RunningGateway> {
+  const own = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [] };
+  const places = { client: layout.clients[1]?.config ?? "", data: join(layout.dir, name) };
+  const onNote = (_: string, text: string): void => void notes.push(text);
+  const gateway = must(await startGateway({ gateway: { ...own, ...places }, node: [] }, { env: {}, onNote }));
+  t.teardown(gateway.stop);
+  await eventually(
+    `gateway ${name}`,
+    async () => (await fetch(`${gateway.url}/readyz`).catch(() => undefined))?.ok || undefined,
+  );
+  return gateway;
+}
+
 test("pruned nodes start from their checkpoint, serve what they have, and send their state to others", async (t) => {
   const dir = mkdtempSync(join(tmpdir(), "juno-e2e-"));
-  const layout = must(await initCluster({ dir, nodes: 4, clients: 1, admins: 1, rules: 1, basePort: 0, threads: 1 }));
+  const layout = must(await initCluster({ dir, nodes: 4, clients: 2, admins: 1, rules: 1, basePort: 0, threads: 1 }));
   const standby = await makeLaterNode(layout, 4);
   const cluster = clusterOf({ ...layout, nodes: [...layout.nodes, standby] });
   t.teardown(() => cluster.dispose());
@@ -28,7 +50,18 @@ test("pruned nodes start from their checkpoint, serve what they have, and send t
   const flood = (commands: number): Promise<unknown> =>
     Promise.all(client.sendBatch(Array.from({ length: commands }, () => "AdjustAccount a 1%1")));
   await client.send("CreateAccount a");
-  await flood(2000);
+  // A gateway does not know the nodes' interval of checkpoints: it fetches the first one, and makes the next one itself.
+  const notes: string[] = [];
+  const early = await readyGateway(t, layout, "early", notes);
+  for (const index of [1000, 2000]) {
+    await flood(1000);
+    await eventually("the gateway's checkpoint", async () => snapshotsIn(join(dir, "early"))[0] === index || undefined);
+  }
+  t.deepEqual(
+    notes.flatMap((text) => /^getting the state at index (\d+)/.exec(text)?.[1] ?? []),
+    ["1000"],
+  );
+  await early.stop();
   const prunedTo = (node: number, index: number): Promise<true> =>
     eventually(`node ${node} to prune its log up to ${index}`, async () => {
       const { logFrom = 1 } = (await cluster.status(node)) ?? {};
@@ -96,13 +129,13 @@ test("pruned nodes start from their checkpoint, serve what they have, and send t
     `${ends} after ${lastIndex}`,
   );
 
-  // Neither does a new gateway get the first entries any more.
-  const own = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [] };
-  const places = { client: layout.clients[0]?.config ?? "", data: join(dir, "gateway") };
-  const gateway = await startGateway({ gateway: { ...own, ...places }, node: [] }, { env: {}, onNote: t.log });
-  if (!gateway.ok) return t.fail(gateway.reason);
-  t.teardown(gateway.value.stop);
-  const ledger = openLedger(gateway.value.url);
+  // Neither does a gateway get the next entries any more, whether it was down or is new.
+  const returned = await readyGateway(t, layout, "early");
+  t.deepEqual(await openLedger(returned.url).accounts(), [{ name: "a", balance: "5100%1" }]);
+  t.regex(await (await fetch(`${returned.url}/metrics`)).text(), /^juno_behind 0$/m);
+  await returned.stop();
+  const gateway = await readyGateway(t, layout, "new");
+  const ledger = openLedger(gateway.url);
   const accounts = await eventually("the state", () => ledger.accounts().catch(() => undefined));
   t.deepEqual(accounts, [{ name: "a", balance: "5100%1" }]);
   const gone = await t.throwsAsync(ledger.entries(1), { instanceOf: GatewayError });

@@ -106,7 +106,10 @@ test("a command that another program with the same client has made too old is si
 
 test("without enough validators nothing is sent; beyond the limit the gateway is busy", async (t) => {
   const { post, ask, cluster } = await gatewayTo(t, ["silent", "silent", "silent", "silent"]);
-  t.is((await ask("GET", "/readyz")).status, 200);
+  t.regex(
+    (await ask("GET", "/readyz?verbose")).text,
+    /\[-\] log: .*too few validators have answered\n\[\+\] validators/,
+  );
   const commands = JSON.stringify({ commands: Array(1000).fill("ObserveAccounts") });
   for (let sent = 0; sent + 1000 <= underWayMax; sent += 1000) {
     t.is((await post("/v1/batch?wait=0", commands)).status, 202);
@@ -118,7 +121,7 @@ test("without enough validators nothing is sent; beyond the limit the gateway is
   await cluster.close();
   const alone = await gatewayTo(t, ["honest"]);
   await alone.cluster.close();
-  while ((await alone.ask("GET", "/readyz")).status === 200) await sleep(5);
+  while ((await alone.ask("GET", "/readyz?verbose")).text.includes("[+] validators")) await sleep(5);
   const unsent = await alone.post("/v1/commands?wait=0", "CreateAccount Acct1");
   t.is(unsent.status, 503);
   t.is(jsonIn(unsent).code, "no-quorum");

@@ -1,6 +1,8 @@
 /** Every mutant. */
+
 import type { Mutant } from "../mutant.ts";
 import { appendMutants } from "./appends.ts";
+import { catchUpMutants } from "./catching-up.ts";
 import { certificateMutants } from "./certificates.ts";
 import { changeMutants } from "./changes.ts";
 import { clientMutants } from "./clients.ts";
@@ -13,5 +15,6 @@ export const allMutants: readonly Mutant[] = [
   ...appendMutants,
   ...commitMutants,
   ...clientMutants,
+  ...catchUpMutants,
   ...changeMutants,
 ];
