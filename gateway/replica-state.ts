@@ -117,15 +117,22 @@ export function openReplicaState(options: Options): ReplicaState {
 }
 
 /** Lets the stored entries continue from the state. In a recovered cluster, the state is empty until a snapshot has come. */
-function openWithResults({ results, ...trust }: Options, parts: Omit<ApplierOptions, "log">): OpenApplier {
-  const log = logOfResults(results, trust);
+function openWithResults(options: Options, parts: Omit<ApplierOptions, "log">): OpenApplier {
+  const { results } = options;
+  const log = logOfResults(results, options);
   const applier = openApplier({ ...parts, log });
   if (applier === undefined) {
     // Without the state before them, the entries are of no use.
     results.begin(undefined);
     return startEmpty({ ...parts, log });
   }
-  const { from } = applier;
+  const { from, state } = applier;
+  const chunk = results.chunkAt(state.appliedIndex);
+  if (chunk !== undefined && log.read(chunk.first, chunk.first).length === 0) {
+    // The damaged entries are read from the nodes again, and their outcomes need an earlier state.
+    results.removeAfter((chunk.first - 1) as LogIndex);
+    return openWithResults(options, parts);
+  }
   if (from !== undefined && from.point.index > log.last)
     results.begin({ ...from.point, configurations: from.configurations.slice(1) });
   return applier;

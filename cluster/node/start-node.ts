@@ -48,8 +48,8 @@ export async function startNode(setup: NodeSetup, events: NodeEvents, stop?: Abo
     const addresses = await Promise.race([startParts(setup, crew, events, stop), crew.failed, rejectionOf(stop)]);
     const { onNote, onRestart } = events;
     const onSnapshot = (index: LogIndex): void => onRestart?.("the state of other nodes", { index });
-    // It rejects only while the node is stopping.
-    crew.controls.consensus.installed().then(onSnapshot, () => undefined);
+    // If it rejects, the whole crew has failed.
+    crew.controls.consensus.catchUp().then(onSnapshot, () => undefined);
     const onKey = (secretSeed: Uint8Array): void => onRestart?.("the node's new key", {}, { secretSeed });
     const stopWatchingKey = onRestart && watchOwnKey(setup, crew.controls, { onNote, onKey });
     let stopping: Promise<void> | undefined;

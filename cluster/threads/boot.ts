@@ -141,8 +141,11 @@ export type ConsensusControl = Control & {
   load(durable: Durable): Promise<void>;
   /** Starts the clock. */
   begin(): Promise<void>;
-  /** Resolves when a snapshot from other nodes has become the checkpoint: the next start goes on from it. */
-  installed(): Promise<LogIndex>;
+  /**
+   * Starts catching up; to be called once the receiver listens, since a standby submits commands. Resolves if a snapshot from other
+   * nodes becomes the checkpoint: the next start goes on from it.
+   */
+  catchUp(): Promise<LogIndex>;
 };
 
 export type ReceiverControl = Control & {

@@ -37,21 +37,23 @@ export function host({ setup, ports, notes }: Boot): ConsensusControl {
     },
   };
   let catchUp: RunningCatchUp | undefined;
-  const installed = Promise.withResolvers<LogIndex>();
   const moreFacts = (): object => ({ catchUp: catchUp?.standing(), commit_duration: durationsOf(commits.histogram) });
   return {
     load: async (durable) => {
       state = start({ core: coreConfig(setup), durable }, io);
     },
     begin: async () => {
-      catchUp = await startCatchUp({ setup, notes }, shell, installed.resolve);
       const missed = createStandstill(setup.tickMs);
       clock = setInterval(() => {
         shell.deliver({ kind: "tick", missed: missed() });
         if (state !== undefined) catchUp?.tick(state.core);
       }, setup.tickMs);
     },
-    installed: () => installed.promise,
+    catchUp: async () => {
+      const installed = Promise.withResolvers<LogIndex>();
+      catchUp = await startCatchUp({ setup, notes }, shell, installed.resolve);
+      return installed.promise;
+    },
     status: async () => ({
       edges: shell.status(),
       counters: state?.counters ?? {},

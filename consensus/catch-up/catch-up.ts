@@ -234,6 +234,9 @@ function needOf({ isNew, knownIndex = 0, config }: CatchUp, session: Session): N
   if (validators.filter(({ hasPruned }) => hasPruned).length > faultyIn(newest)) {
     return pruned.length === sources.size || session.budgetMs === 0 ? { why: "pruned", index } : undefined;
   }
+  // Liars alone must not cost the replica its entries: of f+1 validators that offer the next one, an honest one sends it.
+  const offering = validators.filter(({ hasPruned, commitIndex = 0 }) => !hasPruned && commitIndex > reached);
+  if (offering.length > faultyIn(newest)) return undefined;
   const level = validators.filter(({ commitIndex }) => commitIndex !== undefined && commitIndex <= reached);
   const isCurrent = level.length >= newest.configuration.validators.length - faultyIn(newest);
   return session.stalledMs >= stalledMs && !isCurrent ? { why: "stalled", index } : undefined;

@@ -20,7 +20,7 @@ import { configuredBy, isChange } from "../committed-change.ts";
 import { bytesOf } from "../tail.ts";
 import { collect } from "./gather.ts";
 import { allPartsBytesMax, answerMs, answerMsMax, idleMs, newsMs, turnMs } from "./limits.ts";
-import { type Failure, nextSource, pause, type Source, type Sources, sourcesOf } from "./log-sources.ts";
+import { type Failure, nextSource, pause, type Request, type Source, type Sources, sourcesOf } from "./log-sources.ts";
 
 export type LearnerConfig = {
   /** The nodes that can be asked at first. */
@@ -146,11 +146,12 @@ function askIfDue(learner: Learner): LearnerEffect[] {
     asked !== undefined && asked.fromIndex > index ? asked : [],
   );
   if (open.some((one) => now < one.at + (mayWait ? one.wait : 0) + one.turnMs)) return [];
+  // Of f+1 validators that are sending parts, one is honest.
+  if ((vouchedFor(learner, ({ parts }) => parts.length) ?? 0) > 0) return [];
   const node = nextSource(sources, now, inForce.configuration);
   const source = node === undefined ? undefined : sources.get(node);
   if (node === undefined || source === undefined) return [];
-  const lastPart = source.parts.at(-1);
-  const fromIndex = (Math.max(index, lastPart === undefined ? 0 : lastOf(lastPart)) + 1) as LogIndex;
+  const fromIndex = (index + 1) as LogIndex;
   const wait = mayWait ? newsMs : 0;
   // On a slow network turns are longer: otherwise all sources would send the same entries.
   const usualMs = vouchedFor(learner, (one) => one.answerMs) ?? 0;
@@ -209,7 +210,16 @@ function onAnswer(learner: Learner, node: NodeId, header: LogAnswer, entries: En
   }
   const isLevel = Math.max(commitIndex, knownCommitIndex(learner) ?? 0) <= learner.index;
   if (isLevel) learner.askAt = asked.at + idleMs;
-  return effects;
+  return [...effects, ...askForNextPart(node, source, asked, now)];
+}
+
+/** All parts of an answer share one turn. After it, the source goes on next to others. */
+function askForNextPart(node: NodeId, source: Source, before: Request, now: number): LearnerEffect[] {
+  const last = source.parts.at(-1);
+  if (last === undefined) return [];
+  const fromIndex = (lastOf(last) + 1) as LogIndex;
+  source.asked = { at: now, fromIndex, wait: 0, turnMs: Math.max(0, before.at + before.turnMs - now) };
+  return [{ kind: "ask", node, fromIndex, wait: 0 }];
 }
 
 /** Checks the entries and adopts them; returns what is wrong with them otherwise. */
