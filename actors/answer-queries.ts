@@ -1,9 +1,11 @@
 /** Answers queries between commands, and at the log index that they wait for. */
+import { bindOutcome, innerQuestionOf, readResultQuestion } from "../wire/receipt-question.ts";
 import { type LogIndex, type Query, sameBytes } from "../wire/types.ts";
 import { encodeUsedNumbers, numbersQuestion } from "../wire/used-numbers.ts";
 import type { State } from "./applier-state.ts";
 import { type Post, tally } from "./mailbox.ts";
 import { addQuery, pauseAfter, removeDue, removeReady } from "./queries.ts";
+import { keptResult } from "./results-kept.ts";
 
 /** Answers the queries for this index. If there is no time now, they are answered at a later index. */
 export function answerDue(state: State, index: LogIndex): void {
@@ -33,13 +35,23 @@ export function answerQueries(state: State): readonly Post[] {
 function answerQuery(state: State, { client, request, question }: Query): void {
   const { io, appliedIndex: index } = state;
   const startedAt = io.now();
-  const outcome = io.machine.query(question).slice();
+  const outcome = outcomeOf(state, question);
   pauseAfter(state.queries, startedAt, io.now());
   tally(state.counters, "queries answered");
   state.answered.push(
     { to: "sender", mail: { kind: "queryResponse", client, request, index, outcome } },
     { to: "receiver", mail: { kind: "queried", client } },
   );
+}
+
+/** In memory of its own. */
+function outcomeOf({ io, clients }: State, question: Uint8Array): Uint8Array {
+  const inner = innerQuestionOf(question);
+  if (inner === undefined) return io.machine.query(question).slice();
+  const asked = readResultQuestion(inner);
+  if (asked === undefined) return bindOutcome(inner, io.machine.query(inner));
+  const results = clients.get(asked.client)?.results;
+  return bindOutcome(inner, (results && keptResult(results, asked.request)) ?? new Uint8Array());
 }
 
 export function addOrDropQuery(state: State, query: Query): readonly Post[] {

@@ -183,6 +183,12 @@ function findResult({ memory, parts }: ResultsKept, request: RequestId): Place |
   return undefined;
 }
 
+/** The result of a request in its wire form; undefined if it has none, or has left the window. */
+export function keptResult(kept: ResultsKept, request: RequestId): Uint8Array | undefined {
+  const found = findResult(kept, request);
+  return found && bytesOf(kept.memory, found.part, found.start, found.end);
+}
+
 /**
  * Queues the result of a request again that is in the window and has taken effect. If another command than the one
  * with this leaf used the request's number, queues a refusal. A result of more than `bytesMax` is left out.

@@ -31,7 +31,7 @@ import { contractRoutes } from "./contract-commands.ts";
 import { exitCodes } from "./exit-codes.ts";
 import { exportRoutes } from "./export-commands.ts";
 import { hopperRoutes } from "./hopper-commands.ts";
-import { auditCommand, replCommand, sendCommand } from "./ledger-commands.ts";
+import { auditCommand, replCommand, sendCommand, verifyCommand } from "./ledger-commands.ts";
 import { clientRoutes, memberRoutes, restoreCommand } from "./member-commands.ts";
 import { demoRoutes, publishersCommand } from "./role-commands.ts";
 import { bench } from "./verbs/bench.ts";
@@ -53,6 +53,7 @@ const routes = buildRouteMap<
   | "hopper"
   | "status"
   | "audit"
+  | "verify"
   | "backup"
   | "restore"
   | "recover"
@@ -83,6 +84,7 @@ const routes = buildRouteMap<
     hopper: hopperRoutes,
     status: statusCommand,
     audit: auditCommand,
+    verify: verifyCommand,
     backup: backupCommand,
     restore: restoreCommand,
     recover: recoverCommand,

@@ -37,6 +37,14 @@ const signingFlags = {
   out: { kind: "parsed", parse: pathOf, brief: "With --keys: the file to write", placeholder: "file", optional: true },
 } as const;
 
+const receiptFlag = {
+  kind: "parsed",
+  parse: pathOf,
+  brief: "Write a receipt that anyone can check offline, by juno verify",
+  placeholder: "file",
+  optional: true,
+} as const;
+
 const keyFlag = {
   kind: "parsed",
   parse: pathOf,
@@ -91,6 +99,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
             optional: true,
             variadic: true,
           },
+          receipt: receiptFlag,
           args: {
             kind: "parsed",
             parse: pathOf,
@@ -195,6 +204,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
           ...clientFlags,
           timeout: timeoutFlag,
           output: outputFlag,
+          receipt: receiptFlag,
           yes: { kind: "boolean", brief: "Under rules 1 and 2: submit without asking", default: false },
         },
         aliases: { o: "output" },
@@ -212,6 +222,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
           ...clientFlags,
           timeout: timeoutFlag,
           output: outputFlag,
+          receipt: receiptFlag,
           atLeast: {
             kind: "parsed",
             parse: wholeNumberIn(0, Number.MAX_SAFE_INTEGER),

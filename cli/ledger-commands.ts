@@ -1,10 +1,12 @@
 /** The verbs for using the ledger, with their flags and help texts. Each verb's code is loaded when it is called. */
+
 import { buildCommand, type Command } from "@stricli/core";
 import type { WhichClient } from "../client/open-client.ts";
 import type { Context } from "./context.ts";
-import { clientFlags, dirFlag, genesisFlag, outputFlag, pathOf, textOf, timeoutFlag } from "./flags.ts";
+import { clientFlags, dirFlag, genesisFlag, oneArgument, outputFlag, pathOf, textOf, timeoutFlag } from "./flags.ts";
 import type { AuditFlags } from "./verbs/audit.ts";
 import type { SendFlags } from "./verbs/send.ts";
+import type { VerifyFlags } from "./verbs/verify.ts";
 
 export const replCommand: Command<Context> = buildCommand<WhichClient, [], Context>({
   loader: async () => (await import("./verbs/repl.ts")).repl,
@@ -84,5 +86,30 @@ export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[],
     fullDescription:
       "Checks every hash, every client's signature and every certificate. Prints the last hash of the log, or the first bad\n" +
       "index and the reason; it exits with 5 then.",
+  },
+});
+
+export const verifyCommand: Command<Context> = buildCommand<VerifyFlags, [string], Context>({
+  loader: async () => (await import("./verbs/verify.ts")).verify,
+  parameters: {
+    flags: {
+      dir: dirFlag,
+      genesis: genesisFlag,
+      with: {
+        kind: "parsed",
+        parse: pathOf,
+        brief: "The called module's file, to show the arguments by name",
+        placeholder: "file",
+        optional: true,
+      },
+      output: outputFlag,
+    },
+    aliases: { o: "output" },
+    positional: oneArgument("A receipt", "file"),
+  },
+  docs: {
+    brief: "Check a receipt against the genesis alone, without a network",
+    customUsage: [{ input: "paid.json --genesis genesis.json", brief: "prints the command or query, and its result" }],
+    fullDescription: "Exits with 0 if the receipt is valid, also if it shows a refusal, and with 5 if it is not.",
   },
 });

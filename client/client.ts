@@ -21,12 +21,14 @@
  * A command goes to one validator, which passes it on to the leader; after a silence it goes to all validators. A command that is
  * cancelled may still take effect. `ledger.ts` offers the same with decoded results.
  */
+
 import type { TlsOptions } from "../cluster/nng/credentials.ts";
 import { type EngineName, loadEngine } from "../pools/engine.ts";
 import { sha256 } from "../pools/sha256.ts";
+import type { Receipt as ProvingReceipt } from "../sdk/check-receipt.ts";
 import { type InForce, inForceAtFirst } from "../wire/configuration.ts";
 import { clusterIdOf } from "../wire/genesis.ts";
-import type { ClientId, Genesis, NodeId } from "../wire/types.ts";
+import type { Checked, ClientId, Genesis, NodeId } from "../wire/types.ts";
 import { answeringNodes } from "./adopt-configuration.ts";
 import { type ClientStatus, statusOf } from "./client-status.ts";
 import { createIdentity } from "./identity.ts";
@@ -35,6 +37,7 @@ import { passCommand } from "./pass.ts";
 import { encodePayload, encodeQuestion } from "./payload.ts";
 import { startJob } from "./pump.ts";
 import { type Answer, type AskOptions, ask } from "./queries.ts";
+import { completeReceipt } from "./receipts/complete-receipt.ts";
 import { closeSession, openSession, type Session, type SessionLimits } from "./session.ts";
 
 export type ConnectOptions = {
@@ -92,6 +95,7 @@ export type Payload = Uint8Array | string;
  * - `RangeError` if a payload is longer than 64 KiB.
  */
 export type JunoClient = {
+  readonly id: number;
   send(payload: Payload, options?: SendOptions): Promise<Receipt>;
   /** Sends up to a thousand commands in each message. The receipts are in the order of the payloads. */
   sendBatch(payloads: readonly Payload[], options?: SendOptions): Promise<Receipt>[];
@@ -110,6 +114,13 @@ export type JunoClient = {
    * Resolves once f+1 validators give the same answer for the same log index; rejects with the signal's reason.
    */
   query(question: Payload, options?: AskOptions): Promise<Answer>;
+  /** Until it is disposed, commands get consecutive numbers: nodes then keep their results long enough for a receipt. */
+  holdNumbers(): Disposable;
+  /** Adds the proofs of the members, and of the entry at `index`, to signed answers (receipts/with-receipt.ts). */
+  completeReceipt(
+    draft: ProvingReceipt,
+    options: { readonly index?: number; readonly signal?: AbortSignal },
+  ): Promise<Checked<ProvingReceipt>>;
   status(): ClientStatus;
   /** Closes the connections; commands under way reject with `StillPending`. */
   close(): Promise<void>;
@@ -145,8 +156,10 @@ export async function connect(options: ConnectOptions): Promise<JunoClient> {
     tls,
     limits: { ...limitsDefault, ...options.limits },
   });
+  let lastReceipt: Promise<unknown> = Promise.resolve();
   const close = () => closeSession(session);
   return {
+    id: client,
     async send(payload, sendOptions) {
       const [receipt] = await Promise.all(sendEach(session, [payload], false, sendOptions));
       if (receipt === undefined) throw new Error("a command without receipt");
@@ -157,6 +170,17 @@ export async function connect(options: ConnectOptions): Promise<JunoClient> {
     pass: (envelopes, sendOptions) => pass(session, envelopes, sendOptions),
     flood: (payloads, floodOptions) => flood(session, payloads, floodOptions),
     query: async (question, askOptions = {}) => ask(session.queries, encodeQuestion(question), askOptions),
+    holdNumbers: () => {
+      const hold = { after: session.pending.lastRequest };
+      session.pending.holds.add(hold);
+      return { [Symbol.dispose]: () => void session.pending.holds.delete(hold) };
+    },
+    completeReceipt: (draft, wanted) => {
+      // One after the other: a node keeps only a client's newest request for the log.
+      const receipt = lastReceipt.then(() => completeReceipt(session, genesis, draft, wanted));
+      lastReceipt = receipt.catch(() => undefined);
+      return receipt;
+    },
     status: () => statusOf(session),
     close,
     [Symbol.asyncDispose]: close,

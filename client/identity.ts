@@ -17,7 +17,11 @@ export type Identity = {
   readonly query: (request: RequestId, index: LogIndex, question: Uint8Array) => Uint8Array;
   /** Asks a node for the configurations after the one of this index. */
   readonly askConfiguration: (node: NodeId, fromIndex: LogIndex) => Uint8Array;
+  /** Asks a node for committed entries; it waits a moment for those that it lacks. */
+  readonly askLog: (node: NodeId, fromIndex: LogIndex) => Uint8Array;
 };
+
+const logWaitMs = 1000;
 
 /** `sign` signs with the client's key. */
 export function createIdentity(
@@ -39,6 +43,7 @@ export function createIdentity(
     },
     batch: (commands) => sealed({ $case: "commandBatch", value: { client, commands } }),
     query: (request, index, question) => sealed({ $case: "query", value: { client, request, index, question } }),
+    askLog: (node, fromIndex) => sealed({ $case: "logRequest", value: { client, node, fromIndex, wait: logWaitMs } }),
     askConfiguration: (node, fromIndex) =>
       sealed({ $case: "configurationRequest", value: { client, node, fromIndex } }),
   };

@@ -12,6 +12,7 @@
  */
 
 export type { JsonValue } from "../hopper/json/interface.ts";
+export { checkReceipt, type Receipt, type Verified } from "../sdk/check-receipt.ts";
 export type { Change } from "../state-machine/outcome.ts";
 export type { ChangedRow, ContractEvent } from "../state-machine/typed-outcome.ts";
 export type { ConnectOptions, SendOptions } from "./client.ts";

@@ -8,10 +8,15 @@
  *     const balance = await ledger.query("std/coin", 'get purse[Unit(key("..."), "USD"), main(key("..."))].amount');
  *     await ledger.close();
  */
+
 import { addAbortListener } from "node:events";
-import { encodeContractCommand } from "../state-machine/contract-command.ts";
+import { toJson } from "../sdk/native-values.ts";
+import { encodeContractCommand, type SignedCommand } from "../state-machine/contract-command.ts";
+import { demoPath } from "../state-machine/demo/front.ts";
 import type { Change } from "../state-machine/outcome.ts";
+import { readSignedFile, type SignedFile, signedCommandOf } from "../state-machine/proposal.ts";
 import { type TypedOutcome, typedAnswer, typedOutcome } from "../state-machine/typed-outcome.ts";
+import type { Checked } from "../wire/types.ts";
 import { type ConnectOptions, connect as connectClient, type JunoClient, type SendOptions } from "./client.ts";
 import type { ClientStatus } from "./client-status.ts";
 import type { ContractCall } from "./contracts/encode-call.ts";
@@ -21,30 +26,36 @@ import { type Receipt, StillPending } from "./job.ts";
 import { tooOldNode } from "./node-version.ts";
 import { openClientOf } from "./open-client.ts";
 import type { AskOptions } from "./queries.ts";
+import { queryWithReceipt, receiptOfResult, type WithReceipt } from "./receipts/with-receipt.ts";
 import { showOutcome } from "./shown-outcome.ts";
 
 /** A command's result, as f+1 validators agree on it. */
-export type Result = TypedOutcome & {
-  /** The number that this client gave the command. */
-  readonly request: number;
-  /** The command's log index. */
-  readonly index: number;
-  /** False if the ledger refused the command, which then changed nothing. */
-  readonly ok: boolean;
-  /** For people. */
-  readonly text: string;
-  /** Each row that the command changed, before and after. */
-  readonly changes: readonly Change[];
-  /** The validators that agree. */
-  readonly nodes: readonly number[];
-};
+export type Result = TypedOutcome &
+  WithReceipt & {
+    /** The number that this client gave the command. */
+    readonly request: number;
+    /** The command's log index. */
+    readonly index: number;
+    /** False if the ledger refused the command, which then changed nothing. */
+    readonly ok: boolean;
+    /** For people. */
+    readonly text: string;
+    /** Each row that the command changed, before and after. */
+    readonly changes: readonly Change[];
+    /** The validators that agree. */
+    readonly nodes: readonly number[];
+  };
 
-export type QueryResult = Pick<Result, "index" | "ok" | "text" | "nodes" | "gas" | "value" | "fault" | "cut">;
+export type QueryResult = Pick<Result, "index" | "ok" | "text" | "nodes" | "gas" | "value" | "fault" | "cut"> &
+  WithReceipt;
 
-export type CallOptions = SendOptions & Omit<ContractCall, "module" | "command">;
+/** With `receipt`, the result has one that anyone can check offline. */
+type ReceiptOption = { readonly receipt?: boolean };
 
-/** A command of the demo, the bytes of any command, or a call of a contract. */
-export type Command = string | Uint8Array | ContractCall;
+export type CallOptions = SendOptions & ReceiptOption & Omit<ContractCall, "module" | "command">;
+
+/** A command of the demo, the bytes of any command, a call of a contract, or one that others have signed. */
+export type Command = string | Uint8Array | ContractCall | { readonly signed: SignedFile };
 
 /** The ledger refused the command: it is in the log and changed nothing. */
 export class Refused extends Error {
@@ -62,13 +73,13 @@ export type Ledger = {
    * Sends a command and waits until f+1 validators agree on its result. Rejects with `Refused` if the ledger refuses it, and with
    * `StillPending` if the signal ends the waiting: the command may still take effect then.
    */
-  send(command: Command, options?: SendOptions): Promise<Result>;
+  send(command: Command, options?: SendOptions & ReceiptOption): Promise<Result>;
   /** Sends many commands in a few messages. Results are in the order of the commands; a refused command has `ok: false`. */
   sendAll(commands: readonly Command[], options?: SendOptions): Promise<Result[]>;
   /** Calls a command of a published contract: `call("std/money", "issue", { args })`. The module is a path or a file. */
   call(module: string, call: string, options?: CallOptions): Promise<Result>;
   /** Reads the state of contracts, without an entry in the log: `query("std/coin", "get purse[...].amount")`. */
-  query(module: string, expression: string, options?: AskOptions): Promise<QueryResult>;
+  query(module: string, expression: string, options?: AskOptions & ReceiptOption): Promise<QueryResult>;
   /** Connections, repeats, and validators whose answers differ from the agreed ones. */
   status(): ClientStatus;
   /** Closes the connections; commands under way reject with `StillPending`. */
@@ -94,9 +105,11 @@ async function clientOf(file: string): Promise<JunoClient> {
 
 function ledgerOf(client: JunoClient): Ledger {
   const known = createKnownModules((path) => publishedModules(client, { path }));
-  const send = async (command: Command, options?: SendOptions): Promise<Result> => {
+  const send = async (command: Command, options?: SendOptions & ReceiptOption): Promise<Result> => {
     const payload = isPayload(command) ? command : await untilAborted(payloadOf(known, command), options?.signal);
-    const result = resultOf(await client.send(payload, options));
+    const result = options?.receipt
+      ? await sendWithReceipt(client, payload, options)
+      : resultOf(await client.send(payload, options));
     if (!result.ok) throw new Refused(result);
     return result;
   };
@@ -109,18 +122,31 @@ function ledgerOf(client: JunoClient): Ledger {
       return (await Promise.all(client.sendBatch(payloads, options))).map(resultOf);
     },
     call: (module, command, options = {}) => {
-      const { signal: _signal, onSigned: _onSigned, ...members } = options;
+      const { signal: _signal, onSigned: _onSigned, receipt: _receipt, ...members } = options;
       return send({ ...members, module, command }, options);
     },
     query: async (module, expression, options) => {
-      const { index, nodes, outcome } = await client.query(`${module}\n${expression}`, options);
+      const question = `${module}\n${expression}`;
+      const { outcome, ...answer } = await (options?.receipt
+        ? queryWithReceipt(client, question, options)
+        : client.query(question, options));
       const { ok, text } = showOutcome(outcome);
-      return { index, ok, text, nodes, ...typedAnswer({ ok, text }) };
+      return { ...answer, ok, text, ...typedAnswer({ ok, text }) };
     },
     status: client.status,
     close: client.close,
     [Symbol.asyncDispose]: client.close,
   };
+}
+
+async function sendWithReceipt(
+  client: JunoClient,
+  payload: string | Uint8Array,
+  options: SendOptions,
+): Promise<Result> {
+  using _hold = client.holdNumbers();
+  const result = resultOf(await client.send(payload, options));
+  return { ...result, ...(await receiptOfResult(client, { ...result, client: client.id }, options.signal)) };
 }
 
 function resultOf({ request, index, nodes, outcome }: Receipt): Result {
@@ -134,9 +160,21 @@ function isPayload(command: Command): command is string | Uint8Array {
 
 async function payloadOf(known: KnownModules, command: Command): Promise<string | Uint8Array> {
   if (isPayload(command)) return command;
-  const call = await resolveCall(known, command);
+  const call = "signed" in command ? await relayed(known, command.signed) : await resolveCall(known, toJson(command));
   if (!call.ok) throw new Error(call.reason);
   return encodeContractCommand(call.value);
+}
+
+/** Before rules 3, a relayed command could use all that this client owns. */
+async function relayed(known: KnownModules, file: SignedFile): Promise<Checked<SignedCommand>> {
+  const proposal = readSignedFile(file);
+  if (!proposal.ok) return proposal;
+  const command = signedCommandOf(proposal.value);
+  if (command === undefined) return { ok: false, reason: "signatures: some of the keys have not signed yet" };
+  if (known.rules < 3) known.rules = (await known.ask(demoPath))?.rules ?? 1;
+  return known.rules < 3
+    ? { ok: false, reason: "relaying a signed command needs rules 3" }
+    : { ok: true, value: command };
 }
 
 /** Calls share the question for their module, so a signal ends only its own call's wait. Nothing was sent by then. */

@@ -42,10 +42,12 @@ export type Pending = {
   readonly requests: Map<RequestId, Request>;
   lastRequest: number;
   bytes: number;
+  /** For each hold of the numbers, the last number before it. Later ones follow each other, so that nodes keep their results. */
+  readonly holds: Set<{ readonly after: number }>;
 };
 
 export function createPending(limits: PendingLimits): Pending {
-  return { limits, requests: new Map(), lastRequest: 0, bytes: 0 };
+  return { limits, requests: new Map(), lastRequest: 0, bytes: 0, holds: new Set() };
 }
 
 /**
@@ -53,11 +55,12 @@ export function createPending(limits: PendingLimits): Pending {
  * otherwise one that other processes are unlikely to choose. `used` is the highest number that took effect, if known.
  */
 export function numberFor(
-  { lastRequest, requests }: Pending,
+  { lastRequest, requests, holds }: Pending,
   used: number | undefined,
   clockMicros: number,
 ): RequestId {
-  const follows = requests.size > 0 && lastRequest >= (used ?? 0);
+  const isBusy = requests.size > 0 || holds.values().some(({ after }) => lastRequest > after);
+  const follows = isBusy && lastRequest >= (used ?? 0);
   return (follows ? lastRequest + 1 : nextNumber(lastRequest, used, clockMicros)) as RequestId;
 }
 

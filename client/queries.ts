@@ -20,6 +20,8 @@ export type Answer = {
   readonly outcome: Uint8Array;
   /** The validators that agree. */
   readonly nodes: readonly number[];
+  /** Their signed answers, with `withFrames`. */
+  readonly frames?: readonly Uint8Array[];
 };
 
 export type AskOptions = {
@@ -27,6 +29,7 @@ export type AskOptions = {
   readonly atLeast?: number;
   /** Ends the waiting: the promise rejects with the signal's reason. */
   readonly signal?: AbortSignal;
+  readonly withFrames?: boolean;
 };
 
 /** The numbers of queries, and the answers to questions for used numbers, which are queries too. */
@@ -48,11 +51,12 @@ type QueryParts = {
   readonly numbers: QueryNumbers;
 };
 
-type Said = { readonly index: LogIndex; readonly outcome: Uint8Array };
+type Said = { readonly index: LogIndex; readonly outcome: Uint8Array; readonly frame: Uint8Array | undefined };
 
 type Round = {
   readonly question: Uint8Array;
   readonly atLeast: number;
+  readonly withFrames: boolean;
   request: RequestId;
   frame: Uint8Array;
   readonly said: Map<NodeId, Said>;
@@ -81,13 +85,18 @@ export function createQueries(parts: QueryParts): Queries {
 }
 
 /** Resolves once f+1 validators agree on an answer; rejects with the signal's reason. */
-export function ask(queries: Queries, question: Uint8Array, { atLeast = 0, signal }: AskOptions): Promise<Answer> {
+export function ask(
+  queries: Queries,
+  question: Uint8Array,
+  { atLeast = 0, signal, withFrames = false }: AskOptions,
+): Promise<Answer> {
   if (queries.stopReason !== undefined) return Promise.reject(queries.stopReason);
   if (signal?.aborted === true) return Promise.reject(signal.reason);
   const { promise, resolve, reject } = Promise.withResolvers<Answer>();
   const round: Round = {
     question,
     atLeast,
+    withFrames,
     request: 0 as RequestId,
     frame: question,
     said: new Map(),
@@ -126,7 +135,7 @@ export function receiveAnswer(queries: Queries, from: NodeId, frame: Uint8Array)
     numbers.addAnswer(from, outcome);
     return true;
   }
-  const said = { index, outcome: outcome.slice() };
+  const said = { index, outcome: outcome.slice(), frame: round.withFrames ? Uint8Array.from(frame) : undefined };
   round.said.set(from, said);
   settleRound(queries, round, said);
   return true;
@@ -188,7 +197,8 @@ function settleRound(queries: Queries, round: Round, newest: Said): void {
   );
   if (equal.length > faulty && newest.index >= round.atLeast) {
     endRound(queries, round);
-    round.resolve({ ...newest, nodes: equal.map(([node]) => node) });
+    const frames = round.withFrames ? { frames: equal.flatMap(([, { frame }]) => frame ?? []) } : {};
+    round.resolve({ index: newest.index, outcome: newest.outcome, nodes: equal.map(([node]) => node), ...frames });
     return;
   }
   if (round.said.size < validators - faulty) return;

@@ -19,6 +19,7 @@ import {
   receiveConfiguration,
   removeNode,
 } from "../wire/configuration-poll.ts";
+import { beginsWith, signedPrefix } from "../wire/signed-prefix.ts";
 import type { NodeId } from "../wire/types.ts";
 import { adoptConfiguration, repeatTo, urlsOf } from "./adopt-configuration.ts";
 import type { Identity } from "./identity.ts";
@@ -93,6 +94,10 @@ export type Session = {
   readonly numbering: Numbering;
   readonly pump: Pump;
   readonly queries: Queries;
+  /** They see each frame first, while receipts are completed. */
+  readonly watchers: Set<(node: NodeId, frame: Uint8Array) => void>;
+  /** The first bytes of frames with entries of the log, which only watchers read. */
+  readonly logPrefix: Uint8Array;
   readonly ticker: NodeJS.Timeout;
   tickedAt: number;
   /** Runs from the first connection on. */
@@ -174,6 +179,8 @@ export function openSession(config: SessionConfig): Session {
     numbering,
     pump: createPump({ pending, retry, preference, identity, numbering, send: links.send }),
     queries,
+    watchers: new Set(),
+    logPrefix: signedPrefix("logResponse", members.cluster),
     ticker: setInterval(() => tick(session), tickMs),
     tickedAt: performance.now(),
     grace: undefined,
@@ -211,7 +218,8 @@ function onOpen(session: Session, node: NodeId): void {
 
 function onFrame(session: Session, node: NodeId, frame: Uint8Array): void {
   const { queries, matching, preference, follower } = session;
-  if (receiveAnswer(queries, node, frame)) return;
+  for (const watch of session.watchers) watch(node, frame);
+  if (beginsWith(frame, session.logPrefix) || receiveAnswer(queries, node, frame)) return;
   if (receiveConfiguration(follower, node, frame, performance.now())) return;
   const agreements = matchFrame(matching, node, frame);
   if (matching.leading !== undefined) preferLeader(preference, matching.leading);

@@ -1,4 +1,5 @@
 /** Makes the proof that an entry is committed, for `checkProof` in sdk/. Source: docs/reference/wire-format.md, Hash chain. */
+import { entryProof } from "../client/receipts/entry-proof.ts";
 import { sha256 } from "../pools/sha256.ts";
 import type { Proof } from "../sdk/check-proof.ts";
 import { chainer, leafHash } from "../wire/chain.ts";
@@ -22,19 +23,12 @@ export function proofOf(results: Results, index: LogIndex): Proof | undefined {
     prevHash = chain(prevHash, (first.first + i) as LogIndex, (terms[i] ?? 0) as Term, leaf);
   }
   const inForce = results.configurationAfter((certificate.index - 1) as LogIndex);
-  return {
-    index,
-    ...(inForce === undefined ? {} : { configuration: inForce.origin.index }),
-    signed: Buffer.from(first.commands[row] ?? []).toString("base64"),
-    prevHash: hex(prevHash),
-    terms: terms.slice(row),
-    leaves: leaves.slice(row).map(hex),
-    certificate: {
-      ...certificate,
-      hash: hex(certificate.hash),
-      endorsements: certificate.endorsements.map(({ node, signature }) => ({ node, signature: hex(signature) })),
-    },
-  };
+  const command = first.commands[row] ?? new Uint8Array();
+  const proof = entryProof(
+    { index, command, prevHash, terms: terms.slice(row), leaves: leaves.slice(row) },
+    certificate,
+  );
+  return inForce === undefined ? proof : { ...proof, configuration: inForce.origin.index };
 }
 
 /** The chunks from the entry's own to the next one that ends in a certificate. */
@@ -46,8 +40,4 @@ function chunksToCertificate(results: Results, index: LogIndex): Chunk[] {
     chunk = results.chunkAt((lastIndexOf(chunk) + 1) as LogIndex);
   }
   return [];
-}
-
-function hex(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("hex");
 }

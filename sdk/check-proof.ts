@@ -7,8 +7,13 @@
  *
  * It does not prove the command's result. Source: docs/reference/wire-format.md, Certificates and Hash chain.
  */
+
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
+import type { ModuleInterface } from "../hopper/json/interface.ts";
+import { bytesOfText } from "../hopper/run/canonical.ts";
+import { decodeContractCommand, signingBytes } from "../state-machine/contract-command.ts";
+import { type ShownCall, showTypedCall } from "../state-machine/typed-call.ts";
 import { chainer, leafHash } from "../wire/chain.ts";
 import { createCommandReader } from "../wire/command-reader.ts";
 import { validatorClientsFrom } from "../wire/commanders.ts";
@@ -50,15 +55,29 @@ export type Proven = {
   readonly request: number;
   /** The command as text. */
   readonly command: string;
+  /** If it is a call of a contract. */
+  readonly call?: ShownCall;
+  /** The principals whose valid signatures the command carries, besides that of its client. */
+  readonly signedBy?: readonly string[];
   /** The validators that signed the certificate. */
   readonly signers: readonly number[];
 };
 
-/** Checks a proof against the genesis, which has to be yours: one from the same gateway proves nothing. Never throws. */
-export function checkProof(genesis: GenesisFile, proof: Proof): Checked<Proven> {
+/**
+ * Checks a proof against the genesis, which has to be yours: one from the same gateway proves nothing. With the `called` module's
+ * interface, a call's arguments have names and values. Never throws.
+ */
+export function checkProof(genesis: GenesisFile, proof: Proof, called?: ModuleInterface): Checked<Proven> {
   try {
+    const { index, terms, certificate } = proof;
+    // Hashes and votes would cut 40.5 to 40, and read "4" as a number.
+    const numbers = [index, ...terms, certificate.index, certificate.term];
+    if (!numbers.every((one) => Number.isSafeInteger(one) && one >= 0))
+      return refuse("an index or term is no whole number");
+    if (![proof.prevHash, ...proof.leaves].every(({ length }) => length === 64))
+      return refuse("a hash has not 64 digits");
     const members = membersOf(genesis, proof.changes);
-    return members.ok ? check(members.value, proof) : members;
+    return members.ok ? check(members.value, proof, called) : members;
   } catch {
     return refuse("malformed proof");
   }
@@ -66,7 +85,11 @@ export function checkProof(genesis: GenesisFile, proof: Proof): Checked<Proven> 
 
 const refuse = (reason: string): Checked<never> => ({ ok: false, reason });
 
-function check(members: Members, { index, signed, prevHash, terms, leaves, certificate }: Proof): Checked<Proven> {
+function check(
+  members: Members,
+  { index, signed, prevHash, terms, leaves, certificate }: Proof,
+  called: ModuleInterface | undefined,
+): Checked<Proven> {
   const envelope = bytesOfBase64(signed);
   const command = createCommandReader(members.cluster);
   if (!command.read(envelope, 0, envelope.length)) return refuse("not a command of this cluster");
@@ -85,8 +108,29 @@ function check(members: Members, { index, signed, prevHash, terms, leaves, certi
   const signers = signersOf(inForce, certificate);
   if (!signers.ok) return signers;
   const { client, request, payloadStart, payloadEnd } = command;
-  const text = new TextDecoder().decode(envelope.subarray(payloadStart, payloadEnd));
-  return { ok: true, value: { index, client, request, command: text, signers: signers.value } };
+  const content = contentOf(members.cluster, envelope.subarray(payloadStart, payloadEnd), called);
+  return { ok: true, value: { index, client, request, ...content, signers: signers.value } };
+}
+
+function contentOf(
+  cluster: Digest,
+  payload: Uint8Array,
+  called: ModuleInterface | undefined,
+): Pick<Proven, "command" | "call" | "signedBy"> {
+  const decoded = decodeContractCommand(payload);
+  if (decoded === undefined) return { command: new TextDecoder().decode(payload) };
+  const inner = decoded.kind === "signed" ? decoded.inner : decoded;
+  const content =
+    inner.kind === "call"
+      ? { command: `call ${inner.module} ${inner.command}`, call: showTypedCall(inner, called) }
+      : { command: inner.kind === "publish" ? `publish ${inner.path}` : inner.kind };
+  if (decoded.kind !== "signed") return content;
+  const message = signingBytes(cluster, decoded);
+  const valid = decoded.keys.map(bytesOfText).filter((key, i) => {
+    const signature = bytesOfText(decoded.signatures[i] ?? "");
+    return key.length === 32 && signature.length === 64 && isSigned(signature, message, key);
+  });
+  return { ...content, signedBy: valid.map((key) => `key:${bytesToHex(sha256(key))}`) };
 }
 
 /** The validators whose signatures are valid, if they are a quorum. */

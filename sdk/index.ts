@@ -7,8 +7,11 @@
  *     const { index } = await ledger.send("CreateAccount Acct1");
  *     for await (const entry of ledger.events({ from: index })) console.log(entry.index, entry.command);
  */
+
+export type { SignedFile } from "../state-machine/proposal.ts";
 export { checkAnswers } from "./check-answers.ts";
 export { checkProof, nameOfClient, type Proof, type Proven } from "./check-proof.ts";
+export { checkReceipt, type Receipt, type Verified } from "./check-receipt.ts";
 export { GatewayError, Refused, StillPending } from "./errors.ts";
 export type { EntryFilter, EventOptions } from "./events.ts";
 export type { GenesisFile } from "./genesis.ts";
@@ -21,4 +24,5 @@ export {
 } from "./ledger.ts";
 export type { SendOptions } from "./send.ts";
 export { type Signer, signerOf } from "./sign.ts";
+export { addSignature, principalOf, readSignedCall, signCall } from "./sign-call.ts";
 export type { Account, Change, Entry, QueryResult, Result } from "./types.ts";

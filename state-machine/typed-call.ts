@@ -114,7 +114,8 @@ function refuse(reason: string): Encoded<never> {
 
 /** The arguments have names and values if `called` is given and they fit its parameters. */
 export function showTypedCall({ module, command, args }: CallCommand, called?: ModuleInterface): ShownCall {
-  const params = called?.commands.find(({ name }) => name === command)?.params;
+  const isOfModule = called?.path === module || called?.hash === module;
+  const params = isOfModule ? called.commands.find(({ name }) => name === command)?.params : undefined;
   const fields = (params ?? []).flatMap(({ name, shape }, i) => {
     const value = called && jsonOfBytes(args[i] ?? "", shape, called);
     return value === undefined ? [] : [[name, value] as const];

@@ -9,13 +9,14 @@ import { opensslEngine } from "../../pools/openssl.ts";
 import { publicKeyOf } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
+import { messageOf, type Proposal, signedCommandOf, withSignature } from "../../state-machine/proposal.ts";
 import { approversOf, thresholdOf } from "../../wire/configuration.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import type { Checked, Configuration, Member } from "../../wire/types.ts";
 import { listOf } from "../change/describe.ts";
 import { approversIn, type Opened, withOperator } from "../change/open-operator.ts";
 import { type Context, fail } from "../context.ts";
-import { messageOf, type Proposal, signedCommandOf, withSignature, writeProposal } from "../contract/proposal.ts";
+import { writeProposal } from "../contract/proposal.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type SendFlags, sendPayloads } from "./send.ts";
 

@@ -1,10 +1,12 @@
 /** `juno contract query`: reads the state of contracts, from the running cluster or from a ledger file at any log index. */
 
 import type { Answer } from "../../client/queries.ts";
+import { queryWithReceipt, type WithReceipt } from "../../client/receipts/with-receipt.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { stateAt } from "../../cluster/node/state-at.ts";
 import { typedAnswer } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";
+import { saveReceipt } from "../contract/save-receipt.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
 import { createProgress } from "../progress.ts";
@@ -17,6 +19,7 @@ export type QueryFlags = ClientFlags &
     readonly atLeast?: number;
     readonly ledger?: readonly string[];
     readonly at?: number;
+    readonly receipt?: string;
   };
 
 export async function contractQuery(
@@ -29,7 +32,9 @@ export async function contractQuery(
   if (ledger === undefined) {
     if (at === undefined && genesis === undefined) await askCluster(this, flags, module, expression);
     else fail(this, exitCodes.usage, "--at and --genesis are for a ledger file; name the file with --ledger");
-  } else if (atLeast === undefined) await askLedger(this, { ...flags, ledger }, module, expression);
+  } else if (flags.receipt !== undefined)
+    fail(this, exitCodes.usage, "--receipt needs running validators; leave --ledger out");
+  else if (atLeast === undefined) await askLedger(this, { ...flags, ledger }, module, expression);
   else fail(this, exitCodes.usage, "--at-least is for a running cluster; with --ledger, choose the index with --at");
 }
 
@@ -37,7 +42,10 @@ export async function contractQuery(
 async function askCluster(context: Context, flags: QueryFlags, module: string, expression: string): Promise<void> {
   const { atLeast = 0 } = flags;
   await withClient(context, flags, async (client, signal) => {
-    const answer = await client.query(`${module}\n${expression}`, { atLeast, signal }).catch((error: unknown) => error);
+    const [question, options] = [`${module}\n${expression}`, { atLeast, signal }];
+    const asked =
+      flags.receipt === undefined ? client.query(question, options) : queryWithReceipt(client, question, options);
+    const answer = await asked.catch((error: unknown) => error);
     if (answer instanceof Error) {
       const usage = answer instanceof RangeError;
       fail(
@@ -47,12 +55,13 @@ async function askCluster(context: Context, flags: QueryFlags, module: string, e
       );
       return;
     }
-    const { index, nodes, outcome } = answer as Answer;
+    const { index, nodes, outcome, ...receipt } = answer as Answer & WithReceipt;
     const { ok, text } = showOutcome(outcome);
     const validators = nodes.toSorted((a, b) => a - b);
     const place = `  at index ${index}, say validators ${validators.join(" and ")}`;
     const items = [{ index, ok, text, validators, ...typedAnswer({ ok, text }) }];
     context.process.stdout.write(renderItems(flags.output, items, () => `${text}\n${place}`));
+    if (flags.receipt !== undefined) saveReceipt(context, flags.receipt, receipt);
     if (!ok) context.process.exitCode = exitCodes.failed;
   });
 }

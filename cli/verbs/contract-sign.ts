@@ -11,21 +11,15 @@ import { publicKeyOf } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeContractCommand, type PlainCommand } from "../../state-machine/contract-command.ts";
 import { demoPath } from "../../state-machine/demo/front.ts";
+import { isAskedOf, messageOf, signedCommandOf, withSignature } from "../../state-machine/proposal.ts";
 import type { Checked } from "../../wire/types.ts";
 import { confirm } from "../confirm.ts";
 import { type Context, fail } from "../context.ts";
 import { askModules } from "../contract/ask-modules.ts";
-import {
-  isAskedOf,
-  messageOf,
-  readProposal,
-  signedCommandOf,
-  withSignature,
-  writeProposal,
-} from "../contract/proposal.ts";
+import { readProposal, writeProposal } from "../contract/proposal.ts";
 import { showCommand } from "../contract/show-command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { type SendFlags, sendPayloads } from "./send.ts";
+import { type ReceiptFlag, type SendFlags, sendPayloads } from "./send.ts";
 
 /** With `keys`, a command is not sent, but written to a file that these keys sign. */
 export type ForSigning = {
@@ -37,7 +31,7 @@ export type ForSigning = {
 /** A client, or with `key` the file of any private key, such as an admin's or an end user's. */
 export type WhichKey = WhichClient & { readonly key?: string };
 export type SignFlags = WhichKey & { readonly yes: boolean };
-export type SubmitFlags = SendFlags & { readonly yes: boolean };
+export type SubmitFlags = SendFlags & ReceiptFlag & { readonly yes: boolean };
 
 export async function sendOrPropose(
   context: Context,

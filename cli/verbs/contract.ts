@@ -18,16 +18,17 @@ import { warnOfDeadKeys } from "../contract/dead-keys.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { principalOf } from "../hopper/signers.ts";
 import { type ForSigning, sendOrPropose } from "./contract-sign.ts";
-import type { SendFlags } from "./send.ts";
+import type { ReceiptFlag, SendFlags } from "./send.ts";
 
-export type CallFlags = SendFlags & {
-  /** Files of modules that the called module uses. */
-  readonly with?: readonly string[];
-  readonly gas: number;
-  readonly args?: string;
-  /** As in `std/coin.purse[usd, alice] >= -30`. */
-  readonly expect?: readonly string[];
-} & ForSigning;
+export type CallFlags = SendFlags &
+  ReceiptFlag & {
+    /** Files of modules that the called module uses. */
+    readonly with?: readonly string[];
+    readonly gas: number;
+    readonly args?: string;
+    /** As in `std/coin.purse[usd, alice] >= -30`. */
+    readonly expect?: readonly string[];
+  } & ForSigning;
 
 export async function contractCall(this: Context, flags: CallFlags, file: string, call: string): Promise<void> {
   const given: Source[] = [];

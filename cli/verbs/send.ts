@@ -2,11 +2,13 @@
 
 import type { JunoClient } from "../../client/client.ts";
 import { ReadOnly, StillPending } from "../../client/job.ts";
+import { receiptOfResult } from "../../client/receipts/with-receipt.ts";
 import type { ShownOutcome } from "../../client/shown-outcome.ts";
 import { juno } from "../../cluster/juno-command.ts";
 import { parse } from "../../state-machine/demo/parse.ts";
 import { typedOutcome } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";
+import { saveReceipt } from "../contract/save-receipt.ts";
 import { sendWhole } from "../contract/send-whole.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { plainReason } from "../plain-reason.ts";
@@ -14,6 +16,8 @@ import { type OutputForm, renderItems } from "../print-data.ts";
 import { type ClientFlags, withClient } from "../with-client.ts";
 
 export type SendFlags = ClientFlags & { readonly output: OutputForm };
+/** The file for the receipt of the last command. */
+export type ReceiptFlag = { readonly receipt?: string };
 
 type Sent = ShownOutcome | { readonly request: number | null; readonly pending: true; readonly readOnly?: string };
 
@@ -34,13 +38,16 @@ export async function send(this: Context, flags: SendFlags, ...commands: readonl
 /** Sends commands one after the other, prints their results, and sets the exit code. */
 export async function sendPayloads(
   context: Context,
-  flags: SendFlags,
+  flags: SendFlags & ReceiptFlag,
   commands: readonly (string | Uint8Array)[],
 ): Promise<void> {
   await withClient(context, flags, async (client, signal) => {
     const items = await sendInOrder(context, client, commands, signal);
     context.process.stdout.write(renderItems(flags.output, items.filter(shown(flags.output)), asText));
     report(context, items, commands.length);
+    const last = items.at(-1);
+    if (flags.receipt === undefined || last === undefined || "pending" in last) return;
+    saveReceipt(context, flags.receipt, await receiptOfResult(client, { ...last, client: client.id }, signal));
   });
 }
 

@@ -20,6 +20,8 @@ export type KnownModules = {
   readonly given: readonly Source[];
   /** Asks the cluster for a module and its imports. */
   readonly ask: (path: string) => Promise<PublishedModules | undefined>;
+  /** The cluster has at least these rules. */
+  rules: number;
   /** By the name in a call. `changedAt` is the time of its file, if it has one. */
   readonly found: Map<
     string,
@@ -30,7 +32,7 @@ export type KnownModules = {
 const pathForm = /^\w+(\/\w+)*$/;
 
 export function createKnownModules(ask: KnownModules["ask"], given: readonly Source[] = []): KnownModules {
-  return { given, ask, found: new Map() };
+  return { given, ask, rules: 1, found: new Map() };
 }
 
 /** `call.module` is a file or a path. Rejects as `ask` does. */

@@ -1,0 +1,89 @@
+/** `juno verify`: checks a receipt against the genesis, without a network. It prints only what it has read from signed bytes. */
+import { join } from "node:path";
+import { checkSource } from "../../client/contracts/known-modules.ts";
+import { interfaceOfModule } from "../../client/contracts/written-call.ts";
+import { readSource, standardSource } from "../../client/find-source.ts";
+import { unreadable } from "../../cluster/files/because.ts";
+import { readGenesisFile, renderGenesis } from "../../cluster/files/genesis-file.ts";
+import { readTextFile } from "../../cluster/files/text-file.ts";
+import type { ModuleInterface } from "../../hopper/json/interface.ts";
+import { checkReceipt, type Receipt, type Verified } from "../../sdk/check-receipt.ts";
+import type { GenesisFile } from "../../sdk/genesis.ts";
+import type { Checked } from "../../wire/types.ts";
+import { listOf } from "../change/describe.ts";
+import { type Context, fail } from "../context.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { type OutputForm, renderItems } from "../print-data.ts";
+
+export type VerifyFlags = {
+  readonly dir: string;
+  readonly genesis?: string;
+  readonly with?: string;
+  readonly output: OutputForm;
+};
+
+export function verify(this: Context, flags: VerifyFlags, file: string): void {
+  const founding = readGenesisFile(flags.genesis ?? join(flags.dir, "genesis.json"));
+  if (!founding.ok) {
+    fail(this, exitCodes.usage, `${founding.reason}; --genesis names your own copy`);
+    return;
+  }
+  const genesis: GenesisFile = JSON.parse(renderGenesis(founding.value.genesis));
+  const receipt = readReceipt(this, file);
+  if (receipt === undefined) return;
+  const checked = checkReceipt(genesis, receipt);
+  if (!checked.ok) {
+    fail(this, exitCodes.verification, `${file}: NOT VALID: ${checked.reason}`);
+    return;
+  }
+  const called = interfaceFor(flags.with, checked.value.call?.module);
+  if (called?.ok === false) {
+    fail(this, exitCodes.usage, called.reason);
+    return;
+  }
+  const named = called === undefined ? checked : checkReceipt(genesis, receipt, called.value);
+  const verified = named.ok ? named.value : checked.value;
+  this.process.stdout.write(renderItems(flags.output, [verified], () => describe(genesis, verified)));
+}
+
+/** Also accepts a gateway's whole answer, which has the receipt as a member. Reports why there is none. */
+function readReceipt(context: Context, file: string): Receipt | undefined {
+  try {
+    const read = JSON.parse(readTextFile(file));
+    return read?.receipt ?? read;
+  } catch (error) {
+    if (error instanceof SyntaxError) fail(context, exitCodes.verification, `${file}: NOT VALID: not JSON`);
+    else fail(context, exitCodes.usage, unreadable(error, file, "correct the path"));
+    return undefined;
+  }
+}
+
+/** Of the module in `file`, or else of the standard module with this path. */
+function interfaceFor(file: string | undefined, path = ""): Checked<ModuleInterface> | undefined {
+  const read = file === undefined ? undefined : readSource(file);
+  if (read?.ok === false) return read;
+  const source = read?.value ?? standardSource(path);
+  const module = source && checkSource(source);
+  return module?.ok ? { ok: true, value: interfaceOfModule(module.value) } : module;
+}
+
+function describe({ name, clusterId }: GenesisFile, verified: Verified): string {
+  const { index, nodes, query, call, command, client, signedBy = [], ok, text, changes } = verified;
+  const sent = call === undefined ? command : `${call.module}.${call.command} ${JSON.stringify(call.args)}`;
+  const [result, ...events] = ok ? text.split("\n") : [text];
+  const lines = [
+    `Valid: cluster ${name} (${clusterId.slice(0, 16)}) at index ${index}, say validators ${listOf(nodes.map(String))}`,
+    query === undefined ? `command  ${sent}` : `query    ${query.module}: ${query.expression}`,
+    ...(client === undefined ? [] : [`sent by  client ${client}`]),
+    ...signedBy.map((key) => `signer   ${key}`),
+    `${ok ? "result " : "REFUSED"}  ${result}`,
+    ...events.map((line) => `         ${line}`),
+    ...changes.map(({ key, before, after }) => `row      ${key}: ${before ?? "none"} -> ${after ?? "none"}`),
+  ];
+  return lines.map(visible).join("\n");
+}
+
+/** A stranger wrote the command: it must not add lines, or control the terminal. */
+function visible(line: string): string {
+  return line.replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (letter) => `\\u{${letter.codePointAt(0)?.toString(16)}}`);
+}

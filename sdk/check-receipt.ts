@@ -1,0 +1,130 @@
+/**
+ * Checks a receipt: f+1 validators' signed answers that show a command's result, or the answer to a query. It needs the genesis, and no
+ * network.
+ *
+ *     const checked = checkReceipt(genesis, JSON.parse(await readFile("paid.json", "utf8")), invoice);
+ *     if (checked.ok) console.log(checked.value.call, checked.value.ok, checked.value.events);
+ *
+ * Source: docs/clients/receipts.md.
+ */
+import { sha256 } from "@noble/hashes/sha2.js";
+import type { ModuleInterface } from "../hopper/json/interface.ts";
+import { type TypedOutcome, typedAnswer, typedOutcome } from "../state-machine/typed-outcome.ts";
+import { decode, open } from "../wire/envelope.ts";
+import * as proto from "../wire/gen/juno.ts";
+import { validatorsMax } from "../wire/limits.ts";
+import { faultyMax } from "../wire/quorum.ts";
+import { innerOutcomeOf, readResultQuestion } from "../wire/receipt-question.ts";
+import { signatureInput } from "../wire/signature-input.ts";
+import { type Checked, sameBytes } from "../wire/types.ts";
+import { bytesOfBase64 } from "./base64.ts";
+import { checkProof, type Proof, type Proven } from "./check-proof.ts";
+import type { GenesisFile } from "./genesis.ts";
+import { inForceAt, keysOf, type Members, membersOf } from "./members.ts";
+import { type Outcome, readOutcome } from "./outcome.ts";
+import { isSigned } from "./verify.ts";
+
+/** Bytes are in base64. */
+export type Receipt = {
+  readonly version: 1;
+  /** The inner question of wire/receipt-question.ts. */
+  readonly question: string;
+  /** Validators' signed answers. */
+  readonly answers: readonly string[];
+  /** For a result: shows which command has that index, client and request. */
+  readonly proof?: Proof;
+  /** Nodes' signed answers that prove the changes of the members since the genesis. */
+  readonly changes: readonly string[];
+};
+
+/** All of it is read from signed bytes. A receipt can also show a refusal: look at `ok`. */
+export type Verified = Outcome &
+  TypedOutcome &
+  Partial<Omit<Proven, "index" | "signers">> & {
+    /** The command's log index, or the last entry that had taken effect when the query was answered. */
+    readonly index: number;
+    readonly query?: { readonly module: string; readonly expression: string };
+    /** The validators that signed the answer. */
+    readonly nodes: readonly number[];
+  };
+
+type Agreed = { readonly index: number; readonly outcome: Uint8Array; readonly nodes: readonly number[] };
+
+/** The genesis has to be yours. With the `called` module's interface, a call's arguments have names and values. Never throws. */
+export function checkReceipt(genesis: GenesisFile, receipt: Receipt, called?: ModuleInterface): Checked<Verified> {
+  try {
+    if (receipt.version !== 1) return refuse("not a receipt of version 1");
+    const members = membersOf(genesis, receipt.changes);
+    const agreed = members.ok ? agreementOf(members.value, receipt.answers) : members;
+    if (!agreed.ok) return agreed;
+    const question = bytesOfBase64(receipt.question);
+    const outcome = innerOutcomeOf(question, agreed.value.outcome);
+    if (outcome === undefined) return refuse("the answers are to another question");
+    const asked = readResultQuestion(question);
+    if (asked === undefined) return answerOf(question, { ...agreed.value, outcome });
+    if (receipt.proof === undefined) return refuse("the proof of the command's entry is missing");
+    const entry = checkProof(genesis, { ...receipt.proof, changes: [] }, called);
+    return entry.ok ? resultOf(asked, entry.value, { ...agreed.value, outcome }) : entry;
+  } catch {
+    return refuse("malformed receipt");
+  }
+}
+
+function refuse(reason: string): Checked<never> {
+  return { ok: false, reason };
+}
+
+/** Answers count by the validators in force at their index. At the index of a change, those before it or those after it may answer. */
+function agreementOf(members: Members, frames: readonly string[]): Checked<Agreed> {
+  if (frames.length > validatorsMax) return refuse("more answers than a cluster has validators");
+  const answers = frames.flatMap((frame) => {
+    const opened = open(bytesOfBase64(frame), members.cluster);
+    if (!opened.ok || opened.value.body.$case !== "queryResponse") return [];
+    const { body, signed, signature } = opened.value;
+    return [{ ...body.value, signature, input: signatureInput(sha256, body.$case, signed) }];
+  });
+  const [first] = answers;
+  if (first === undefined || answers.length < frames.length) return refuse("not answers of this cluster");
+  const { index, outcome } = first;
+  if (answers.some((one) => one.index !== index || !sameBytes(one.outcome, outcome)))
+    return refuse("the answers differ");
+  const nodes = [...new Set(answers.map(({ node }) => node))].sort((a, b) => a - b);
+  let reason = "";
+  for (const inForce of new Set([inForceAt(members, index), inForceAt(members, index + 1)])) {
+    const validators = keysOf(inForce);
+    const wrong = answers.find(({ node, signature, input }) => {
+      const key = validators.get(node);
+      return key === undefined || !isSigned(signature, input, key);
+    });
+    const needed = faultyMax(Math.max(1, validators.size)) + 1;
+    if (wrong !== undefined) reason = `the answer of node ${wrong.node} is not signed by a validator of index ${index}`;
+    else if (nodes.length < needed) reason = `${nodes.length} of ${needed} validators have answered`;
+    else return { ok: true, value: { index, outcome, nodes } };
+  }
+  return refuse(reason);
+}
+
+function answerOf(question: Uint8Array, { index, outcome, nodes }: Agreed): Checked<Verified> {
+  const [module = "", ...lines] = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
+    .decode(question)
+    .split("\n");
+  const answer = readOutcome(outcome);
+  return {
+    ok: true,
+    value: { index, nodes, query: { module, expression: lines.join("\n") }, ...answer, ...typedAnswer(answer) },
+  };
+}
+
+function resultOf(
+  asked: Pick<Proven, "client" | "request">,
+  proven: Proven,
+  { outcome, nodes }: Agreed,
+): Checked<Verified> {
+  const { signers: _, ...entry } = proven;
+  const result = decode(proto.CommandResponse, outcome)?.results[0];
+  if (result === undefined) return refuse("the validators did not have the result");
+  if (result.index !== entry.index || asked.client !== entry.client || asked.request !== entry.request)
+    return refuse("the proof is of another command");
+  const read = readOutcome(result.outcome);
+  return { ok: true, value: { ...entry, nodes, ...read, ...typedOutcome(read) } };
+}
