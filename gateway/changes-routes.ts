@@ -3,12 +3,15 @@
  * without trust in this gateway.
  */
 
+import { z } from "zod";
 import type { Changes } from "./changes.ts";
-import { json, type Route } from "./route.ts";
+import { json, type Route, route } from "./route.ts";
+import { base64 } from "./schemas.ts";
 
 export function changesRoutes({ answers }: Changes): readonly Route[] {
   return [
-    {
+    route({
+      id: "listChanges",
       method: "GET",
       path: "/v1/changes",
       summary: "What nodes have signed about changes of the cluster's members",
@@ -17,13 +20,10 @@ export function changesRoutes({ answers }: Changes): readonly Route[] {
       answers: {
         200: {
           about: "Nodes' answers in base64.",
-          schema: {
-            type: "object",
-            properties: { answers: { type: "array", items: { type: "string", contentEncoding: "base64" } } },
-          },
+          schema: z.object({ answers: z.array(base64) }),
         },
       },
       handle: async () => json({ answers: (await answers()).map((frame) => Buffer.from(frame).toString("base64")) }),
-    },
+    }),
   ];
 }

@@ -1,10 +1,12 @@
 /** The state of the whole cluster, and its genesis. */
+import { z } from "zod";
 import type { ClientStatus } from "../client/client-status.ts";
 import type { NodeStatus } from "../cluster/status/node-status.ts";
 import { faultyMax, quorumOf } from "../wire/quorum.ts";
 import type { Configuration } from "../wire/types.ts";
 import type { Statuses } from "./node-status.ts";
-import { json, type Route } from "./route.ts";
+import { json, type Route, route } from "./route.ts";
+import { anyObject } from "./schemas.ts";
 
 type Parts = {
   readonly name: string;
@@ -48,58 +50,60 @@ export type ClusterView = {
   readonly nodes: readonly NodeView[];
 };
 
+const clusterSchema = z.object({
+  name: z.string(),
+  cluster: z.string().describe("The cluster's id in hex."),
+  validators: z.int(),
+  quorum: z.int().describe("Validators that must agree."),
+  up: z.int().describe("Nodes that answer."),
+  faultsLeft: z.int().describe("Nodes that may still fail; below 0 the cluster has stopped."),
+  leader: z.int().nullable(),
+  term: z.int().nullable(),
+  commitIndex: z.int().nullable(),
+  nodes: z.array(
+    z.object({
+      id: z.int(),
+      name: z.string(),
+      up: z.boolean(),
+      connected: z.boolean().describe("This gateway can send it commands."),
+      status: anyObject.nullable().describe("As `juno status -o json` shows it."),
+      reason: z.string().optional().describe("Why there is no status."),
+    }),
+  ),
+});
+
+const members = z.array(z.looseObject({ id: z.int(), name: z.string(), publicKey: z.string() }));
+const genesisSchema = z.looseObject({
+  name: z.string(),
+  clusterId: z.string(),
+  validators: members,
+  clients: members,
+  admins: members,
+});
+
 export function clusterRoutes(parts: Parts): readonly Route[] {
-  const nullable = { type: ["integer", "null"] };
   return [
-    {
+    route({
+      id: "getCluster",
       method: "GET",
       path: "/v1/cluster",
       summary: "Every node's status, the leader, and how many more nodes may fail",
       answers: {
         200: {
           about: "`leader`, `term` and `commitIndex` are confirmed by more nodes than may lie; null without so many.",
-          schema: {
-            type: "object",
-            properties: {
-              name: { type: "string" },
-              cluster: { type: "string", description: "The cluster's id in hex." },
-              validators: { type: "integer" },
-              quorum: { type: "integer", description: "Validators that must agree." },
-              up: { type: "integer", description: "Nodes that answer." },
-              faultsLeft: {
-                type: "integer",
-                description: "Nodes that may still fail; below 0 the cluster has stopped.",
-              },
-              leader: nullable,
-              term: nullable,
-              commitIndex: nullable,
-              nodes: {
-                type: "array",
-                items: {
-                  type: "object",
-                  properties: {
-                    id: { type: "integer" },
-                    name: { type: "string" },
-                    up: { type: "boolean" },
-                    connected: { type: "boolean", description: "This gateway can send it commands." },
-                    status: { type: ["object", "null"], description: "As `juno status -o json` shows it." },
-                    reason: { type: "string", description: "Why there is no status." },
-                  },
-                },
-              },
-            },
-          },
+          schema: clusterSchema,
         },
       },
       handle: async () => json(clusterView(parts, await parts.statuses())),
-    },
-    {
+    }),
+    route({
+      id: "getGenesis",
       method: "GET",
       path: "/v1/genesis",
       summary: "The members of the cluster and their keys",
-      answers: { 200: { about: "The file genesis.json.", schema: { type: "object" } } },
+      answers: { 200: { about: "The file genesis.json.", schema: genesisSchema } },
       handle: async () => ({ status: 200, type: "application/json", content: parts.genesisText }),
-    },
+    }),
   ];
 }
 

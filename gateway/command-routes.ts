@@ -1,4 +1,6 @@
 /** Sending commands, and asking for their results. */
+
+import { z } from "zod";
 import { ReadOnly, RequestTaken, StillPending } from "../client/job.ts";
 import {
   type CommandResult,
@@ -8,16 +10,16 @@ import {
   resultOf,
   type Sending,
   type Sent,
-  waitFor,
   waitUntilSigned,
   wasNeverSent,
 } from "./commands.ts";
-import { callSchema } from "./contract-call.ts";
 import { findCommand, type KeyedCommands, sendWithKey, sendWithoutKey } from "./keyed-commands.ts";
 import { keyCharactersMax, signMs, underWayMax, waitDefault, waitMax } from "./limits.ts";
-import { problem, problemSchema } from "./problems.ts";
+import { problem } from "./problems.ts";
 import { type Published, readBatch, readCommand } from "./read-command.ts";
-import { type Answer, type Call, json, type Parameter, type Route } from "./route.ts";
+import { type Answer, type Call, json, type Route, route } from "./route.ts";
+import { callSchema, pendingSchema, problemSchema, resultSchema } from "./schemas.ts";
+import { waitFor } from "./wait-for.ts";
 
 type Parts = {
   readonly commands: Commands;
@@ -27,41 +29,9 @@ type Parts = {
   readonly refusal: string | undefined;
 };
 
-const wait = (seconds: number): Parameter => ({
-  about: "Seconds to wait for the result.",
-  schema: { type: "integer", minimum: 0, maximum: waitMax, default: seconds },
-});
-
-export const resultSchema: object = {
-  type: "object",
-  required: ["client", "request", "index", "ok", "text", "nodes", "changes"],
-  properties: {
-    client: { type: "integer", description: "The client whose key signed the command." },
-    request: { type: "integer", description: "The command's number, unique for this client." },
-    index: { type: "integer", description: "The command's place in the log." },
-    ok: { type: "boolean", description: "False if the ledger refused the command, which then changed nothing." },
-    text: { type: "string", description: "The result for people." },
-    nodes: { type: "array", items: { type: "integer" }, description: "Validators that agree on this result." },
-    changes: {
-      type: "array",
-      description: "Each row that the command changed; null where there was or is none.",
-      items: {
-        type: "object",
-        properties: {
-          key: { type: "string" },
-          before: { type: ["string", "null"] },
-          after: { type: ["string", "null"] },
-        },
-      },
-    },
-  },
-};
-
-export const pendingSchema: object = {
-  type: "object",
-  required: ["client", "request", "pending"],
-  properties: { client: { type: "integer" }, request: { type: "integer" }, pending: { const: true } },
-};
+const wait = (seconds: number) =>
+  z.int().min(0).max(waitMax).default(seconds).describe("Seconds to wait for the result.");
+const commandSchema = z.object({ command: z.string().optional(), call: callSchema.optional() });
 
 const outcomes: Route["answers"] = {
   200: { about: "The command took effect.", schema: resultSchema },
@@ -84,7 +54,8 @@ const keyHeader = {
 export function commandRoutes(parts: Parts): readonly Route[] {
   const { commands } = parts;
   return [
-    {
+    route({
+      id: "sendCommand",
       method: "POST",
       path: "/v1/commands",
       summary: "Sends a command and waits for its result",
@@ -93,12 +64,14 @@ export function commandRoutes(parts: Parts): readonly Route[] {
       headers: keyHeader,
       body: {
         about: "The command as plain text or in `command`; or a call of a contract.",
-        schema: { type: "object", properties: { command: { type: "string" }, call: callSchema } },
+        schema: commandSchema,
+        parse: (text) => (text.trimStart().startsWith("{") ? JSON.parse(text) : { command: text }),
       },
       answers: outcomes,
       handle: (call) => sendOne(parts, call),
-    },
-    {
+    }),
+    route({
+      id: "sendBatch",
       method: "POST",
       path: "/v1/batch",
       summary: "Sends up to 1,000 commands in one message",
@@ -107,33 +80,35 @@ export function commandRoutes(parts: Parts): readonly Route[] {
       headers: keyHeader,
       body: {
         about: "The commands, each in one of the forms of /v1/commands.",
-        schema: { type: "object", required: ["commands"], properties: { commands: { type: "array" } } },
+        schema: z.object({ commands: z.array(z.union([z.string(), commandSchema])) }),
       },
       answers: {
         200: { about: "Every command has its result, in `results`, in the order of the commands." },
         202: { about: "Some of `results` are pending." },
       },
       handle: (call) => sendAll(parts, call),
-    },
-    {
+    }),
+    route({
+      id: "getResult",
       method: "GET",
       path: "/v1/commands/{client}/{request}",
+      params: { client: z.string(), request: z.string() },
       summary: "The result of a command that was sent before",
       query: { wait: wait(0) },
       answers: outcomes,
-      handle: async ({ params, number, signal }) => {
+      handle: async ({ params, query, signal }) => {
         const request = Number(params.client) === commands.id ? Number(params.request) : Number.NaN;
         const sent = Number.isSafeInteger(request) ? findCommand(parts.keyed, request) : undefined;
         if (sent === undefined) return problem("not-found", "this gateway knows no such command, or not any more");
-        await waitFor(sent.settled, number("wait") * 1000, signal);
+        await waitFor(sent.settled, query.wait * 1000, signal);
         return answerOf(commands, sent);
       },
-    },
+    }),
   ];
 }
 
-async function sendOne(parts: Parts, call: Call): Promise<Answer> {
-  const command = readCommand(call.body, parts.published);
+async function sendOne(parts: Parts, call: Call<{ wait: number }>): Promise<Answer> {
+  const command = readCommand(call.bytes, parts.published);
   if (!command.ok) return malformed(command);
   const sent = await sendAndWait(parts, call, [command.payload]);
   if ("status" in sent) return sent;
@@ -148,7 +123,7 @@ async function sendOne(parts: Parts, call: Call): Promise<Answer> {
  */
 async function sendAndWait(
   { commands, keyed, refusal }: Parts,
-  { headers, body, number, signal }: Call,
+  { headers, bytes: body, query, signal }: Call<{ wait: number }>,
   payloads: readonly Uint8Array[],
 ): Promise<readonly Sent[] | Answer> {
   if (refusal !== undefined) return problem("unsigned", refusal);
@@ -162,13 +137,13 @@ async function sendAndWait(
   const sending = key === undefined ? sendWithoutKey(keyed, payloads) : sendWithKey(keyed, key, body, payloads);
   if (sending === "reused")
     return problem("key-reused", "this Idempotency-Key was sent with another body; use a new key");
-  await waitForAll(commands, sending, number("wait"), signal);
+  await waitForAll(commands, sending, query.wait, signal);
   sending.keep?.();
   return sending.sent;
 }
 
-async function sendAll(parts: Parts, call: Call): Promise<Answer> {
-  const batch = readBatch(call.body, parts.published);
+async function sendAll(parts: Parts, call: Call<{ wait: number }>): Promise<Answer> {
+  const batch = readBatch(call.bytes, parts.published);
   if ("reason" in batch) return problem("malformed", batch.reason);
   const payloads = batch.flatMap((one) => (one.ok ? [one.payload] : []));
   const flaw = batch.findIndex(({ ok }) => !ok);

@@ -6,11 +6,13 @@
  * Out   results that f+1 validators agree on
  * Owns  the numbers and results of its commands, by request
  */
+
 import type { JunoClient } from "../client/client.ts";
 import { type OnSigned, type Receipt, StillPending } from "../client/job.ts";
 import { showOutcome } from "../client/shown-outcome.ts";
 import type { Change } from "../state-machine/outcome.ts";
 import { resultsBytesMax, resultsMax, slowMs, underWayMax } from "./limits.ts";
+import { waitFor } from "./wait-for.ts";
 
 /** A command's result as callers see it. */
 export type CommandResult = {
@@ -51,7 +53,7 @@ export type Commands = {
   resultBytes: number;
   /** Resolves when nothing of an earlier process is under way any more: until then no command may get a number. */
   recovered: Promise<unknown>;
-  readonly onSettled: (latencyMs: number) => void;
+  readonly onSettled: (receipt: Receipt) => void;
 };
 
 export function createCommands(client: JunoClient, id: number, onSettled: Commands["onSettled"]): Commands {
@@ -152,7 +154,7 @@ export function createSlot(): Slot {
       settled.resolve();
       if (end instanceof Error) return;
       commands.resultBytes += end.outcome.length;
-      commands.onSettled(end.latencyMs);
+      commands.onSettled(end);
       forgetOldest(commands);
     },
   };
@@ -167,16 +169,6 @@ function forgetOldest(commands: Commands): void {
     known.delete(request);
     if (receipt?.request === request) commands.resultBytes -= receipt.outcome.length;
   }
-}
-
-/** Waits until the promise resolves, the time is over, or the caller has gone. */
-export async function waitFor(promise: Promise<unknown>, ms: number, signal?: AbortSignal): Promise<void> {
-  if (signal?.aborted) return;
-  const over = Promise.withResolvers<void>();
-  const timer = setTimeout(over.resolve, ms);
-  signal?.addEventListener("abort", () => over.resolve(), { once: true });
-  await Promise.race([promise, over.promise]);
-  clearTimeout(timer);
 }
 
 /**

@@ -2,11 +2,14 @@
  * Serves the console. Its page names each file with the hash of its content, so browsers keep the files until they change. Addresses are
  * relative, so a proxy may put the page under any path.
  */
+
 import { createHash } from "node:crypto";
 import { extname } from "node:path";
+import { z } from "zod";
 import { type BrowserFile, isBrowserFile, readBrowserFile } from "./console-bundle.ts";
 import { problem } from "./problems.ts";
 import type { Answer, Route } from "./route.ts";
+import { route } from "./route.ts";
 
 type Asset = { readonly content: string; readonly hash: string };
 
@@ -21,22 +24,25 @@ const assets = new Map<BrowserFile, Promise<Asset>>();
 /** The routes of the page and its files. They need no token: the page asks for it, and sends it with its own requests. */
 export function consoleRoutes(): readonly Route[] {
   return [
-    {
+    route({
+      id: "getConsole",
       method: "GET",
       path: "/",
       summary: "The console, a page for browsers",
       answers: { 200: { about: "The page.", type: "text/html" } },
       isOpen: true,
       handle: pageAnswer,
-    },
-    {
+    }),
+    route({
+      id: "getConsoleFile",
       method: "GET",
       path: "/assets/{path*}",
+      params: { path: z.string() },
       summary: "The console's files",
-      answers: { 200: { about: "The file." } },
+      answers: { 200: { about: "The file.", type: "*/*" } },
       isOpen: true,
       handle: ({ params }) => assetAnswer(params.path ?? ""),
-    },
+    }),
   ];
 }
 

@@ -9,21 +9,6 @@ import { gasDefault } from "../state-machine/typed-call.ts";
 import type { Checked } from "../wire/types.ts";
 import { argumentGasMax, callCharactersMax } from "./limits.ts";
 
-export const callSchema: object = {
-  type: "object",
-  required: ["module", "command"],
-  properties: {
-    module: { type: "string", description: "The path of a published module, such as std/coin." },
-    command: { type: "string", description: "A command with its arguments, as in Hopper." },
-    gas: { type: "integer", default: gasDefault, description: "The most gas that the command may use." },
-    expect: {
-      type: "array",
-      items: { type: "string" },
-      description: "What the call must keep, whatever the module does, as in purse[UNIT, ACCOUNT] >= -30.",
-    },
-  },
-};
-
 /**
  * The command's payload. Only `published` and standard modules can be called, by their paths: a caller must not read the gateway's files.
  */

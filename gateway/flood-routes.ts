@@ -1,11 +1,11 @@
 /** The console's flood: thousands of transfers from Acct1 to Acct2, with their progress. */
+
 import { setTimeout as sleep } from "node:timers/promises";
+import { z } from "zod";
 import type { JunoClient } from "../client/client.ts";
 import { type FloodReport, floodCommand, floodCountMax, runFlood } from "../client/flood.ts";
-import { isTable } from "../cluster/settings/layers.ts";
 import { problem } from "./problems.ts";
-import { readJson } from "./read-command.ts";
-import { eventText, type Route } from "./route.ts";
+import { eventText, type Route, route } from "./route.ts";
 
 type Parts = {
   readonly client: JunoClient;
@@ -20,7 +20,8 @@ const progressMs = 100;
 
 export function floodRoutes({ client, refusal }: Parts): readonly Route[] {
   return [
-    {
+    route({
+      id: "flood",
       method: "POST",
       path: "/v1/flood",
       summary: `Sends many commands, each ${floodCommand}, and reports the rate`,
@@ -28,14 +29,7 @@ export function floodRoutes({ client, refusal }: Parts): readonly Route[] {
         "Both accounts must exist, and Acct1 must hold enough. The flood ends when the caller goes. For measurements and demonstrations only: it needs flood = true in [gateway].",
       body: {
         about: "`batched` sends them in few messages, otherwise each has its own.",
-        schema: {
-          type: "object",
-          required: ["count"],
-          properties: {
-            count: { type: "integer", minimum: 1, maximum: floodCountMax },
-            batched: { type: "boolean", default: true },
-          },
-        },
+        schema: z.object({ count: z.int().min(1).max(floodCountMax), batched: z.boolean().default(true) }),
       },
       answers: {
         200: {
@@ -46,22 +40,10 @@ export function floodRoutes({ client, refusal }: Parts): readonly Route[] {
       },
       handle: async ({ body, signal }) => {
         if (refusal !== undefined) return problem("off", refusal);
-        const request = readFlood(new TextDecoder().decode(body));
-        if (request === undefined) {
-          return problem("malformed", `write {"count":1000,"batched":true}, with a count from 1 to ${floodCountMax}`);
-        }
-        return { status: 200, type: "text/event-stream", content: progressOf(client, request, signal) };
+        return { status: 200, type: "text/event-stream", content: progressOf(client, body, signal) };
       },
-    },
+    }),
   ];
-}
-
-function readFlood(text: string): FloodRequest | undefined {
-  const document = readJson(text);
-  if (!document.ok || !isTable(document.value)) return undefined;
-  const { count, batched = true } = document.value;
-  const isCount = typeof count === "number" && Number.isInteger(count) && count >= 1 && count <= floodCountMax;
-  return isCount && typeof batched === "boolean" ? { count, batched } : undefined;
 }
 
 async function* progressOf(client: JunoClient, request: FloodRequest, signal: AbortSignal): AsyncGenerator<string> {

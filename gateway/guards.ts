@@ -2,11 +2,9 @@
  * Decides who may use the gateway. Without these checks any web page that a user opens could transfer money through
  * `http://127.0.0.1:10300`: browsers send requests there, and a page may map its own name to 127.0.0.1.
  */
-import { createHash, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import { isIP } from "node:net";
-import { problem } from "./problems.ts";
-import type { Answer } from "./route.ts";
+import { hostNameOf, isSameOrigin } from "../cluster/http/guards.ts";
 
 export type Guards = {
   /** The host of `listen`. */
@@ -19,37 +17,25 @@ export type Guards = {
   readonly token: string | undefined;
 };
 
-/** Refuses requests to another name, and those of foreign web pages. */
-export function flawOfOrigin(guards: Guards, { host = "", origin }: IncomingHttpHeaders): Answer | undefined {
-  const named = /^(?:\[([^\]]*)\]|([^:]*))(?::\d{1,5})?$/.exec(host.toLowerCase());
-  const name = named?.[1] ?? named?.[2] ?? "";
+/** Why a request to another name, or one of a foreign web page, is refused. */
+export function flawOfOrigin(guards: Guards, headers: IncomingHttpHeaders): string | undefined {
+  const { host = "", origin = "" } = headers;
+  const name = hostNameOf(host);
   // A page cannot make a browser send an IP address that is not the server's.
-  const isOwn =
-    name === "localhost" || isIP(name) !== 0 || name === guards.host.toLowerCase() || guards.hosts.includes(name);
-  if (!isOwn) {
-    const detail = `this server is not called ${JSON.stringify(host)}; if it is, add the name to hosts in [gateway]`;
-    return problem("foreign", detail);
-  }
-  if (origin === undefined || origin === `${guards.scheme}://${host}` || guards.origins.includes(origin))
-    return undefined;
-  return problem(
-    "foreign",
-    `pages of ${JSON.stringify(origin)} may not use it; to allow them, add it to origins in [gateway]`,
-  );
+  const isOwn = isIP(name) !== 0 || ["localhost", guards.host, ...guards.hosts].some((one) => hostNameOf(one) === name);
+  if (name === "" || !isOwn)
+    return `this server is not called ${JSON.stringify(host)}; if it is, add the name to hosts in [gateway]`;
+  if (isSameOrigin(headers, guards.scheme) || isListed(guards.origins, origin)) return undefined;
+  return `pages of ${JSON.stringify(origin)} may not use this gateway; to allow them, add it to origins in [gateway]`;
 }
 
-/** Refuses requests without the token, if there is one. */
-export function flawOfToken({ token }: Guards, { authorization }: IncomingHttpHeaders): Answer | undefined {
-  if (token === undefined) return undefined;
-  const digest = (text: string) => createHash("sha256").update(text).digest();
-  if (timingSafeEqual(digest(`Bearer ${token}`), digest(authorization ?? ""))) return undefined;
-  const detail = "send Authorization: Bearer, with the token in the gateway's tokenFile";
-  return problem("no-token", detail, {}, { "WWW-Authenticate": "Bearer" });
+function isListed(origins: Guards["origins"], origin: string): boolean {
+  return origins.some((one) => one.toLowerCase().replace(/\/$/, "") === origin.toLowerCase());
 }
 
 /** Lets browsers show answers to pages of the origins in the configuration, and to no others. */
 export function corsHeaders({ origins }: Guards, { origin }: IncomingHttpHeaders): Readonly<Record<string, string>> {
-  if (origin === undefined || !origins.includes(origin)) return {};
+  if (origin === undefined || !isListed(origins, origin)) return {};
   return {
     "Access-Control-Allow-Origin": origin,
     "Access-Control-Allow-Headers": "Authorization, Content-Type, Idempotency-Key, Last-Event-ID",

@@ -19,9 +19,9 @@ import { sha256 } from "../pools/sha256.ts";
 import type { InForce } from "../wire/configuration.ts";
 import { clusterIdOf } from "../wire/genesis.ts";
 import type { ClientId, Genesis, LogIndex, NodeId, RequestId } from "../wire/types.ts";
-import { waitFor } from "./commands.ts";
 import { guestIdleMs, guestRequestsMax, guestResendMs, guestsMax } from "./limits.ts";
 import type { Members, SignedCommand } from "./read-signed.ts";
+import { waitFor } from "./wait-for.ts";
 
 type GuestsSource = { readonly client: ClientConfig; readonly genesis: Genesis };
 

@@ -5,22 +5,15 @@
  * Out   the commands that the key stands for, new or known
  * Owns  keys.sqlite
  */
+
 import { type OnSigned, ReadOnly, RequestTaken, type SignedCommand } from "../client/job.ts";
 import { sha256 } from "../pools/sha256.ts";
 import { open } from "../wire/envelope.ts";
 import { type Digest, sameBytes } from "../wire/types.ts";
-import {
-  type Commands,
-  createSlot,
-  ResultLost,
-  type Sending,
-  type Sent,
-  type Slot,
-  sendCommands,
-  waitFor,
-} from "./commands.ts";
+import { type Commands, createSlot, ResultLost, type Sending, type Sent, type Slot, sendCommands } from "./commands.ts";
 import type { KeyedCommand, Keys } from "./keys.ts";
 import { recoverMs } from "./limits.ts";
+import { waitFor } from "./wait-for.ts";
 
 export type KeyedCommands = {
   readonly commands: Commands;

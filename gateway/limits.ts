@@ -1,9 +1,15 @@
 /** Limits of the gateway, so that no caller can use up its memory or time. */
 
 export const bodyBytesMax: number = 1024 * 1024;
+/** Values of a body that are checked against a schema; those inside `args` do not count. A full batch may have 30 for each command. */
+export const bodyValuesMax = 30_000;
+/** Different unknown members in the objects of one kind. */
+export const strayNamesMax = 256;
 export const headerBytesMax: number = 16 * 1024;
 /** From a request's first byte to its last. */
 export const requestMs = 30_000;
+/** How long a stopping gateway waits for results. Then requests are answered with what is known. */
+export const drainMs = 5_000;
 export const connectionsMax = 1024;
 /** Open streams, which are answers without an end. */
 export const streamsMax = 256;
@@ -69,3 +75,5 @@ export const entriesPerPageMax = 1_000;
 export const aliveMs = 15_000;
 /** The longest wait for an index that a caller names with `atLeast`. */
 export const atLeastMs = 10_000;
+/** The longest wait for the replica if nothing shows that the wanted entry or module exists. */
+export const lagMs = 2_000;

@@ -1,103 +1,99 @@
 /** Reads of the committed log: its entries page by page or as they come, and the proof that one is committed. */
+
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { z } from "zod";
+import type { Proof } from "../sdk/check-proof.ts";
 import type { LogIndex } from "../wire/types.ts";
 import { lastIndexOf } from "./chunk.ts";
 import type { EntryWriter, Filter, WrittenEntry } from "./entry-text.ts";
-import { aliveMs, entriesPerPageMax } from "./limits.ts";
+import { type Freshness, waitForReplica } from "./fresh-reads.ts";
+import { aliveMs, atLeastMs, entriesPerPageMax, lagMs } from "./limits.ts";
 import { problem } from "./problems.ts";
 import { behind } from "./progress.ts";
 import { proofOf } from "./proof.ts";
-import type { Replica } from "./replica.ts";
-import { type Answer, type Call, json, type Parameter, type Route } from "./route.ts";
+import { type Answer, type Call, json, type Route, route, type Values } from "./route.ts";
+import { base64, entrySchema, problemAnswer } from "./schemas.ts";
 
-/** The part of the replica that these routes read. */
-type Log = Pick<Replica, "results" | "progress" | "onNews">;
-type Parts = { readonly replica: Log; readonly entries: EntryWriter };
+type Parts = { readonly replica: Freshness; readonly entries: EntryWriter };
 
-const from = (standard: number): Parameter => ({
-  about: "The first index wanted; -20 means the last 20 entries.",
-  schema: { type: "integer", minimum: -entriesPerPageMax, default: standard },
-});
-
-const filters: Route["query"] = {
-  client: { about: "Only this client's commands.", schema: { type: "integer" } },
-  account: { about: "Only entries that changed this account.", schema: { type: "string" } },
-  text: {
-    about: "1: with each result's text for people.",
-    schema: { type: "integer", minimum: 0, maximum: 1, default: 0 },
-  },
+const selection = {
+  from: z.int().min(-entriesPerPageMax).default(1).describe("The first index wanted; -20 means the last 20 entries."),
+  client: z.int().min(0).optional().describe("Only this client's commands."),
+  account: z.string().optional().describe("Only entries that changed this account."),
+  text: z.int().min(0).max(1).default(0).describe("1: with each result's text for people."),
 };
-
-const entrySchema: object = {
-  type: "object",
-  required: ["index", "term", "client", "request", "command"],
-  properties: {
-    index: { type: "integer" },
-    term: { type: "integer" },
-    client: { type: "integer" },
-    request: { type: "integer" },
-    command: { type: "string" },
-    ok: { type: "boolean", description: "Absent with `repeat`." },
-    changes: { type: "array" },
-    text: { type: "string" },
-    repeat: { const: true, description: "The entry repeats an earlier command and had no effect." },
-  },
+const paging = {
+  ...selection,
+  limit: z.int().min(1).max(entriesPerPageMax).default(100).describe("The most entries."),
 };
+type Selection = Values<typeof selection>;
+
+const proofSchema = z.object({
+  index: z.int(),
+  signed: base64.describe("The envelope that the entry's client signed."),
+  prevHash: z.string().describe("The chain hash before the entry. Hashes and signatures are in hex."),
+  terms: z.array(z.int()).describe("Of this entry, and of those after it up to the certificate."),
+  leaves: z.array(z.string()),
+  certificate: z.object({
+    term: z.int(),
+    index: z.int(),
+    hash: z.string(),
+    endorsements: z.array(z.object({ node: z.int(), signature: z.string() })),
+  }),
+  configuration: z
+    .int()
+    .exactOptional()
+    .describe("The index of the certificate's configuration, unless it is the genesis."),
+}) satisfies z.ZodType<Proof>;
 
 export function logRoutes(parts: Parts): readonly Route[] {
-  const goneAnswer = {
-    about: "The entry is gone; the first one that is there is `first`.",
-    type: "application/problem+json",
-  };
+  const goneAnswer = problemAnswer("The entry is gone; the first one that is there is `first`.");
   return [
-    {
+    route({
+      id: "followEntries",
       method: "GET",
       path: "/v1/events",
       summary: "Committed entries with their results, without end",
       about:
         "Server-sent events, or JSON lines if you accept application/x-ndjson. Continue after the last `index` that you have.",
-      query: { from: from(1), ...filters },
+      query: selection,
       headers: { "Last-Event-ID": "The last index that you have; it counts more than `from`." },
       answers: { 200: { about: "The events.", schema: entrySchema, type: "text/event-stream" }, 410: goneAnswer },
       handle: async (call) => eventsAnswer(parts, call),
-    },
-    {
+    }),
+    route({
+      id: "listEntries",
       method: "GET",
       path: "/v1/entries",
       summary: "A page of committed entries with their results",
-      query: {
-        from: from(1),
-        limit: {
-          about: "The most entries.",
-          schema: { type: "integer", minimum: 1, maximum: entriesPerPageMax, default: 100 },
-        },
-        ...filters,
-      },
+      query: paging,
       answers: {
         200: {
           about: "`entries`, and in `last` the newest index.",
-          schema: {
-            type: "object",
-            properties: { entries: { type: "array", items: entrySchema }, last: { type: "integer" } },
-          },
+          schema: z.object({ entries: z.array(entrySchema), last: z.int() }),
         },
         410: goneAnswer,
       },
       handle: async (call) => pageAnswer(parts, call),
-    },
-    {
+    }),
+    route({
+      id: "getProof",
       method: "GET",
       path: "/v1/entries/{index}/proof",
       summary: "Proves that an entry is committed",
       about: "A quorum of validators signed the certificate. It does not prove the entry's result.",
-      answers: { 200: { about: "The entry, the hashes up to the certificate, and the certificate." }, 410: goneAnswer },
-      handle: async ({ params }) => proofAnswer(parts.replica, Number(params.index)),
-    },
+      params: { index: z.int().min(1) },
+      answers: {
+        200: { about: "The entry, the hashes up to the certificate, and the certificate.", schema: proofSchema },
+        410: goneAnswer,
+      },
+      handle: ({ params, signal }) => proofAnswer(parts.replica, params.index, signal),
+    }),
   ];
 }
 
 /** The first index that a caller wants, or why it cannot get it. */
-function startOf({ results, progress }: Log, wanted: number): number | Answer {
+function startOf({ results, progress }: Freshness, wanted: number): number | Answer {
   const { isReady, failure } = progress();
   if (failure !== undefined || (wanted < 0 && !isReady)) return behind(progress());
   const start = wanted < 0 ? Math.max(results.first, results.last + 1 + wanted) : Math.max(wanted, 1);
@@ -105,20 +101,21 @@ function startOf({ results, progress }: Log, wanted: number): number | Answer {
   return gone(results.first);
 }
 
-function filterOf({ number, text }: Call): Filter {
-  const client = text("client");
-  return {
-    client: client === undefined ? undefined : Number(client),
-    account: text("account"),
-    withText: number("text") === 1,
-  };
+function filterOf({ query: { client, account, text } }: Call<Selection>): Filter {
+  return { client, account, withText: text === 1 };
 }
 
-async function pageAnswer({ replica, entries }: Parts, call: Call): Promise<Answer> {
-  const start = startOf(replica, call.number("from"));
+async function pageAnswer({ replica, entries }: Parts, call: Call<Values<typeof paging>>): Promise<Answer> {
+  // During a long replay, the pages that are there already can be read.
+  const { from } = call.query;
+  const isOld = !replica.progress().isReady && from >= 0 && from + call.query.limit <= replica.results.last;
+  const wanted = isOld ? 0 : replica.written.index;
+  if (!(await waitForReplica(replica, () => replica.results.last >= wanted, atLeastMs, call.signal)))
+    return behind(replica.progress());
+  const start = startOf(replica, from);
   if (typeof start !== "number") return start;
   const { results } = replica;
-  const [filter, limit] = [filterOf(call), call.number("limit")];
+  const [filter, limit] = [filterOf(call), call.query.limit];
   const found: WrittenEntry[] = [];
   for (let next = start; next <= results.last && found.length < limit && !call.signal.aborted; ) {
     const chunk = results.chunkAt(Math.max(next, 1) as LogIndex);
@@ -150,10 +147,10 @@ const jsonLines: Form = {
   alive: (last) => `{"last":${last}}\n`,
 };
 
-function eventsAnswer(parts: Parts, call: Call): Answer {
+function eventsAnswer(parts: Parts, call: Call<Selection>): Answer {
   const seen = call.headers["last-event-id"]?.toString();
   if (seen !== undefined && !/^\d{1,15}$/.test(seen)) return problem("malformed", "Last-Event-ID must be an index");
-  const start = startOf(parts.replica, seen === undefined ? call.number("from") : Number(seen) + 1);
+  const start = startOf(parts.replica, seen === undefined ? call.query.from : Number(seen) + 1);
   if (typeof start !== "number") return start;
   const form = call.headers.accept?.includes(jsonLines.type) === true ? jsonLines : serverSent;
   return { status: 200, type: form.type, content: events(parts, start, filterOf(call), form, call.signal) };
@@ -196,12 +193,20 @@ async function* events(
   }
 }
 
-function proofAnswer({ results, progress }: Log, index: number): Answer {
-  if (!Number.isSafeInteger(index) || index < 1) return problem("malformed", "an index is a whole number from 1");
+async function proofAnswer(replica: Freshness, index: number, signal: AbortSignal): Promise<Answer> {
+  const { results, progress, written } = replica;
   if (index < results.first) return gone(results.first);
-  const proof = proofOf(results, index as LogIndex);
+  const isKnown = index <= Math.max(written.index, progress().committed ?? 0);
+  let proof: Proof | undefined;
+  const isProven = (): boolean => {
+    proof ??= proofOf(results, index as LogIndex);
+    return proof !== undefined;
+  };
+  await waitForReplica(replica, isProven, isKnown ? atLeastMs : lagMs, signal);
   if (proof !== undefined) return json(proof);
-  return progress().isReady ? problem("not-found", `entry ${index} is not committed yet`) : behind(progress());
+  return progress().isReady && !isKnown
+    ? problem("not-found", `entry ${index} is not committed yet`)
+    : behind(progress());
 }
 
 function gone(first: LogIndex): Answer {

@@ -2,12 +2,15 @@
  * The routes of the original Juno, for programs that were written for it. They always answer 200, and say in `status` whether a request
  * was understood. SWIFT messages and queries of the ledger are not among them.
  */
+
+import { z } from "zod";
 import { isTable, type Table } from "../cluster/settings/layers.ts";
 import type { Checked } from "../wire/types.ts";
-import { type Commands, hasRoomFor, resultOf, sendCommands, waitFor, waitUntilSigned } from "./commands.ts";
+import { type Commands, hasRoomFor, resultOf, sendCommands, waitUntilSigned } from "./commands.ts";
 import { signMs, waitMax } from "./limits.ts";
 import { type ReadCommand, readJson, readText } from "./read-command.ts";
 import { json, plainText, type Route } from "./route.ts";
+import { waitFor } from "./wait-for.ts";
 
 type Parts = { readonly commands: Commands; readonly refusal: string | undefined };
 
@@ -20,12 +23,13 @@ export function oldRoutes(parts: Parts): readonly Route[] {
     payload: string,
     handle: (payload: Table) => Promise<unknown>,
   ): Route => ({
+    id: path,
     method: "POST",
     path: `/api/juno/v1/${path}`,
     summary: `${summary}, as in the original Juno`,
-    body: { about: `\`{"payload":${payload}}\`` },
+    body: { schema: z.unknown(), about: `\`{"payload":${payload}}\`` },
     answers: { 200: { about: "`status` is `Success` or `Failure`." } },
-    handle: async ({ body }) => {
+    handle: async ({ bytes: body }) => {
       const document = readJson(new TextDecoder().decode(body));
       const content = document.ok && isTable(document.value) ? document.value.payload : undefined;
       return json(isTable(content) ? await handle(content) : failure(malformed));
@@ -34,12 +38,14 @@ export function oldRoutes(parts: Parts): readonly Route[] {
   const one = (payload: Table) => submit(parts, [commandOf(payload)]);
   return [
     {
+      id: "hopper",
       method: "POST",
       path: "/hopper",
       summary: "Sends a command and returns its text, as in the original Juno",
-      body: { about: "The command.", type: "text/plain" },
+      body: { schema: z.unknown(), about: "The command.", type: "text/plain" },
       answers: { 200: { about: "Its result, or why it was not sent.", type: "text/plain" } },
-      handle: async ({ body, signal }) => plainText(await textOf(parts, new TextDecoder().decode(body).trim(), signal)),
+      handle: async ({ bytes: body, signal }) =>
+        plainText(await textOf(parts, new TextDecoder().decode(body).trim(), signal)),
     },
     old("accounts/create", "Makes an account", '{"account":"Acct1"}', one),
     old("accounts/adjust", "Adds to an account", '{"account":"Acct1","amount":1.5}', one),

@@ -1,82 +1,94 @@
 /** Generates the OpenAPI document from the table of routes, so that it cannot differ from them. */
-import { problemSchema } from "./problems.ts";
-import { json, type Parameter, type Route } from "./route.ts";
+import { z } from "zod";
+import { jsonSchemaOf } from "./check-request.ts";
+import { type Content, json, type Route, route } from "./route.ts";
+import { anyObject, problemAnswer } from "./schemas.ts";
+
+/** The schemas that have an id, as far as they were used. */
+type Components = Record<string, unknown>;
 
 /** The route of the document, which describes `routes` and itself. */
 export function openapiRoute(routes: readonly Route[], version: string): Route {
-  const own: Route = {
+  let document: object | undefined;
+  const own: Route = route({
+    id: "getOpenApi",
     method: "GET",
     path: "/openapi.json",
     summary: "This description",
     isOpen: true,
-    answers: { 200: { about: "An OpenAPI 3.1 document.", schema: { type: "object" } } },
-    handle: async () => json(document),
-  };
-  const document = openapi([...routes, own], version);
+    answers: { 200: { about: "An OpenAPI 3.1 document.", schema: anyObject } },
+    handle: async () => {
+      document ??= openapi([...routes, own], version);
+      return json(document);
+    },
+  });
   return own;
 }
 
-export function openapi(routes: readonly Route[], version: string): object {
+function openapi(routes: readonly Route[], version: string): object {
+  const schemas: Components = {};
   const paths: Record<string, Record<string, object>> = {};
-  for (const route of routes) {
-    const path = route.path.replace("*}", "}");
-    paths[path] = { ...paths[path], [route.method.toLowerCase()]: operation(route) };
+  const refusal = response(schemas, problemAnswer("The request was refused; `code` says why."));
+  for (const one of routes) {
+    const path = one.path.replace("*}", "}");
+    paths[path] = { ...paths[path], [one.method.toLowerCase()]: operation(schemas, one, refusal) };
   }
+  const token = { type: "http", scheme: "bearer", description: "Only if the gateway has a tokenFile." };
   return {
     openapi: "3.1.0",
     info: { title: "Juno", version, description: "The HTTP gateway of a Juno cluster." },
+    // Relative to this document, so that it holds under a proxy's sub-path.
+    servers: [{ url: "." }],
     paths,
-    components: {
-      schemas: { Problem: problemSchema },
-      securitySchemes: {
-        token: { type: "http", scheme: "bearer", description: "Only if the gateway has a tokenFile." },
-      },
-    },
+    components: { schemas, securitySchemes: { token } },
   };
 }
 
-function operation({ path, summary, about, query = {}, headers = {}, body, answers, isOpen }: Route): object {
+function operation(schemas: Components, described: Route, refusal: object): object {
+  const { id, summary, about, params = {}, query = {}, headers = {}, body, answers, isOpen } = described;
   const parameters = [
-    ...[...path.matchAll(/\{(\w+)\*?\}/g)].map(([, name]) => ({
-      name,
-      in: "path",
-      required: true,
-      schema: { type: "string" },
-    })),
-    ...Object.entries(query).map(([name, parameter]) => queryParameter(name, parameter)),
-    ...Object.entries(headers).map(([name, description]) => ({
-      name,
-      in: "header",
-      description,
-      schema: { type: "string" },
-    })),
+    ...Object.entries(params).map(([name, schema]) => parameter(schemas, "path", name, schema)),
+    ...Object.entries(query).map(([name, schema]) => parameter(schemas, "query", name, schema)),
+    ...Object.entries(headers).map(([name, text]) =>
+      parameter(schemas, "header", name, z.string().optional().describe(text)),
+    ),
   ];
-  const responses = Object.entries(answers).map(([code, answer]) => [
-    code,
-    { description: answer.about, content: contentOf(answer) },
-  ]);
+  const responses = Object.entries(answers).map(([code, answer]) => [code, response(schemas, answer)]);
   return {
+    operationId: id,
     summary,
-    ...(about === undefined ? {} : { description: about }),
-    ...(parameters.length === 0 ? {} : { parameters }),
-    ...(body === undefined
-      ? {}
-      : { requestBody: { required: true, description: body.about, content: contentOf(body) } }),
-    responses: {
-      ...Object.fromEntries(responses),
-      default: {
-        description: "The request was refused; `code` says why.",
-        content: { "application/problem+json": { schema: { $ref: "#/components/schemas/Problem" } } },
-      },
-    },
-    ...(isOpen ? {} : { security: [{}, { token: [] }] }),
+    description: about,
+    parameters,
+    requestBody: body && { required: true, ...response(schemas, body) },
+    responses: { ...Object.fromEntries(responses), default: refusal },
+    security: isOpen ? [] : [{}, { token: [] }],
   };
 }
 
-function queryParameter(name: string, { about, schema }: Parameter): object {
-  return { name, in: "query", description: about, schema };
+function parameter(schemas: Components, place: string, name: string, form: z.ZodType): object {
+  const { description, ...schema } = convert(schemas, form);
+  const isScalar = ["string", "integer", "boolean"].includes(String(schema.type));
+  const required = !form.safeParse(undefined).success;
+  return {
+    name,
+    in: place,
+    description,
+    required,
+    ...(isScalar ? { schema } : { content: { "application/json": { schema } } }),
+  };
 }
 
-function contentOf({ schema, type = "application/json" }: Route["answers"][number]): object {
-  return { [type]: schema === undefined ? {} : { schema } };
+function response(schemas: Components, { about, schema = z.string(), type = "application/json" }: Content): object {
+  return { description: about, content: { [type]: { schema: convert(schemas, schema) } } };
+}
+
+/** Moves the schemas that have an id to the components. */
+function convert(schemas: Components, schema: z.ZodType): Record<string, unknown> {
+  // Inside an array, the schema itself becomes a reference too. Generators take integers without a format for 32 bits.
+  const text = JSON.stringify(jsonSchemaOf(z.array(schema)), (_, value) =>
+    value?.type === "integer" ? { ...value, format: "int64" } : value,
+  );
+  const { $defs, items } = JSON.parse(text.replaceAll('"#/$defs/', '"#/components/schemas/'));
+  Object.assign(schemas, $defs);
+  return items;
 }

@@ -56,13 +56,4 @@ export function problem(
   };
 }
 
-export const problemSchema: object = {
-  type: "object",
-  required: ["status", "title", "detail", "code"],
-  properties: {
-    status: { type: "integer" },
-    title: { type: "string" },
-    detail: { type: "string", description: "What is wrong here, and how to correct it." },
-    code: { enum: Object.keys(problems) },
-  },
-};
+export const problemCodes = Object.keys(problems) as readonly ProblemCode[];

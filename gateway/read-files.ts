@@ -1,9 +1,9 @@
 /** Reads the files that the gateway's configuration names, before anything is opened or dialed. */
 import { type ClientConfig, readClientConfig } from "../cluster/client-config.ts";
 import { readGenesisFile } from "../cluster/files/genesis-file.ts";
-import { readPrivateFile } from "../cluster/files/private-file.ts";
 import { readTextFile } from "../cluster/files/text-file.ts";
 import type { GatewayConfig } from "../cluster/gateway-config.ts";
+import { readTokenFile } from "../cluster/http/guards.ts";
 import type { Environment } from "../cluster/settings/layers.ts";
 import type { Checked, Genesis } from "../wire/types.ts";
 import type { NodeSource } from "./node-status.ts";
@@ -38,11 +38,5 @@ export function readFiles({ gateway, node }: GatewayConfig, env: Environment): C
 }
 
 function readToken(file: string | undefined): Checked<string | undefined> {
-  if (file === undefined) return { ok: true, value: undefined };
-  const text = readPrivateFile(file);
-  if (!text.ok) return text;
-  const token = text.value.trim();
-  return token === ""
-    ? { ok: false, reason: `${file}: is empty; write a long random text into it` }
-    : { ok: true, value: token };
+  return file === undefined ? { ok: true, value: undefined } : readTokenFile(file);
 }

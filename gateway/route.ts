@@ -1,92 +1,112 @@
 /**
- * A route: its description, from which /openapi.json is made, and the function that answers. Each file of routes
- * exports one function that returns an array of them, and `start-gateway.ts` puts them together.
+ * A route: its schemas and the function that answers. The schemas check each request, give the handler its types, and make
+ * /openapi.json. Each file of routes exports one function that returns an array of them, and `start-gateway.ts` puts them together.
  *
- *     export function greetingRoutes(): readonly Route[] {
- *       return [
- *         {
- *           method: "GET",
- *           path: "/v1/greetings/{name}",
- *           summary: "Greets someone",
- *           query: { times: { about: "How often.", schema: { type: "integer", minimum: 1, maximum: 9, default: 1 } } },
- *           answers: { 200: { about: "The greeting.", schema: { type: "object" } } },
- *           handle: async ({ params, number }) => json({ text: `Hello ${params.name}`.repeat(number("times")) }),
- *         },
- *       ];
- *     }
+ *     route({
+ *       id: "greet",
+ *       method: "GET",
+ *       path: "/v1/greetings/{name}",
+ *       summary: "Greets someone",
+ *       params: { name: z.string() },
+ *       query: { times: z.int().min(1).max(9).default(1).describe("How often.") },
+ *       answers: { 200: { about: "The greeting.", schema: z.object({ text: z.string() }) } },
+ *       handle: async ({ params, query }) => json({ text: `Hello ${params.name}`.repeat(query.times) }),
+ *     });
  */
 import type { IncomingHttpHeaders } from "node:http";
+import type { z } from "zod";
+import { type Answer, plainText } from "../cluster/http/server.ts";
+import type { Effect } from "../sdk/types.ts";
+import { type BodyForm, checkBody, type Flaw, parameterChecker, type Shape } from "./check-request.ts";
+import { problem } from "./problems.ts";
+
+export { type Answer, plainText };
 
 /** A request that passed the server's guards. */
-export type Call = {
+export type RawCall = {
   /** Parts of the path, decoded. */
   readonly params: Readonly<Record<string, string>>;
-  /** A parameter of the query whose schema is an integer: the given one, or the schema's default. */
-  readonly number: (name: string) => number;
-  /** Any other parameter of the query; undefined if it is not given and has no default. */
-  readonly text: (name: string) => string | undefined;
+  readonly search: URLSearchParams;
   /** By names in lower case. */
   readonly headers: IncomingHttpHeaders;
-  /** Empty for GET. */
-  readonly body: Uint8Array;
-  /** Aborts when the caller has gone. */
+  /** The body; empty for GET. */
+  readonly bytes: Uint8Array;
+  /** Aborts when the caller has gone, or when a stopping gateway needs the answer now. */
   readonly signal: AbortSignal;
 };
 
-/**
- * A stream is sent piece by piece, and its next piece is asked for when the caller has read the last ones. When the caller has gone, the
- * iterator is closed: one that waits for something must stop at the call's signal.
- */
-export type Answer = {
-  readonly status: number;
-  /** The media type. */
-  readonly type: string;
-  readonly headers?: Readonly<Record<string, string>>;
-  readonly content: string | Uint8Array | AsyncIterable<string | Uint8Array>;
+/** The values of parameters with these schemas. */
+export type Values<S extends Shape> = z.output<z.ZodObject<S>>;
+
+/** A request that fits the route's schemas. */
+export type Call<Query = unknown, Body = unknown, Params = unknown> = Omit<RawCall, "params" | "search"> & {
+  readonly params: Params;
+  readonly query: Query;
+  readonly body: Body;
 };
 
-export type Parameter = {
+export type Content = {
   readonly about: string;
-  /** JSON Schema of an integer, a boolean or a string. */
-  readonly schema: {
-    readonly type: "integer" | "boolean" | "string";
-    readonly minimum?: number;
-    readonly maximum?: number;
-    readonly default?: number | string | boolean;
-  };
-};
-
-type Content = {
-  readonly about: string;
-  /** JSON Schema of a JSON document; left out for other media types. */
-  readonly schema?: object;
+  /** Of a JSON document, or of each item of a stream. Default: a text. */
+  readonly schema?: z.ZodType;
   /** Default: application/json. */
   readonly type?: string;
 };
 
-export type Route = {
+type Description<Query extends Shape, Body, Params extends Shape> = {
+  /** The name of the function in generated clients. */
+  readonly id: string;
   readonly method: "GET" | "POST";
   /** `{name}` is one part of the path; `{name*}` is the rest of it, slashes included. */
   readonly path: string;
   readonly summary: string;
   readonly about?: string;
-  readonly query?: Readonly<Record<string, Parameter>>;
+  readonly params?: Params;
+  /** Callers write a parameter as JSON unless its schema is that of a text. */
+  readonly query?: Query;
   /** The headers that it reads. */
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: Content;
+  readonly body?: Content & BodyForm<Body>;
   /** By status code; the server adds those of its own guards. */
   readonly answers: Readonly<Record<number, Content>>;
   /** Needs no token: only for probes and for files that hold no secret. */
   readonly isOpen?: true;
-  readonly handle: (call: Call) => Promise<Answer>;
+  /** For routes that send commands: the `effect` of a refusal by the server's guards, which do not know earlier requests. */
+  readonly effectIfUnread?: (headers: IncomingHttpHeaders) => Effect;
 };
+
+export type Route = Description<Shape, unknown, Shape> & { readonly handle: (call: RawCall) => Promise<Answer> };
+
+type Handlers<Checked> = {
+  readonly handle: (call: Checked) => Promise<Answer>;
+  /** Answers a request that does not fit the schemas. Default: 400 `malformed`. */
+  readonly onMalformed?: (flaw: Flaw, call: RawCall) => Promise<Answer>;
+};
+
+export function route<Query extends Shape, Body, Params extends Shape>({
+  handle,
+  onMalformed = async ({ reason }) => problem("malformed", reason),
+  ...description
+}: Description<Query, Body, Params> & Handlers<Call<Values<Query>, Body, Values<Params>>>): Route {
+  const checkParams = parameterChecker(description.params);
+  const checkQuery = parameterChecker(description.query, description.body?.schema);
+  return {
+    ...description,
+    handle: (call) => {
+      const { headers, bytes, signal } = call;
+      const params = checkParams(Object.entries(call.params));
+      if (!params.ok) return onMalformed(params, call);
+      const query = checkQuery(call.search);
+      if (!query.ok) return onMalformed(query, call);
+      const body = checkBody(description.body, bytes, headers["content-type"]);
+      if (!body.ok) return onMalformed(body, call);
+      return handle({ params: params.value, query: query.value, body: body.value, headers, bytes, signal });
+    },
+  };
+}
 
 export function json(value: unknown, status = 200, headers: Readonly<Record<string, string>> = {}): Answer {
   return { status, type: "application/json", headers, content: `${JSON.stringify(value)}\n` };
-}
-
-export function plainText(content: string, status = 200): Answer {
-  return { status, type: "text/plain; charset=utf-8", content };
 }
 
 /** One server-sent event; `id` is what a browser repeats in Last-Event-ID. */

@@ -1,38 +1,32 @@
 /** Commands that their senders sign themselves, for clients that do not trust this gateway. */
+import { z } from "zod";
 import { showOutcome } from "../client/shown-outcome.ts";
 import { isTable } from "../cluster/settings/layers.ts";
 import { reasonStart } from "../wire/refusal.ts";
-import { pendingSchema, resultSchema } from "./command-routes.ts";
 import { type GuestResult, type Guests, sendForGuest } from "./guests.ts";
 import { waitDefault, waitMax } from "./limits.ts";
-import { problem, problemSchema } from "./problems.ts";
+import { problem } from "./problems.ts";
 import { readJson } from "./read-command.ts";
 import { readSigned, type SignedCommand } from "./read-signed.ts";
-import { type Answer, type Call, json, type Route } from "./route.ts";
+import { type Answer, type Call, json, type Route, route } from "./route.ts";
+import { base64, pendingSchema, problemSchema, resultSchema } from "./schemas.ts";
 
 export function signedRoutes(guests: Guests): readonly Route[] {
-  const base64 = { type: "string", contentEncoding: "base64" };
   return [
-    {
+    route({
+      id: "sendSigned",
       method: "POST",
       path: "/v1/signed",
       summary: "Passes on a command that its sender has signed",
       about:
         "Send it again as often as you like: it takes effect once. `answers` are what f+1 validators signed, so the sender can check the result.",
       query: {
-        wait: {
-          about: "Seconds to wait for the result.",
-          schema: { type: "integer", minimum: 0, maximum: waitMax, default: waitDefault },
-        },
+        wait: z.int().min(0).max(waitMax).default(waitDefault),
       },
       body: {
         about:
           "The envelope of the command, and the client's HELLO to each validator: see docs/reference/wire-format.md.",
-        schema: {
-          type: "object",
-          required: ["signed", "greetings"],
-          properties: { signed: base64, greetings: { type: "array", items: base64 } },
-        },
+        schema: z.object({ signed: base64, greetings: z.array(base64) }),
       },
       answers: {
         200: { about: "The command took effect. The result has `answers` besides.", schema: resultSchema },
@@ -44,11 +38,11 @@ export function signedRoutes(guests: Guests): readonly Route[] {
         },
       },
       handle: (call) => passOn(guests, call),
-    },
+    }),
   ];
 }
 
-async function passOn(guests: Guests, { body, number, signal }: Call): Promise<Answer> {
+async function passOn(guests: Guests, { bytes: body, query, signal }: Call<{ wait: number }>): Promise<Answer> {
   const document = readJson(new TextDecoder().decode(body));
   if (!document.ok) return problem("malformed", document.reason);
   if (!isTable(document.value)) return problem("malformed", 'write {"signed":"...","greetings":["..."]}');
@@ -57,7 +51,7 @@ async function passOn(guests: Guests, { body, number, signal }: Call): Promise<A
   // The sender may know only earlier members.
   if (!command.ok) return problem("malformed", command.reason, { configuration });
   const { client, request } = command.value;
-  const result = await sendForGuest(guests, command.value, number("wait") * 1000, signal);
+  const result = await sendForGuest(guests, command.value, query.wait * 1000, signal);
   if (result === "busy") return problem("busy", "too many signed commands are under way; nothing was sent");
   if (result === "pending") return json({ client, request, pending: true }, 202);
   return answerOf(command.value, result);

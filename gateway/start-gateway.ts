@@ -120,7 +120,10 @@ async function startOnce(
   opened.defer(() => closeGuests(guests));
   const metrics = createMetrics();
   const { id } = files.value.client.client;
-  const commands = createCommands(client.value.client, id, (ms) => observe(metrics.commands, ms));
+  const commands = createCommands(client.value.client, id, ({ index, latencyMs }) => {
+    observe(metrics.commands, latencyMs);
+    replica.value.written.index = Math.max(replica.value.written.index, index);
+  });
   const keyed = recoverCommands(commands, keys.value, clusterIdOf(sha256, files.value.genesis));
   opened.defer(() => {
     keyed.isStopped = true;

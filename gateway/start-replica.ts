@@ -1,4 +1,5 @@
 /** Starts the gateway's replica with the key and the addresses of its client. */
+
 import type { ClientConfig } from "../cluster/client-config.ts";
 import { because } from "../cluster/files/because.ts";
 import { readClientIdentity } from "../cluster/identity.ts";
@@ -10,12 +11,13 @@ import { clusterIdOf } from "../wire/genesis.ts";
 import type { Checked, ClientId, NodeId } from "../wire/types.ts";
 import { type Changes, openChanges } from "./changes.ts";
 import { createEntryWriter } from "./entry-text.ts";
+import type { Freshness } from "./fresh-reads.ts";
 import { logRoutes } from "./log-routes.ts";
 import { openReplica, type Replica } from "./replica.ts";
 import type { Route } from "./route.ts";
 import { stateRoutes } from "./state-routes.ts";
 
-export type StartedReplica = Replica & { readonly changes: Changes };
+export type StartedReplica = Replica & Freshness & { readonly changes: Changes };
 
 /** Keeps its files in `folder`. */
 export async function startReplica(
@@ -41,14 +43,14 @@ export async function startReplica(
     const replica = openReplica({ ...asker, folder, onNote });
     const changes = openChanges(asker, replica.newest);
     const close = async (): Promise<void> => void (await Promise.all([changes.close(), replica.close()]));
-    return { ok: true, value: { ...replica, changes, close } };
+    return { ok: true, value: { ...replica, changes, written: { index: 0 }, close } };
   } catch (error) {
     return { ok: false, reason: because(error) };
   }
 }
 
 /** All routes that read from the replica. */
-export function replicaRoutes(replica: Replica): readonly Route[] {
+export function replicaRoutes(replica: StartedReplica): readonly Route[] {
   const { machine, genesis } = replica.state;
   const entries = createEntryWriter(machine.contracts.machine, createCommandReader(clusterIdOf(sha256, genesis)));
   return [...logRoutes({ replica, entries }), ...stateRoutes(replica)];

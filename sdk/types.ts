@@ -1,25 +1,36 @@
-/** The JSON that a gateway sends. All numbers are below 2^53. Source: docs/clients/http.md. */
+/** The JSON of a gateway. All numbers are below 2^53. Generated from gateway/schemas.ts by `npm run api`. */
+import type { JsonValue, ModuleInterface } from "../hopper/json/interface.ts";
 
-/** One row that a command changed; null if the row did not exist before or does not after. */
-export type Change = { readonly key: string; readonly before: string | null; readonly after: string | null };
-
-/** A command's result. */
-export type Result = {
-  readonly client: number;
-  readonly request: number;
-  /** The command's log index. */
-  readonly index: number;
-  /** False if the ledger refused the command, which then changed nothing. */
-  readonly ok: boolean;
-  /** For people. */
-  readonly text: string;
-  readonly changes: readonly Change[];
-  /** The validators that agree. */
-  readonly nodes: readonly number[];
+/** One of the demo's accounts. */
+export type Account = {
+  readonly name: string;
+  /** A fraction, such as 3%2. */
+  readonly balance: string;
 };
 
-/** A command without a result; `request` is null until the command is signed. */
-export type Pending = { readonly client: number; readonly request: number | null; readonly pending: true };
+/** A call of a published contract. */
+export type Call = {
+  /** The path of a published module, such as std/money. */
+  readonly module: string;
+  /** With `args`, the command's name. Without, a call in Hopper's notation. */
+  readonly command: string;
+  /** JSON values, by the names of the parameters. */
+  readonly args?: Readonly<Record<string, unknown>>;
+  /** The most gas that the call may use; default: 100000. */
+  readonly gas?: number;
+  /** Limits that hold whatever the module does. A text is written as purse[UNIT, ACCOUNT] >= -30. */
+  readonly expect?: readonly (string | Expectation)[];
+};
+
+/** The account's row has to change by at least `least`, or the call changes nothing. */
+export type Expectation = {
+  /** Such as std/money.purse; without a path, a table of the called module. */
+  readonly table: string;
+  /** The first column of a key of two. */
+  readonly unit?: unknown;
+  readonly account: unknown;
+  readonly least: string | number;
+};
 
 /** A committed log entry with its result. */
 export type Entry = {
@@ -29,13 +40,160 @@ export type Entry = {
   readonly request: number;
   /** The command as text. */
   readonly command: string;
-  /** Absent with `repeat`: the entry repeats an earlier request and had no effect. */
+  /** Absent with `repeat`. */
   readonly ok?: boolean;
   readonly text?: string;
   readonly changes?: readonly Change[];
+  /** The entry repeats an earlier command and had no effect. */
   readonly repeat?: true;
 };
 
-export type Account = { readonly name: string; readonly balance: string };
+/** One row that a command changed, as text; null where there was or is no row. */
+export type Change = {
+  readonly key: string;
+  readonly before: string | null;
+  readonly after: string | null;
+};
 
-export type QueryResult = { readonly index: number; readonly ok: boolean; readonly text: string };
+/** The newest version of a contract, as of `index`. */
+export type PublishedModule = {
+  readonly index: number;
+  readonly path: string;
+  readonly hash: string;
+  readonly commands: readonly string[];
+  readonly tables: readonly string[];
+  readonly source: string;
+  readonly interface: ModuleInterface;
+};
+
+/** A published contract, with its commands and tables as text. */
+export type ModuleSummary = {
+  readonly path: string;
+  readonly hash: string;
+  readonly commands: readonly string[];
+  readonly tables: readonly string[];
+};
+
+/** A command without a result, which may still take effect. */
+export type Pending = {
+  readonly client: number;
+  /** Null until the command is signed. */
+  readonly request: number | null;
+  readonly pending: true;
+};
+
+/** A refusal (RFC 9457). */
+export type Problem = {
+  readonly status: number;
+  readonly title: string;
+  /** The mistake, and how to correct it. */
+  readonly detail: string;
+  readonly code:
+    | "malformed"
+    | "no-token"
+    | "foreign"
+    | "unsigned"
+    | "off"
+    | "not-found"
+    | "method"
+    | "key-reused"
+    | "gone"
+    | "too-large"
+    | "refused"
+    | "busy"
+    | "internal"
+    | "no-quorum"
+    | "read-only"
+    | "behind";
+  /** On the routes of commands. */
+  readonly effect?: Effect;
+  /** With `refused`. */
+  readonly result?: Result;
+  /** As far as a batch, or the earlier request with this key, has come. */
+  readonly results?: readonly (Result | Pending)[];
+  /** The malformed command of a batch, from 0. */
+  readonly command?: number;
+  /** The mistake in a command's text, from 0. */
+  readonly position?: number;
+  /** With `gone` from /v1/signed. */
+  readonly mayHaveTakenEffect?: boolean;
+  /** From /v1/signed: the refusals that validators signed. */
+  readonly answers?: readonly string[];
+  /** From /v1/signed: the index of the configuration in force. */
+  readonly configuration?: number;
+  /** With `gone`: the first entry that the gateway has. */
+  readonly first?: number;
+  /** With `behind`: how far the gateway has read the log. */
+  readonly applied?: number;
+  readonly committed?: number | null;
+};
+
+/** done: the command is in the log. never: it takes no effect unless it is sent again. unknown: ask again with the same key. */
+export type Effect = "done" | "never" | "unknown";
+
+/** A command's result. */
+export type Result = {
+  /** The client whose key signed the command. */
+  readonly client: number;
+  /** The command's number, unique for this client. */
+  readonly request: number;
+  /** The command's log index. */
+  readonly index: number;
+  /** False if the ledger refused the command, which then changed nothing. */
+  readonly ok: boolean;
+  /** For people. */
+  readonly text: string;
+  /** The validators that agree; none if the gateway found the result in its copy of the log. */
+  readonly nodes: readonly number[];
+  readonly changes: readonly Change[];
+  readonly gas?: number;
+  /** The result of a call or a query. */
+  readonly value?: JsonValue;
+  /** Why a contract refused, and in which function. */
+  readonly fault?: {
+    readonly name: string;
+    readonly where?: string;
+  };
+  /** The nodes left out a part of a very large outcome. */
+  readonly cut?: true;
+  readonly events?: readonly ContractEvent[];
+  readonly rows?: readonly ChangedRow[];
+  /** Only from /v1/signed: what these validators signed. */
+  readonly answers?: readonly string[];
+};
+
+/** An event that a call emitted. */
+export type ContractEvent = {
+  readonly module: string;
+  readonly name: string;
+  readonly fields: Readonly<Record<string, JsonValue>>;
+};
+
+/** One row of a contract that a command changed; null where there was or is none. */
+export type ChangedRow = {
+  readonly module: string;
+  readonly table: string;
+  /** An item for each column of the key. */
+  readonly key: readonly JsonValue[];
+  readonly before: JsonValue | null;
+  readonly after: JsonValue | null;
+};
+
+/** An expression's value, as of `index`. */
+export type QueryResult = {
+  readonly index: number;
+  /** False if the expression is wrong or faults. */
+  readonly ok: boolean;
+  /** For people. */
+  readonly text: string;
+  readonly gas?: number;
+  /** The result of a call or a query. */
+  readonly value?: JsonValue;
+  /** Why a contract refused, and in which function. */
+  readonly fault?: {
+    readonly name: string;
+    readonly where?: string;
+  };
+  /** The nodes left out a part of a very large outcome. */
+  readonly cut?: true;
+};

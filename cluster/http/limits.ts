@@ -7,3 +7,5 @@ export const requestsPerSecondMax = 100;
 export const statusMaxAgeMs = 1_000;
 export const requestMs = 5_000;
 export const headerBytesMax: number = 8 * 1024;
+/** A token has to fit into the headers, with the others. */
+export const tokenCharactersMax: number = headerBytesMax - 1024;

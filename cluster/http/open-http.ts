@@ -1,12 +1,12 @@
 /** Opens a node's HTTP server, if its configuration has one. */
 import type { Logger } from "pino";
-import { readPrivateFile } from "../files/private-file.ts";
 import type { NodeConfig } from "../node-config.ts";
 import type { NodeStatus } from "../status/node-status.ts";
 import type { Closable } from "../status/serve-control.ts";
 import type { NodeSetup } from "../threads/boot.ts";
 import { junoVersion } from "../version.ts";
 import { formatHttpAddress, httpOff, parseHttpAddress } from "./address.ts";
+import { readTokenFile } from "./guards.ts";
 
 /** The node works without HTTP, so a failure such as a port in use is only logged. */
 export async function openHttp(
@@ -18,8 +18,10 @@ export async function openHttp(
   const parsed = parseHttpAddress(listen.http ?? httpOff);
   if (!parsed.ok) return undefined;
   // Loaded on demand: Node's HTTP server adds some milliseconds to each start.
-  const { serveHttp } = await import("./server.ts");
-  const token = listen.httpTokenFile === undefined ? undefined : readToken(listen.httpTokenFile);
+  const { serveHttp } = await import("./node-routes.ts");
+  const read = listen.httpTokenFile === undefined ? undefined : readTokenFile(listen.httpTokenFile);
+  if (read?.ok === false) logger.warn(`[listen] httpTokenFile: ${read.reason}`);
+  const token = read?.ok ? read.value : undefined;
   const facts = {
     version: junoVersion(),
     cluster: Buffer.from(cluster).toString("hex").slice(0, 16),
@@ -32,9 +34,4 @@ export async function openHttp(
     logger.warn(error instanceof Error ? error.message : String(error));
     return undefined;
   }
-}
-
-function readToken(file: string): string | undefined {
-  const text = readPrivateFile(file);
-  return text.ok && text.value.trim() !== "" ? text.value.trim() : undefined;
 }

@@ -1,137 +1,218 @@
 /**
- * Serves a node's health, metrics and status over HTTP, for probes, Prometheus and people. It accepts only GET, never asks for the hash
- * of the state, and asks the actors at most once a second, however many readers there are.
+ * The HTTP server of nodes and gateways. Each brings its own routes and limits.
+ *
+ * In    requests
+ * Out   answers, whole or as streams
+ * Owns  the connections
+ * Rule  a slow or absent reader costs one piece of its stream
  */
-import { createHash, timingSafeEqual } from "node:crypto";
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import { because } from "../files/because.ts";
-import type { NodeStatus } from "../status/node-status.ts";
-import type { Closable } from "../status/serve-control.ts";
-import { formatHttpAddress, type HttpAddress, isLoopback } from "./address.ts";
-import { connectionsMax, headerBytesMax, requestMs, requestsPerSecondMax, statusMaxAgeMs } from "./limits.ts";
-import { metricsText, type NodeFacts } from "./metrics.ts";
-import { readyChecks, readyText } from "./readiness.ts";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import {
+  createServer,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+  type Server,
+  type ServerResponse,
+} from "node:http";
+import type { HttpAddress } from "./address.ts";
 
-type HttpOptions = {
-  readonly address: HttpAddress;
-  /** The token that `/v1/status` requires if other machines can reach the server; without a token it refuses every request then. */
-  readonly token: string | undefined;
-  readonly facts: NodeFacts;
-  /** Without the hash of the state. */
-  readonly status: () => Promise<NodeStatus>;
+export type HttpRequest = {
+  readonly method: string;
+  readonly path: string;
+  readonly search: URLSearchParams;
+  /** By names in lower case. */
+  readonly headers: IncomingHttpHeaders;
+  /** Undefined if the body is longer: the rest is not read then. */
+  readonly readBody: (bytesMax: number) => Promise<Uint8Array | undefined>;
+  /** Aborts when the caller has gone, or when a closing server needs the answer now. */
+  readonly signal: AbortSignal;
 };
 
-type Answer = { readonly code: number; readonly type: string; readonly text: string };
+/**
+ * A stream is sent piece by piece, and its next piece is asked for when the caller has read the last ones. When the caller has gone, the
+ * iterator is closed: one that waits for something must stop at the request's signal.
+ */
+export type Answer = {
+  readonly status: number;
+  /** The media type. */
+  readonly type: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly content: string | Uint8Array | AsyncIterable<string | Uint8Array>;
+};
 
-const plain = (code: number, text: string): Answer => ({ code, type: "text/plain; charset=utf-8", text });
+type Options = {
+  readonly address: HttpAddress;
+  /** Paths of the files. */
+  readonly tls?: { readonly cert: string; readonly key: string } | undefined;
+  readonly limits: {
+    readonly connectionsMax: number;
+    readonly headerBytesMax: number;
+    readonly requestMs: number;
+    /** How long `close` lets requests go on. */
+    readonly drainMs: number;
+  };
+  readonly answer: (request: HttpRequest) => Promise<Answer>;
+  /** `answer` or a stream threw. */
+  readonly onFailure?: (error: unknown) => void;
+};
 
-/** Resolves once it listens, with the real port; rejects with one line that says how to correct the address. */
-export async function serveHttp(options: HttpOptions): Promise<Closable & { readonly address: HttpAddress }> {
-  const { address } = options;
-  const status = shared(options.status);
-  let second = 0;
-  let requests = 0;
-  const server = createServer({ maxHeaderSize: headerBytesMax, requestTimeout: requestMs }, (request, response) => {
-    const now = Math.floor(performance.now() / 1000);
-    if (now !== second) requests = 0;
-    second = now;
-    const answer =
-      ++requests > requestsPerSecondMax ? plain(429, "too many requests\n") : respond(options, status, request);
-    Promise.resolve(answer)
-      .catch((error: unknown) => plain(500, `${because(error)}\n`))
-      .then((known) => send(response, known))
-      .catch(() => response.destroy());
-  });
-  server.maxConnections = connectionsMax;
-  await listen(server, address);
+export type HttpServer = {
+  /** With the real port. */
+  readonly address: HttpAddress;
+  /** Number of open streams. */
+  readonly streams: () => number;
+  /** Accepts no more connections, ends the streams, and lets the other requests finish. */
+  readonly close: () => Promise<void>;
+};
+
+type State = Options & {
+  /** The requests under way. */
+  readonly open: Map<ServerResponse, AbortController>;
+  readonly streams: Set<ServerResponse>;
+  /** Set while the server closes. */
+  onDrained: (() => void) | undefined;
+};
+
+/** Time for the answers that handlers give when `drainMs` is over. */
+const lastAnswersMs = 500;
+
+export function plainText(content: string, status = 200): Answer {
+  return { status, type: "text/plain; charset=utf-8", content };
+}
+
+export function isWhole(content: Answer["content"]): content is string | Uint8Array {
+  return typeof content === "string" || content instanceof Uint8Array;
+}
+
+/** Ends a stream that nobody will read. */
+export async function discard(content: Answer["content"]): Promise<void> {
+  if (!isWhole(content)) await content[Symbol.asyncIterator]().return?.();
+}
+
+/** Resolves once it listens; rejects with the system's error. */
+export async function listenHttp(options: Options): Promise<HttpServer> {
+  const { address, tls, limits } = options;
+  const state: State = { ...options, open: new Map(), streams: new Set(), onDrained: undefined };
+  const settings = {
+    maxHeaderSize: limits.headerBytesMax,
+    requestTimeout: limits.requestMs,
+    headersTimeout: limits.requestMs,
+  };
+  const server: Server =
+    tls === undefined
+      ? createServer(settings)
+      : (await import("node:https")).createServer({
+          ...settings,
+          cert: readFileSync(tls.cert),
+          key: readFileSync(tls.key),
+        });
+  server.on("request", (request, response) => void respond(state, request, response));
+  server.maxConnections = limits.connectionsMax;
+  server.listen({ host: address.host, port: address.port });
+  await once(server, "listening");
   const bound = server.address();
   const port = typeof bound === "object" && bound !== null ? bound.port : address.port;
-  return {
-    address: { ...address, port },
-    close: () =>
-      new Promise((resolve) => {
-        server.close(() => resolve());
-        server.closeAllConnections();
-      }),
-  };
+  return { address: { ...address, port }, streams: () => state.streams.size, close: () => close(state, server) };
 }
 
-function listen(server: Server, address: HttpAddress): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once("error", (error: NodeJS.ErrnoException) => {
-      const why = error.code === "EADDRINUSE" ? "the port is taken" : because(error);
-      reject(
-        new Error(
-          `[listen] http: cannot listen on ${formatHttpAddress(address)}: ${why}; choose another port, or "off"`,
-        ),
-      );
-    });
-    server.listen({ host: address.host, port: address.port }, () => resolve());
+async function close(state: State, server: Server): Promise<void> {
+  const closed = new Promise((resolve) => server.close(resolve));
+  state.onDrained = () => server.closeAllConnections();
+  if (state.open.size === 0) state.onDrained();
+  for (const response of state.streams) response.destroy();
+  const hurry = setTimeout(() => {
+    for (const controller of state.open.values()) controller.abort();
+  }, state.limits.drainMs);
+  const end = setTimeout(state.onDrained, state.limits.drainMs + lastAnswersMs);
+  await closed;
+  clearTimeout(hurry);
+  clearTimeout(end);
+}
+
+async function respond(state: State, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  const controller = new AbortController();
+  const { signal } = controller;
+  state.open.set(response, controller);
+  response.once("close", () => {
+    // Aborting creates an error and an event, which a request with its answer does not need.
+    if (!response.writableEnded) controller.abort();
+    state.open.delete(response);
+    if (state.open.size === 0) state.onDrained?.();
   });
-}
-
-function send(response: ServerResponse, { code, type, text }: Answer): void {
-  response.writeHead(code, {
-    "Content-Type": type,
-    "Content-Length": Buffer.byteLength(text),
-    "Cache-Control": "no-store",
-    "X-Content-Type-Options": "nosniff",
-  });
-  response.end(text);
-}
-
-/** Asks at most once a second, and shares the answer among all requests in that time. */
-function shared(ask: () => Promise<NodeStatus>): () => Promise<NodeStatus> {
-  let asked = Number.NEGATIVE_INFINITY;
-  let answer: Promise<NodeStatus> | undefined;
-  return () => {
-    const now = performance.now();
-    if (answer === undefined || now - asked >= statusMaxAgeMs) {
-      asked = now;
-      answer = ask();
-    }
-    return answer;
-  };
-}
-
-async function respond(
-  { address, token, facts }: HttpOptions,
-  status: () => Promise<NodeStatus>,
-  { method, url = "/", headers }: IncomingMessage,
-): Promise<Answer> {
-  if (method !== "GET" && method !== "HEAD") return plain(405, "only GET is answered\n");
-  if (!isOwnPage(address, headers)) return plain(403, "asked for by a web page of another origin\n");
-  const { pathname, searchParams } = new URL(url, "http://node");
-  switch (pathname) {
-    case "/livez":
-      return plain(200, "alive\n");
-    case "/readyz": {
-      const checks = readyChecks(await status());
-      return plain(checks.every(({ ok }) => ok) ? 200 : 503, readyText(checks, searchParams.has("verbose")));
-    }
-    case "/metrics":
-      return { code: 200, type: "text/plain; version=0.0.4; charset=utf-8", text: metricsText(await status(), facts) };
-    case "/v1/status":
-      if (!isLoopback(address.host) && !hasToken(token, headers.authorization)) {
-        return plain(401, "needs Authorization: Bearer, with the token in the node's [listen] httpTokenFile\n");
-      }
-      return { code: 200, type: "application/json", text: `${JSON.stringify(await status())}\n` };
-    default:
-      return plain(404, "known are /livez, /readyz, /readyz?verbose, /metrics and /v1/status\n");
+  try {
+    await send(state, response, await state.answer(requestOf(request, signal)), signal);
+  } catch (error) {
+    if (!signal.aborted) state.onFailure?.(error);
+    response.destroy();
   }
 }
 
-/** Protects against DNS rebinding: a foreign web page may map its own name to 127.0.0.1, and the browser then sends that name. */
-function isOwnPage({ host }: HttpAddress, headers: IncomingMessage["headers"]): boolean {
-  const origin = headers.origin;
-  if (origin !== undefined && origin !== `http://${headers.host}`) return false;
-  if (!isLoopback(host)) return true;
-  const named = /^(?:\[(.*)\]|([^:]*))(?::\d+)?$/.exec(headers.host ?? "");
-  return isLoopback(named?.[1] ?? named?.[2] ?? "");
+function requestOf(request: IncomingMessage, signal: AbortSignal): HttpRequest {
+  const { method = "", url = "", headers } = request;
+  const [, host, path, search] = /^(?:https?:\/\/([^/?]*))?([^?]*)(.*)$/is.exec(url) ?? [];
+  return {
+    method,
+    path: path || "/",
+    search: new URLSearchParams(search),
+    // The host of an absolute target replaces the header (RFC 9112, 3.2.2).
+    headers: host === undefined ? headers : { ...headers, host },
+    readBody: (bytesMax) => readBody(request, bytesMax),
+    signal,
+  };
 }
 
-function hasToken(token: string | undefined, authorization: string | undefined): boolean {
-  if (token === undefined || authorization === undefined) return false;
-  const digest = (text: string) => createHash("sha256").update(text).digest();
-  return timingSafeEqual(digest(`Bearer ${token}`), digest(authorization));
+async function readBody(request: IncomingMessage, bytesMax: number): Promise<Uint8Array | undefined> {
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  // By default, leaving the loop would close the connection before the answer is sent.
+  for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>) {
+    bytes += chunk.length;
+    if (bytes > bytesMax) return undefined;
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+async function send(
+  state: State,
+  response: ServerResponse,
+  { status, type, headers, content }: Answer,
+  signal: AbortSignal,
+): Promise<void> {
+  const isClosing = state.onDrained !== undefined;
+  const length = isWhole(content) ? { "Content-Length": Buffer.byteLength(content) } : { "X-Accel-Buffering": "no" };
+  response.writeHead(status, {
+    ...(status === 204 || status === 304 ? {} : { "Content-Type": type, ...length }),
+    "Cache-Control": "no-store",
+    "X-Content-Type-Options": "nosniff",
+    ...(isClosing || hasUnreadBody(response.req) ? { Connection: "close" } : {}),
+    ...headers,
+  });
+  if (isWhole(content)) {
+    response.end(content);
+    return;
+  }
+  if (response.req.method === "HEAD") {
+    response.end();
+    return discard(content);
+  }
+  state.streams.add(response);
+  try {
+    response.flushHeaders();
+    for await (const piece of content) {
+      signal.throwIfAborted();
+      if (!response.write(piece)) await once(response, "drain", { signal });
+    }
+    // A stream that was cut short must not look complete.
+    signal.throwIfAborted();
+    response.end();
+  } finally {
+    state.streams.delete(response);
+  }
+}
+
+/** No further request can follow such a body. */
+function hasUnreadBody({ complete, headers }: IncomingMessage): boolean {
+  return !complete && (headers["content-length"] !== undefined || headers["transfer-encoding"] !== undefined);
 }

@@ -11,7 +11,7 @@ export function didYouMean(word: string, words: readonly string[]): string {
 }
 
 /** How many letters must be added, dropped or changed to turn one word into the other (Levenshtein). */
-function editDistance(a: string, b: string): number {
+export function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 0; i < a.length; i++) {
     const next = [i + 1];

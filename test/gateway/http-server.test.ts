@@ -12,7 +12,7 @@ async function served(
   handle: Route["handle"],
   onFailure: (error: unknown) => void = () => undefined,
 ) {
-  const route: Route = { method: "GET", path: "/{name}", summary: "", answers: {}, handle };
+  const route: Route = { id: "any", method: "GET", path: "/{name}", summary: "", answers: {}, handle };
   const server = await serve({
     address: { host: "127.0.0.1", port: 0 },
     guards: { host: "127.0.0.1", scheme: "http", hosts: [], origins: [], token: undefined },

@@ -76,14 +76,14 @@ test("entries before the first stored one are gone, and the answer names the fir
     failure: undefined,
   });
   const routes = logRoutes({
-    replica: { results, progress, onNews: () => () => undefined },
+    replica: { results, progress, written: { index: 0 }, onNews: () => () => undefined },
     entries: { write: ({ first }) => [{ index: first, json: String(first) }] },
   });
   const ask = async (path: string, from: number) => {
-    const call = { params: { index: String(from) }, headers: {}, body: new Uint8Array(0), text: () => undefined };
-    const number = (name: string) => (name === "from" ? from : 1);
+    const call = { params: { index: String(from) }, headers: {}, bytes: new Uint8Array(0) };
+    const search = new URLSearchParams({ from: String(from) });
     const route = routes.find((one) => one.path === path);
-    const answer = await route?.handle({ ...call, number, signal: AbortSignal.timeout(10_000) });
+    const answer = await route?.handle({ ...call, search, signal: AbortSignal.timeout(10_000) });
     return {
       status: answer?.status,
       body: typeof answer?.content === "string" ? JSON.parse(answer.content) : undefined,

@@ -3,7 +3,7 @@ import { request } from "node:http";
 import test, { type ExecutionContext } from "ava";
 import { formatHttpAddress, parseHttpAddress } from "../../../cluster/http/address.ts";
 import { requestsPerSecondMax } from "../../../cluster/http/limits.ts";
-import { serveHttp } from "../../../cluster/http/server.ts";
+import { serveHttp } from "../../../cluster/http/node-routes.ts";
 import type { NodeStatus } from "../../../cluster/status/node-status.ts";
 import { sampleStatus } from "../sample-status.ts";
 

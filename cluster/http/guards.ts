@@ -1,0 +1,43 @@
+/** The checks of host, origin and token that nodes and gateways share. */
+import { createHash, timingSafeEqual } from "node:crypto";
+import type { IncomingHttpHeaders } from "node:http";
+import type { Checked } from "../../wire/types.ts";
+import { readPrivateFile } from "../files/private-file.ts";
+import { tokenCharactersMax } from "./limits.ts";
+
+/** The name in a Host header or a setting: in lower case, without port, brackets and final dot. */
+export function hostNameOf(host = ""): string {
+  const named = /^(?:\[([^\]]*)\]|([^:]*?)\.?)(?::\d{1,5})?$/.exec(host.toLowerCase());
+  return named?.[1] ?? named?.[2] ?? "";
+}
+
+/** Whether the request comes from no web page, or from one of this server. TLS may end at a proxy in front of it. */
+export function isSameOrigin({ host = "", origin }: IncomingHttpHeaders, scheme: "http" | "https"): boolean {
+  return (
+    origin === undefined || [scheme, "https"].some((one) => origin.toLowerCase() === `${one}://${host.toLowerCase()}`)
+  );
+}
+
+export function hasToken(token: string, { authorization = "" }: IncomingHttpHeaders): boolean {
+  const digest = (text: string): Uint8Array => createHash("sha256").update(text).digest();
+  const given = /^bearer +(.*)$/is.exec(authorization)?.[1];
+  return given !== undefined && timingSafeEqual(digest(token), digest(given));
+}
+
+/** Refuses a token that no header can carry. */
+export function readTokenFile(file: string): Checked<string> {
+  const text = readPrivateFile(file);
+  if (!text.ok) return text;
+  const token = text.value.trim();
+  const flaw = flawOfToken(token);
+  return flaw === undefined
+    ? { ok: true, value: token }
+    : { ok: false, reason: `${file}: ${flaw}; write a long random text into it, such as that of openssl rand -hex 32` };
+}
+
+function flawOfToken(token: string): string | undefined {
+  if (token === "") return "is empty";
+  if (/[\r\n]/.test(token)) return "has several lines, but a token is one";
+  if (/[^\t -~]/.test(token)) return "has characters outside ASCII, which HTTP clients do not send alike";
+  return token.length > tokenCharactersMax ? `has more than ${tokenCharactersMax} characters` : undefined;
+}
