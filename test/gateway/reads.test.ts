@@ -177,7 +177,7 @@ test.serial("one lying node of four changes no answer: the state is that of the 
       hash: agreed.stateHash,
     });
     t.true(replica.value.progress().isReady);
-    t.deepEqual([...new Set(warnings)], ["node 1 sent entries that do not continue the log"]);
+    t.deepEqual([...new Set(warnings)], ["node 1 sent a certificate that does not hold: 0 of 3 signatures"]);
   } finally {
     await replica.value.close();
     await liar.close();
