@@ -29,7 +29,7 @@ const checkCommand: Command<Context> = buildCommand<HopperCheckFlags, string[], 
       { input: "-o ndjson *.hop", brief: "the same for a program, such as an editor" },
     ],
     fullDescription:
-      "A module that uses std/coin finds it among the files given, by that path below its own root, next to itself, or\n" +
+      "A module that uses std/money finds it among the files given, by that path below its own root, next to itself, or\n" +
       "among the standard modules. Exits with 1 if a module has mistakes, with 2 if a file cannot be read.",
   },
 });
@@ -61,29 +61,30 @@ const testCommand: Command<Context> = buildCommand<HopperTestFlags, string[], Co
       seed: {
         kind: "parsed",
         parse: wholeNumberIn(0, 0xffff_ffff),
-        brief: "Seed of the random arguments for laws; the same seed gives the same arguments",
+        brief: "Seed of the random arguments for laws and invariants; the same seed gives the same run",
         placeholder: "number",
         default: "1",
       },
       runs: {
         kind: "parsed",
         parse: wholeNumberIn(1, 1_000_000),
-        brief: "How many random arguments each law is tested with",
+        brief: "How many random arguments each law is tested with, and how many sequences of calls each invariant",
         placeholder: "count",
         default: "100",
       },
+      coverage: { kind: "boolean", brief: "Name the branches that no test takes", default: false },
     },
     positional: filesArgument,
   },
   docs: {
-    brief: "Run the tests and laws of modules",
+    brief: "Run the tests, laws and invariants of modules",
     customUsage: [
       { input: "escrow.hop", brief: "runs each test in both evaluators, and prints its gas" },
       { input: "coin.hop --runs 10000 --seed 7", brief: "more arguments for its laws, from another seed" },
     ],
     fullDescription:
       "Arguments that break a law are simplified before they are shown. Exits with 1 if a test or law fails, or a module\n" +
-      "has mistakes.",
+      "has mistakes. The shortest sequence of calls found that breaks an invariant is printed as a test.",
   },
 });
 
@@ -182,8 +183,20 @@ const replCommand: Command<Context> = buildCommand<HopperReplFlags, [string?], C
   },
 });
 
+const lspCommand: Command<Context> = buildCommand<{ readonly stdio: boolean }, [], Context>({
+  loader: async () => (await import("./verbs/hopper-lsp.ts")).hopperLsp,
+  parameters: {
+    flags: { stdio: { kind: "boolean", brief: "Changes nothing; some editors always pass it", default: false } },
+  },
+  docs: {
+    brief: "Serve an editor: errors, types, definitions and formatting",
+    customUsage: [{ input: "--stdio", brief: "the command for an editor to start" }],
+    fullDescription: "Speaks the Language Server Protocol on stdin and stdout. docs/hopper/editors.md has the setup.",
+  },
+});
+
 export const hopperRoutes: RouteMap<Context> = buildRouteMap<
-  "check" | "fmt" | "test" | "run" | "cost" | "repl",
+  "check" | "fmt" | "test" | "run" | "cost" | "repl" | "lsp",
   Context
 >({
   routes: {
@@ -193,6 +206,7 @@ export const hopperRoutes: RouteMap<Context> = buildRouteMap<
     run: runCommand,
     cost: costCommand,
     repl: replCommand,
+    lsp: lspCommand,
   },
   docs: { brief: "Write contracts: check, test and run modules of Hopper, without a cluster" },
 });

@@ -1,9 +1,11 @@
 /** Finds the sources of modules: next to the module that uses them, below the same root, or among Juno's standard modules. */
+
 import { dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { unreadable } from "../cluster/files/because.ts";
 import { readTextFile } from "../cluster/files/text-file.ts";
 import { type FindSource, pathOf, type Source } from "../hopper/tools/load-modules.ts";
+import { onMoney } from "../hopper/tools/on-money.ts";
 import type { Checked } from "../wire/types.ts";
 
 /** Holds std/ and demo/. */
@@ -12,15 +14,22 @@ const ownRoot = fileURLToPath(new URL("../hopper", import.meta.url));
 /** Reads a file, or a standard module by its path, such as `std/coin`. A reason is one line that names the file. */
 export function readSource(file: string): Checked<Source> {
   const read = readFile(file);
-  const standard = read.ok || file.endsWith(".hop") ? undefined : readFile(join(ownRoot, `${file}.hop`));
-  return standard?.ok ? standard : read;
+  const standard = read.ok || file.endsWith(".hop") ? undefined : standardSource(file);
+  return standard === undefined ? read : { ok: true, value: standard };
 }
 
 /** A standard module by its path, such as `std/coin`; never another file. */
 export function standardSource(path: string): Source | undefined {
   if (!/^[\p{L}\p{N}_]+(\/[\p{L}\p{N}_]+)*$/u.test(path)) return undefined;
   const read = readFile(join(ownRoot, `${path}.hop`));
-  return read.ok && pathOf(read.value.text) === path ? read.value : undefined;
+  return read.ok && pathOf(read.value.text) === path ? read.value : derivedSource(path);
+}
+
+/** `std/money/escrow` and its like have no files of their own. */
+function derivedSource(path: string): Source | undefined {
+  const name = /^std\/money\/(\w+)$/.exec(path)?.[1];
+  const text = name === undefined ? undefined : onMoney(standardSource(`std/${name}`)?.text ?? "");
+  return text === undefined ? undefined : { file: path, text };
 }
 
 function readFile(file: string): Checked<Source> {
@@ -52,7 +61,7 @@ export function sourceFinder(given: readonly Source[] = []): FindSource {
       const read = readFile(file);
       if (read.ok && pathOf(read.value.text) === path) return { ...read.value, file: shortName(file, user.file) };
     }
-    return undefined;
+    return derivedSource(path);
   };
 }
 

@@ -1,5 +1,6 @@
 /** Loads and checks files of modules, and reports their mistakes. */
 
+import { dirname, isAbsolute, join } from "node:path";
 import { readSource, sourceFinder } from "../../client/find-source.ts";
 import {
   type BrokenModule,
@@ -52,6 +53,14 @@ export function loadFiles(
   if (worst === exitCodes.ok && loaded.length < sources.length) worst = exitCodes.failed;
   if (worst !== exitCodes.ok) context.process.exitCode = worst;
   return loaded;
+}
+
+/** Loads the older version that a test of `user` names: its imports, then the module. A text says why it cannot. */
+export function loadVersion(user: Source, file: string): readonly LoadedModule[] | string {
+  const read = readSource(isAbsolute(file) ? file : join(dirname(user.file), file));
+  if (!read.ok) return read.reason;
+  const loaded = loadModule(createLibrary(sourceFinder()), read.value);
+  return loaded.ok ? [...loaded.imports, loaded.module] : `${read.value.file} has mistakes: check it first`;
 }
 
 function showBroken(context: Context): ReportBroken {

@@ -204,7 +204,7 @@ const helpText = [
     ['as key("bank") call issue(usd, 5)', "a command of the module, and who signs it"],
     ["issue(usd, 5)", "the same, signed by the signers that :as has set"],
     ["get purse[usd, 5].amount", "a row of a table; put and take work too"],
-    ["use std/coin, data …, fn …, table …", "a definition, kept until :undo"],
+    ["use std/money, data …, fn …, table …", "a definition, kept until :undo"],
   ].map(([line = "", what]) => `  ${line.padEnd(36)}${what}`),
   "Commands of the prompt:",
   ...Object.entries(promptWords).map(([word, what]) => `  ${word.padEnd(width)}  ${what}`),

@@ -7,7 +7,7 @@ import { testModule } from "../../hopper/tools/test-module.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { loadFiles } from "../hopper/load-file.ts";
+import { loadFiles, loadVersion } from "../hopper/load-file.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
 
 export type HopperCostFlags = { readonly output: OutputForm };
@@ -18,7 +18,12 @@ export function hopperCost(this: Context, { output }: HopperCostFlags, ...files:
     const lineages = new Map([module, ...imports].map((one) => [one.module.hash, one.module.path]));
     const nameOf = (id: string): string =>
       id.replace(/^[0-9a-f]{64}\//, (hash) => `${lineages.get(hash.slice(0, -1))}.`);
-    const { tests } = testModule(module, imports, { sha256, seed: 0, runs: 1 });
+    const { tests } = testModule(module, imports, {
+      sha256,
+      seed: 0,
+      runs: 1,
+      loadVersion: (file) => loadVersion(module, file),
+    });
     return { file: module.file, costs: costsOf(tests, nameOf), failing: tests.filter((one) => one.flaw !== undefined) };
   });
   this.process.stdout.write(

@@ -1,4 +1,5 @@
 /** Checks the bodies of functions, commands, tests, laws and migrations. */
+
 import { extraStep } from "../core/budget.ts";
 import { dataKind, mayCopy } from "../core/kind.ts";
 import type {
@@ -8,6 +9,7 @@ import type {
   CoreTest,
   Migration,
   Named,
+  Sample,
   Table,
   TestStep,
 } from "../core/module.ts";
@@ -21,6 +23,7 @@ import { inferExpr } from "./expr.ts";
 import { checkNamed, open } from "./named.ts";
 import { type FunctionEntry, type Names, nearest, qualifier } from "./names.ts";
 import type { Reporter } from "./report.ts";
+import { checkEventStep, checkInvariant, checkUpgradeStep } from "./state-steps.ts";
 import { columnsOf } from "./table.ts";
 import { bindAt, readType, startScope } from "./types.ts";
 import { evidenceOf, unknownValue, valueIn, withoutValues } from "./values.ts";
@@ -166,8 +169,11 @@ export function checkTest(
   report: Reporter,
   node: Node<"test">,
   commands: readonly CommandSignature[],
+  isTest = false,
 ): CoreTest {
-  const body = startBody(names, report, "pure", [], inferExpr);
+  const body: Body = { ...startBody(names, report, "pure", [], inferExpr), isTest };
+  const samples: Sample[] = [];
+  const hasInvariants = node.steps.some(({ kind }) => kind === "invariant");
   const lets: { readonly level: number; readonly value: Term }[] = [];
   const close = (term: Term): Term => {
     extraStep(2 * lets.length);
@@ -176,6 +182,7 @@ export function checkTest(
   const steps = node.steps.flatMap((step): readonly TestStep[] => {
     if (step.kind === "let") {
       const { term, type } = inferExpr(body, step.value, null);
+      if (hasInvariants) samples.push({ term: close(term), type, span: step.name.span });
       lets.push({ level: bindLocal(body, step.name.name, type, step.name.span).level, value: term });
       return [];
     }
@@ -186,11 +193,14 @@ export function checkTest(
       body.form = "pure";
       return [{ kind: "check", condition, span: step.span }];
     }
-    return checkCall(body, step, commands, close);
+    if (step.kind === "invariant") return [checkInvariant(body, step, close)];
+    if (step.kind === "event") return checkEventStep(body, step, close);
+    if (step.kind === "upgrade") return [checkUpgradeStep(body, step, node.from, close)];
+    return checkCall(body, step, commands, close, hasInvariants ? samples : []);
   });
   closeScope(body, 0);
   settleBody(body);
-  return { name: node.name.name, steps, span: node.span };
+  return { name: node.name.name, from: node.from, steps, samples, span: node.span };
 }
 
 function checkCall(
@@ -198,6 +208,7 @@ function checkCall(
   step: Extract<StepNode, { kind: "call" }>,
   commands: readonly CommandSignature[],
   close: (term: Term) => Term,
+  samples: Sample[],
 ): readonly TestStep[] {
   const { call, expect, span } = step;
   const found = call.kind === "call" ? findCommand(body.names, call.to, commands) : undefined;
@@ -216,11 +227,17 @@ function checkCall(
     return [];
   }
   const { types, holes } = open(body, command.params, []);
+  const sample = (expr: Expr, type: Type, checked: Term = check(body, expr, type)): Term => {
+    const term = close(checked);
+    samples.push({ term, type, span: expr.span });
+    return term;
+  };
   const args = call.args.map((arg, i) => {
-    return close(checkNamed(body, arg, types[i] ?? wrong, holes[i]));
+    const type = types[i] ?? wrong;
+    return sample(arg, type, checkNamed(body, arg, type, holes[i]));
   });
-  const signers = step.signers.map((who) => close(check(body, who, base("Principal"))));
-  const time = step.time === null ? null : close(check(body, step.time, base("Time")));
+  const signers = step.signers.map((who) => sample(who, base("Principal")));
+  const time = step.time === null ? null : sample(step.time, base("Time"));
   // The values that the result's type names were known to the command alone.
   const result = body.names.dependent === null ? command.result : withoutValues(command.result);
   const value = expect.kind === "ok" && expect.value !== null ? close(check(body, expect.value, result)) : null;

@@ -7,7 +7,7 @@ import { type Facts, noFacts } from "../core/normal.ts";
 import type { Span, Term } from "../core/term.ts";
 import { type Hole, kindOf, resolve, showType, type Type, type TypeParam, unit, wrong } from "../core/type.ts";
 import type { Expr } from "../syntax/tree.ts";
-import { adviceOn } from "./advice.ts";
+import { adviceOn, adviceOnNamesakes } from "./advice.ts";
 import { close, type Fence, type Flow, forkFlow, type Local, meet, startFlow } from "./flow.ts";
 import type { Names } from "./names.ts";
 import { observer } from "./observer.ts";
@@ -23,6 +23,8 @@ export type Body = {
   readonly report: Reporter;
   /** `look`: may read tables, as a test's `check` does. `value`: inside a function value, which has no effects. */
   form: Form | "command" | "pure" | "look" | "value";
+  /** Tests know `self`, and their checks and invariants also `now` and `signer`. */
+  isTest?: boolean;
   readonly typeParams: readonly TypeParam[];
   readonly locals: Local[];
   /** The values of the locals, by level. */
@@ -92,7 +94,7 @@ export function check(body: Body, expr: Expr, want: Type): Term {
 export function expectType(body: Body, span: Span, want: Type, type: Type): void {
   const { report, facts, names } = body;
   const refuse = (): void => {
-    const details = names.dependent === null ? {} : adviceOn(want, type, facts);
+    const details = adviceOnNamesakes(want, type) ?? (names.dependent === null ? {} : adviceOn(want, type, facts));
     report.error("wrong-type", span, `this is ${withArticle(showType(type))}`, {
       expected: showType(want),
       ...details,
@@ -111,6 +113,7 @@ export function bindLocal(body: Body, name: string, type: Type, span: Span, know
   const local = { name, type, level: body.locals.length, span, value };
   body.locals.push(local);
   body.values.push(value);
+  if (name !== "_") observer()?.typed?.(body, span, { term: { kind: "local", level: local.level }, type });
   return local;
 }
 

@@ -3,17 +3,21 @@
 import { checkerRules } from "../core/checker-rules.ts";
 import { builtInSource } from "./builtins.ts";
 import { readSignature } from "./declare.ts";
-import { type FunctionEntry, startNames } from "./names.ts";
+import { type FunctionEntry, startNames, type Value } from "./names.ts";
 import { parseModule } from "./reader/parse.ts";
 import { startReport } from "./report.ts";
-
-const sinceRules3: ReadonlySet<string> = new Set(["evidence", "digest"]);
 
 let entries: readonly FunctionEntry[] | null = null;
 
 export function builtInFunctions(): readonly FunctionEntry[] {
   entries ??= readEntries();
-  return checkerRules() >= 3 ? entries : entries.filter(({ name }) => !sinceRules3.has(name));
+  return checkerRules() >= 3 ? entries : entries.filter((entry) => !isBuiltInSinceRules3(entry));
+}
+
+const countBeforeRules3 = builtInSource.split("\nfn ").findIndex((line) => line.startsWith("evidence ")) - 1;
+
+export function isBuiltInSinceRules3(value: Value | undefined): boolean {
+  return value?.kind === "function" && value.primitive !== null && value.ref.index >= countBeforeRules3;
 }
 
 function readEntries(): readonly FunctionEntry[] {

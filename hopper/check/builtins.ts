@@ -1,6 +1,6 @@
 /**
  * Functions that every module can use without a `use`, and that the evaluators provide. Each line is a Hopper signature, with the name
- * of the primitive as its body.
+ * of the primitive as its body. Those from `evidence` on need rules 3.
  */
 export const builtInSource = `module hopper
 fn div (a : Int, b : Int) -> Int = "intDiv"
@@ -45,4 +45,23 @@ fn signer (who : Principal) -> Bool = "signer"
 fn quorum (count : Nat, of : List(Principal)) -> Maybe(Auth) = "quorum"
 fn evidence (who : Principal) -> Maybe(Auth) = "evidence"
 fn digest {A : Data} (a : A) -> Bytes = "digest"
+fn module (lineage : Text) -> Principal = "principalModule"
+fn divDown (a : Nat, b : Nat) -> Nat = "intDiv"
+fn divUp (a : Nat, b : Nat) -> Nat = "divUp"
+fn remainder (a : Nat, b : Nat) -> Nat = "intMod"
+fn min (a : Nat, b : Nat) -> Nat = "min"
+fn max (a : Nat, b : Nat) -> Nat = "max"
+fn roundDown (a : Rat) -> Nat = "roundDown"
+fn roundUp (a : Rat) -> Nat = "roundUp"
+fn milliseconds (n : Int) -> Duration = "milliseconds"
+fn date (year : Nat, month : Nat, day : Nat) -> Maybe(Time) = "date"
+fn dateOf (t : Time) -> (Nat, Nat, Nat) = "dateOf"
+fn weekday (t : Time) -> Nat = "weekday"
+fn startOfDay (t : Time) -> Time = "startOfDay"
+fn lastOfMonth (t : Time) -> Time = "lastOfMonth"
+fn addMonths (t : Time, n : Int) -> Time = "addMonths"
+fn textSlice (a : Text, from : Nat, to : Nat) -> Text = "textSlice"
+fn textSplit (a : Text, separator : Text) -> List(Text) = "textSplit"
+fn readInt (a : Text) -> Maybe(Int) = "readInt"
+fn bytesSlice (a : Bytes, from : Nat, to : Nat) -> Bytes = "bytesSlice"
 `;

@@ -152,7 +152,12 @@ function refuseForm(body: Body, entry: FunctionEntry, span: Span): void {
     const hint = actElsewhere(body, "take it as a parameter, `by : Auth`");
     const details = body.form === "pure" || body.form === "look" ? {} : { hint };
     body.report.error("no-auth", span, `\`${entry.name}\` makes evidence, and only a command may`, details);
-  } else if (entry.primitive !== null && asksCommand.has(entry.primitive) && !mayAct) {
+  } else if (
+    entry.primitive !== null &&
+    asksCommand.has(entry.primitive) &&
+    !mayAct &&
+    !(body.isTest && body.form === "look")
+  ) {
     const details = body.form === "value" ? { hint: actElsewhere(body, "") } : {};
     body.report.error("not-pure", span, `\`${entry.name}\` is known only to a proc or a command`, details);
   } else if (entry.form === "rec fn" && body.form === "fn") {

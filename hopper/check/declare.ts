@@ -45,6 +45,7 @@ export function declareTypes(
       index,
       params,
       isAsset: node.isAsset,
+      isOnce: node.isOnce,
       constructors: [],
       base: dataKind,
       carries,

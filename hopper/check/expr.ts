@@ -34,6 +34,7 @@ import { inferField } from "./field.ts";
 import { consume } from "./flow.ts";
 import { readLiteral } from "./literal.ts";
 import { findValue, nearest, qualifier } from "./names.ts";
+import { observer } from "./observer.ts";
 import { inferBinary, inferUnary } from "./operator.ts";
 import { readPattern, refuseTwice, requireAll } from "./pattern.ts";
 import { inferBlock } from "./statement.ts";
@@ -60,6 +61,7 @@ export function inferExpr(body: Body, expr: Expr, want: Type | null): Typed {
   body.depth += expressionDepth;
   const typed = inferForm(body, expr, want);
   body.depth -= expressionDepth;
+  observer()?.typed?.(body, expr.span, typed);
   return typed;
 }
 
@@ -171,7 +173,8 @@ function inferName(body: Body, expr: Extract<Expr, { kind: "name" }>, want: Type
     return { term: { kind: "literal", literal: { type: "Bool", value: expr.name === "true" } }, type: base("Bool") };
   }
   if (expr.name === "now" || expr.name === "self" || expr.name === "selfAuth") {
-    if (body.form !== "proc" && body.form !== "command") {
+    const isForTest = body.isTest === true && (expr.name === "self" || (expr.name === "now" && body.form === "look"));
+    if (body.form !== "proc" && body.form !== "command" && !isForTest) {
       const details = body.form === "value" ? { hint: actElsewhere(body, "") } : {};
       body.report.error("not-pure", expr.span, `\`${expr.name}\` is known only to a proc or a command`, details);
     }

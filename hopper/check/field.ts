@@ -1,15 +1,19 @@
 /** Checks fields: reading a part that can be copied does not use up the whole. */
-import { extraItems } from "../core/budget.ts";
+
+import { extraItems, extraStep } from "../core/budget.ts";
+import { checkerRules } from "../core/checker-rules.ts";
 import { mayCopy } from "../core/kind.ts";
-import type { Span } from "../core/term.ts";
+import type { Span, Term } from "../core/term.ts";
 import { kindOf, resolve, showType, substitute, type Type, wrong } from "../core/type.ts";
 import { partOf } from "../core/value.ts";
 import type { Expr } from "../syntax/tree.ts";
-import { type Body, findLocal, type Typed } from "./body.ts";
+import { type Body, branches, check, findLocal, type Typed } from "./body.ts";
 import { type Local, look } from "./flow.ts";
+import { isLiteral } from "./literal.ts";
 import { namesFrom } from "./named.ts";
 import { nearest } from "./names.ts";
-import { inferTable } from "./table.ts";
+import { observer } from "./observer.ts";
+import { done, holdsAssets, inferTable } from "./table.ts";
 import { valueIn } from "./values.ts";
 
 /** A local, or a field of one, which can be read without using it up. */
@@ -22,6 +26,7 @@ function inferPath(body: Body, expr: Expr): { readonly typed: Typed; readonly ro
   }
   if (expr.kind !== "field") return null;
   const of = inferPath(body, expr.of);
+  if (of !== null) observer()?.typed?.(body, expr.of.span, of.typed);
   return of === null ? null : { typed: project(body, of.typed, expr), root: of.root };
 }
 
@@ -32,10 +37,12 @@ export function inferField(body: Body, expr: Extract<Expr, { kind: "field" }>): 
     requireCopy(body, path.typed.type, expr.span, expr.name.name);
     return path.typed;
   }
+  const inRow = checkerRules() >= 3 ? inferRowField(body, expr) : null;
+  if (inRow !== null) return inRow;
   // A field of an asset in a table can be read without changing the row.
   // The value after `or` is in no row, though, so the rest of it would be lost.
   const inTable = expr.of.kind === "get" && expr.of.absent?.kind !== "or";
-  const of = expr.of.kind === "get" ? inferTable(body, expr.of, true) : body.infer(body, expr.of, null);
+  const of = expr.of.kind === "get" ? inferTable(body, expr.of, expr.name.name) : body.infer(body, expr.of, null);
   const found = project(body, of, expr);
   if (inTable) requireCopy(body, found.type, expr.span, expr.name.name);
   else {
@@ -48,6 +55,42 @@ export function inferField(body: Body, expr: Extract<Expr, { kind: "field" }>): 
     });
   }
   return found;
+}
+
+/**
+ * `get t[k].a.b or e`, where `e` stands for the field: no row of assets can be made up, and a literal is never a row with fields.
+ * Null for all other expressions.
+ */
+function inferRowField(body: Body, expr: Extract<Expr, { kind: "field" }>): Typed | null {
+  const fields = [expr];
+  let access = expr.of;
+  for (; access.kind === "field"; access = access.of) fields.unshift(access);
+  extraItems(fields.length);
+  if (access.kind !== "get") return null;
+  const instead = access.absent?.kind === "or" ? access.absent.value : null;
+  if (!holdsAssets(body, access) && (instead === null || !isConstant(instead))) return null;
+  const row = inferTable(body, instead === null ? access : { ...access, absent: null }, fields[0]?.name.name);
+  const { term, type } = fields.reduce((of, field) => project(body, of, field), row);
+  requireCopy(body, type, expr.span, expr.name.name);
+  if (instead === null) return { term, type };
+  const [value = term] = branches(body, [
+    { span: instead.span, run: () => check(body, instead, type) },
+    { span: access.span, run: () => term },
+  ]);
+  return { term: withDefault(term, value), type };
+}
+
+function isConstant(expr: Expr): boolean {
+  return isLiteral(expr) || (expr.kind === "name" && (expr.name === "true" || expr.name === "false"));
+}
+
+/** Tuples and records are alike at run time, so a tuple with the value in the field's place stands for the missing row. */
+function withDefault(term: Term, value: Term): Term {
+  if (term.kind === "get") return { ...term, absent: value };
+  if (term.kind !== "field") return term;
+  extraStep(term.index);
+  const items = [...Array.from({ length: term.index }, () => done.term), value];
+  return { ...term, of: withDefault(term.of, { kind: "tuple", items }) };
 }
 
 function requireCopy(body: Body, type: Type, span: Span, name: string): void {

@@ -11,7 +11,7 @@ import type { Ref, Span, Term } from "../core/term.ts";
 import type { Owner } from "../core/type.ts";
 import type { Declaration, Module, Use } from "../syntax/tree.ts";
 import { checkAuthority, checkCommand, checkFunction, checkLaw, checkMigration, checkTest } from "./bodies.ts";
-import { builtInFunctions } from "./built-in-functions.ts";
+import { builtInFunctions, isBuiltInSinceRules3 } from "./built-in-functions.ts";
 import { calleesIn } from "./callees.ts";
 import type { CheckedModule } from "./checked-module.ts";
 import { declareTypes, readEvent, readSignature, readTable } from "./declare.ts";
@@ -151,7 +151,7 @@ function checkTree(tree: Module, report: Reporter, findModule: Imports, isDepend
     declareName(report, new Map(), places.migrations, node.name, node);
     return checkMigration(names, report, node);
   });
-  const tests = pick(tree, "test").map((node) => checkTest(names, report, node, commands));
+  const tests = pick(tree, "test").map((node) => checkTest(names, report, node, commands, checkerRules() >= 3));
   const authority: Term | null = tree.authority === null ? null : checkAuthority(names, report, tree.authority);
   const imports = imported.map((m) => m.hash);
   const core: CoreModule = { owner, imports, authority, types, tables, events, functions, commands };
@@ -160,7 +160,7 @@ function checkTree(tree: Module, report: Reporter, findModule: Imports, isDepend
   return seal(core, entries, rest);
 }
 
-/** Lets types call the module's functions before these are declared. A built-in name keeps its meaning until then, as under rules 2. */
+/** Lets types call the module's functions before these are declared. A built-in name of rules 2 keeps its meaning until then. */
 function nameAhead(
   names: Names,
   quiet: Reporter,
@@ -169,7 +169,8 @@ function nameAhead(
 ): void {
   for (const [index, node] of nodes.entries()) {
     const entry = readEntry(names, quiet, node, index);
-    if (names.values.get(entry.name) === entries[index]) names.values.set(entry.name, entry);
+    const known = names.values.get(entry.name);
+    if (known === entries[index] || isBuiltInSinceRules3(known)) names.values.set(entry.name, entry);
     entries[index] = entry;
   }
 }

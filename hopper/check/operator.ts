@@ -1,5 +1,6 @@
 /** Checks operators: the types of the operands determine the primitive. */
 
+import { checkerRules } from "../core/checker-rules.ts";
 import { dataKind } from "../core/kind.ts";
 import type { Term } from "../core/term.ts";
 import {
@@ -14,9 +15,11 @@ import {
   wrong,
 } from "../core/type.ts";
 import type { BinaryOperator, Expr } from "../syntax/tree.ts";
+import { adviceOnNamesakes } from "./advice.ts";
 import { type Body, branches, check, type Typed } from "./body.ts";
 import { isLiteral, readLiteral } from "./literal.ts";
 import { observer } from "./observer.ts";
+import type { Details } from "./report.ts";
 import { unify } from "./unify.ts";
 import { assume } from "./values.ts";
 
@@ -32,10 +35,14 @@ export function inferBinary(body: Body, expr: Binary, want: Type | null): Typed 
   const x = resolve(left.type);
   const y = resolve(right.type);
   if (x.kind === "wrong" || y.kind === "wrong") return { term: left.term, type: wrong };
+  if (checkerRules() >= 3 && operator === "/" && sameBase(x, y) === "Duration")
+    return ratio(expr, left.term, right.term);
   const found = operator === "==" || operator === "!=" ? equality(body, expr, x, y) : meaning(operator, x, y);
   if (found === null) {
     const isUnknown = x.kind === "hole";
-    const details = isUnknown ? { hint: "write the type: `let f : (Nat) -> Nat = (x) => …`" } : {};
+    const details = isUnknown
+      ? { hint: "write the type: `let f : (Nat) -> Nat = (x) => …`" }
+      : adviceOnOperands(operator, x, y);
     body.report.error(
       "wrong-operands",
       expr.span,
@@ -47,6 +54,23 @@ export function inferBinary(body: Body, expr: Binary, want: Type | null): Typed 
   observer()?.converted(body, right.term, y, x);
   const args = [left.term, right.term];
   return { term: { kind: "primitive", name: found.name, args, span: expr.span }, type: found.type };
+}
+
+function ratio({ span }: Binary, ...durations: readonly Term[]): Typed {
+  const args = durations.map((one): Term => ({ kind: "primitive", name: "ratFromInt", args: [one], span }));
+  return { term: { kind: "primitive", name: "ratDiv", args, span }, type: base("Rat") };
+}
+
+function adviceOnOperands(operator: BinaryOperator, x: Type, y: Type): Details {
+  if (checkerRules() < 3) return {};
+  const names = [baseName(x), baseName(y)];
+  const isWhole = names.includes("Nat") || names.includes("Int");
+  if (operator === "/" && numeric(x, y) !== null)
+    return { hint: "say how to round, with `divDown` or `divUp` (`div` for an Int); or be exact: `rat(a) / rat(b)`" };
+  if (isWhole && names.includes("Rat")) return { hint: "`rat(n)` makes a fraction of a whole number" };
+  if (names.includes("Duration") && (isWhole || names.includes("Rat")))
+    return { hint: "`d / days(1)` makes a number of a duration, and `days(n)` a duration of a number" };
+  return adviceOnNamesakes(x, y) ?? {};
 }
 
 /** A literal adopts the type of the other operand. */

@@ -11,14 +11,14 @@ import { checkNamed, open } from "./named.ts";
 import { nearest } from "./names.ts";
 import { unify } from "./unify.ts";
 
-/** `inPart`: only a field of the row is read. */
-export function inferTable(body: Body, expr: Extract<Expr, { kind: "take" | "get" }>, inPart = false): Typed {
+/** `field` is set if only this field of the row is read. */
+export function inferTable(body: Body, expr: Extract<Expr, { kind: "take" | "get" }>, field?: string): Typed {
   const row =
     expr.module === undefined
       ? findRow(body, expr.kind, expr.table, expr.key, expr.span)
-      : findImportedRow(body, expr, expr.module);
+      : findImportedRow(body, expr, expr.module, field);
   if (row === null) return { term: { kind: "tuple", items: [] }, type: wrong };
-  if (expr.kind === "get" && !inPart && kindOf(row.value) !== dataKind) {
+  if (expr.kind === "get" && field === undefined && kindOf(row.value) !== dataKind) {
     const hint = `take the row out, or read a field: get ${expr.table.name}[…].field`;
     body.report.error("get-asset", expr.span, `\`get\` would copy ${showType(row.value)}, which cannot be copied`, {
       hint,
@@ -55,7 +55,12 @@ function findRow(body: Body, what: string, table: Name, keys: readonly Expr[], s
   return rowOf(body, found.table, found.index, keys, span);
 }
 
-function findImportedRow(body: Body, expr: Extract<Expr, { kind: "take" | "get" }>, alias: Name): Row | null {
+function findImportedRow(
+  body: Body,
+  expr: Extract<Expr, { kind: "take" | "get" }>,
+  alias: Name,
+  field?: string,
+): Row | null {
   const module = body.names.modules.get(alias.name);
   const index = module?.core.tables.findIndex(({ name }) => name === expr.table.name) ?? -1;
   const table = module?.core.tables[index];
@@ -63,13 +68,29 @@ function findImportedRow(body: Body, expr: Extract<Expr, { kind: "take" | "get" 
     body.report.error("unknown-table", expr.table.span, `there is no table \`${alias.name}.${expr.table.name}\``);
     return null;
   }
-  if (body.form !== "look" || expr.kind !== "get") {
-    const message = "a table of another module can only be read, by `check get` in a test";
+  // Any other part could be a value or a function that its module keeps to itself.
+  const isBalance = field === "amount" && hasAmount(table);
+  if (expr.kind !== "get" || (body.form !== "look" && !isBalance)) {
+    const message =
+      "outside of a test's `check`, only the `amount` of an asset can be read from another module's table";
     body.report.error("foreign-table", expr.span, message, { hint: `call a \`pub proc\` of ${module.path}` });
     return null;
   }
+  requireAct(body, expr.span, "get");
   const row = rowOf(body, table, index, expr.key, expr.span);
   return row === null ? null : { ...row, module: module.hash };
+}
+
+function hasAmount({ value }: Table): boolean {
+  const fields = value.kind === "data" && value.data.isAsset ? (value.data.constructors[0]?.fields ?? []) : [];
+  extraStep(fields.length);
+  return fields.some(({ name, type }) => name === "amount" && type.kind === "base");
+}
+
+/** False for an unknown table too. */
+export function holdsAssets({ names }: Body, { module, table }: Extract<Expr, { kind: "take" | "get" }>): boolean {
+  const home = module === undefined ? names : names.modules.get(module.name)?.names;
+  return !mayCopy(kindOf(home?.tables.get(table.name)?.table.value ?? wrong));
 }
 
 function rowOf(body: Body, table: Table, index: number, keys: readonly Expr[], span: Span): Row | null {

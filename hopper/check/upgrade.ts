@@ -11,6 +11,7 @@ import { isValue } from "../core/value.ts";
 import type { CheckedModule } from "./checked-module.ts";
 import { namesFrom } from "./named.ts";
 import type { Diagnostic } from "./report.ts";
+import { withoutValues } from "./values.ts";
 
 /**
  * Returns no errors if `next` may follow `old`. Stored types stay the same or are migrated, and tables keep their position. Public names
@@ -44,7 +45,8 @@ function compareVersions(old: CheckedModule, next: CheckedModule): readonly Diag
         "new tables come after those there were",
       );
     } else if (!same(table.key, now.key)) {
-      report("upgrade-key", `the key of \`${table.name}\` was ${showType(table.key)}, and is ${showType(now.key)}`);
+      const [before, after] = [showType(table.key), showType(now.key)];
+      report("upgrade-key", `the key of \`${table.name}\` was ${before}, and is ${after}`, hintIfAlike(before, after));
     } else if (next.rules >= 3 && isRegrouped(table, now)) {
       const message = `the key of \`${table.name}\` has other columns than before, and the table's types name them`;
       report("upgrade-key", message, `keep the columns (${table.keyNames.join(", ")})`);
@@ -77,7 +79,7 @@ function compareVersions(old: CheckedModule, next: CheckedModule): readonly Diag
     const now = next.core.commands.find((c) => c.name === command.name);
     if (now === undefined) {
       report("upgrade-export", `the command \`${command.name}\` is gone`);
-    } else if (!sameAll(command.params, now.params, same) || !same(command.result, now.result)) {
+    } else if (!sameAll(command.params, now.params, same) || !same(asSent(command.result), asSent(now.result))) {
       report("upgrade-signature", `the command \`${command.name}\` has another signature`, undefined, now.span);
     }
   }
@@ -92,6 +94,17 @@ function compareVersions(old: CheckedModule, next: CheckedModule): readonly Diag
     }
   }
   return found;
+}
+
+/** The values in a command's inferred result type are its own locals, and callers never see them. */
+function asSent(result: Type): Type {
+  return checkerRules() >= 3 ? withoutValues(result) : result;
+}
+
+function hintIfAlike(before: string, after: string): string | undefined {
+  return before === after
+    ? `${before} has another declaration now, or comes from another version of its module`
+    : undefined;
 }
 
 /** Two columns and one column of pairs are stored alike, but types name columns by their position. */
@@ -148,6 +161,7 @@ function comparer(old: CoreModule, next: CoreModule, byName: boolean): (a: Type,
   const sameOwn = (a: DataType, b: DataType): boolean => {
     if (a.isAsset !== b.isAsset || (byName && a.name !== b.name) || a.constructors.length !== b.constructors.length)
       return false;
+    if (a.isOnce !== b.isOnce) return false;
     const known = pairs.get(a) ?? new Set();
     if (known.has(b)) return true;
     pairs.set(a, known.add(b));

@@ -16,7 +16,7 @@ export function checkTermination(report: Reporter, nodes: readonly Node[], funct
     const name = nodes[i]?.name;
     if (group === undefined || group.size === 0 || name === undefined || f.form === "rec fn") return;
     if (f.form === "proc") {
-      const hint = "loop with `for`, or move the recursion into a `rec fn`";
+      const hint = "loop with a bound, which may use tables: `for _ in range(most), state = start { … }`";
       report.error("proc-recursion", name.span, `the proc \`${f.name}\` reaches itself`, { hint });
     } else if (group.size > 1) {
       const others = functions.filter((_, j) => j !== i && group.has(j)).map((g) => `\`${g.name}\``);

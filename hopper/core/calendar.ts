@@ -12,3 +12,20 @@ export function daysSince1970(year: number, month: number, day: number): number 
 export function isDate(year: number, month: number, day: number): boolean {
   return month >= 1 && month <= 12 && day >= 1 && daysSince1970(year, month, day) < daysSince1970(year, month + 1, 1);
 }
+
+export const dayMs = 86_400_000;
+
+export type CalendarDate = { readonly year: number; readonly month: number; readonly day: number };
+
+/** The inverse of `daysSince1970`: Howard Hinnant's civil_from_days. */
+export function dateOfDay(days: number): CalendarDate {
+  const era = Math.floor((days + 719_468) / 146_097);
+  const inEra = days + 719_468 - era * 146_097;
+  const leapDays = Math.floor(inEra / 1460) - Math.floor(inEra / 36_524) + Math.floor(inEra / 146_096);
+  const yearOfEra = Math.floor((inEra - leapDays) / 365);
+  const inYear = inEra - (365 * yearOfEra + Math.floor(yearOfEra / 4) - Math.floor(yearOfEra / 100));
+  const sinceMarch = Math.floor((5 * inYear + 2) / 153);
+  const month = sinceMarch + (sinceMarch < 10 ? 3 : -9);
+  const day = inYear - Math.floor((153 * sinceMarch + 2) / 5) + 1;
+  return { year: yearOfEra + era * 400 + (month <= 2 ? 1 : 0), month, day };
+}

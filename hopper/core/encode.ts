@@ -189,7 +189,7 @@ function termOf(self: Self, t: Term): Plain {
     case "fail":
       return [15, t.fault];
     case "get":
-      return [16, t.table, term(t.key), term(t.absent)];
+      return [16, t.table, term(t.key), term(t.absent), ...(t.module === undefined ? [] : [t.module])];
     case "take":
       return [17, t.table, term(t.key), term(t.absent)];
     case "put":
@@ -201,12 +201,13 @@ function termOf(self: Self, t: Term): Plain {
   }
 }
 
-function declarationOf(self: Self, { name, isAsset, params, constructors }: DataType): Plain {
+function declarationOf(self: Self, { name, isAsset, isOnce, params, constructors }: DataType): Plain {
   return [
     name,
     isAsset,
     paramsOf(self, params),
     constructors.map((c) => [c.name, c.isPrivate, namesOf(self, c.fields)]),
+    ...(isOnce ? [true] : []),
   ];
 }
 

@@ -74,10 +74,31 @@ export type TestStep =
         | { readonly kind: "fault"; readonly name: string };
       readonly span: Span;
     }
+  | { readonly kind: "upgrade"; readonly signers: readonly Term[]; readonly fault: string | null; readonly span: Span }
+  /** A field is null if it may have any value. */
+  | { readonly kind: "event"; readonly event: Ref; readonly fields: readonly (Term | null)[]; readonly span: Span }
+  /** The condition finds the values of `befores` from `level` on. */
+  | {
+      readonly kind: "invariant";
+      readonly condition: Term;
+      readonly befores: readonly Term[];
+      readonly level: number;
+      readonly span: Span;
+    }
   | { readonly kind: "check"; readonly condition: Term; readonly span: Span };
 
 /** Steps run in order. The test's `lets` are levels that all later steps see. */
-export type CoreTest = { readonly name: string; readonly steps: readonly TestStep[]; readonly span: Span };
+export type CoreTest = {
+  readonly name: string;
+  /** The file of the version on which the test starts. */
+  readonly from: string | null;
+  readonly steps: readonly TestStep[];
+  /** The values that a test with invariants names. Generated calls use them as arguments. */
+  readonly samples: readonly Sample[];
+  readonly span: Span;
+};
+
+export type Sample = { readonly term: Term; readonly type: Type; readonly span: Span };
 
 export type CoreModule = {
   readonly owner: Owner;

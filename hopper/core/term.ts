@@ -45,7 +45,7 @@ export type Term =
   /** `take` removes the row. */
   | {
       readonly kind: "get" | "take";
-      /** The hash of the imported module that has the table. Only in tests, which are not part of a module's hash. */
+      /** The hash of the imported module that has the table. */
       readonly module?: string;
       readonly table: number;
       readonly key: Term;

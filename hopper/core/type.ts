@@ -44,6 +44,8 @@ export type DataType = {
   readonly index: number;
   readonly params: readonly TypeParam[];
   readonly isAsset: boolean;
+  /** An asset that cannot be stored, so the command that creates it has to use it up. */
+  readonly isOnce?: boolean;
   constructors: readonly Constructor[];
   /** The kind of the fields if all parameters are Data, and the parameters whose kind adds to it. */
   base: Kind;
@@ -194,7 +196,7 @@ export function settleKinds(types: readonly DataType[]): void {
                 k,
                 kindOf(mapType(f.type, (t) => (t.kind === "param" ? { ...t, bound: bound(t.index) } : null))),
               ),
-            data.isAsset ? assetKind : dataKind,
+            data.isOnce ? anyKind : data.isAsset ? assetKind : dataKind,
           );
       const settled = kind(() => dataKind);
       const carries = data.params.map(

@@ -60,6 +60,7 @@ const names: Readonly<Record<string, string>> = {
   principalKey: "key",
   principalAtLeast: "atLeast",
   principalRole: "role",
+  principalModule: "module",
 };
 
 /** As a program writes it; `show` does the same for the parts. */

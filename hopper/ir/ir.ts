@@ -17,8 +17,8 @@ export type Ref = { readonly module: string | null; readonly index: number };
 export type Code =
   | { readonly op: "const"; readonly value: Value }
   | { readonly op: "slot"; readonly slot: number }
-  /** Charges `gas` and continues. It precedes a body and each branch, and covers the code up to the next one. */
-  | { readonly op: "charge"; readonly gas: number; readonly rest: Code }
+  /** Charges `gas` and continues. It precedes a body and each branch, and covers the code up to the next one. The reference evaluator calls `visit`, for coverage. */
+  | { readonly op: "charge"; readonly gas: number; readonly rest: Code; readonly visit?: () => void }
   | { readonly op: "let"; readonly slot: number; readonly value: Code; readonly rest: Code }
   | { readonly op: "if"; readonly test: Code; readonly yes: Code; readonly no: Code }
   /** Runs the first case whose patterns all match. The checker ensures that there is one. */

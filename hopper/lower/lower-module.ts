@@ -6,10 +6,12 @@ import type { CoreCommand, Named } from "../core/module.ts";
 import type { Term } from "../core/term.ts";
 import { holdsAnywhere, type Type } from "../core/type.ts";
 import type { RowGuard } from "../ir/guards.ts";
-import type { IrCommand, IrFunction, IrModule, Ref, Shape } from "../ir/ir.ts";
+import type { IrCommand, IrFunction, IrModule, Shape } from "../ir/ir.ts";
 import { type Rules, rules1 } from "../ir/rules.ts";
+import type { ModuleTest } from "../ir/tests.ts";
 import { completeGuards, type Declarations, functionGuard, guardOf } from "./lower-guards.ts";
 import { addFunction, type Lowered, lowerBody } from "./lower-term.ts";
+import { lowerTest } from "./lower-test.ts";
 import { type Shapes, shapeOf, startShapes, storedFunction } from "./shapes.ts";
 
 /** Functions keep their index, which other modules use to call them. All other bodies follow. */
@@ -22,30 +24,10 @@ export function lowerWithinBudget(checked: CheckedModule, rules: Rules = rules1)
   return withinBudget(() => lowerModule(checked, rules), budgetOf(rules.number, false));
 }
 
-export type LoweredStep =
-  | {
-      readonly kind: "call";
-      /** The module is null for the tested one. */
-      readonly command: Ref;
-      /** Indices of functions without parameters. */
-      readonly args: readonly number[];
-      readonly signers: readonly number[];
-      readonly time: number | null;
-      readonly expect:
-        | { readonly kind: "ok"; readonly value: number | null }
-        | { readonly kind: "fault"; readonly name: string };
-      readonly place: { readonly start: number; readonly end: number };
-    }
-  | {
-      readonly kind: "check";
-      readonly condition: number;
-      readonly place: { readonly start: number; readonly end: number };
-    };
-
 export type LoweredTests = {
   /** The module with the functions of its tests and laws at the end. Its hash is that of the module without them. */
   readonly module: IrModule;
-  readonly tests: readonly { readonly name: string; readonly steps: readonly LoweredStep[] }[];
+  readonly tests: readonly ModuleTest[];
   /** A law holds if its function returns true for all values of the shapes. */
   readonly laws: readonly {
     readonly name: string;
@@ -54,28 +36,10 @@ export type LoweredTests = {
   }[];
 };
 
-export function lowerTests(checked: CheckedModule, rules: Rules = rules1): LoweredTests {
-  const { module, lowered } = lowerWith(checked, rules);
-  const closed = (name: string, term: Term): number => addFunction(lowered, lowerBody(lowered, name, term, 0));
-  const tests = checked.tests.map(({ name, steps }) => ({
-    name,
-    steps: steps.map((step): LoweredStep => {
-      if (step.kind === "check") return { kind: "check", condition: closed(name, step.condition), place: step.span };
-      const { expect } = step;
-      return {
-        kind: "call",
-        command: { module: step.command.hash, index: step.command.index },
-        args: step.args.map((arg) => closed(name, arg)),
-        signers: step.signers.map((who) => closed(name, who)),
-        time: step.time === null ? null : closed(name, step.time),
-        expect:
-          expect.kind === "fault"
-            ? expect
-            : { kind: "ok", value: expect.value === null ? null : closed(name, expect.value) },
-        place: step.span,
-      };
-    }),
-  }));
+export function lowerTests(checked: CheckedModule, rules: Rules = rules1, watch?: Lowered["watch"]): LoweredTests {
+  const { module, lowered } = lowerWith(checked, rules, watch);
+  lowered.watch = undefined;
+  const tests = checked.tests.map((test) => lowerTest(lowered, test));
   const laws = checked.laws.map((law) => ({
     name: law.name,
     params: shaped(lowered.shapes, law.params),
@@ -88,6 +52,7 @@ export function lowerTests(checked: CheckedModule, rules: Rules = rules1): Lower
 function lowerWith(
   checked: CheckedModule,
   { number, costs }: Rules,
+  watch?: Lowered["watch"],
 ): { readonly module: IrModule; readonly lowered: Lowered } {
   const { core } = checked;
   const shapes = startShapes();
@@ -97,6 +62,7 @@ function lowerWith(
     costs,
     owner: core.owner,
     isGuarded: number >= 3,
+    watch,
   };
   for (const [i, f] of core.functions.entries()) {
     const params = f.signature.params.map(({ type }) => type);

@@ -22,6 +22,8 @@ export type Lowered = {
   readonly owner: Owner;
   /** True if assets are tracked while commands run (run/assets.ts). */
   readonly isGuarded: boolean;
+  /** For coverage: gets each body and branch, and returns the function to call when it runs. */
+  watch?: ((branch: Term) => () => void) | undefined;
 };
 
 type Frame = {
@@ -70,6 +72,8 @@ function block(frame: Frame, term: Term, before = 0): Code {
   const rest = code(frame, term);
   const gas = frame.gas;
   frame.gas = outer;
+  const visit = frame.lowered.watch?.(term);
+  if (visit !== undefined) return { op: "charge", gas, rest, visit };
   return gas === 0 ? rest : { op: "charge", gas, rest };
 }
 

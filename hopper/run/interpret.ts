@@ -60,6 +60,7 @@ function run(code: Code, scope: Scope, tail: boolean): Value {
       return at(scope.frame, code.slot);
     case "charge":
       scope.execution.spend(code.gas);
+      code.visit?.();
       return run(code.rest, scope, tail);
     case "let":
       scope.frame[code.slot] = run(code.value, scope, false);

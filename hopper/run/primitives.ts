@@ -1,4 +1,5 @@
 /** The built-in functions. Each charges gas for the size of its arguments. Their names are those of hopper/check/builtins. */
+
 import { limits } from "../ir/cost-table.ts";
 import { bytesOfHex, bytesOfText, encodeFree, textOfBytes } from "./canonical.ts";
 import {
@@ -21,9 +22,11 @@ import {
   visitKey,
 } from "./charged.ts";
 import { compareBytes, compareText, equal } from "./compare.ts";
+import { datePrimitives } from "./date-primitives.ts";
 import { emptyDictionary, entriesOf, insert, lookup, remove } from "./dictionary.ts";
 import { fault } from "./fault.ts";
 import * as integer from "./integer.ts";
+import { partPrimitives } from "./part-primitives.ts";
 import * as rational from "./rational.ts";
 import { codePoints, utf8, utf8Size } from "./utf8.ts";
 import {
@@ -242,6 +245,14 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
       return entriesOf(map as Dictionary);
     },
   ],
+  ["divUp", onInts(divide, (n, d) => rational.ceilRat({ n, d }))],
+  ["min", (execution, a, b) => (intCompare(execution, a, b) <= 0 ? a : b)],
+  ["max", (execution, a, b) => (intCompare(execution, a, b) >= 0 ? a : b)],
+  ["roundDown", onRat((a) => (integer.isNegative(a.n) ? fault("Negative") : rational.floorRat(a)))],
+  ["roundUp", onRat((a) => (integer.isNegative(a.n) ? fault("Negative") : rational.ceilRat(a)))],
+  ...partPrimitives,
+  ...datePrimitives,
+  ["milliseconds", durations(1)],
   ["seconds", durations(1000)],
   ["minutes", durations(60_000)],
   ["hours", durations(3_600_000)],
@@ -252,6 +263,15 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
     (execution, name) => {
       execution.spend(execution.costs.sha256 + Math.ceil(utf8Size(name as string) / execution.costs.sha256BytesPerGas));
       return [principal.key, keyOfName(name as string, execution.ground.sha256)];
+    },
+  ],
+  [
+    "principalModule",
+    (execution, lineage) => {
+      execution.spend(execution.costs.sha256);
+      spendText(execution, (lineage as string).length);
+      if (!/^[0-9a-f]{64}$/.test(lineage as string)) fault("BadArgument");
+      return [principal.module, { bytes: bytesOfHex(lineage as string) }];
     },
   ],
   ["principalAtLeast", (_, count, of) => [principal.atLeast, count, of]],

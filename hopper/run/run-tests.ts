@@ -1,49 +1,33 @@
 /** Runs the tests of a module: each on a new machine, with simulated signers and time. */
 
-import type { IrCommand, IrModule, Ref } from "../ir/ir.ts";
+import type { IrModule } from "../ir/ir.ts";
 import { rulesOf } from "../ir/rules.ts";
-import { equal, weight } from "./compare.ts";
-import type { Linked } from "./execution.ts";
+import type { ModuleTest, StepOf, TestStep } from "../ir/tests.ts";
+import { equal } from "./compare.ts";
+import type { Emitted, Linked } from "./execution.ts";
 import type { Change } from "./journal.ts";
-import {
-  addVersion,
-  attempt,
-  createMachine,
-  type Evaluator,
-  execute,
-  link,
-  type Machine,
-  moduleNamed,
-  type Outcome,
-  run,
-} from "./machine.ts";
+import { addVersion, createMachine, type Evaluator, type Failure, link, type Machine, moduleNamed } from "./machine.ts";
+import { continueUpgrade, publish } from "./publish.ts";
 import { showUpTo } from "./show.ts";
-import { type Bytes, type Data, principal, type Value } from "./value.ts";
-
-export type CallStep = Extract<TestStep, { readonly kind: "call" }>;
-type Place = { readonly start: number; readonly end: number };
-
-/** As produced by hopper/lower: functions are indices into the module, and commands may belong to an import. */
-export type TestStep =
-  | {
-      readonly kind: "call";
-      readonly command: Ref;
-      readonly args: readonly number[];
-      readonly signers: readonly number[];
-      readonly time: number | null;
-      readonly expect:
-        | { readonly kind: "ok"; readonly value: number | null }
-        | { readonly kind: "fault"; readonly name: string };
-      readonly place: Place;
-    }
-  | { readonly kind: "check"; readonly condition: number; readonly place: Place };
-
-export type ModuleTest = { readonly name: string; readonly steps: readonly TestStep[] };
+import {
+  type Called,
+  callOf,
+  evaluate,
+  type Flaw,
+  makeCall,
+  resultOf,
+  signedBy,
+  type TestRun,
+  Unusable,
+  watchInvariants,
+  whyNot,
+} from "./test-run.ts";
+import type { Value } from "./value.ts";
 
 export type TestResult = {
   readonly name: string;
   /** The first step that did not do what was expected; undefined if all did. */
-  readonly flaw: { readonly message: string; readonly place: Place } | undefined;
+  readonly flaw: Flaw | undefined;
   readonly gasUsed: number;
   /** In order, up to the flaw. */
   readonly calls: readonly CallResult[];
@@ -58,18 +42,17 @@ export type CallResult = {
   readonly changes: readonly Change[];
 };
 
+/** A module with the hashes of its imports. */
+export type Installable = { readonly ir: IrModule; readonly imports: readonly string[] };
+
 export type TestBench = {
   readonly sha256: Machine["sha256"];
   readonly evaluator?: Evaluator;
   /** The module's direct and indirect imports; each follows its own imports. */
-  readonly imports: readonly { readonly ir: IrModule; readonly imports: readonly string[] }[];
+  readonly imports: readonly Installable[];
+  /** By file: an older version after its imports; or the reason why the tested module cannot follow it. */
+  readonly versions?: ReadonlyMap<string, readonly Installable[] | string>;
 };
-
-/** A value that the test itself specifies cannot be computed. */
-class Unusable extends Error {}
-
-/** The time in tests that set none. */
-const noTime = 0;
 
 export function runTests(
   ir: IrModule,
@@ -77,120 +60,133 @@ export function runTests(
   tests: readonly ModuleTest[],
   bench: TestBench,
 ): TestResult[] {
-  return tests.map((test) => {
-    const machine = createMachine({ ...bench, rules: rulesOf(ir.rules) });
-    for (const one of bench.imports) install(machine, one.ir, one.imports);
-    install(machine, ir, imports);
-    return runTest(machine, ir, test);
+  return tests.map(({ name, from, steps, place }) => {
+    const test = startTest({ ir, imports }, from, bench);
+    if (typeof test === "string") return { name, flaw: { message: test, place }, gasUsed: 0, calls: [] };
+    const flaw = runSteps(test, steps);
+    const calls = test.calls.map(({ linked, command, outcome: { gasUsed, changes, failure } }) => {
+      return { module: linked.ir.path, command: command.name, fault: failure?.name, gasUsed, changes };
+    });
+    return { name, flaw, gasUsed: calls.reduce((sum, call) => sum + call.gasUsed, 0), calls };
   });
 }
 
-/** Adds a module without checking signatures. */
-export function install(machine: Machine, ir: IrModule, imports: readonly string[]): void {
-  addVersion(machine, link(machine, ir, ir.hash, imports), "");
-}
-
-function runTest(machine: Machine, ir: IrModule, { name, steps }: ModuleTest): TestResult {
-  const calls: CallResult[] = [];
-  const ended = (message?: string, place?: Place): TestResult => {
-    const gasUsed = calls.reduce((sum, call) => sum + call.gasUsed, 0);
-    const flaw = message === undefined || place === undefined ? undefined : { message, place };
-    return { name, flaw, gasUsed, calls };
-  };
-  for (const step of steps) {
-    const { place } = step;
-    if (step.kind === "check") {
-      const message = checkStep(machine, ir, step.condition);
-      if (message !== undefined) return ended(message, place);
-      continue;
-    }
-    const called = callStep(machine, ir, step);
-    if (typeof called === "string") return ended(called, place);
-    const { linked, command, outcome } = called;
-    const { gasUsed, changes, failure } = outcome;
-    calls.push({ module: linked.ir.path, command: command.name, fault: failure?.name, gasUsed, changes });
-    const message = flawOf(machine, ir, step, called);
-    if (message !== undefined) return ended(message, place);
+/** A new machine with the module, or with the version `from`; a reason if that cannot be used. */
+export function startTest({ ir, imports }: Installable, from: string | null, bench: TestBench): TestRun | string {
+  const older = from === null ? [] : (bench.versions?.get(from) ?? `${from} cannot be read here`);
+  if (typeof older === "string") return older;
+  const machine = createMachine({ ...bench, rules: rulesOf(ir.rules) });
+  for (const one of [...older, ...bench.imports]) {
+    if (!machine.modules.has(one.ir.hash)) install(machine, one.ir, one.imports);
   }
-  return ended();
+  const before = older.at(-1);
+  const tested = before === undefined ? install(machine, ir, imports) : link(machine, ir, before.ir.hash, imports);
+  return { machine, tested, invariants: [], calls: [] };
 }
 
-function commandOf(
-  machine: Machine,
-  ir: IrModule,
-  { module, index }: Ref,
-): { readonly linked: Linked; readonly command: IrCommand } {
-  const linked = moduleNamed(machine, module ?? ir.path);
-  const command = linked?.ir.commands[index];
-  if (linked === undefined || command === undefined) throw new Error("assert: a test calls a command that there is");
-  return { linked, command };
+/** Adds a module without checking signatures. */
+export function install(machine: Machine, ir: IrModule, imports: readonly string[]): Linked {
+  return addVersion(machine, link(machine, ir, ir.hash, imports), "").linked;
 }
 
-export type Called = { readonly linked: Linked; readonly command: IrCommand; readonly outcome: Outcome };
+/** Stops at the first step that does not do what is expected. */
+export function runSteps(test: TestRun, steps: readonly TestStep[]): Flaw | undefined {
+  for (const step of steps) {
+    if (step.kind === "invariant") test.invariants.push(step);
+    const brokenInvariant = watchInvariants(test);
+    const message = orReason(() => runStep(test, step));
+    if (message !== undefined) return { message, place: step.place };
+    const isChange = step.kind === "call" && step.expect.kind === "ok";
+    const flaw = isChange || step.kind === "upgrade" ? brokenInvariant() : undefined;
+    if (flaw !== undefined) return { ...flaw, message: `${flaw.message} after call ${test.calls.length} of this test` };
+  }
+  return undefined;
+}
 
-/** Calls a command of an installed module; returns a reason if an expression of the step itself fails. */
-export function callStep(
-  machine: Machine,
-  ir: IrModule,
-  step: CallStep,
-  gasLimit: number = Number.POSITIVE_INFINITY,
-): Called | string {
-  const { linked, command } = commandOf(machine, ir, step.command);
+export function orReason<T>(act: () => T): T | string {
   try {
-    const signers = new Set(step.signers.flatMap((who) => keysIn(resultOf(machine, ir, who) as Data)));
-    const time = step.time === null ? noTime : resultOf(machine, ir, step.time);
-    const args = step.args.map((arg) => resultOf(machine, ir, arg));
-    const now = typeof time === "number" ? time : noTime;
-    const given = { signers, now, gasLimit };
-    return { linked, command, outcome: execute(machine, linked.ir.hash, command.name, args, given) };
+    return act();
   } catch (error) {
     if (error instanceof Unusable) return error.message;
     throw error;
   }
 }
 
-/** All keys within a principal, which all sign for it in tests. */
-function keysIn([tag, first, second]: Data): string[] {
-  if (tag === principal.key) return [(first as Bytes).bytes];
-  if (tag !== principal.atLeast) return [];
-  return (second as { readonly items: readonly Data[] }).items.flatMap(keysIn);
+function runStep(test: TestRun, step: TestStep): string | undefined {
+  switch (step.kind) {
+    case "check":
+      return whyNot(evaluate(test, step.condition));
+    case "invariant":
+      // One that compares two states says nothing before a call.
+      return step.befores.length > 0 ? undefined : watchInvariants({ ...test, invariants: [step] })()?.message;
+    case "event":
+      return missingEvent(test, step);
+    case "upgrade":
+      return unexpected(upgrade(test, step), step.fault);
+    case "call":
+      return flawOf(test, step, makeCall(test, callOf(test, step)));
+  }
 }
 
-function resultOf(machine: Machine, ir: IrModule, index: number): Value {
-  const outcome = evaluate(machine, ir, index);
-  if (outcome.value === undefined) throw new Unusable(`an expression here fails with ${outcome.failure?.name}`);
-  return outcome.value;
-}
-
-function evaluate(machine: Machine, ir: IrModule, index: number): Outcome {
-  const linked = moduleNamed(machine, ir.path);
-  if (linked === undefined) throw new Error("assert: the module was installed");
-  const free = { signers: new Set<string>(), now: noTime, gasLimit: Number.POSITIVE_INFINITY };
-  return attempt(machine, free, false, (execution) => {
-    const value = run(machine, linked, index, [], execution);
-    // The value will be compared and shown.
-    weight(value);
-    return value;
+/** Calls a command of an installed module; returns a reason if an expression of the step itself fails. */
+export function callStep(machine: Machine, ir: IrModule, step: StepOf<"call">, gasLimit: number): Called | string {
+  const tested = moduleNamed(machine, ir.path);
+  if (tested === undefined) throw new Error("assert: the module was installed");
+  const test: TestRun = { machine, tested, invariants: [], calls: [] };
+  return orReason(() => {
+    const call = callOf(test, step);
+    return makeCall(test, { ...call, given: { ...call.given, gasLimit } });
   });
 }
 
-function checkStep(machine: Machine, ir: IrModule, condition: number): string | undefined {
-  const { value, failure } = evaluate(machine, ir, condition);
-  if (value === true) return undefined;
-  return failure === undefined ? "does not hold" : `failed with ${failure.name}`;
+/** Publishes the tested version as a node would, with all its migrations. */
+function upgrade(test: TestRun, step: StepOf<"upgrade">): Failure | undefined {
+  const { machine } = test;
+  const { ir, modules } = test.tested;
+  const given = signedBy(step.signers.map((who) => resultOf(test, who)));
+  let { failure } = publish(machine, { ir, source: "", imports: [...modules.keys()] }, given);
+  for (let open = machine.upgrades.get(ir.path); open !== undefined; open = machine.upgrades.get(ir.path))
+    failure = continueUpgrade(machine, open, given).failure;
+  test.tested = machine.modules.get(ir.hash)?.linked ?? test.tested;
+  return failure;
 }
 
-function flawOf(machine: Machine, ir: IrModule, { expect }: CallStep, called: Called): string | undefined {
+function missingEvent(test: TestRun, { event, fields }: StepOf<"event">): string | undefined {
+  const hash = event.module ?? test.tested.ir.hash;
+  if (!test.machine.modules.has(hash)) return "events of this module can be expected only after the upgrade";
+  const emitted = test.calls.at(-1)?.outcome.events ?? [];
+  const hasValue = (value: Value, i: number): boolean => {
+    const wanted = fields[i] ?? null;
+    return wanted === null || equal(value, resultOf(test, wanted));
+  };
+  const fits = (one: Emitted): boolean =>
+    one.module.ir.hash === hash && one.event === event.index && one.fields.every(hasValue);
+  if (emitted.some(fits)) return undefined;
+  return `the last call emitted ${emitted.length === 0 ? "no event" : `only ${emitted.map(showEvent).join(", ")}`}`;
+}
+
+function showEvent({ module: { ir }, event, fields }: Emitted): string {
+  const declared = ir.events[event];
+  const parts = declared?.fields.map(
+    ({ name, shape }, i) => `${name} = ${showUpTo(shownMax, fields[i] ?? 0, shape, ir.shapes).text}`,
+  );
+  return `${declared?.name} { ${parts?.join(", ")} }`;
+}
+
+/** `fault` is null if success is expected. */
+function unexpected(failure: Failure | undefined, fault: string | null): string | undefined {
+  if (failure === undefined) return fault === null ? undefined : `succeeded, where the fault ${fault} was expected`;
+  if (fault === null) return `failed with ${failure.name}${failure.where === undefined ? "" : ` in ${failure.where}`}`;
+  return failure.name === fault ? undefined : `failed with ${failure.name}, where ${fault} was expected`;
+}
+
+function flawOf(test: TestRun, { expect }: StepOf<"call">, called: Called): string | undefined {
   const { linked, command } = called;
   const { failure, value } = called.outcome;
-  if (expect.kind === "fault") {
-    if (failure === undefined) return `succeeded, where the fault ${expect.name} was expected`;
-    return failure.name === expect.name ? undefined : `failed with ${failure.name}, where ${expect.name} was expected`;
-  }
-  if (failure !== undefined)
-    return `failed with ${failure.name}${failure.where === undefined ? "" : ` in ${failure.where}`}`;
+  if (expect.kind === "fault") return unexpected(failure, expect.name);
+  if (failure !== undefined) return unexpected(failure, null);
   if (expect.value === null || value === undefined) return undefined;
-  const { value: wanted, failure: none } = evaluate(machine, ir, expect.value);
+  const { value: wanted, failure: none } = evaluate(test, expect.value);
   if (wanted === undefined) return `what it should give fails itself with ${none?.name}`;
   if (equal(value, wanted)) return undefined;
   const show = (one: Value): string => showUpTo(shownMax, one, command.result, linked.ir.shapes).text;

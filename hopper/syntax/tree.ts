@@ -29,6 +29,8 @@ export type Declaration =
   | (Declared & {
       readonly kind: "data";
       readonly isAsset: boolean;
+      /** `asset Debt once = …`. */
+      readonly isOnce: boolean;
       readonly params: readonly Param[];
       /** Reserved: `: State -> Asset where …`. */
       readonly index: Expr | null;
@@ -57,7 +59,8 @@ export type Declaration =
   | (Declared & { readonly kind: "law"; readonly params: readonly Param[]; readonly body: Expr })
   /** `migrate table purse (old : OldCoin) = expr`. */
   | (Declared & { readonly kind: "migrate"; readonly param: Param; readonly body: Expr })
-  | (Declared & { readonly kind: "test"; readonly steps: readonly TestStep[] });
+  /** `from` is the file of the version on which the test starts. */
+  | (Declared & { readonly kind: "test"; readonly from: string | null; readonly steps: readonly TestStep[] });
 
 /** One name of a list `a, b : T`. `name` is null for a positional field. */
 export type Param = { readonly name: Name | null; readonly erased: boolean; readonly type: Expr; readonly span: Span };
@@ -81,6 +84,18 @@ export type TestStep =
         | { readonly kind: "fault"; readonly name: Name };
       readonly span: Span;
     }
+  /** `as owner upgrade expect ok`; `fault` is null for `ok`. */
+  | { readonly kind: "upgrade"; readonly signers: readonly Expr[]; readonly fault: string | null; readonly span: Span }
+  /** `expect event money.Moved { n = 5 }` */
+  | {
+      readonly kind: "event";
+      readonly module: Name | null;
+      readonly name: Name;
+      readonly fields: readonly FieldNode[];
+      readonly span: Span;
+    }
+  /** The condition names the values of `befores` as `before(1)`, `before(2)` and so on. */
+  | { readonly kind: "invariant"; readonly condition: Expr; readonly befores: readonly Expr[]; readonly span: Span }
   | { readonly kind: "check"; readonly condition: Expr; readonly span: Span }
   | { readonly kind: "let"; readonly name: Name; readonly value: Expr; readonly span: Span };
 

@@ -1,7 +1,8 @@
 /** Interprets a line at the prompt: a definition, a command called by simulated signers, or any other expression. */
 import { showType } from "../core/type.ts";
 import { lowerModule, lowerTests } from "../lower/lower-module.ts";
-import { type Called, callStep } from "../run/run-tests.ts";
+import { callStep } from "../run/run-tests.ts";
+import type { Called } from "../run/test-run.ts";
 import { commandsOf, compileLine, installVersion, pastOf, type Refused, type Session } from "./session.ts";
 
 export type Ran =

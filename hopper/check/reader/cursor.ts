@@ -1,10 +1,19 @@
 /** A position in a list of tokens. */
-import type { Name } from "../../syntax/tree.ts";
+import type { Expr, Name } from "../../syntax/tree.ts";
 import type { Diagnostic } from "../report.ts";
 import { adviceFor } from "./advice.ts";
 import type { Token } from "./tokens.ts";
 
-export type Cursor = { readonly tokens: readonly Token[]; at: number; depth: number; readonly found: Diagnostic[] };
+export type Cursor = {
+  readonly tokens: readonly Token[];
+  at: number;
+  depth: number;
+  readonly found: Diagnostic[];
+  /** The depth of the expression in front of the braces of a `for` or `match`, while it is read. */
+  headDepth?: number | undefined;
+  /** Collects the arguments of `before(…)` while an invariant is read. */
+  befores?: Expr[] | undefined;
+};
 
 /** Thrown at a syntax error, and caught at the start of the statement or declaration. */
 export class Unreadable extends Error {}

@@ -1,7 +1,5 @@
 /** Parses expressions, statements and patterns. */
-import { daysSince1970 } from "../../core/calendar.ts";
 import { checkerRules } from "../../core/checker-rules.ts";
-import { canonical, gcd } from "../../run/integer.ts";
 import type { Absent, BinaryOperator, CaseNode, Expr, FieldNode, Pattern, Statement } from "../../syntax/tree.ts";
 import {
   type Cursor,
@@ -18,6 +16,7 @@ import {
   take,
   Unreadable,
 } from "./cursor.ts";
+import { readNumber, readText, readTime } from "./literals.ts";
 import { atEnd, declarationWords, isBehindCase, readOrSkip } from "./recover.ts";
 
 /** Reserved words that start statements or parts of expressions. */
@@ -142,13 +141,41 @@ function readPostfix(cursor: Cursor): Expr {
     else if (take(cursor, "(")) {
       // The function was already parsed, so its depth does not count here.
       const args = nested(cursor, () => readList(cursor, ")", () => readExpr(cursor)));
-      expr = { kind: "call", to: expr, args, span: { start, end: endOf(cursor) } };
-    } else if (is(cursor, "{") && isConstructor(expr)) {
+      expr = liftBefore(cursor, { kind: "call", to: expr, args, span: { start, end: endOf(cursor) } });
+    } else if (is(cursor, "{") && isConstructor(expr) && !opensBody(cursor)) {
       next(cursor);
       const parts = nested(cursor, () => ({ ...readOld(cursor), fields: readFields(cursor) }));
       expr = { kind: "record", to: expr, ...parts, span: { start, end: endOf(cursor) } };
     } else return expr;
   }
+}
+
+/** In an invariant, `before(e)` becomes a name that no program can write, since `e` runs on another state. */
+function liftBefore({ befores }: Cursor, call: Extract<Expr, { kind: "call" }>): Expr {
+  const { to, args, span } = call;
+  if (befores === undefined || to.kind !== "name" || to.name !== "before" || args.length !== 1) return call;
+  return { kind: "name", name: `before(${befores.push(...args)})`, span };
+}
+
+/** Reads an expression that the braces of a `for` or a `match` follow. */
+function readHead(cursor: Cursor, read: () => Expr): Expr {
+  const { headDepth } = cursor;
+  cursor.headDepth = cursor.depth;
+  try {
+    return read();
+  } finally {
+    cursor.headDepth = headDepth;
+  }
+}
+
+/** True if the `{` after a constructor belongs to the `for` or `match`, as in `found = Nothing { Just(x) }`. */
+function opensBody(cursor: Cursor): boolean {
+  if (checkerRules() < 3 || cursor.headDepth !== cursor.depth || is(cursor, "..", 1) || is(cursor, "}", 1))
+    return false;
+  if (peek(cursor, 1).kind !== "word") return true;
+  if (!is(cursor, "}", 2)) return !is(cursor, ",", 2) && !is(cursor, "=", 2);
+  // `{ x }` may be either. It is a record if the head goes on.
+  return !["{", ".", ",", ...levels.flat()].some((text) => is(cursor, text, 3));
 }
 
 function isConstructor(expr: Expr): boolean {
@@ -164,7 +191,7 @@ function readOld(cursor: Cursor): { readonly old?: Expr } {
   return { old };
 }
 
-function readFields(cursor: Cursor): readonly FieldNode[] {
+export function readFields(cursor: Cursor): readonly FieldNode[] {
   return readList(cursor, "}", () => {
     const name = readName(cursor);
     const value = take(cursor, "=") ? readExpr(cursor) : null;
@@ -193,7 +220,7 @@ function readSimple(cursor: Cursor): Expr {
       };
     case "time":
       next(cursor);
-      return { kind: "time", value: readTime(token.text), span };
+      return { kind: "time", value: readTime(cursor, token.text), span };
     default:
   }
   if (is(cursor, "(")) return readParentheses(cursor);
@@ -219,7 +246,7 @@ function readSimple(cursor: Cursor): Expr {
     if (take(cursor, ",")) {
       const name = readName(cursor);
       expect(cursor, "=");
-      accumulator = { name, start: readBinary(cursor, 0) };
+      accumulator = { name, start: readHead(cursor, () => readBinary(cursor, 0)) };
     }
     expect(cursor, "{");
     const body = readBody(cursor);
@@ -302,7 +329,7 @@ function readCase(cursor: Cursor): CaseNode {
 }
 
 function readBinaryOrAccess(cursor: Cursor): Expr {
-  return readExpr(cursor);
+  return readHead(cursor, () => readExpr(cursor));
 }
 
 function readPattern(cursor: Cursor): Pattern {
@@ -346,37 +373,4 @@ function readPattern(cursor: Cursor): Pattern {
       ? { kind: "name", name: name.name, span: name.span }
       : { kind: "construct", to, args: [], span: here() };
   });
-}
-
-/** A string may contain any character but a line feed. A backslash precedes `"`, `\`, `n` or `t`. */
-function readText(token: string): string {
-  return token.slice(1, -1).replace(/\\(.)/g, (_, one) => (one === "n" ? "\n" : one === "t" ? "\t" : one));
-}
-
-/** A limit for fractions: reducing a longer one takes more time than a publication pays for. */
-const fractionDigitsMax = 10_000;
-
-function readNumber(cursor: Cursor, text: string): { numerator: bigint; denominator: bigint; isExact: boolean } {
-  const digits = text.replaceAll("_", "");
-  const [whole = "0", below] = digits.split(/[%.]/);
-  if (below === undefined) return { numerator: BigInt(whole), denominator: 1n, isExact: false };
-  if (digits.length > fractionDigitsMax) {
-    cursor.at--;
-    refuse(cursor, `a fraction of at most ${fractionDigitsMax} digits`);
-  }
-  const isDecimal = digits.includes(".");
-  const n = isDecimal ? BigInt(whole + below) : BigInt(whole);
-  const d = isDecimal ? 10n ** BigInt(below.length) : BigInt(below);
-  if (d === 0n) {
-    cursor.at--;
-    refuse(cursor, "a denominator that is not 0");
-  }
-  const by = BigInt(gcd(canonical(n), canonical(d)));
-  return { numerator: n / by, denominator: d / by, isExact: true };
-}
-
-function readTime(text: string): bigint {
-  const [year = 0, month = 1, day = 1, hour = 0, minute = 0] = text.split(/[-T:Z]/).map(Number);
-  const days = daysSince1970(year, month, day);
-  return BigInt(((days * 24 + hour) * 60 + minute) * 60_000);
 }

@@ -1,4 +1,6 @@
 /** Parses declarations. After an error, parsing continues at the next statement, or at the next declaration if the head is wrong. */
+
+import { checkerRules } from "../../core/checker-rules.ts";
 import type { ConstructorNode, Declaration, Expr, Module, Name, Param, TestStep, Use } from "../../syntax/tree.ts";
 import type { Diagnostic } from "../report.ts";
 import {
@@ -15,7 +17,8 @@ import {
   take,
   Unreadable,
 } from "./cursor.ts";
-import { readBody, readExpr } from "./expressions.ts";
+import { readBody, readExpr, readFields } from "./expressions.ts";
+import { readText } from "./literals.ts";
 import { atEnd, declarationWords, readOrSkip, skipBlock } from "./recover.ts";
 import { readTokens, refuseLongName } from "./tokens.ts";
 
@@ -161,12 +164,13 @@ type Bare<Kind extends Declaration["kind"]> = Omit<Extract<Declaration, { kind: 
 function readData(cursor: Cursor, isAsset: boolean): Bare<"data"> {
   const name = readName(cursor);
   const params = take(cursor, "(") ? readParams(cursor, ")") : [];
+  const isOnce = isAsset && checkerRules() >= 3 && take(cursor, "once");
   const isIndexed = is(cursor, ":") || is(cursor, "where");
   if (isIndexed) refuseLater(cursor, "indexed data", "use a field for the index, and `require` where it matters");
   expect(cursor, "=");
   const constructors = [readConstructor(cursor)];
   while (take(cursor, "|")) constructors.push(readConstructor(cursor));
-  return { kind: "data", name, isAsset, params, index: null, constructors };
+  return { kind: "data", name, isAsset, isOnce, params, index: null, constructors };
 }
 
 function readFunction(cursor: Cursor, form: Bare<"function">["form"]): Bare<"function"> {
@@ -184,6 +188,9 @@ function readFunction(cursor: Cursor, form: Bare<"function">["form"]): Bare<"fun
 
 function readTest(cursor: Cursor): Bare<"test"> {
   const { text, span } = next(cursor);
+  const hasFrom = checkerRules() >= 3 && take(cursor, "from");
+  if (hasFrom && peek(cursor).kind !== "text") refuse(cursor, "the file of the version before, in quotes");
+  const from = hasFrom ? readText(next(cursor).text) : null;
   expect(cursor, "{");
   const steps: TestStep[] = [];
   while (!is(cursor, "}") && !atEnd(cursor)) {
@@ -191,7 +198,7 @@ function readTest(cursor: Cursor): Bare<"test"> {
     if (step !== null) steps.push(step);
   }
   expect(cursor, "}");
-  return { kind: "test", name: { name: text.slice(1, -1), span }, steps };
+  return { kind: "test", name: { name: text.slice(1, -1), span }, from, steps };
 }
 
 function readStep(cursor: Cursor): TestStep {
@@ -203,10 +210,24 @@ function readStep(cursor: Cursor): TestStep {
     return { kind: "let", name, value: readExpr(cursor), span: here() };
   }
   if (take(cursor, "check")) return { kind: "check", condition: readExpr(cursor), span: here() };
+  const takeNew = (word: string): boolean => checkerRules() >= 3 && take(cursor, word);
+  if (takeNew("invariant")) return { kind: "invariant", ...readInvariant(cursor), span: here() };
+  if (takeNew("expect")) {
+    expect(cursor, "event");
+    const first = readName(cursor);
+    const names = take(cursor, ".") ? { module: first, name: readName(cursor) } : { module: null, name: first };
+    return { kind: "event", ...names, fields: take(cursor, "{") ? readFields(cursor) : [], span: here() };
+  }
   const signers: Expr[] = [];
   if (take(cursor, "as")) {
     do signers.push(readExpr(cursor));
     while (take(cursor, ","));
+  }
+  if (takeNew("upgrade")) {
+    expect(cursor, "expect");
+    const fault = take(cursor, "fault") ? readName(cursor).name : null;
+    if (fault === null) expect(cursor, "ok");
+    return { kind: "upgrade", signers, fault, span: here() };
   }
   const time = take(cursor, "at") ? readExpr(cursor) : null;
   expect(cursor, "call");
@@ -217,6 +238,16 @@ function readStep(cursor: Cursor): TestStep {
   expect(cursor, "ok");
   const value = peek(cursor).starts ? null : readExpr(cursor);
   return { kind: "call", signers, time, call, expect: { kind: "ok", value }, span: here() };
+}
+
+function readInvariant(cursor: Cursor): { readonly condition: Expr; readonly befores: readonly Expr[] } {
+  const befores: Expr[] = [];
+  cursor.befores = befores;
+  try {
+    return { condition: readExpr(cursor), befores };
+  } finally {
+    cursor.befores = undefined;
+  }
 }
 
 /** A type in front of `=>`. In parentheses it would otherwise be parsed as a function. */

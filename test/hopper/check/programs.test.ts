@@ -11,7 +11,7 @@ import { accepted, check, coinSource, escrowSource, show } from "./modules.ts";
  * Calls that hand an asset on, rows put, and what is bound out of a table; but not `deposit(to, Coin(u, n))`, without which
  * nothing is lost, since nothing is made.
  */
-const keeps = /^\s+(put|deposit\((?!to, Coin)|let .*(take|withdraw|split)|withdraw\(|out$)/;
+const keeps = /^\s+(put(?! new used)|deposit\((?!to, Coin)|let .*(take|withdraw|split)|withdraw\(|out$)/;
 
 for (const [name, source] of [
   ["std/coin", coinSource],

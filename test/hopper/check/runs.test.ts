@@ -23,7 +23,14 @@ function testsOf(source: string, evaluator: Evaluator) {
   const checked = accepted(source);
   const { module, tests } = lowerTests(checked);
   const bench = { sha256, evaluator, imports: [{ ir: lowerModule(known), imports: [] }] };
-  return runTests(module, checked.core.imports, tests, bench);
+  // Rows also hold bookkeeping that differs between machines.
+  return runTests(module, checked.core.imports, tests, bench).map((result) => ({
+    ...result,
+    calls: result.calls.map((call) => ({
+      ...call,
+      changes: call.changes.map(({ table, bytes, before, after }) => [table.id, bytes, before, after]),
+    })),
+  }));
 }
 
 test("the tests inside std/coin hold, at the same cost in both evaluators", (t) => {
@@ -131,14 +138,16 @@ for (const evaluator of evaluators) {
     t.is(run("demo/escrow", "fund", fund, ["seller"]).failure?.name, "NotSigned");
     const funded = run("demo/escrow", "fund", fund, ["buyer"]);
     t.is(funded.failure, undefined, JSON.stringify(funded.failure));
-    t.is(funded.changes.length, 2);
+    t.is(funded.changes.length, 3);
     t.is(run("demo/escrow", "fund", fund, ["buyer"]).failure?.name, "IdTaken");
     t.is(run("demo/escrow", "expire", [id], [], 1000).failure?.name, "NotDue");
     t.is(run("demo/escrow", "settle", [id, [0]], ["seller"]).failure?.name, "TooFewSigners");
     t.is(run("demo/escrow", "settle", [id, [0]], ["seller", "arbiter"]).failure, undefined);
     t.is(run("demo/escrow", "settle", [id, [0]], ["seller", "arbiter"]).failure?.name, "NoEscrow");
-    t.is(run("demo/escrow", "fund", fund, ["buyer"]).failure, undefined);
-    t.is(run("demo/escrow", "expire", [id], [], 1001).failure, undefined);
+    t.is(run("demo/escrow", "fund", fund, ["buyer"]).failure?.name, "IdTaken");
+    const second = bytesOf(Uint8Array.of(2));
+    t.is(run("demo/escrow", "fund", fund.with(0, second), ["buyer"]).failure, undefined);
+    t.is(run("demo/escrow", "expire", [second], [], 1001).failure, undefined);
     const moved = run("std/coin", "transfer", [unit, account("buyer"), account("seller"), 60], ["buyer"]);
     t.is(moved.failure, undefined, JSON.stringify(moved.failure));
     t.is(

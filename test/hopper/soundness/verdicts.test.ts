@@ -121,7 +121,7 @@ command settle (bill : Bill) signed by bill.payer = pay(bill.u, main(bill.payer)
   ],
   [
     "an imported table in a command",
-    "command f (u : Unit, a : Account) = get money.purse[u, a].amount",
+    "command f (u : Unit, a : Account) = take money.purse[u, a]",
     "syntax",
     "foreign-table",
   ],

@@ -57,6 +57,7 @@ const dataRows: Readonly<Record<string, readonly string[]>> = {
     "put proposals[group, id] = Proposal(act, until, version, approvals, true)",
   ],
   "demo/library": ["put clerks[org, clerk] = until", "put requests[org, id, by] = ask(org, id, by, auth)"],
+  "demo/escrow": ["put new used[id] = () else IdTaken"],
   "std/escrow": ["put new used[id] = () else IdTaken"],
   "std/lease": ["put ends[org, id] = now + longestInAll()"],
   "std/note": ["put new used[id] = () else IdTaken", "put new claims[id, seal] = Claim { to, from } else SealTaken"],
@@ -73,8 +74,8 @@ const dataRows: Readonly<Record<string, readonly string[]>> = {
     "put balances[name] = balance",
   ],
 };
-/** Its tests are programs: test/hopper/demo. */
-const testedElsewhere = ["demo/juno"];
+/** Their tests are programs: test/state-machine/demo and test/hopper/check/runs.test.ts. */
+const testedElsewhere = ["demo/juno", "demo/escrow"];
 
 const room = join(import.meta.dirname, "../../../hopper");
 const paths = ["std", "demo"].flatMap((folder) =>

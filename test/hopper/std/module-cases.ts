@@ -38,8 +38,8 @@ export function tryOut(path: string, text: string): Tried {
   return { codes: loaded.broken.flatMap(({ diagnostics }) => diagnostics.map(({ code }) => code)) };
 }
 
-export function flawsOf({ tests, laws }: TestedModule): string[] {
-  return [...tests, ...laws].flatMap((one) => (one.flaw === undefined ? [] : [JSON.stringify(one.flaw)]));
+export function flawsOf({ tests, laws, searches }: TestedModule): string[] {
+  return [...tests, ...laws, ...searches].flatMap((one) => (one.flaw === undefined ? [] : [JSON.stringify(one.flaw)]));
 }
 
 /**

@@ -145,7 +145,7 @@ test "the seller is paid" {
     result?.calls.map(({ module, command, fault, changes }) => [module, command, fault, changes.length]),
     [
       ["std/coin", "issue", undefined, 1],
-      ["demo/escrow", "fund", undefined, 2],
+      ["demo/escrow", "fund", undefined, 3],
       ["demo/escrow", "settle", undefined, 2],
       ["std/coin", "transfer", "Insufficient", 0],
       ["std/coin", "transfer", undefined, 2],

@@ -1,0 +1,42 @@
+/** Reads the values of literals. The cursor is behind their token. */
+import { daysSince1970, isDate } from "../../core/calendar.ts";
+import { checkerRules } from "../../core/checker-rules.ts";
+import { canonical, gcd } from "../../run/integer.ts";
+import { type Cursor, refuse } from "./cursor.ts";
+
+/** A string may contain any character but a line feed. A backslash precedes `"`, `\`, `n` or `t`. */
+export function readText(token: string): string {
+  return token.slice(1, -1).replace(/\\(.)/g, (_, one) => (one === "n" ? "\n" : one === "t" ? "\t" : one));
+}
+
+/** A limit for fractions: reducing a longer one takes more time than a publication pays for. */
+const fractionDigitsMax = 10_000;
+
+export function readNumber(cursor: Cursor, text: string): { numerator: bigint; denominator: bigint; isExact: boolean } {
+  const digits = text.replaceAll("_", "");
+  const [whole = "0", below] = digits.split(/[%.]/);
+  if (below === undefined) return { numerator: BigInt(whole), denominator: 1n, isExact: false };
+  if (digits.length > fractionDigitsMax) {
+    cursor.at--;
+    refuse(cursor, `a fraction of at most ${fractionDigitsMax} digits`);
+  }
+  const isDecimal = digits.includes(".");
+  const n = isDecimal ? BigInt(whole + below) : BigInt(whole);
+  const d = isDecimal ? 10n ** BigInt(below.length) : BigInt(below);
+  if (d === 0n) {
+    cursor.at--;
+    refuse(cursor, "a denominator that is not 0");
+  }
+  const by = BigInt(gcd(canonical(n), canonical(d)));
+  return { numerator: n / by, denominator: d / by, isExact: true };
+}
+
+export function readTime(cursor: Cursor, text: string): bigint {
+  const [year = 0, month = 1, day = 1, hour = 0, minute = 0] = text.split(/[-T:Z]/).map(Number);
+  if (checkerRules() >= 3 && (!isDate(year, month, day) || minute > 59 || hour * 60 + minute > 24 * 60)) {
+    cursor.at--;
+    refuse(cursor, "a date and a time of day that exist");
+  }
+  const days = daysSince1970(year, month, day);
+  return BigInt(((days * 24 + hour) * 60 + minute) * 60_000);
+}

@@ -1,0 +1,61 @@
+/** `juno hopper lsp` with Neovim's client, set up as docs/hopper/editors.md says. */
+import { execFile, spawnSync } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import test from "ava";
+import { sourceFinder } from "../../../client/find-source.ts";
+import { analyse, hoverAt } from "../../../hopper/tools/analysis.ts";
+import { temporaryFolder } from "../../cli/juno-process.ts";
+
+const root = join(import.meta.dirname, "../../..");
+const withNeovim = spawnSync("nvim", ["--version"]).status === 0 ? test : test.skip;
+
+const sums = "module sums\npub fn twice (n : Nat) -> Nat = n + n\n";
+const shop = `module shop
+use std/money (Unit)
+use sums (twice)
+table   sold:Text=>Nat
+fn label (n : Nat) -> Text = "😀" ++ n
+proc count (u : Unit) -> Nat = twice(get sold[u.code])
+command own (who : Principal) signed by who = money.main(auth.who)
+`;
+
+withNeovim("an editor gets errors, types, definitions and formatting (needs nvim)", async (t) => {
+  t.timeout(180_000);
+  const { path, remove } = temporaryFolder();
+  t.teardown(remove);
+  const setup = /```lua\n([^`]*)/.exec(readFileSync(join(root, "docs/hopper/editors.md"), "utf8"))?.[1] ?? "";
+  const juno = JSON.stringify([process.execPath, join(root, "cli/juno.ts")]).slice(1, -1);
+  const files = { "init.lua": setup.replace('"juno"', juno), "shop.hop": shop, "sums.hop": sums };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(path, name), text);
+  const args = ["--headless", "-n", "-i", "NONE", "-u", "init.lua", "-S", join(import.meta.dirname, "editor.lua")];
+  const running = promisify(execFile)("nvim", args, { cwd: path, env: { PATH: process.env.PATH, HOME: path } });
+  running.child.stdin?.end();
+  await running;
+  t.deepEqual(JSON.parse(readFileSync(join(path, "seen.json"), "utf8")), {
+    opened: [[4, 29, "`++` is not known between Text and Nat"]],
+    words: [
+      ["n : Nat", "shop.hop:5"],
+      ["fn showInt (a : Int) -> Text", "nowhere"],
+      ["pub fn twice (n : Nat) -> Nat", "sums.hop:2"],
+      ["code : Text", "money.hop:7"],
+      ["table   sold:Text=>Nat", "shop.hop:4"],
+      ["pub fn main (owner : Principal) -> Account", "money.hop:16"],
+    ],
+    formatted: "table sold : Text => Nat",
+    imported: [[5, 31, "this is an Int\nexpected: Nat"]],
+  });
+});
+
+const find = sourceFinder([{ file: "sums.hop", text: sums }]);
+
+test("a signer has its own type, though evidence is bound there", (t) => {
+  t.is(hoverAt(analyse({ file: "shop.hop", text: shop }, find), shop.indexOf("who =")), "who : Principal");
+});
+
+test("a text that is still being typed gets answers", (t) => {
+  for (let end = 0; end <= shop.length; end += 5) {
+    t.notThrows(() => hoverAt(analyse({ file: "shop.hop", text: shop.slice(0, end) }, find), end - 1));
+  }
+});
