@@ -81,7 +81,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
       },
       docs: {
         brief: "Publish modules of Hopper, or their next versions",
-        customUsage: [{ input: "hopper/std/coin.hop hopper/demo/escrow.hop", brief: "two modules, in this order" }],
+        customUsage: [{ input: "std/money std/money/escrow", brief: "two modules, in this order" }],
       },
     }),
     call: buildCommand<CallFlags, [string, string], Context>({
@@ -141,7 +141,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
       docs: {
         brief: "Call a command of a published module, signed by this client",
         customUsage: [
-          { input: 'hopper/std/coin.hop \'issue(Unit(key("..."), "USD"), main(key("...")), 100)\'', brief: "one call" },
+          { input: 'std/money \'issue(Unit(key("..."), "USD"), main(key("...")), 100)\'', brief: "one call" },
           { input: "std/money transfer --args pay.json", brief: "with values from a program" },
           {
             input: "FILE 'COMMAND(...)' --keys HEX,HEX --until 5000 --out pay.json",
@@ -265,7 +265,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
         brief: "Read the state of contracts, without an entry in the log",
         customUsage: [
           {
-            input: 'std/coin \'get purse[Unit(key("..."), "USD"), main(key("..."))].amount\'',
+            input: 'std/money \'get purse[Unit(key("..."), "USD"), main(key("..."))].amount\'',
             brief: "a balance that f+1 validators agree on",
           },
           {

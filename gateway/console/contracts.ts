@@ -16,7 +16,7 @@ export function Contracts({ api }: { readonly api: Api }): ComponentChild {
   if (modules === undefined)
     return h("p", { class: "empty panel" }, error === undefined ? "Reading…" : messageOf(error));
   if (path === undefined) {
-    const command = h("code", null, "npx juno contract publish std/coin");
+    const command = h("code", null, "npx juno contract publish std/money");
     return h("p", { class: "empty panel" }, "No contract is published yet. To publish one: ", command);
   }
   return h(
