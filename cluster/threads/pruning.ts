@@ -35,7 +35,7 @@ export function startPruning(
   const prune = async (): Promise<void> => {
     const kept = keptCheckpoints(setup.dataFolder);
     const [checkpoint = 0] = kept;
-    if (checkpoint <= doneFor) return;
+    if (checkpoint <= doneFor || checkpoint > store.commitIndex) return;
     // After a failure, such as on a full disk, the next checkpoint is the next attempt.
     doneFor = checkpoint;
     const upTo = prunePoint(kept, store.commitIndex, setup.keepEntries);

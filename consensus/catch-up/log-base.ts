@@ -23,6 +23,7 @@ export function writeOfSnapshot(durable: Durable, base: ChainPoint, proofs: read
  * one before the newest, so that a node starts even if one file is damaged.
  */
 export function prunePoint(kept: readonly number[], commitIndex: LogIndex, keepEntries: number): LogIndex {
-  const checkpoint = kept[1] ?? kept[0] ?? 0;
+  // The applier may be ahead of the disk, and after a crash the log must reach the checkpoint.
+  const [newest = 0, checkpoint = newest] = kept.filter((index) => index <= commitIndex);
   return Math.min(checkpoint, commitIndex - keepEntries) as LogIndex;
 }

@@ -4,12 +4,17 @@ import { markers } from "./markers.ts";
 import { runMarkers } from "./run-markers.ts";
 import { simulate } from "./simulation.ts";
 
-/** These seeds together reach as much as 1,400 do. After a change of the rules find others with `--markers`. */
-const seeds = [4, 11, 253, 464, 620, 682, 787, 857, 899];
+/** After a change of the rules, find other seeds with `--markers`. */
+const seeds = [57, 163, 176, 182, 192];
+const seedsWithoutReports = [253, 682, 857];
 
 /** Validators that change often, and nodes that fall meanwhile. */
 const changing = { nodes: 4, changeEveryMs: 150, formerCutEveryMs: 500, crashEveryMs: 60, downMs: 200 };
-const changingSeeds = [15, 816, 1008, 1164];
+const changingSeeds = [23, 46, 62];
+
+/** Nodes that prune all the time. In run 1143, an agreed checkpoint is ahead of the commit index on the disk. */
+const pruning = { nodes: 4, checkpointEvery: 12, keepEntries: 1, coreOnly: true, commands: 60 };
+const pruningSeeds = [1064, 1067, 1143, 1187, 1220];
 
 /** Not reached by honest nodes in 1,400 seeds. */
 const unreached = [
@@ -17,8 +22,6 @@ const unreached = [
   // Takes a leader that signs two logs; reached by the liars of the mutants and by the model.
   "what was acknowledged is displaced by a commit",
 ];
-/** Displaces a change, and proposes it again. */
-const displacing = { seed: 200134, options: { changeEveryMs: 1_500, crashEveryMs: 80, downMs: 200 } };
 
 test("fixed runs reach each rare event", (t) => {
   const names: readonly string[] = [...markers, ...runMarkers];
@@ -27,7 +30,12 @@ test("fixed runs reach each rare event", (t) => {
   for (const name of unreached) t.true(missing.delete(name));
   t.true(missing.size >= 60);
   const changes = changingSeeds.map((seed) => ({ seed, options: changing }));
-  const runs = [...seeds.map((seed) => ({ seed })), ...changes, displacing];
+  const runs = [
+    ...seeds.map((seed) => ({ seed })),
+    ...seedsWithoutReports.map((seed) => ({ seed, options: { checkpointEvery: 0 } })),
+    ...changes,
+    ...pruningSeeds.map((seed) => ({ seed, options: pruning })),
+  ];
   for (const run of runs) {
     const { failure, markers: seen } = simulate(run);
     t.is(failure, undefined);

@@ -4,14 +4,14 @@ import type { Durable } from "../../../wire/durable.ts";
 import type { SimNode } from "../sim-node.ts";
 import { broken, type Invariant } from "../world.ts";
 
-/** A pruned log continues from an agreed checkpoint on the same disk. */
+/** A pruned log continues from an agreed checkpoint on the same disk, and reaches it. */
 export function stateKept(): Invariant {
   const name = "StateKept";
   return {
     name,
     onSurvey: ({ nodes }) => {
       for (const { id, disk } of nodes) {
-        const newest = disk.snapshots[0]?.index ?? 0;
+        const newest = disk.snapshots.find(({ index }) => index <= disk.commitIndex())?.index ?? 0;
         if (disk.baseIndex() > newest)
           broken(name, `node ${id} has pruned up to ${disk.baseIndex()}, above its state at ${newest}`);
       }
