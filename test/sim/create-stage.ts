@@ -118,7 +118,10 @@ function drawGround(run: Run): Ground {
   const crypto = run.crypto ?? idealCrypto();
   const tape = run.tape ?? seededTape(run.seed, false);
   // Liars learn the members when they start.
-  const fixed = run.adversary === undefined || run.adversary === nobody ? {} : { changeEveryMs: 0, checkpointEvery: 0 };
+  const fixed =
+    run.adversary === undefined || run.adversary === nobody
+      ? {}
+      : { changeEveryMs: 0, checkpointEvery: 0, sourceLie: "" };
   const options = swarm(tape.stream("options"), { ...fixed, ...run.options });
   const changes = options.changeEveryMs > 0;
   const members = simMembers(crypto, options.nodes, options.clients, changes);

@@ -5,7 +5,7 @@ import { runMarkers } from "./run-markers.ts";
 import { simulate } from "./simulation.ts";
 
 /** After a change of the rules, find other seeds with `--markers`. */
-const seeds = [57, 163, 176, 182, 192];
+const seeds = [57, 60, 163, 176, 182, 192];
 const seedsWithoutReports = [253, 682, 857];
 
 /** Validators that change often, and nodes that fall meanwhile. */
