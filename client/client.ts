@@ -127,7 +127,7 @@ export type JunoClient = {
   [Symbol.asyncDispose](): Promise<void>;
 };
 
-const limitsDefault: SessionLimits = {
+export const limitsDefault: SessionLimits = {
   requestsMax: 8192,
   bytesMax: 8 * 1024 * 1024,
   minMs: 2000,

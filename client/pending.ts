@@ -87,7 +87,7 @@ export function addRequest(pending: Pending, request: RequestId, command: Uint8A
 export function addEarlierRequest(pending: Pending, request: RequestId, command: Uint8Array, now: number): void {
   const { requests, lastRequest } = pending;
   if (requests.has(request)) throw new Error(`request ${request} is under way`);
-  const later = [...requests].filter(([id]) => id > request);
+  const later = request > lastRequest ? [] : [...requests].filter(([id]) => id > request);
   for (const [id] of later) requests.delete(id);
   pending.lastRequest = request - 1;
   addRequest(pending, request, command, now);

@@ -17,6 +17,8 @@ export type GatewayConfig = {
     readonly client: string;
     readonly unsigned: boolean;
     readonly data: string;
+    readonly keyHours?: number;
+    readonly keyBytesMax?: number;
     readonly flood: boolean;
     readonly tokenFile?: string;
     readonly hosts: readonly string[];
@@ -24,6 +26,11 @@ export type GatewayConfig = {
   };
   readonly node: readonly { readonly id: number; readonly http: string; readonly tokenFile?: string }[];
   readonly tls?: { readonly cert: string; readonly key: string };
+};
+
+export const keyDefaults: { readonly keyHours: number; readonly keyBytesMax: number } = {
+  keyHours: 24,
+  keyBytesMax: 8 * 2 ** 30,
 };
 
 const sections: SectionsOf<GatewayConfig> = {
@@ -43,6 +50,16 @@ const sections: SectionsOf<GatewayConfig> = {
         true,
       ),
       data: path("Its own folder.", { fallback: "data" }),
+      keyHours: wholeNumber("How long an Idempotency-Key holds after its result.", {
+        min: 1,
+        max: 24 * 3660,
+        fallback: keyDefaults.keyHours,
+      }),
+      keyBytesMax: wholeNumber("Room for keys and their results. When it is used up, new commands are refused.", {
+        min: 2 ** 16,
+        max: 2 ** 50,
+        fallback: keyDefaults.keyBytesMax,
+      }),
       flood: toggle("Lets the console send thousands of transfers. Only on an address of this machine.", false),
       tokenFile: path("The token that requests must have; required where other machines reach the gateway.", {
         sample: "token",

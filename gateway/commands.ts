@@ -1,200 +1,243 @@
 /**
- * The commands that this gateway has sent: those under way, and the newest results. A caller that stops waiting does not stop its
- * command, so nothing is lost by a timeout.
+ * The commands that this gateway signs: those under way, and the newest results. A caller that stops waiting does not stop its command.
  *
- * In    payloads
+ * In    payloads, and envelopes that were signed before
  * Out   results that f+1 validators agree on
- * Owns  the numbers and results of its commands, by request
+ * Owns  the numbers and results of its commands, and their rows in keys.sqlite
+ * Rule  a command is signed again only if its last envelope can never take effect
  */
-
 import type { JunoClient } from "../client/client.ts";
-import { type OnSigned, type Receipt, StillPending } from "../client/job.ts";
-import { showOutcome } from "../client/shown-outcome.ts";
-import type { Change } from "../state-machine/outcome.ts";
-import { resultsBytesMax, resultsMax, slowMs, underWayMax } from "./limits.ts";
-import { waitFor } from "./wait-for.ts";
+import { type OnSigned, ReadOnly, type Receipt, RequestTaken, StillPending, TooOldToTell } from "../client/job.ts";
+import { open } from "../wire/envelope.ts";
+import type { ClientId, Digest, RequestId } from "../wire/types.ts";
+import { type Failure, failureOf, notSent, undecided } from "./command-answers.ts";
+import { inSlices } from "./in-slices.ts";
+import { type Keys, queueFailure, queueResult, queueSigned } from "./keys.ts";
+import { resultsBytesMax, resultsMax } from "./limits.ts";
+import type { SearchLog } from "./search-log.ts";
 
-/** A command's result as callers see it. */
-export type CommandResult = {
-  readonly client: number;
-  readonly request: number;
-  readonly index: number;
-  /** False if the ledger refused the command, which then changed nothing. */
-  readonly ok: boolean;
-  readonly text: string;
-  /** The validators that agree. */
-  readonly nodes: readonly number[];
-  readonly changes: readonly Change[];
-};
-
-/** One command on its way. */
+/** One command. It is under way while it has neither receipt nor failure. */
 export type Sent = {
+  readonly submission: Submission;
+  readonly position: number;
   /** The number under which it was last sent; undefined until it is signed. */
-  request: number | undefined;
+  request: RequestId | undefined;
+  /** Its signed bytes, for as long as they may have to be sent again. */
+  envelope: Uint8Array | undefined;
   receipt: Receipt | undefined;
-  /** Why there will be no receipt. */
-  failure: Error | undefined;
-  /** Resolves once it has a number, or has failed. */
-  readonly signed: Promise<void>;
-  /** Resolves once it has its receipt, or has failed. */
-  readonly settled: Promise<void>;
+  failure: Failure | undefined;
 };
 
-/** The command was sent, and nobody knows its result any more. */
-export class ResultLost extends Error {}
+/** The commands of one request. */
+export type Submission = {
+  readonly key: string;
+  /** The hash of the request's commands. */
+  readonly body: Uint8Array;
+  /** By position. */
+  readonly sent: Sent[];
+  /** False while it is only in memory, because its caller gave no key. */
+  isStored: boolean;
+  /** Number of its commands under way. */
+  underWay: number;
+  /** Resolves once a command has its number, or none is under way. */
+  readonly signed: PromiseWithResolvers<void>;
+  /** Resolves once none is under way. */
+  readonly settled: PromiseWithResolvers<void>;
+  /** Takes the commands back; only before the first is signed. */
+  readonly cancel: AbortController;
+};
 
-export type Commands = {
+type Parts = {
   readonly client: JunoClient;
-  /** The client's id, which is part of each command's address. */
-  readonly id: number;
-  /** By request, oldest first. */
+  readonly cluster: Digest;
+  readonly keys: Keys;
+  readonly searchLog: SearchLog;
+  /** From then on, commands under way stay unfinished on disk: the next start sends them again. */
+  readonly stopped: AbortSignal;
+  readonly onSettled: (receipt: Receipt) => void;
+};
+
+export type Commands = Parts & {
+  /** The submissions under way, by key. */
+  readonly active: Map<string, Submission>;
+  /** By request, oldest first. A command's address with a former number stays valid. */
   readonly known: Map<number, Sent>;
   underWay: number;
   resultBytes: number;
   /** Resolves when nothing of an earlier process is under way any more: until then no command may get a number. */
   recovered: Promise<unknown>;
-  readonly onSettled: (receipt: Receipt) => void;
 };
 
-export function createCommands(client: JunoClient, id: number, onSettled: Commands["onSettled"]): Commands {
-  return { client, id, known: new Map(), underWay: 0, resultBytes: 0, recovered: Promise.resolve(), onSettled };
+const noQuorum: Failure = notSent("no-quorum", "too few validators are connected");
+
+export function createCommands(parts: Parts): Commands {
+  return { ...parts, active: new Map(), known: new Map(), underWay: 0, resultBytes: 0, recovered: Promise.resolve() };
 }
 
-export function hasRoomFor({ underWay }: Commands, count: number): boolean {
-  return underWay + count <= underWayMax;
+export function createSubmission(key: string, body: Uint8Array, isStored: boolean): Submission {
+  const [signed, settled] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  return { key, body, isStored, sent: [], underWay: 0, signed, settled, cancel: new AbortController() };
 }
 
-/** Commands that were sent together. */
-export type Sending = {
-  readonly sent: readonly Sent[];
-  /** Takes them back if none is signed yet, because too few validators are connected. False if it is too late for that. */
-  readonly cancel: () => boolean;
-  /** Makes sure that those without a result get one even if this gateway is killed. */
-  readonly keep?: () => void;
-};
-
-/** Called at each step before the result goes to anyone else; positions are those of the payloads. */
-type Observer = {
-  readonly onSigned?: OnSigned;
-  readonly onSettled?: (position: number, sent: Sent) => void;
-};
-
-/** Sends the payloads, in one message if there are several. */
-export function sendCommands(commands: Commands, payloads: readonly Uint8Array[], observer: Observer = {}): Sending {
-  const slots = payloads.map(() => createSlot());
-  const cancelled = new AbortController();
-  commands.underWay += payloads.length;
-  const onSigned: OnSigned = (signed) => {
-    const makeDurable = observer.onSigned?.(signed);
-    for (const { position, request } of signed) slots[position]?.number(commands, request);
-    return makeDurable;
-  };
-  const settle = (position: number, end: Receipt | Error) => {
-    const slot = slots[position];
-    if (slot === undefined || slot.sent.receipt !== undefined || slot.sent.failure !== undefined) return;
-    commands.underWay--;
-    slot.settle(commands, end, () => observer.onSettled?.(position, slot.sent));
-  };
-  const failAll = (error: unknown) => {
-    for (const position of slots.keys()) settle(position, error instanceof Error ? error : new Error(String(error)));
-  };
-  commands.recovered
-    .then(() =>
-      commands.client.flood(payloads, {
-        batched: payloads.length > 1,
-        signal: cancelled.signal,
-        onSigned,
-        onReceipt: (receipt, position) => settle(position, receipt),
-      }),
-    )
-    .catch(failAll);
-  const sent = slots.map((slot) => slot.sent);
-  const cancel = () => {
-    const isInTime = sent.every(({ request }) => request === undefined);
-    if (!isInTime) return false;
-    const reason = new StillPending([], new Error("too few validators"));
-    cancelled.abort(reason);
-    failAll(reason);
-    return true;
-  };
-  return { sent, cancel };
+export function addCommand(submission: Submission, known: Partial<Sent> = {}): Sent {
+  const blank = { request: undefined, envelope: undefined, receipt: undefined, failure: undefined };
+  const sent: Sent = { submission, position: submission.sent.length, ...blank, ...known };
+  submission.sent.push(sent);
+  return sent;
 }
 
-/** A command, and the functions that record its progress. */
-export type Slot = {
-  readonly sent: Sent;
-  readonly number: (commands: Commands, request: number) => void;
-  /** `before` runs after the result is stored here, and before any caller gets it. */
-  readonly settle: (commands: Commands, end: Receipt | Error, before?: () => void) => void;
-};
-
-export function createSlot(): Slot {
-  const signed = Promise.withResolvers<void>();
-  const settled = Promise.withResolvers<void>();
-  const sent: Sent = {
-    request: undefined,
-    receipt: undefined,
-    failure: undefined,
-    signed: signed.promise,
-    settled: settled.promise,
-  };
-  return {
-    sent,
-    number: (commands, request) => {
-      // Its address with a former number stays valid.
-      sent.request = request;
-      commands.known.set(request, sent);
-      signed.resolve();
-    },
-    settle: (commands, end, before) => {
-      if (end instanceof Error) sent.failure = end;
-      else sent.receipt = end;
-      before?.();
-      signed.resolve();
-      settled.resolve();
-      if (end instanceof Error) return;
-      commands.resultBytes += end.outcome.length;
-      commands.onSettled(end);
-      forgetOldest(commands);
-    },
-  };
+export function isUnderWay({ receipt, failure }: Sent): boolean {
+  return receipt === undefined && failure === undefined;
 }
 
-/** Drops the oldest results beyond the limits; commands under way stay. */
-function forgetOldest(commands: Commands): void {
-  const { known } = commands;
-  for (const [request, { receipt, failure }] of known) {
-    if (known.size <= resultsMax && commands.resultBytes <= resultsBytesMax) return;
-    if (receipt === undefined && failure === undefined) continue;
-    known.delete(request);
-    if (receipt?.request === request) commands.resultBytes -= receipt.outcome.length;
+/** Adds the payloads to the submission, and sends them, in one message if there are several. */
+export function sendPayloads(commands: Commands, submission: Submission, payloads: readonly Uint8Array[]): void {
+  const sent = payloads.map(() => addCommand(submission));
+  for (const one of sent) begin(commands, one);
+  // The rest of a batch takes effect after its beginning.
+  const earlier = sendAgain(commands, submission.sent);
+  void Promise.all([commands.recovered, earlier]).then(() => sign(commands, sent, payloads));
+}
+
+/** Sends those envelopes again that wait for their caller, and resolves at their end. The same bytes take effect at most once. */
+export async function sendAgain(commands: Commands, all: readonly Sent[]): Promise<void> {
+  const waiting = all.filter(({ envelope, failure }) => envelope !== undefined && failure !== undefined);
+  for (const sent of waiting) {
+    begin(commands, sent);
+    queueFailure(commands.keys, sent.submission.key, sent.position, null);
+  }
+  if (waiting.length > 0) await passAll(commands, waiting);
+}
+
+/** Takes the commands back if none is signed yet, so that they can never take effect. */
+export function cancelUnsigned(commands: Commands, { sent, cancel }: Submission): void {
+  if (sent.some(({ request }) => request !== undefined)) return;
+  for (const one of sent) end(commands, one, noQuorum);
+  cancel.abort();
+}
+
+function begin(commands: Commands, sent: Sent): void {
+  const { submission, request } = sent;
+  sent.failure = undefined;
+  commands.underWay++;
+  submission.underWay++;
+  commands.active.set(submission.key, submission);
+  if (request === undefined) return;
+  commands.known.set(request, sent);
+  submission.signed.resolve();
+}
+
+async function sign(commands: Commands, all: readonly Sent[], payloads: readonly Uint8Array[]): Promise<void> {
+  const [first] = all;
+  if (first === undefined) return;
+  try {
+    await commands.client.flood(payloads, {
+      batched: payloads.length > 1,
+      signal: first.submission.cancel.signal,
+      onSigned: recorder(commands, all),
+      onReceipt: (receipt, position) => end(commands, all[position] ?? first, receipt),
+    });
+  } catch (error) {
+    await afterFailure(commands, all.filter(isUnderWay), error);
   }
 }
 
-/**
- * Waits until all have their numbers: for the given time, and longer if the cluster is connected and only this process
- * is slow.
- */
-export async function waitUntilSigned(
-  { client }: Commands,
-  { sent }: Sending,
-  ms: number,
-  signal?: AbortSignal,
-): Promise<void> {
-  const signed = Promise.all(sent.map((one) => one.signed));
-  await waitFor(signed, ms, signal);
-  if (client.status().preferred !== undefined) await waitFor(signed, slowMs, signal);
+/** The client gives up a whole job when one of its commands is refused. The others then go on one by one. */
+async function afterFailure(commands: Commands, rest: readonly Sent[], error: unknown): Promise<void> {
+  const isRefusal = error instanceof StillPending || error instanceof RequestTaken;
+  const goesOn = isRefusal && !(error instanceof ReadOnly) && !commands.stopped.aborted;
+  const failure = failureOf(error);
+  for (const sent of rest) {
+    if (sent.request === undefined) end(commands, sent, { ...failure, effect: "never" });
+    else if (!goesOn) end(commands, sent, failure);
+  }
+  await passAll(commands, rest.filter(isUnderWay));
 }
 
-/** Undefined while there is none. */
-export function resultOf({ id }: Commands, { receipt }: Sent): CommandResult | undefined {
-  if (receipt === undefined) return undefined;
-  const { request, index, nodes, outcome } = receipt;
-  const { ok, text, diff: changes } = showOutcome(outcome);
-  return { client: id, request, index, ok, text, nodes, changes };
+/** Notes each new number, on disk too, before the command is sent. */
+function recorder({ keys, known }: Commands, all: readonly Sent[]): OnSigned {
+  return (signed) => {
+    for (const { position, request, envelope } of signed) {
+      const sent = all[position];
+      if (sent === undefined) throw new Error("assert: the client signs only what it was given");
+      const { key, body, isStored } = sent.submission;
+      if (isStored) queueSigned(keys, key, body, { position: sent.position, request, envelope });
+      sent.request = request;
+      sent.envelope = envelope;
+      known.set(request, sent);
+      sent.submission.signed.resolve();
+    }
+    return all[0]?.submission.isStored ? keys.makeDurable : undefined;
+  };
 }
 
-/** Whether the command was given up before it was signed, so that it can never take effect. */
-export function wasNeverSent({ request, failure }: Sent): boolean {
-  return request === undefined && failure instanceof StillPending;
+async function passAll(commands: Commands, all: readonly Sent[]): Promise<void> {
+  const ends: Promise<void>[] = [];
+  for await (const sent of inSlices(all)) ends.push(pass(commands, sent));
+  await Promise.all(ends);
+}
+
+async function pass(commands: Commands, sent: Sent): Promise<void> {
+  const own = ownCommandOf(commands, sent);
+  if (own === undefined) return end(commands, sent, undecided("gone", "it was sent with another client's key"));
+  try {
+    for (const receipt of commands.client.pass([own.envelope], { onSigned: recorder(commands, [sent]) }))
+      end(commands, sent, await receipt);
+  } catch (error) {
+    // The client may have signed it again meanwhile.
+    const last = ownCommandOf(commands, sent) ?? own;
+    const found = error instanceof TooOldToTell ? await commands.searchLog(last) : "unknown";
+    if (found === "never") await sign(commands, [sent], [last.payload]);
+    else end(commands, sent, found === "unknown" ? failureOf(error) : found);
+  }
+}
+
+type OwnCommand = {
+  readonly client: ClientId;
+  readonly request: RequestId;
+  readonly payload: Uint8Array;
+  readonly envelope: Uint8Array;
+};
+
+function ownCommandOf({ cluster, client }: Commands, { envelope = new Uint8Array(0) }: Sent): OwnCommand | undefined {
+  const opened = open(envelope, cluster);
+  if (!opened.ok || opened.value.body.$case !== "command" || opened.value.signer !== client.id) return undefined;
+  return { ...opened.value.body.value, envelope };
+}
+
+function end(commands: Commands, sent: Sent, how: Receipt | Failure): void {
+  if (!isUnderWay(sent)) return;
+  const { submission, position } = sent;
+  const { key, isStored } = submission;
+  if ("outcome" in how) {
+    sent.receipt = how;
+    sent.envelope = undefined;
+    if (isStored) queueResult(commands.keys, key, position, how);
+    commands.resultBytes += how.outcome.length;
+    commands.onSettled(how);
+  } else {
+    sent.failure = how;
+    const hasRow = isStored && sent.request !== undefined;
+    if (hasRow && !commands.stopped.aborted) queueFailure(commands.keys, key, position, how.detail);
+  }
+  commands.underWay--;
+  if (--submission.underWay > 0) return;
+  // After the queued rows are written, since the next request reads them.
+  queueMicrotask(() => commands.active.delete(key));
+  submission.signed.resolve();
+  submission.settled.resolve();
+  forgetOldest(commands);
+}
+
+/** Drops the oldest results beyond the limits from memory; commands under way stay. */
+function forgetOldest(commands: Commands): void {
+  const { known } = commands;
+  if (known.size <= resultsMax && commands.resultBytes <= resultsBytesMax) return;
+  // A tenth at a time: each pass over a map begins by skipping the entries that were deleted before.
+  for (const [request, sent] of known) {
+    if (known.size <= 0.9 * resultsMax && commands.resultBytes <= 0.9 * resultsBytesMax) return;
+    if (isUnderWay(sent)) continue;
+    known.delete(request);
+    if (sent.receipt?.request === request) commands.resultBytes -= sent.receipt.outcome.length;
+  }
 }

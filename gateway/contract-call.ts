@@ -1,41 +1,62 @@
-/** Reads calls of contracts, as callers write them: `{"module":"std/coin","command":"issue(...)"}`. */
-import { encodeCall as encodeAnyCall, type FindModule } from "../client/contracts/encode-call.ts";
-import { checkSource } from "../client/contracts/known-modules.ts";
-import { standardSource } from "../client/find-source.ts";
-import { isTable, type Table } from "../cluster/settings/layers.ts";
-import type { CheckedModule } from "../hopper/check/checked-module.ts";
+/** Makes the payloads of contracts' commands: calls in either notation, and commands that end users have signed. */
+import { encodeCall, type FindModule, moduleOfExpectation } from "../client/contracts/encode-call.ts";
+import type { Call } from "../sdk/types.ts";
 import { encodeContractCommand } from "../state-machine/contract-command.ts";
-import { gasDefault } from "../state-machine/typed-call.ts";
-import type { Checked } from "../wire/types.ts";
-import { argumentGasMax, callCharactersMax } from "./limits.ts";
+import { messageOf, readSignedFile, type SignedFile, signedCommandOf } from "../state-machine/proposal.ts";
+import { type Failure, notSent } from "./command-answers.ts";
+import { type Freshness, waitForReplica } from "./fresh-reads.ts";
+import { inSlices } from "./in-slices.ts";
+import { argumentGasMax, callCharactersMax, lagMs } from "./limits.ts";
+import { detailOfProgress } from "./progress.ts";
+import { publishedSources, standardModule } from "./published-sources.ts";
+import type { Replica } from "./replica.ts";
 
-/**
- * The command's payload. Only `published` and standard modules can be called, by their paths: a caller must not read the gateway's files.
- */
-export function encodeCall(
-  { module, command, args, gas = gasDefault, expect = [] }: Table,
-  published: FindModule = () => undefined,
-): Checked<Uint8Array> {
-  const refuse = (reason: string): Checked<never> => ({ ok: false, reason });
-  if (typeof module !== "string" || typeof command !== "string") return refuse("a call needs a module and a command");
-  if (typeof gas !== "number" || !Number.isSafeInteger(gas) || gas < 1)
-    return refuse("gas must be a whole number from 1");
-  const isTexts = Array.isArray(expect) && expect.every((one) => typeof one === "string");
-  if (!isTexts) return refuse("expect must be a list of texts");
-  if (command.length + expect.join("").length > callCharactersMax) {
-    return refuse(`a call has at most ${callCharactersMax} characters`);
-  }
-  if (args !== undefined && !isTable(args)) return refuse("args must be an object with a member for each parameter");
-  const call = { module, command, gas, expect, ...(args === undefined ? {} : { args }) };
-  const read = encodeAnyCall(call, (path) => published(path) ?? standardModule(path), argumentGasMax);
-  return read.ok ? { ok: true, value: encodeContractCommand(read.value) } : read;
+export type ContractSource = { readonly replica: Freshness & Pick<Replica, "state" | "newest"> };
+
+/** Waits a moment for a module that the replica lacks: it may just have been published. */
+export async function payloadOfCall(
+  { replica }: ContractSource,
+  call: Call,
+  signal: AbortSignal,
+): Promise<Uint8Array | Failure> {
+  const { module, command, expect = [] } = call;
+  const texts = [command, ...expect.filter((one) => typeof one === "string")];
+  if (texts.join("").length > callCharactersMax)
+    return notSent("malformed", `a call has at most ${callCharactersMax} characters`);
+  const published = publishedSources(replica);
+  const find: FindModule = (path) => published(path) ?? standardModule(path);
+  const paths = [module, ...expect.map((one) => moduleOfExpectation(module, one))];
+  const hasAll = await waitForReplica(replica, () => paths.every((path) => find(path) !== undefined), lagMs, signal);
+  if (!hasAll && !replica.progress().isReady) return notSent("behind", detailOfProgress(replica.progress()));
+  const encoded = encodeCall(call, find, Math.floor(argumentGasMax / texts.length));
+  return encoded.ok ? encodeContractCommand(encoded.value) : notSent("malformed", encoded.reason);
 }
 
-const standardModules = new Map<string, CheckedModule>();
-
-function standardModule(path: string): CheckedModule | undefined {
-  const source = standardModules.has(path) ? undefined : standardSource(path);
-  const checked = source && checkSource(source);
-  if (checked?.ok) standardModules.set(path, checked.value);
-  return standardModules.get(path);
+/** Before rules 3, the client that relays a command counts as one of its signers: a user could spend the gateway's coins. */
+export async function payloadOfSigned(
+  { replica }: ContractSource,
+  file: SignedFile,
+  signal: AbortSignal,
+): Promise<Uint8Array | Failure> {
+  const proposal = readSignedFile(file);
+  if (!proposal.ok) return notSent("malformed", `signed.${proposal.reason}`);
+  const { command, keys, signatures } = proposal.value;
+  if (command.kind !== "call" && command.kind !== "policy") {
+    return notSent("malformed", "signed.command: the gateway relays calls and policies only; use juno contract submit");
+  }
+  const whole = signedCommandOf(proposal.value);
+  if (whole === undefined)
+    return notSent("malformed", `signed.signatures[${signatures.indexOf(undefined)}]: this key has not signed yet`);
+  const { contracts } = replica.state.machine;
+  const message = messageOf(contracts.signatures.cluster, proposal.value);
+  for await (const [i, key] of inSlices(keys.entries())) {
+    const signature = signatures[i];
+    if (signature?.length === 64 && contracts.signatures.verify(signature, message, key)) continue;
+    return notSent("malformed", `signed.signatures[${i}]: not valid for this command, key and cluster`);
+  }
+  if (await waitForReplica(replica, () => contracts.machine.rules.number >= 3, lagMs, signal))
+    return encodeContractCommand(whole);
+  return replica.progress().isReady
+    ? notSent("off", "signed commands are relayed only under rules 3; an admin turns them on with juno rules 3")
+    : notSent("behind", detailOfProgress(replica.progress()));
 }

@@ -7,9 +7,12 @@
  * Owns  the guests' connections
  * Rule  a guest that sends nothing for a while is disconnected
  */
+
 import { urlsOf } from "../client/adopt-configuration.ts";
+import { limitsDefault } from "../client/client.ts";
 import { type Agreement, createMatching, type Matching, matchFrame } from "../client/matching.ts";
 import { createPending, type Request } from "../client/pending.ts";
+import { createRetry, dueRequests, endSilence, type Retry, startSilence } from "../client/retry.ts";
 import type { ClientConfig } from "../cluster/client-config.ts";
 import { type Links, openLinks } from "../cluster/links.ts";
 import type { TlsOptions } from "../cluster/nng/credentials.ts";
@@ -18,10 +21,9 @@ import { loadEngine } from "../pools/engine.ts";
 import { sha256 } from "../pools/sha256.ts";
 import type { InForce } from "../wire/configuration.ts";
 import { clusterIdOf } from "../wire/genesis.ts";
-import type { ClientId, Genesis, LogIndex, NodeId, RequestId } from "../wire/types.ts";
-import { guestIdleMs, guestRequestsMax, guestResendMs, guestsMax } from "./limits.ts";
+import { type ClientId, type Genesis, type LogIndex, type NodeId, type RequestId, sameBytes } from "../wire/types.ts";
+import { guestIdleMs, guestRequestsMax, guestsMax, guestTickMs } from "./limits.ts";
 import type { Members, SignedCommand } from "./read-signed.ts";
-import { waitFor } from "./wait-for.ts";
 
 type GuestsSource = { readonly client: ClientConfig; readonly genesis: Genesis };
 
@@ -43,16 +45,15 @@ export type GuestResult = Agreement & { readonly answers: readonly Uint8Array[] 
 type Waiting = {
   readonly request: Request;
   readonly answers: Map<NodeId, Uint8Array>;
-  readonly settled: PromiseWithResolvers<void>;
-  result: GuestResult | undefined;
-  /** Callers that wait. */
-  callers: number;
+  readonly settled: PromiseWithResolvers<GuestResult | undefined>;
+  askedAt: number;
 };
 
 type Guest = {
   readonly config: GuestsConfig;
   readonly links: Links;
   readonly matching: Matching;
+  readonly retry: Retry;
   readonly waiting: Map<RequestId, Waiting>;
   readonly ticker: NodeJS.Timeout;
   usedAt: number;
@@ -89,16 +90,11 @@ export function createGuests(config: () => GuestsConfig): Guests {
   return { config, connected: new Map() };
 }
 
-/**
- * Sends the command, and waits for its result for at most `ms` milliseconds; "busy" if there are too many guests or
- * commands.
- */
+/** Undefined if the command is given up without a result; "busy" if there are too many guests or commands. */
 export async function sendForGuest(
   guests: Guests,
   { client, request, envelope, greetings }: SignedCommand,
-  ms: number,
-  signal: AbortSignal,
-): Promise<GuestResult | "pending" | "busy"> {
+): Promise<GuestResult | "busy" | undefined> {
   const config = guests.config();
   const known = guests.connected.get(client);
   // Its callers get no result, and send their commands again.
@@ -112,20 +108,16 @@ export async function sendForGuest(
   if (own === undefined) {
     if (waiting.size >= guestRequestsMax) return "busy";
     const started = { command: envelope, firstSentAt: now, lastSentAt: now, repeats: 0, claims: [] };
-    own = { request: started, answers: new Map(), settled: Promise.withResolvers(), result: undefined, callers: 0 };
+    own = { request: started, answers: new Map(), settled: Promise.withResolvers(), askedAt: now };
+    if (waiting.size === 0) startSilence(guest.retry, now);
     waiting.set(request, own);
     matching.pending.requests.set(request, started);
     for (const node of config.urls.keys()) links.send(node, envelope);
   }
-  own.callers++;
-  await waitFor(own.settled.promise, ms, signal);
-  own.callers--;
-  // A caller that asks again sends the command again, and validators repeat its result.
-  if (own.callers === 0) {
-    waiting.delete(request);
-    matching.pending.requests.delete(request);
-  }
-  return own.result ?? "pending";
+  // Results name only the number, so another command under it would get this one's.
+  if (!sameBytes(own.request.command, envelope)) return "busy";
+  own.askedAt = now;
+  return own.settled.promise;
 }
 
 export async function closeGuests({ connected }: Guests): Promise<void> {
@@ -161,18 +153,33 @@ function connect(
     matching,
     waiting: new Map(),
     usedAt: performance.now(),
+    retry: createRetry(limitsDefault),
     ticker: setInterval(() => {
       const now = performance.now();
-      if (requests.size === 0 && now - guest.usedAt > guestIdleMs) void disconnect(connected, client, guest);
-      for (const { command } of requests.values()) for (const node of urls.keys()) links.send(node, command);
-    }, guestResendMs),
+      if (now - guest.usedAt > guestIdleMs) void disconnect(connected, client, guest);
+      else repeatDue(guest, now);
+    }, guestTickMs),
   };
   connected.set(client, guest);
   return guest;
 }
 
-function receive({ matching, waiting }: Guest, node: NodeId, frame: Uint8Array): void {
+function repeatDue({ config, links, matching: { pending }, retry, waiting }: Guest, now: number): void {
+  for (const request of dueRequests(retry, pending, now).requests) {
+    const own = waiting.get(request);
+    if (own !== undefined && now - own.askedAt <= guestIdleMs) {
+      for (const node of config.urls.keys()) links.send(node, own.request.command);
+      continue;
+    }
+    waiting.delete(request);
+    pending.requests.delete(request);
+    own?.settled.resolve(undefined);
+  }
+}
+
+function receive({ matching, retry, waiting }: Guest, node: NodeId, frame: Uint8Array): void {
   const agreements = matchFrame(matching, node, frame);
+  endSilence(retry, agreements, performance.now());
   const { reader } = matching;
   for (let row = 0; row < reader.count; row++) {
     const own = waiting.get(reader.requests[row] as RequestId);
@@ -183,13 +190,18 @@ function receive({ matching, waiting }: Guest, node: NodeId, frame: Uint8Array):
   for (const agreement of agreements) {
     const own = waiting.get(agreement.request);
     if (own === undefined) continue;
-    own.result = { ...agreement, answers: agreement.nodes.flatMap((one) => own.answers.get(one) ?? []) };
-    own.settled.resolve();
+    waiting.delete(agreement.request);
+    own.settled.resolve({ ...agreement, answers: agreement.nodes.flatMap((one) => own.answers.get(one) ?? []) });
   }
 }
 
-async function disconnect(connected: Guests["connected"], client: ClientId, { ticker, links }: Guest): Promise<void> {
+async function disconnect(
+  connected: Guests["connected"],
+  client: ClientId,
+  { ticker, links, waiting }: Guest,
+): Promise<void> {
   clearInterval(ticker);
   connected.delete(client);
+  for (const { settled } of waiting.values()) settled.resolve(undefined);
   await links.close(0);
 }

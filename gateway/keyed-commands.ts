@@ -1,223 +1,199 @@
 /**
- * Commands with an Idempotency-Key: each key takes effect once, also if the gateway is killed between sending a command and answering.
+ * Decides what a request with commands leads to. Each key takes effect once, also if the gateway is killed between sending a command and
+ * answering.
  *
- * In    a key, the request's body and its payloads
- * Out   the commands that the key stands for, new or known
- * Owns  keys.sqlite
+ * Rule  a known key is answered before anything else is checked: the gateway's load, mode and modules may have changed since
  */
 
-import { type OnSigned, ReadOnly, RequestTaken, type SignedCommand } from "../client/job.ts";
+import { randomUUID } from "node:crypto";
+import { ReadOnly } from "../client/job.ts";
 import { sha256 } from "../pools/sha256.ts";
-import { open } from "../wire/envelope.ts";
-import { type Digest, sameBytes } from "../wire/types.ts";
-import { type Commands, createSlot, ResultLost, type Sending, type Sent, type Slot, sendCommands } from "./commands.ts";
-import type { KeyedCommand, Keys } from "./keys.ts";
-import { recoverMs } from "./limits.ts";
+import type { Effect } from "../sdk/types.ts";
+import { sameBytes } from "../wire/types.ts";
+import { type Failure, noRoom, notSent, undecided } from "./command-answers.ts";
+import {
+  addCommand,
+  type Commands,
+  cancelUnsigned,
+  createSubmission,
+  type Sent,
+  type Submission,
+  sendAgain,
+  sendPayloads,
+} from "./commands.ts";
+import { waitForReplica } from "./fresh-reads.ts";
+import {
+  commandOfRequest,
+  commandsOfKey,
+  hasRoom,
+  type KeyedCommand,
+  queueFailure,
+  queueSigned,
+  unfinishedCommands,
+} from "./keys.ts";
+import { recoverMs, signMs, slowMs, underWayMax } from "./limits.ts";
+import { encodeCommands, type GivenCommand, hashOfCommands, type Reading } from "./read-command.ts";
 import { waitFor } from "./wait-for.ts";
 
-export type KeyedCommands = {
-  readonly commands: Commands;
-  readonly keys: Keys;
-  /** Those under way, by key, with the hash of their request's body. */
-  readonly active: Map<string, { readonly body: Uint8Array; readonly sending: Sending }>;
-  /** Commands under way stay unfinished on disk: the next start sends them again. */
-  isStopped: boolean;
+export type Sender = Reading & { readonly commands: Commands };
+
+type Request = {
+  readonly given: readonly GivenCommand[];
+  readonly signal: AbortSignal;
+  /** The Idempotency-Key, with the request's body. */
+  readonly keyed?: { readonly key: string; readonly bytes: Uint8Array } | undefined;
 };
-
-/** Sends again what an earlier process has sent without getting a result. Nothing else is sent before that has its results. */
-export function recoverCommands(commands: Commands, keys: Keys, cluster: Digest): KeyedCommands {
-  const keyed: KeyedCommands = { commands, keys, active: new Map(), isStopped: false };
-  const isOwn = ({ envelope }: KeyedCommand): boolean => {
-    const opened = open(envelope, cluster);
-    return opened.ok && opened.value.signer === commands.id;
-  };
-  const { rows = [], others = [] } = Object.groupBy(keys.unfinished(), (row) => (isOwn(row) ? "rows" : "others"));
-  for (const { key, position } of others) keys.writeFailure(key, position, "it was sent with another client's key");
-  const { slots, ended } = passAgain(keyed, rows);
-  const slotOf = new Map<number, Slot>(rows.map(({ request }, i) => [request, slots[i] ?? createSlot()]));
-  for (const key of new Set(rows.map((row) => row.key))) {
-    const all = keys.find(key);
-    const sent = all.map((row) => slotOf.get(row.request)?.sent ?? finished(row));
-    activate(keyed, key, all[0]?.body ?? new Uint8Array(0), { sent, cancel: () => false });
-  }
-  // After that long, new commands may make these too old for a result; they still take effect at most once.
-  commands.recovered = waitFor(ended, recoverMs);
-  return keyed;
-}
-
-/** Sends signed commands again. Each takes effect at most once, since its bytes are the same. */
-function passAgain(
-  keyed: KeyedCommands,
-  rows: readonly KeyedCommand[],
-): { readonly slots: readonly Slot[]; readonly ended: Promise<unknown> } {
-  const { commands, keys } = keyed;
-  const slots = rows.map((row) => {
-    const slot = createSlot();
-    slot.number(commands, row.request);
-    return slot;
-  });
-  const onSigned: OnSigned = (signed) => {
-    let makeDurable: (() => void) | undefined;
-    for (const one of signed) {
-      const row = rows[one.position];
-      if (row !== undefined) makeDurable = keys.writeSigned(row.key, row.body, [{ ...one, position: row.position }]);
-      slots[one.position]?.number(commands, one.request);
-    }
-    return makeDurable;
-  };
-  const receipts = commands.client.pass(
-    rows.map(({ envelope }) => envelope),
-    { onSigned },
-  );
-  const ends = rows.map(async ({ key, position }, i) => {
-    const slot = slots[i];
-    const end = await receipts[i]?.catch((error: unknown) =>
-      error instanceof Error ? error : new Error(String(error)),
-    );
-    if (end !== undefined) slot?.settle(commands, end, () => writeEnd(keyed, key, position, slot.sent));
-  });
-  return { slots, ended: Promise.all(ends) };
-}
-
-/**
- * Sends the payloads under a key, or returns the commands that the key stands for already. `reused` means that the key belongs to a
- * request with another body.
- */
-export function sendWithKey(
-  keyed: KeyedCommands,
-  key: string,
-  text: Uint8Array,
-  payloads: readonly Uint8Array[],
-): Sending | "reused" {
-  const { active, keys, commands } = keyed;
-  const body = sha256(text);
-  const known = active.get(key);
-  if (known !== undefined) return sameBytes(known.body, body) ? known.sending : "reused";
-  const rows = new Map(keys.find(key).map((row) => [row.position, row]));
-  if ([...rows.values()].some((row) => !sameBytes(row.body, body))) return "reused";
-  // In read-only mode they were not accepted. With another number, both could take effect later.
-  const refused = [...rows.values()].filter(wasRefused);
-  const again = new Map(sendRefused(keyed, refused).map((sent, i) => [refused[i]?.position, sent]));
-  // Of a batch, only a part may have been sent when the gateway was killed.
-  const missing = [...payloads.keys()].filter((position) => !rows.has(position));
-  const placeOf = (position: number): number => missing[position] ?? 0;
-  const sending =
-    missing.length === 0
-      ? { sent: [], cancel: () => false }
-      : sendCommands(
-          commands,
-          missing.map((position) => payloads[position] ?? new Uint8Array(0)),
-          {
-            onSigned: (signed) =>
-              keys.writeSigned(
-                key,
-                body,
-                signed.map((one) => ({ ...one, position: placeOf(one.position) })),
-              ),
-            onSettled: (position, sent) => writeEnd(keyed, key, placeOf(position), sent),
-          },
-        );
-  const sent = payloads.map((_, position) => {
-    const row = rows.get(position);
-    const own = row === undefined ? sending.sent[missing.indexOf(position)] : (again.get(position) ?? finished(row));
-    if (own === undefined) throw new Error("assert: each payload is known or sent");
-    return own;
-  });
-  const whole = { sent, cancel: sending.cancel };
-  if (missing.length + refused.length > 0) activate(keyed, key, body, whole);
-  return whole;
-}
-
-function wasRefused({ failure, envelope }: KeyedCommand): boolean {
-  return failure !== undefined && envelope.length > 0;
-}
-
-function sendRefused(keyed: KeyedCommands, rows: readonly KeyedCommand[]): readonly Sent[] {
-  let makeDurable: (() => void) | undefined;
-  for (const row of rows) makeDurable = keyed.keys.writeSigned(row.key, row.body, [row]);
-  makeDurable?.();
-  return rows.length === 0 ? [] : passAgain(keyed, rows).slots.map(({ sent }) => sent);
-}
-
-/** Sends the payloads once. A caller that asks again later has no key, but the command's address. */
-export function sendWithoutKey(keyed: KeyedCommands, payloads: readonly Uint8Array[]): Sending {
-  const { commands, keys } = keyed;
-  const open = new Map<number, SignedCommand>();
-  const kept = new Map<number, string>();
-  const sending = sendCommands(commands, payloads, {
-    onSigned: (signed) => {
-      let makeDurable: (() => void) | undefined;
-      for (const one of signed) {
-        open.set(one.position, one);
-        const key = kept.get(one.position);
-        if (key !== undefined) makeDurable = keys.writeSigned(key, noBody, [{ ...one, position: 0 }]);
-      }
-      return makeDurable;
-    },
-    onSettled: (position, sent) => {
-      open.delete(position);
-      const key = kept.get(position);
-      if (key !== undefined) writeEnd(keyed, key, 0, sent);
-    },
-  });
-  const keep = () => {
-    let makeDurable: (() => void) | undefined;
-    try {
-      for (const [position, one] of open) {
-        // No header can contain such a key.
-        const key = `\0${one.request}`;
-        if (kept.has(position)) continue;
-        makeDurable = keys.writeNote(key, noBody, [{ ...one, position: 0 }]);
-        kept.set(position, key);
-      }
-      makeDurable?.();
-    } catch {
-      // The disk may be full: then the command's address works until this process ends.
-    }
-  };
-  return { ...sending, keep };
-}
 
 const noBody = new Uint8Array(0);
 
-/** The command that was sent under this number, also by an earlier process. */
-export function findCommand({ commands, keys }: KeyedCommands, request: number): Sent | undefined {
-  const known = commands.known.get(request);
+/** Sends again what an earlier process has sent without getting a result. Nothing else is sent before that has its results. */
+export function recoverCommands(commands: Commands): void {
+  const rows = unfinishedCommands(commands.keys);
+  const submissions = new Map(
+    [...new Set(rows.map(({ key }) => key))].map((key) => [key, submissionOf(commands, key)]),
+  );
+  const unfinished = rows.flatMap(({ key, position }) => submissions.get(key)?.sent[position] ?? []);
+  // After that long, new commands may make these too old for the validators; the log then shows their results.
+  commands.recovered = waitFor(sendAgain(commands, unfinished), recoverMs, commands.stopped);
+}
+
+/** The commands that a key stands for, under way or on disk. */
+export function submissionOf({ active, keys }: Commands, key: string): Submission | undefined {
+  const known = active.get(key);
   if (known !== undefined) return known;
-  const row = keys.withRequest(request);
-  return row === undefined ? undefined : finished(row);
+  const rows = commandsOfKey(keys, key);
+  return rows[0] === undefined ? undefined : restore(createSubmission(key, rows[0].body, true), rows);
 }
 
-function activate({ active }: KeyedCommands, key: string, body: Uint8Array, sending: Sending): void {
-  active.set(key, { body, sending });
-  void Promise.all(sending.sent.map(({ settled }) => settled)).then(() => active.delete(key));
+function restore(submission: Submission, rows: readonly KeyedCommand[]): Submission {
+  for (const { position, request, envelope, receipt, failure = "its result is unknown" } of rows) {
+    // Version 0.2 forgot the beginning of a batch before its end.
+    while (submission.sent.length < position)
+      addCommand(submission, { failure: undecided("gone", "its result is forgotten") });
+    if (receipt !== undefined) addCommand(submission, { request, receipt });
+    else
+      addCommand(submission, {
+        request,
+        failure: undecided("gone", failure),
+        envelope: envelope.length > 0 ? envelope : undefined,
+      });
+  }
+  return submission;
 }
 
-function writeEnd({ keys, isStopped }: KeyedCommands, key: string, position: number, sent: Sent): void {
-  const { receipt, failure } = sent;
-  try {
-    if (receipt !== undefined) keys.writeReceipt(key, position, receipt);
-    else if (isStopped || failure === undefined) return;
-    // Such a command can never take effect, so the key is free again.
-    else if (failure instanceof RequestTaken) keys.remove(key, position);
-    else if (failure instanceof ReadOnly) keys.writeRefusal(key, position, failure.reason);
-    else keys.writeFailure(key, position, failure.message);
-  } catch {
-    // The disk may be full. The caller has the result, and the next start asks for it again.
+export function effectOf(submission: Submission | undefined): Effect {
+  if (submission === undefined || submission.sent.every(({ failure }) => failure?.effect === "never")) return "never";
+  return submission.sent.every(({ receipt }) => receipt !== undefined) ? "done" : "unknown";
+}
+
+/** Sends those of the request's commands that its key does not stand for yet. */
+export async function submit(sender: Sender, { given, signal, keyed }: Request): Promise<Submission | Failure> {
+  const { commands } = sender;
+  const body = keyed === undefined ? noBody : await hashOfCommands(given);
+  const lookUp = (): Submission | undefined => keyed && submissionOf(commands, keyed.key);
+  const isSame = (one: Submission): boolean =>
+    sameBytes(one.body, body) || sameBytes(one.body, sha256(keyed?.bytes ?? noBody));
+  const needsPayloads = (one: Submission | undefined): boolean =>
+    one === undefined || (isSame(one) && isCutShort(commands, one, given.length));
+  let known = lookUp();
+  let payloads: readonly Uint8Array[] | Failure = [];
+  if (needsPayloads(known)) {
+    payloads = await prepare(sender, given, signal);
+    // Another request with this key may have come meanwhile.
+    known = lookUp();
+  }
+  if (known !== undefined && !isSame(known)) {
+    return {
+      code: "key-reused",
+      detail: "this Idempotency-Key was first sent with other commands",
+      effect: effectOf(known),
+    };
+  }
+  if (known !== undefined && !needsPayloads(known)) return resume(commands, known);
+  const effect = known === undefined ? "never" : "unknown";
+  if ("code" in payloads) return { ...payloads, effect };
+  const refusal = lackOfRoom(commands, given.length, signal);
+  if (refusal !== undefined) return { ...refusal, effect };
+  // No header can contain a line feed.
+  const submission = known ?? createSubmission(keyed?.key ?? `\n${randomUUID()}`, body, keyed !== undefined);
+  sendPayloads(commands, submission, payloads.slice(submission.sent.length));
+  return submission;
+}
+
+/** Of a large batch, only the beginning may have been signed when the gateway was killed. If a part is lost, so may the rest be. */
+function isCutShort({ active }: Commands, { key, sent }: Submission, count: number): boolean {
+  return (
+    sent.length < count &&
+    !active.has(key) &&
+    sent.every(({ receipt, envelope }) => (receipt ?? envelope) !== undefined)
+  );
+}
+
+function resume(commands: Commands, submission: Submission): Submission {
+  if (!commands.active.has(submission.key)) void sendAgain(commands, submission.sent);
+  return submission;
+}
+
+/** In read-only mode nothing is signed, so that the caller gets a certain answer. The replica may not have seen the mode's end yet. */
+async function prepare(
+  sender: Sender,
+  given: Request["given"],
+  signal: AbortSignal,
+): Promise<readonly Uint8Array[] | Failure> {
+  const { replica } = sender;
+  const reason = (): string => replica.newest().configuration.readOnly;
+  const isWritable = await waitForReplica(
+    replica,
+    () => reason() === "" || replica.progress().isBehind,
+    signMs,
+    signal,
+  );
+  return isWritable ? encodeCommands(sender, given, signal) : notSent("read-only", new ReadOnly([], reason()).message);
+}
+
+function lackOfRoom({ underWay, keys }: Commands, count: number, signal: AbortSignal): Failure | undefined {
+  if (signal.aborted) return notSent("no-quorum", "the gateway stops");
+  if (underWay + count > underWayMax) return notSent("busy", `${underWayMax} commands are under way`);
+  return hasRoom(keys) ? undefined : noRoom;
+}
+
+/** Waits for the results. Commands that found no connection by then are taken back, and those that go on are written down. */
+export async function waitForResults(
+  commands: Commands,
+  submission: Submission,
+  ms: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const { signed, settled, sent } = submission;
+  const isUnsigned = (): boolean => submission.underWay > 0 && sent.every(({ request }) => request === undefined);
+  if (submission.underWay > 0 && ms > 0) await waitFor(settled.promise, ms, signal);
+  if (isUnsigned() && ms < signMs) await waitFor(signed.promise, signMs, signal);
+  // The cluster is connected, and only this process is slow.
+  if (isUnsigned() && commands.client.status().preferred !== undefined) await waitFor(signed.promise, slowMs, signal);
+  cancelUnsigned(commands, submission);
+  if (!submission.isStored) store(commands, submission);
+}
+
+/** A caller without a key asks at the command's address, which then works after a restart too. */
+function store({ keys }: Commands, submission: Submission): void {
+  const { key, body, sent } = submission;
+  for (const { position, request, envelope, failure } of sent) {
+    if (request === undefined || envelope === undefined) continue;
+    submission.isStored = true;
+    queueSigned(keys, key, body, { position, request, envelope });
+    if (failure !== undefined) queueFailure(keys, key, position, failure.detail);
   }
 }
 
-/** A command whose end is on disk. */
-function finished(row: KeyedCommand): Sent {
-  const { request, receipt, failure } = row;
-  const over = Promise.resolve();
-  const reason = failure ?? "its result is unknown; look at the ledger";
-  const lost = wasRefused(row) ? new ReadOnly([request], reason) : new ResultLost(reason);
-  return {
-    request,
-    receipt,
-    failure: receipt === undefined ? lost : undefined,
-    signed: over,
-    settled: over,
-  };
+/** The command at this address, also of an earlier process. If it waits for its caller, it is sent again. */
+export function findCommand(commands: Commands, client: number, request: number): Sent | undefined {
+  if (client !== commands.client.id || !Number.isSafeInteger(request)) return undefined;
+  const known = commands.known.get(request);
+  if (known !== undefined && known.failure === undefined) return known;
+  const row = commandOfRequest(commands.keys, known?.request ?? request);
+  if (row === undefined) return known;
+  const { key, body, position, receipt } = row;
+  if (receipt !== undefined) return addCommand(createSubmission(key, body, true), { request: row.request, receipt });
+  const submission = submissionOf(commands, key);
+  return submission && resume(commands, submission).sent[position];
 }

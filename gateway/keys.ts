@@ -2,8 +2,10 @@
  * The commands that were sent with an Idempotency-Key, on disk. A command is written down before it is sent, so a gateway that was killed
  * knows what to send again, and a repeated request gets the first one's result.
  *
- * Rule  a row without outcome and failure may take effect at any time
+ * Rule  a row with an envelope may take effect at any time
+ * Rule  a key is removed as a whole, and only when its time is over
  */
+import { closeSync, fsyncSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Receipt, SignedCommand } from "../client/job.ts";
 import {
@@ -12,47 +14,43 @@ import {
   type Database,
   integerOf,
   openDatabase,
+  pragma,
   type Statement,
   textOf,
 } from "../ledger/sqlite.ts";
 import type { LogIndex, NodeId, RequestId } from "../wire/types.ts";
-import { keysMax } from "./limits.ts";
+import { applyMs, expireMs } from "./limits.ts";
 
 export type KeyedCommand = {
   readonly key: string;
   /** Its position in the request's batch, from 0. */
   readonly position: number;
-  /** The hash of the request's body. */
+  /** The hash of the request's commands; version 0.2 hashed the body's bytes. */
   readonly body: Uint8Array;
   readonly request: RequestId;
   /** The bytes that were sent; empty once there is a result, or will be none. */
   readonly envelope: Uint8Array;
   readonly receipt: Receipt | undefined;
-  /** Why there will be no result, or, if there is an envelope, why it was not accepted: it may be sent again. */
+  /** Why there will be no result, or, if there is an envelope, why it waits until its caller asks again. */
   readonly failure: string | undefined;
 };
 
-export type Keys = {
-  readonly find: (key: string) => readonly KeyedCommand[];
-  /** The command that was last sent under this number. */
-  readonly withRequest: (request: number) => KeyedCommand | undefined;
-  /** Those that have neither result nor failure, by ascending request. */
-  readonly unfinished: () => readonly KeyedCommand[];
-  /**
-   * Writes commands down, and returns the function that makes this durable, which is always the same one. Call that
-   * before the commands are sent. A command with a new number replaces its earlier row.
-   */
-  readonly writeSigned: (key: string, body: Uint8Array, signed: readonly SignedCommand[]) => () => void;
-  /** The same without a sync: the rows survive a crash of this process, but not of the machine. */
-  readonly writeNote: Keys["writeSigned"];
-  /** Needs no sync: after a crash of the machine the command is sent again and has the same result. */
-  readonly writeReceipt: (key: string, position: number, receipt: Receipt) => void;
-  readonly writeFailure: (key: string, position: number, failure: string) => void;
-  /** The command was not accepted, and is sent again only if the caller repeats its request. */
-  readonly writeRefusal: (key: string, position: number, reason: string) => void;
-  /** Forgets a command that can never take effect. */
-  readonly remove: (key: string, position: number) => void;
-  readonly close: () => void;
+export type KeyLimits = { readonly keyHours: number; readonly keyBytesMax: number };
+
+/** Texts that are kept with a key: a guest's first envelope and its result, and a receipt. */
+type NoteName = "signed" | "result" | "receipt";
+
+export type Keys = KeyLimits & {
+  readonly db: Database;
+  readonly statements: Readonly<Record<keyof typeof queries, Statement>>;
+  /** Writes that share the next transaction, with their keys. */
+  queue: (readonly [key: string, write: () => void])[];
+  /** Writes the queue with a sync, or throws and writes nothing. Always the same function: see `SendOptions.onSigned`. */
+  readonly makeDurable: () => void;
+  readonly ticker: NodeJS.Timeout;
+  nextSync: Promise<void> | undefined;
+  /** Of the file, without its free pages. */
+  bytes: number;
 };
 
 const schema = `
@@ -73,83 +71,203 @@ const schema = `
   CREATE INDEX IF NOT EXISTS unfinished ON command (request) WHERE outcome IS NULL AND failure IS NULL;
 `;
 
-/** Opens the file in this folder; throws SQLite's errors. */
-export function openKeys(folder: string): Keys {
-  const file = join(folder, "keys.sqlite");
-  const durable = openDatabase(file, "write");
-  durable.exec(schema);
-  const quick = openDatabase(file, "write");
-  quick.exec("PRAGMA synchronous = NORMAL");
-  const one = "WHERE key = ? AND position = ?";
-  const find = quick.prepare("SELECT * FROM command WHERE key = ? ORDER BY position");
-  const withRequest = quick.prepare("SELECT * FROM command WHERE request = ?");
-  const unfinished = quick.prepare("SELECT * FROM command WHERE outcome IS NULL AND failure IS NULL ORDER BY request");
-  const receipt = quick.prepare(`UPDATE command SET log_index = ?, outcome = ?, nodes = ?, envelope = x'' ${one}`);
-  const failure = quick.prepare(`UPDATE command SET failure = ?, envelope = x'' ${one}`);
-  const refusal = quick.prepare(`UPDATE command SET failure = ? ${one}`);
-  const remove = quick.prepare(`DELETE FROM command ${one}`);
-  return {
-    find: (key) => find.all(key).map(readRow),
-    withRequest: (request) => withRequest.all(request).map(readRow)[0],
-    unfinished: () => unfinished.all().map(readRow),
-    writeSigned: signedWriter(durable),
-    writeNote: signedWriter(quick),
-    writeReceipt: (key, position, { index, outcome, nodes }) => {
-      receipt.run(index, outcome, nodes.join(" "), key, position);
-    },
-    writeFailure: (key, position, text) => {
-      failure.run(text, key, position);
-    },
-    writeRefusal: (key, position, text) => {
-      refusal.run(text, key, position);
-    },
-    remove: (key, position) => {
-      remove.run(key, position);
-    },
-    close: () => {
-      quick.close();
-      durable.close();
-    },
-  };
+/** Version 0.2 kept no times, and took the quotes of a key for a part of it. */
+const unquoted = String.raw`replace(replace(substr(key, 2, length(key) - 2), '\"', '"'), '\\', '\')`;
+const migration = `
+  CREATE TABLE age (key TEXT PRIMARY KEY, written_ms INTEGER NOT NULL) STRICT, WITHOUT ROWID;
+  CREATE INDEX by_age ON age (written_ms);
+  CREATE TABLE note (key TEXT NOT NULL, name TEXT NOT NULL, text TEXT NOT NULL, PRIMARY KEY (key, name)) STRICT;
+  UPDATE OR IGNORE command SET key = ${unquoted} WHERE key GLOB '"?*"';
+  INSERT INTO age SELECT DISTINCT key, unixepoch() * 1000 FROM command;
+  PRAGMA user_version = 1;
+`;
+
+const queries = {
+  find: "SELECT * FROM command WHERE key = ? ORDER BY position",
+  withRequest: "SELECT * FROM command WHERE request = ?",
+  unfinished: "SELECT * FROM command WHERE outcome IS NULL AND failure IS NULL ORDER BY request",
+  signed: `INSERT INTO command (key, position, body, request, envelope) VALUES (?, ?, ?, ?, ?)
+    ON CONFLICT (key, position) DO UPDATE SET request = excluded.request, envelope = excluded.envelope, failure = NULL`,
+  result: "UPDATE command SET log_index = ?, outcome = ?, nodes = ?, envelope = x'' WHERE key = ? AND position = ?",
+  failure: "UPDATE command SET failure = ? WHERE key = ? AND position = ?",
+  touch: "INSERT OR REPLACE INTO age VALUES (?, ?)",
+  readNote: "SELECT text FROM note WHERE key = ? AND name = ?",
+  writeNote: "INSERT OR REPLACE INTO note VALUES (?, ?, ?)",
+  expired: "SELECT key FROM age WHERE written_ms < ? ORDER BY written_ms LIMIT 1",
+  removeCommands: "DELETE FROM command WHERE key = ?",
+  removeNotes: "DELETE FROM note WHERE key = ?",
+  removeAge: "DELETE FROM age WHERE key = ?",
+  isUnderWay: "SELECT 1 FROM command WHERE key = ? AND outcome IS NULL AND failure IS NULL",
+  bytes:
+    "SELECT (page_count - freelist_count) * page_size AS bytes FROM pragma_page_count, pragma_freelist_count, pragma_page_size",
+} as const;
+
+export function keysFileIn(folder: string): string {
+  return join(folder, "keys.sqlite");
 }
 
-function signedWriter(db: Database): Keys["writeSigned"] {
-  const [begin, commit, rollback] = ["BEGIN IMMEDIATE", "COMMIT", "ROLLBACK"].map((text) => db.prepare(text));
-  const insert = db.prepare(
-    `INSERT INTO command (key, position, body, request, envelope) VALUES (?, ?, ?, ?, ?)
-     ON CONFLICT (key, position) DO UPDATE SET request = excluded.request, envelope = excluded.envelope, failure = NULL`,
-  );
-  const forget = db.prepare(
-    `DELETE FROM command WHERE id <= (SELECT max(id) FROM command) - ${keysMax}
-     AND (outcome IS NOT NULL OR failure IS NOT NULL)`,
-  );
-  // Commands that are sent in one turn share a transaction, and so its sync.
-  let isOpen = false;
-  const end = (statement: Statement | undefined): void => {
-    isOpen = false;
-    statement?.run();
+/** Opens the file in this folder; throws SQLite's errors. */
+export function openKeys(folder: string, limits: KeyLimits): Keys {
+  const db = openDatabase(keysFileIn(folder), "write");
+  db.exec(schema);
+  if (pragma(db, "user_version") === 0) db.exec(`BEGIN; ${migration} COMMIT`);
+  const prepared = Object.entries(queries).map(([name, text]) => [name, db.prepare(text)]);
+  const keys: Keys = {
+    ...limits,
+    db,
+    statements: Object.fromEntries(prepared),
+    queue: [],
+    makeDurable: () => writeQueue(keys, "FULL"),
+    ticker: setInterval(() => removeExpired(keys), expireMs),
+    nextSync: undefined,
+    bytes: 0,
   };
-  const makeDurable = (): void => {
-    if (!isOpen) throw new Error("keys.sqlite could not be written");
-    try {
-      forget.run();
-      end(commit);
-    } catch (error) {
-      end(rollback);
-      throw error;
-    }
-  };
-  return (key, body, signed) => {
-    if (!isOpen) begin?.run();
-    isOpen = true;
-    try {
-      for (const { position, request, envelope } of signed) insert.run(key, position, body, request, envelope);
-    } catch (error) {
-      end(rollback);
-      throw error;
-    }
-    return makeDurable;
-  };
+  removeExpired(keys);
+  return keys;
+}
+
+export function closeKeys(keys: Keys): void {
+  clearInterval(keys.ticker);
+  flush(keys);
+  keys.db.close();
+}
+
+export function hasRoom({ bytes, keyBytesMax }: Keys): boolean {
+  return bytes < keyBytesMax;
+}
+
+export function commandsOfKey({ statements }: Keys, key: string): readonly KeyedCommand[] {
+  return statements.find.all(key).map(readRow);
+}
+
+/** The command that was last sent under this number. */
+export function commandOfRequest({ statements }: Keys, request: number): KeyedCommand | undefined {
+  return statements.withRequest.all(request).map(readRow)[0];
+}
+
+/** Those that have neither result nor failure, by ascending request. */
+export function unfinishedCommands({ statements }: Keys): readonly KeyedCommand[] {
+  return statements.unfinished.all().map(readRow);
+}
+
+/** Call `makeDurable` in the same turn, before the command is sent. A command with a new number replaces its earlier row. */
+export function queueSigned(
+  keys: Keys,
+  key: string,
+  body: Uint8Array,
+  { position, request, envelope }: SignedCommand,
+): void {
+  enqueue(keys, key, () => keys.statements.signed.run(key, position, body, request, envelope));
+}
+
+/** Needs no sync: after a crash of the machine the same bytes are sent again, and have the same result. */
+export function queueResult(keys: Keys, key: string, position: number, { index, outcome, nodes }: Receipt): void {
+  enqueue(keys, key, () => keys.statements.result.run(index, outcome, nodes.join(" "), key, position));
+}
+
+/** With a reason, the command is sent again only if its caller asks again; with null, it is under way. */
+export function queueFailure(keys: Keys, key: string, position: number, reason: string | null): void {
+  enqueue(keys, key, () => keys.statements.failure.run(reason, key, position));
+}
+
+export function readNote({ statements }: Keys, key: string, name: NoteName): string | undefined {
+  return textOf(statements.readNote.get(key, name)?.text);
+}
+
+/** Writes at once, without a sync; false if that fails. */
+export function writeNote(keys: Keys, key: string, name: NoteName, text: string): boolean {
+  enqueue(keys, key, () => keys.statements.writeNote.run(key, name, text));
+  return flush(keys);
+}
+
+/** Resolves once all that was written is on the disk. Callers in one turn share the sync. */
+export function syncKeys(keys: Keys): Promise<void> {
+  keys.nextSync ??= new Promise(setImmediate).then(() => {
+    keys.nextSync = undefined;
+    // Any write with a sync makes the whole write-ahead log durable.
+    inWrite(keys, "FULL", () => keys.db.exec("PRAGMA user_version = 1"));
+  });
+  return keys.nextSync;
+}
+
+function enqueue(keys: Keys, key: string, write: () => void): void {
+  if (keys.queue.push([key, write]) === 1) queueMicrotask(() => flush(keys));
+}
+
+/** Writes the queue so that it survives this process, but not the machine. False if that fails: the disk may be full. */
+function flush(keys: Keys): boolean {
+  try {
+    writeQueue(keys, "NORMAL");
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function writeQueue(keys: Keys, synchronous: "FULL" | "NORMAL"): void {
+  const { queue, statements } = keys;
+  if (queue.length === 0) return;
+  keys.queue = [];
+  inWrite(keys, synchronous, () => {
+    for (const [, write] of queue) write();
+    for (const key of new Set(queue.map(([one]) => one))) statements.touch.run(key, Date.now());
+  });
+}
+
+function inWrite(keys: Keys, synchronous: "FULL" | "NORMAL", write: () => void): void {
+  const { db, statements } = keys;
+  db.exec(`PRAGMA synchronous = ${synchronous}; BEGIN`);
+  try {
+    write();
+    keys.bytes = numberOf(statements.bytes.get()?.bytes);
+    db.exec("COMMIT");
+  } finally {
+    if (db.isTransaction) db.exec("ROLLBACK");
+  }
+}
+
+/** Works for a few milliseconds, and goes on after other work has had its turn. */
+function removeExpired(keys: Keys): void {
+  const until = performance.now() + applyMs;
+  let isMore = true;
+  try {
+    inWrite(keys, "NORMAL", () => {
+      do isMore = removeOldest(keys);
+      while (isMore && performance.now() < until);
+    });
+    if (isMore) setImmediate(removeExpired, keys);
+  } catch {
+    // The disk may be full, or the file closed. Keys then hold longer.
+  }
+}
+
+function removeOldest({ statements, keyHours }: Keys): boolean {
+  const { expired, isUnderWay, touch, removeCommands, removeNotes, removeAge } = statements;
+  const key = textOf(expired.get(Date.now() - keyHours * 3_600_000)?.key);
+  if (key === undefined) return false;
+  if (isUnderWay.get(key) !== undefined) touch.run(key, Date.now());
+  else for (const remove of [removeCommands, removeNotes, removeAge]) remove.run(key);
+  return true;
+}
+
+/** Copies the keys of a gateway, running or not, into a new file. Throws SQLite's errors. */
+export function backUpKeys(folder: string, target: string): void {
+  using source = openDatabase(keysFileIn(folder), "read");
+  const file = openSync(target, "wx", 0o600);
+  try {
+    source.prepare("VACUUM INTO ?").run(target);
+    using copy = openDatabase(target, "build");
+    // After the backup, such a command may take effect under a new number. The copy must not send it once more.
+    copy.exec(
+      "UPDATE command SET envelope = x'', failure = 'it had no result yet when the keys were backed up' WHERE length(envelope) > 0",
+    );
+    fsyncSync(file);
+  } catch (error) {
+    rmSync(target);
+    throw error;
+  } finally {
+    closeSync(file);
+  }
 }
 
 function readRow(row: Columns): KeyedCommand {
@@ -172,6 +290,7 @@ function readRow(row: Columns): KeyedCommand {
 
 function numberOf(value: Columns[string] | undefined): number {
   const number = integerOf(value);
-  if (number === undefined) throw new Error("keys.sqlite is damaged: remove it if no request is to be repeated");
+  if (number === undefined)
+    throw new Error("keys.sqlite is damaged: restore its backup, or remove it if no request is to be repeated");
   return number;
 }

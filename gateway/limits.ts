@@ -40,8 +40,8 @@ export const statusBytesMax: number = 1024 * 1024;
 export const changesMs = 3_000;
 export const changesMaxAgeMs = 1_000;
 
-/** The most commands with an Idempotency-Key that are remembered: the newest ones. */
-export const keysMax = 100_000;
+/** How often keys whose time is over are removed. */
+export const expireMs = 1_000;
 export const keyCharactersMax = 255;
 /** How long a start waits for the results of commands that an earlier process sent. */
 export const recoverMs = 60_000;
@@ -54,8 +54,9 @@ export const argumentGasMax = 1_000_000;
 export const guestsMax = 64;
 /** Commands of one of them under way. */
 export const guestRequestsMax = 256;
-export const guestIdleMs = 60_000;
-export const guestResendMs = 2_000;
+/** A command is given up this long after its caller last asked, and a guest without commands is disconnected. */
+export const guestIdleMs: number = 2 * waitMax * 1000;
+export const guestTickMs = 100;
 
 /** Entries that are stored together, and chunks of them that stay in memory for readers. */
 export const chunkEntriesMax = 256;

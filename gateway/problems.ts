@@ -16,6 +16,7 @@ export type ProblemCode =
   | "busy"
   | "internal"
   | "no-quorum"
+  | "full"
   | "read-only"
   | "behind";
 
@@ -35,6 +36,7 @@ const problems: Readonly<Record<ProblemCode, readonly [number, string]>> = {
   busy: [429, "Too much is under way"],
   internal: [500, "The gateway failed"],
   "no-quorum": [503, "Too few validators are connected"],
+  full: [503, "The gateway has no room for more keys"],
   "read-only": [503, "The cluster accepts no commands now"],
   behind: [503, "The gateway still reads the log"],
 };

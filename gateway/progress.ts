@@ -8,12 +8,12 @@ import type { Answer } from "./route.ts";
 export function behind(progress: Progress): Answer {
   const { applied, committed = null, failure } = progress;
   return failure === undefined
-    ? problem("behind", detailOf(progress), { applied, committed })
-    : problem("internal", detailOf(progress));
+    ? problem("behind", detailOfProgress(progress), { applied, committed })
+    : problem("internal", detailOfProgress(progress));
 }
 
 export function logCheck(progress: Progress): ReadyCheck {
-  return { name: "log", ok: !progress.isBehind, detail: detailOf(progress) };
+  return { name: "log", ok: !progress.isBehind, detail: detailOfProgress(progress) };
 }
 
 export function progressGauges({ applied, committed = applied, isBehind, stage }: Progress): Gauges {
@@ -23,7 +23,7 @@ export function progressGauges({ applied, committed = applied, isBehind, stage }
   };
 }
 
-function detailOf({ applied, committed, failure }: Progress): string {
+export function detailOfProgress({ applied, committed, failure }: Progress): string {
   if (failure !== undefined) return `the ledger cannot be read here: ${failure}`;
   if (committed === undefined) return `read ${applied} entries; too few validators have answered`;
   return `read ${applied} of ${Math.max(applied, committed)} entries`;

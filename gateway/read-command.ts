@@ -1,76 +1,74 @@
-/** Reads the commands in a request's body: plain text, or a JSON document. */
-
-import type { FindModule } from "../client/contracts/encode-call.ts";
+/** Turns the commands of a request into payloads. A mistaken command is not sent: it would only be refused. */
+import { createHash } from "node:crypto";
 import { isTable } from "../cluster/settings/layers.ts";
+import type { CommandBody } from "../sdk/types.ts";
 import { parse } from "../state-machine/demo/parse.ts";
-import type { Checked } from "../wire/types.ts";
-import { encodeCall } from "./contract-call.ts";
-import { batchCommandsMax } from "./limits.ts";
+import { payloadBytesMax } from "../wire/limits.ts";
+import { type Failure, notSent } from "./command-answers.ts";
+import { type ContractSource, payloadOfCall, payloadOfSigned } from "./contract-call.ts";
+import { inSlices } from "./in-slices.ts";
 
-/** A command that can be sent; `position` is that of a mistake in its text, from 0. */
-export type ReadCommand =
-  | { readonly ok: true; readonly payload: Uint8Array }
-  | { readonly ok: false; readonly reason: string; readonly position?: number };
+export type GivenCommand = string | CommandBody;
 
-/** The contracts that can be called, besides the standard modules. */
-export type Published = () => FindModule;
+export type Reading = ContractSource & {
+  /** Why the gateway does not act with its own authority; undefined if it does. */
+  readonly refusal: string | undefined;
+};
 
-const forms = 'write a command as plain text, {"command":"..."} or {"call":{"module":"...","command":"..."}}';
+/** Valid arguments nest far less deeply, and have far fewer fields. */
+const hashedDepthMax = 1_000;
+const sortedMembersMax = 10_000;
 
-/** A body that is no JSON document is plain text, whatever its type says: `curl -d` sends another type. */
-export function readCommand(body: Uint8Array, published: Published): ReadCommand {
-  const text = decode(body);
-  if (text === undefined) return { ok: false, reason: "the body is not UTF-8" };
-  if (!text.trimStart().startsWith("{")) return readText(text.trim());
-  const document = readJson(text);
-  return document.ok ? readDocument(document.value, published) : document;
-}
-
-/** Reads `{"commands":[...]}`, whose items are texts or documents as for a single command. */
-export function readBatch(
-  body: Uint8Array,
-  published: Published,
-): readonly ReadCommand[] | { readonly reason: string } {
-  const text = decode(body);
-  const document = text === undefined ? undefined : readJson(text);
-  if (document === undefined) return { reason: "the body is not UTF-8" };
-  if (!document.ok) return document;
-  const items = isTable(document.value) ? document.value.commands : undefined;
-  if (!Array.isArray(items) || items.length < 1 || items.length > batchCommandsMax) {
-    return { reason: `write {"commands":[...]} with 1 to ${batchCommandsMax} commands` };
+/** A failure has the position of its `command`. */
+export async function encodeCommands(
+  reading: Reading,
+  given: readonly GivenCommand[],
+  signal: AbortSignal,
+): Promise<readonly Uint8Array[] | Failure> {
+  const payloads: Uint8Array[] = [];
+  for await (const one of inSlices(given)) {
+    if (signal.aborted) return notSent("no-quorum", "the gateway stops");
+    const payload = await encodeCommand(reading, typeof one === "string" ? { command: one } : one, signal);
+    if ("code" in payload) return { ...payload, command: payloads.length };
+    if (payload.length > payloadBytesMax) return { ...tooLong, command: payloads.length };
+    payloads.push(payload);
   }
-  return items.map((item: unknown) => (typeof item === "string" ? readText(item) : readDocument(item, published)));
+  return payloads;
 }
 
-function readDocument(document: unknown, published: Published): ReadCommand {
-  if (isTable(document) && typeof document.command === "string") return readText(document.command);
-  if (isTable(document) && isTable(document.call)) {
-    const payload = encodeCall(document.call, published());
-    return payload.ok ? { ok: true, payload: payload.value } : payload;
+const tooLong: Failure = notSent("too-large", `a command has at most ${payloadBytesMax} bytes`);
+
+async function encodeCommand(
+  reading: Reading,
+  { command = "", call, signed }: CommandBody,
+  signal: AbortSignal,
+): Promise<Uint8Array | Failure> {
+  if (signed !== undefined) return payloadOfSigned(reading, signed, signal);
+  if (reading.refusal !== undefined) return notSent("unsigned", reading.refusal);
+  if (call !== undefined) return payloadOfCall(reading, call, signal);
+  if (command.length > payloadBytesMax) return tooLong;
+  if (!command.isWellFormed()) return notSent("malformed", "the command has half of a surrogate pair");
+  const parsed = parse(command);
+  if (parsed.ok) return new TextEncoder().encode(command);
+  const detail = parsed.hint === "" ? parsed.text : `${parsed.text}; ${parsed.hint}`;
+  return { ...notSent("malformed", detail), position: parsed.position };
+}
+
+/** Equal for bodies that differ only in their notation: blanks, escapes, the order of members, or members that are ignored. */
+export async function hashOfCommands(given: readonly GivenCommand[]): Promise<Uint8Array> {
+  const hash = createHash("sha256");
+  for await (const one of inSlices(given)) {
+    const text = typeof one === "string" ? one : one.command;
+    hash.update(`${JSON.stringify(text?.trim() ?? inOrder(one, 0))}\n`);
   }
-  return { ok: false, reason: forms };
+  return hash.digest();
 }
 
-/** A mistyped command is not sent: it would only be refused. */
-export function readText(text: string): ReadCommand {
-  const parsed = parse(text);
-  if (parsed.ok) return { ok: true, payload: new TextEncoder().encode(text) };
-  const reason = parsed.hint === "" ? parsed.text : `${parsed.text}; ${parsed.hint}`;
-  return { ok: false, reason, position: parsed.position };
-}
-
-export function readJson(text: string): Checked<unknown> {
-  try {
-    return { ok: true, value: JSON.parse(text) };
-  } catch (error) {
-    return { ok: false, reason: `not JSON: ${error instanceof Error ? error.message : String(error)}` };
-  }
-}
-
-function decode(body: Uint8Array): string | undefined {
-  try {
-    return new TextDecoder("utf-8", { fatal: true }).decode(body);
-  } catch {
-    return undefined;
-  }
+function inOrder(value: unknown, depth: number): unknown {
+  if (typeof value !== "object") return value;
+  if (depth > hashedDepthMax) return null;
+  if (Array.isArray(value)) return value.map((item) => inOrder(item, depth + 1));
+  const names = Object.keys(value ?? {});
+  if (!isTable(value) || names.length > sortedMembersMax) return null;
+  return { members: names.sort().map((name) => [name, inOrder(value[name], depth + 1)]) };
 }

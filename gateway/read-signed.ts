@@ -1,16 +1,15 @@
 /** Reads `{"signed","greetings"}`: a command that its sender has signed, and its greetings to the validators, all in base64. */
 import type { MatchingConfig } from "../client/matching.ts";
-import type { Table } from "../cluster/settings/layers.ts";
 import { createCommandReader } from "../wire/command-reader.ts";
 import { open } from "../wire/envelope.ts";
-import { validatorsMax } from "../wire/limits.ts";
 import { faultyMax } from "../wire/quorum.ts";
-import type { Checked, ClientId, NodeId, RequestId } from "../wire/types.ts";
+import type { Checked, ClientId, Digest, NodeId, RequestId } from "../wire/types.ts";
 
 export type SignedCommand = {
   readonly client: ClientId;
   readonly request: RequestId;
   readonly envelope: Uint8Array;
+  readonly payload: Uint8Array;
   /** The first frame of a connection to each validator. */
   readonly greetings: ReadonlyMap<NodeId, Uint8Array>;
 };
@@ -19,25 +18,39 @@ export type Members = Omit<MatchingConfig, "client"> & { readonly clients: Reado
 
 const refuse = (reason: string): Checked<never> => ({ ok: false, reason });
 
-/** Checks every signature, so that a stranger cannot connect in a client's name. */
-export function readSigned(members: Members, { signed, greetings }: Table): Checked<SignedCommand> {
-  if (typeof signed !== "string") return refuse("signed must be the command's envelope in base64");
-  if (!Array.isArray(greetings) || greetings.length > validatorsMax) {
-    return refuse("greetings must be a list with the client's HELLO to each validator, in base64");
-  }
+type Envelope = Omit<SignedCommand, "greetings"> & { readonly message: Uint8Array; readonly signature: Uint8Array };
+
+/** Undefined if it is not a command of this cluster. Checks no signature. */
+export function readEnvelope(cluster: Digest, signed: string): Envelope | undefined {
   const envelope = Buffer.from(signed, "base64");
-  const reader = createCommandReader(members.cluster);
-  if (!reader.read(envelope, 0, envelope.length)) return refuse("signed is not a command of this cluster");
-  const client = reader.client as ClientId;
+  const reader = createCommandReader(cluster);
+  if (!reader.read(envelope, 0, envelope.length)) return undefined;
+  return {
+    client: reader.client as ClientId,
+    request: reader.request as RequestId,
+    envelope,
+    payload: envelope.subarray(reader.payloadStart, reader.payloadEnd),
+    message: envelope.subarray(reader.signedStart, reader.signedEnd),
+    signature: envelope.subarray(reader.signatureStart, reader.signatureStart + 64),
+  };
+}
+
+/** Checks every signature, so that a stranger cannot connect in a client's name. */
+export function readSigned(
+  members: Members,
+  { signed, greetings }: { readonly signed: string; readonly greetings: readonly string[] },
+): Checked<SignedCommand> {
+  const command = readEnvelope(members.cluster, signed);
+  if (command === undefined) return refuse("signed is not a command of this cluster");
+  const { client, message, signature } = command;
   const key = members.clients.get(client);
   if (key === undefined) return refuse(`the cluster has no client ${client}`);
-  const signature = envelope.subarray(reader.signatureStart, reader.signatureStart + 64);
-  if (!members.verify(signature, envelope.subarray(reader.signedStart, reader.signedEnd), key)) {
+  if (!members.verify(signature, message, key)) {
     return refuse(`the command is not signed with the key of client ${client}`);
   }
   const frames = new Map<NodeId, Uint8Array>();
   for (const greeting of greetings) {
-    const frame = Buffer.from(String(greeting), "base64");
+    const frame = Buffer.from(greeting, "base64");
     const opened = open(frame, members.cluster);
     if (!opened.ok || opened.value.body.$case !== "hello" || opened.value.signer !== client) {
       return refuse("a greeting is not a HELLO of this client");
@@ -50,5 +63,5 @@ export function readSigned(members: Members, { signed, greetings }: Table): Chec
   }
   const needed = faultyMax(members.validators.size) + 1;
   if (frames.size < needed) return refuse(`greetings to ${needed} present validators are needed, better to all`);
-  return { ok: true, value: { client, request: reader.request as RequestId, envelope, greetings: frames } };
+  return { ok: true, value: { ...command, greetings: frames } };
 }

@@ -13,7 +13,7 @@ import { createHashRequests } from "../cluster/replica/state-hashes.ts";
 import { createScratchFile } from "../ledger/scratch-file.ts";
 import type { StateMachine } from "../state-machine/state-machine.ts";
 import { lastOf, type Segment } from "../wire/entries.ts";
-import type { Genesis, LogIndex, SnapshotManifest } from "../wire/types.ts";
+import type { ClientId, Genesis, LogIndex, SnapshotManifest } from "../wire/types.ts";
 import { checkpointEntries } from "./limits.ts";
 import { logOfResults } from "./replica-log.ts";
 import type { Results } from "./results.ts";
@@ -22,6 +22,8 @@ export type ReplicaState = {
   readonly genesis: Genesis;
   readonly machine: StateMachine;
   readonly appliedIndex: () => LogIndex;
+  /** The highest request of this client that has taken effect; 0 if none has. */
+  readonly highestRequest: (client: ClientId) => number;
   /**
    * Applies entries that follow the last one. Returns the outcome of each; undefined for a repeat of an earlier command. Throws if the
    * state then differs from the one that validators agree on.
@@ -98,6 +100,7 @@ export function openReplicaState(options: Options): ReplicaState {
     genesis,
     machine,
     appliedIndex: () => state.appliedIndex,
+    highestRequest: (client) => state.clients.get(client)?.window.highest ?? 0,
     apply: (segment) => {
       outcomes = new Map();
       receive(state, { kind: "replay", segments: [segment] });

@@ -2,11 +2,15 @@
  * The documents of the HTTP API that have a name. These schemas check requests and make /openapi.json, and `npm run api` writes their
  * types to sdk/types.ts. A document that only one route knows has its schema there.
  */
+
 import { z } from "zod";
 import { isTable } from "../cluster/settings/layers.ts";
 import type { JsonValue, ModuleInterface } from "../hopper/json/interface.ts";
+import type { Receipt } from "../sdk/check-receipt.ts";
 import type * as Api from "../sdk/types.ts";
+import { keysMax } from "../state-machine/signed-command.ts";
 import { gasDefault } from "../state-machine/typed-call.ts";
+import { waitMax } from "./limits.ts";
 import { problemCodes } from "./problems.ts";
 import type { Content } from "./route.ts";
 
@@ -53,6 +57,41 @@ export const callSchema: z.ZodType<Api.Call> = z
       .describe("Limits that hold whatever the module does. A text is written as purse[UNIT, ACCOUNT] >= -30."),
   })
   .meta({ id: "Call", description: "A call of a published contract." });
+
+const signedFile = z.strictObject({
+  command: z.string().describe("In hex, like keys and signatures."),
+  until: z.int().min(0).describe("The last log index at which it may run."),
+  keys: z.array(z.string()).min(1).max(keysMax),
+  signatures: z.array(z.string().nullable()),
+});
+
+export const commandSchema: z.ZodType<Api.CommandBody> = z
+  .object({
+    command: z.string().exactOptional().describe("A command of the demo, such as CreateAccount Ann."),
+    call: callSchema.exactOptional(),
+    signed: signedFile.exactOptional().describe("A call or a policy that end users have signed. Needs rules 3."),
+  })
+  .refine((body) => Object.keys(body).length === 1, "expected exactly one of command, call and signed")
+  .meta({ id: "CommandBody", description: "A command, in one of three forms." });
+
+export function waitParameter(seconds: number): z.ZodType<number> {
+  return z.int().min(0).max(waitMax).default(seconds).describe("Seconds to wait for the result.");
+}
+
+export function receiptParameter(): z.ZodType<number> {
+  return z.int().min(0).max(1).default(0).describe("1: adds `receipt`, which proves the answer offline.");
+}
+
+const receipt = z
+  .custom<Receipt>(isTable)
+  .meta({ id: "Receipt", description: "See docs/clients/receipts.md.", type: "object", additionalProperties: true });
+const withReceipt = {
+  receipt: receipt
+    .nullable()
+    .exactOptional()
+    .describe("If it was asked for. With null, the answer stands all the same."),
+  noReceipt: z.string().exactOptional().describe("Why `receipt` is null."),
+};
 
 const change = z
   .object({ key: z.string(), before: z.string().nullable(), after: z.string().nullable() })
@@ -104,6 +143,10 @@ export const resultSchema: z.ZodType<Api.Result> = z
     changes: z.array(change),
     ...typedOutcome,
     answers: z.array(base64).exactOptional().describe("Only from /v1/signed: what these validators signed."),
+    signed: base64
+      .exactOptional()
+      .describe("Only from /v1/signed: the envelope that took effect, if it is an earlier one with this key."),
+    ...withReceipt,
   })
   .meta({ id: "Result", description: "A command's result." });
 
@@ -129,6 +172,10 @@ export const entrySchema: z.ZodType<Api.Entry> = z
   })
   .meta({ id: "Entry", description: "A committed log entry with its result." });
 
+export const batchResultSchema: z.ZodType<Api.BatchResult> = z
+  .object({ results: z.array(z.union([resultSchema, pendingSchema])) })
+  .meta({ id: "BatchResult", description: "In the order of the commands." });
+
 export const accountSchema: z.ZodType<Api.Account> = z
   .object({ name: z.string(), balance: z.string().describe("A fraction, such as 3%2.") })
   .meta({ id: "Account", description: "One of the demo's accounts." });
@@ -139,6 +186,7 @@ export const queryResultSchema: z.ZodType<Api.QueryResult> = z
     ok: z.boolean().describe("False if the expression is wrong or faults."),
     text: z.string().describe("For people."),
     ...typedAnswer,
+    ...withReceipt,
   })
   .meta({ id: "QueryResult", description: "An expression's value, as of `index`." });
 

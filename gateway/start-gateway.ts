@@ -14,7 +14,7 @@ import { join } from "node:path";
 import type { JunoClient } from "../client/client.ts";
 import { openClientOf } from "../client/open-client.ts";
 import { because } from "../cluster/files/because.ts";
-import type { GatewayConfig } from "../cluster/gateway-config.ts";
+import { type GatewayConfig, keyDefaults } from "../cluster/gateway-config.ts";
 import { formatHttpAddress, parseHttpAddress } from "../cluster/http/address.ts";
 import type { ReadyCheck } from "../cluster/http/readiness.ts";
 import type { Environment } from "../cluster/settings/layers.ts";
@@ -29,23 +29,24 @@ import type { Checked, Configuration } from "../wire/types.ts";
 import { changesRoutes } from "./changes-routes.ts";
 import { clusterRoutes } from "./cluster-routes.ts";
 import { commandRoutes } from "./command-routes.ts";
-import { createCommands } from "./commands.ts";
+import { type Commands, createCommands } from "./commands.ts";
 import { consoleRoutes } from "./console-routes.ts";
 import { floodRoutes } from "./flood-routes.ts";
 import { closeGuests, createGuests, type Guests, guestsConfig } from "./guests.ts";
 import { type HttpServer, type ServerOptions, serve } from "./http-server.ts";
-import { type KeyedCommands, recoverCommands } from "./keyed-commands.ts";
-import { type Keys, openKeys } from "./keys.ts";
+import { recoverCommands } from "./keyed-commands.ts";
+import { closeKeys, type Keys, openKeys } from "./keys.ts";
 import { countRequest, createMetrics, type Metrics, metricsText } from "./metrics.ts";
 import { statusReader } from "./node-status.ts";
 import { oldRoutes } from "./old-routes.ts";
 import { openapiRoute } from "./openapi.ts";
 import { probeRoutes } from "./probe-routes.ts";
 import { logCheck, progressGauges } from "./progress.ts";
-import { publishedSources } from "./published-sources.ts";
 import { type Files, readFiles } from "./read-files.ts";
+import { proverOf, resultProver } from "./receipts.ts";
 import type { Replica } from "./replica.ts";
 import type { Route } from "./route.ts";
+import { logSearcher } from "./search-log.ts";
 import { signedRoutes } from "./signed-routes.ts";
 import { replicaRoutes, type StartedReplica, startReplica } from "./start-replica.ts";
 
@@ -108,7 +109,7 @@ async function startOnce(
   if (!files.ok) return { ...files, configuration: true };
   // Closes everything in reverse order if a step fails, and otherwise in `stop`.
   await using opened = new AsyncDisposableStack();
-  const keys = openFolder(config.gateway.data, opened);
+  const keys = openFolder(config.gateway, opened);
   if (!keys.ok) return { ...keys, configuration: false };
   const client = await openClientOf(config.gateway.client, env);
   if (!client.ok) return { ...client, configuration: true };
@@ -119,18 +120,25 @@ async function startOnce(
   const guests = createGuests(await guestsConfig(files.value, replica.value.newest));
   opened.defer(() => closeGuests(guests));
   const metrics = createMetrics();
-  const { id } = files.value.client.client;
-  const commands = createCommands(client.value.client, id, ({ index, latencyMs }) => {
-    observe(metrics.commands, latencyMs);
-    replica.value.written.index = Math.max(replica.value.written.index, index);
+  const stopping = new AbortController();
+  opened.defer(() => stopping.abort());
+  const cluster = clusterIdOf(sha256, files.value.genesis);
+  const { written } = replica.value;
+  const commands = createCommands({
+    client: client.value.client,
+    cluster,
+    keys: keys.value,
+    searchLog: logSearcher(replica.value, cluster, stopping.signal),
+    stopped: stopping.signal,
+    onSettled: ({ index, latencyMs }) => {
+      observe(metrics.commands, latencyMs);
+      written.index = Math.max(written.index, index);
+    },
   });
-  const keyed = recoverCommands(commands, keys.value, clusterIdOf(sha256, files.value.genesis));
-  opened.defer(() => {
-    keyed.isStopped = true;
-  });
+  recoverCommands(commands);
   const server: { current?: HttpServer } = {};
   const streams = () => server.current?.streams() ?? 0;
-  const routes = routesOf({ config, files: files.value, keyed, guests, replica: replica.value, metrics, streams });
+  const routes = routesOf({ config, files: files.value, commands, guests, replica: replica.value, metrics, streams });
   try {
     server.current = await serve({
       ...placeOf(config, files.value.token),
@@ -151,14 +159,15 @@ async function startOnce(
 }
 
 /** Locks the gateway's folder, and opens the commands that it has written there. */
-function openFolder(folder: string, opened: AsyncDisposableStack): Checked<Keys> {
+function openFolder(gateway: GatewayConfig["gateway"], opened: AsyncDisposableStack): Checked<Keys> {
+  const { data: folder, keyHours, keyBytesMax } = { ...keyDefaults, ...gateway };
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     const lock = lockFile(join(folder, "gateway.lock"));
     if (lock === "held") return { ok: false, reason: `${folder} is in use by a running gateway; stop that one first` };
     opened.defer(lock.release);
-    const keys = openKeys(folder);
-    opened.defer(keys.close);
+    const keys = openKeys(folder, { keyHours, keyBytesMax });
+    opened.defer(() => closeKeys(keys));
     return { ok: true, value: keys };
   } catch (error) {
     return { ok: false, reason: explain(error, folder) };
@@ -188,7 +197,7 @@ function flawOfListening(url: string, error: unknown): string {
 type Parts = {
   readonly config: GatewayConfig;
   readonly files: Files;
-  readonly keyed: KeyedCommands;
+  readonly commands: Commands;
   readonly guests: Guests;
   readonly replica: StartedReplica;
   readonly metrics: Metrics;
@@ -197,25 +206,34 @@ type Parts = {
 };
 
 /** Each file of routes has its line here. */
-function routesOf({ config: { gateway }, files, keyed, guests, replica, metrics, streams }: Parts): readonly Route[] {
+function routesOf({
+  config: { gateway },
+  files,
+  commands,
+  guests,
+  replica,
+  metrics,
+  streams,
+}: Parts): readonly Route[] {
   const {
     client: { client: self },
     genesis,
     genesisText,
     nodes,
   } = files;
-  const { commands } = keyed;
-  const { client } = commands;
+  const { client, keys, searchLog, cluster } = commands;
+  const prover = proverOf(client, replica);
+  const prove = resultProver(prover, keys);
   const refusal = gateway.unsigned
     ? undefined
     : `this gateway accepts only commands that their sender has signed, at /v1/signed; to let it sign with the key of ${self.name}, set unsigned = true in [gateway]`;
   const validators = () => replica.newest().configuration.validators;
-  const clusterId = Buffer.from(clusterIdOf(sha256, genesis)).toString("hex");
+  const clusterId = Buffer.from(cluster).toString("hex");
   const facts = { version: junoVersion(), cluster: clusterId.slice(0, 16) };
   return [
-    ...commandRoutes({ commands, keyed, published: () => publishedSources(replica), refusal }),
-    ...oldRoutes({ commands, refusal }),
-    ...signedRoutes(guests),
+    ...commandRoutes({ commands, replica, refusal, prove }),
+    ...oldRoutes({ commands, replica, refusal }),
+    ...signedRoutes({ guests, replica, keys, searchLog, cluster, prove }),
     ...changesRoutes(replica.changes),
     ...floodRoutes({
       client,
@@ -229,13 +247,17 @@ function routesOf({ config: { gateway }, files, keyed, guests, replica, metrics,
       statuses: statusReader(nodes),
       client: client.status,
     }),
-    ...replicaRoutes(replica),
+    ...replicaRoutes(replica, prover),
     ...consoleRoutes(),
     ...probeRoutes({
       checks: () => [logCheck(replica.progress()), connectionCheck(client, validators())],
       metrics: () =>
         metricsText(metrics, facts, {
           ...progressGauges(replica.progress()),
+          juno_gateway_keys_used_ratio: {
+            help: "The share of keyBytesMax that keys take. At 1, new commands are refused.",
+            samples: [[{}, keys.bytes / keys.keyBytesMax]],
+          },
           juno_http_streams: { help: "Answers without end that are under way.", samples: [[{}, streams()]] },
         }),
     }),

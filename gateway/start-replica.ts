@@ -1,5 +1,6 @@
 /** Starts the gateway's replica with the key and the addresses of its client. */
 
+import type { Prover } from "../client/receipts/with-receipt.ts";
 import type { ClientConfig } from "../cluster/client-config.ts";
 import { because } from "../cluster/files/because.ts";
 import { readClientIdentity } from "../cluster/identity.ts";
@@ -50,8 +51,8 @@ export async function startReplica(
 }
 
 /** All routes that read from the replica. */
-export function replicaRoutes(replica: StartedReplica): readonly Route[] {
+export function replicaRoutes(replica: StartedReplica, prover: Prover): readonly Route[] {
   const { machine, genesis } = replica.state;
   const entries = createEntryWriter(machine.contracts.machine, createCommandReader(clusterIdOf(sha256, genesis)));
-  return [...logRoutes({ replica, entries }), ...stateRoutes(replica)];
+  return [...logRoutes({ replica, entries }), ...stateRoutes(replica, prover)];
 }

@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { interfaceOfModule } from "../client/contracts/written-call.ts";
+import { type Prover, queryWithReceipt } from "../client/receipts/with-receipt.ts";
 import { showOutcome } from "../client/shown-outcome.ts";
 import { showType } from "../hopper/core/type.ts";
 import { type Machine, moduleNamed } from "../hopper/run/machine.ts";
@@ -10,11 +11,12 @@ import { demoPath } from "../state-machine/demo/front.ts";
 import { typedAnswer } from "../state-machine/typed-outcome.ts";
 import { questionBytesMax } from "../wire/limits.ts";
 import { type Freshness, whenFresh } from "./fresh-reads.ts";
+import { atLeastMs } from "./limits.ts";
 import { problem } from "./problems.ts";
 import { publishedSources } from "./published-sources.ts";
 import type { Replica } from "./replica.ts";
 import { type Answer, type Call, json, type Route, route } from "./route.ts";
-import { accountSchema, moduleSchema, moduleSummarySchema, queryResultSchema } from "./schemas.ts";
+import { accountSchema, moduleSchema, moduleSummarySchema, queryResultSchema, receiptParameter } from "./schemas.ts";
 
 const questionSchema = z.object({
   module: z.string().regex(/^[^\n]*$/, "expected the path of a module"),
@@ -22,7 +24,7 @@ const questionSchema = z.object({
   atLeast: z.int().min(0).default(0).describe("Waits until this entry has taken effect."),
 });
 
-export function stateRoutes(replica: Replica & Freshness): readonly Route[] {
+export function stateRoutes(replica: Replica & Freshness, prover: Prover): readonly Route[] {
   const { contracts } = replica.state.machine;
   const index = () => replica.state.appliedIndex();
   return [
@@ -63,13 +65,14 @@ export function stateRoutes(replica: Replica & Freshness): readonly Route[] {
       path: "/v1/query",
       summary: "Evaluates an expression over a contract's state",
       about:
-        "This gateway's copy of the ledger answers. With `atLeast`, it first waits until that entry has taken effect.",
+        "This gateway's copy of the ledger answers, or the validators for a receipt. With `atLeast`, it first waits until that entry has taken effect.",
+      query: { receipt: receiptParameter() },
       body: {
         about: "A published module, and an expression of its language.",
         schema: questionSchema,
       },
       answers: { 200: { about: "The value.", schema: queryResultSchema } },
-      handle: (call) => queryAnswer(replica, call),
+      handle: (call) => queryAnswer(replica, prover, call),
     }),
     ...moduleRoutes(replica),
   ];
@@ -154,13 +157,25 @@ function describe({ state }: Replica, path: string): Described | undefined {
 
 async function queryAnswer(
   replica: Replica & Freshness,
-  { body, signal }: Call<unknown, z.output<typeof questionSchema>>,
+  prover: Prover,
+  { body, query, signal }: Call<{ receipt: number }, z.output<typeof questionSchema>>,
 ): Promise<Answer> {
   const { module, expression, atLeast } = body;
   const text = new TextEncoder().encode(`${module}\n${expression}`);
   if (text.length > questionBytesMax) return problem("malformed", `a query has at most ${questionBytesMax} bytes`);
-  return whenFresh(replica, { signal, atLeast }, () => {
-    const outcome = showOutcome(replica.state.machine.query(text));
-    return json({ index: replica.state.appliedIndex(), ok: outcome.ok, text: outcome.text, ...typedAnswer(outcome) });
-  });
+  const fromReplica = (more: object = {}): Promise<Answer> =>
+    whenFresh(replica, { signal, atLeast }, () =>
+      answerWith(replica.state.appliedIndex(), replica.state.machine.query(text), more),
+    );
+  if (query.receipt === 0) return fromReplica();
+  const options = { atLeast: Math.max(atLeast, replica.written.index), signal: AbortSignal.timeout(atLeastMs) };
+  return queryWithReceipt(prover, `${module}\n${expression}`, options).then(
+    ({ index, outcome, receipt, noReceipt }) => answerWith(index, outcome, { receipt, noReceipt }),
+    (error: unknown) => fromReplica({ receipt: null, noReceipt: `no answer of the validators: ${error}` }),
+  );
+}
+
+function answerWith(index: number, outcome: Uint8Array, more: object): Answer {
+  const { ok, text } = showOutcome(outcome);
+  return json({ index, ok, text, ...typedAnswer({ ok, text }), ...more });
 }

@@ -9,6 +9,7 @@ type Schema = z.core.JSONSchema.JSONSchema;
 /** Schemas that stand for a type of another file. */
 const imported: Readonly<Record<string, readonly string[]>> = {
   "../hopper/json/interface.ts": ["JsonValue", "ModuleInterface"],
+  "./check-receipt.ts": ["Receipt"],
 };
 
 /** The file before formatting. */

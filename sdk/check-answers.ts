@@ -2,9 +2,13 @@
  * Checks a command's result by the signatures of f+1 validators, one of which is honest. Then it does not matter who passed the answers
  * on. Source: docs/reference/wire-format.md, A client in another language.
  */
+
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import { typedOutcome } from "../state-machine/typed-outcome.ts";
+import { leafHash } from "../wire/chain.ts";
 import { faultyMax } from "../wire/quorum.ts";
+import { decodeRefusal } from "../wire/refusal.ts";
 import { createResponseReader } from "../wire/response-reader.ts";
 import type { Checked } from "../wire/types.ts";
 import { bytesOfBase64 } from "./base64.ts";
@@ -26,13 +30,39 @@ export function checkAnswers(
 ): Checked<Result> {
   try {
     const members = membersOf(genesis, changes);
-    return members.ok ? agreementOf(members.value, client, request, answers) : members;
+    const agreed = members.ok ? agreementOf(members.value, client, request, answers) : members;
+    if (!agreed.ok) return agreed;
+    const { index, nodes, outcome } = agreed.value;
+    if (index === 0) return { ok: false, reason: "the validators did not accept the command" };
+    const read = readOutcome(outcome);
+    return { ok: true, value: { client, request, index, nodes, ...read, ...typedOutcome(read) } };
   } catch {
     return { ok: false, reason: "malformed answers" };
   }
 }
 
-function agreementOf(members: Members, client: number, request: number, answers: readonly string[]): Checked<Result> {
+/** Whether f+1 validators have signed that this envelope never took effect, and never will. Never throws. */
+export function isVoid(
+  members: Members,
+  { client, request }: Pick<Result, "client" | "request">,
+  envelope: Uint8Array,
+  answers: unknown,
+): boolean {
+  try {
+    const agreed = agreementOf(members, client, request, Array.isArray(answers) ? answers : []);
+    return (
+      agreed.ok &&
+      agreed.value.index === 0 &&
+      decodeRefusal(agreed.value.outcome, leafHash(sha256, envelope)) === "void"
+    );
+  } catch {
+    return false;
+  }
+}
+
+type Agreed = { readonly index: number; readonly outcome: Uint8Array; readonly nodes: readonly number[] };
+
+function agreementOf(members: Members, client: number, request: number, answers: readonly string[]): Checked<Agreed> {
   const { cluster } = members;
   const validators = validatorsOf(members);
   const reader = createResponseReader(cluster);
@@ -54,8 +84,8 @@ function agreementOf(members: Members, client: number, request: number, answers:
     const claim = `${index} ${bytesToHex(outcome)}`;
     const nodes = claims.get(claim) ?? new Set();
     claims.set(claim, nodes.add(reader.node));
-    if (nodes.size > faultyMax(validators.size) && index > 0) {
-      return { ok: true, value: { client, request, index, nodes: [...nodes], ...readOutcome(outcome) } };
+    if (nodes.size > faultyMax(validators.size)) {
+      return { ok: true, value: { index, outcome, nodes: [...nodes] } };
     }
   }
   return { ok: false, reason: `fewer than ${faultyMax(validators.size) + 1} validators agree on a result` };

@@ -1,5 +1,5 @@
 /** The errors with which a call to a gateway may reject. */
-import type { Result } from "./types.ts";
+import type { Effect, Result } from "./types.ts";
 
 /** The ledger refused the command: it is in the log and changed nothing. */
 export class Refused extends Error {
@@ -19,8 +19,9 @@ export class StillPending extends Error {
   readonly client: number | undefined;
   readonly request: number | undefined;
 
-  constructor(key: string | undefined, client: number | undefined, request: number | undefined) {
-    super("there is no result yet; the command may still take effect");
+  constructor(key: string | undefined, client: number | undefined, request: number | undefined, cause?: unknown) {
+    const last = cause instanceof Error ? ` (${cause.message})` : "";
+    super(`there is no result yet; the command may still take effect${last}`, { cause });
     this.name = "StillPending";
     this.key = key;
     this.client = client;
@@ -28,10 +29,12 @@ export class StillPending extends Error {
   }
 }
 
-/** The gateway refused the request. `code` keeps its meaning in later versions; docs/clients/http.md lists all codes. */
+/** The gateway refused the request. `code` keeps its meaning in later versions; docs/clients/http-errors.md lists all codes. */
 export class GatewayError extends Error {
   readonly status: number;
   readonly code: string;
+  /** For a command: whether it took effect, by this request or an earlier one with its key. */
+  readonly effect: Effect;
   /** Seconds after which the gateway suggests to try again. */
   readonly retryAfter: number | undefined;
   /** The whole answer, such as `position` with a malformed command. */
@@ -42,6 +45,7 @@ export class GatewayError extends Error {
     this.name = "GatewayError";
     this.status = status;
     this.code = String(problem.code ?? "");
+    this.effect = problem.effect === "done" || problem.effect === "never" ? problem.effect : "unknown";
     this.retryAfter = retryAfter;
     this.problem = problem;
   }

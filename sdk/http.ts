@@ -29,6 +29,8 @@ export function openGateway(url: string, token: string | undefined): Gateway {
       },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
       ...(signal === undefined ? {} : { signal }),
+    }).catch(async (error: unknown) => {
+      throw (await refusalOfPage(base, signal)) ?? error;
     });
     if (response.ok) return response;
     throw await errorOf(response);
@@ -39,10 +41,17 @@ export function openGateway(url: string, token: string | undefined): Gateway {
   };
 }
 
+/** Browsers report a refusal by CORS like a broken connection. A gateway lets every page read its refusal of `/livez`. */
+async function refusalOfPage(base: string, signal: AbortSignal | undefined): Promise<GatewayError | undefined> {
+  if (!("origin" in globalThis)) return undefined;
+  const error = await fetch(`${base}/livez`, { signal: signal ?? null }).then(errorOf, () => undefined);
+  return error?.code === "foreign" ? error : undefined;
+}
+
 /** What nodes signed about changes of the configuration. Gateways before version 0.2 have none. */
-export async function changesOf({ json }: Gateway): Promise<readonly string[]> {
+export async function changesOf({ json }: Gateway, signal?: AbortSignal): Promise<readonly string[]> {
   try {
-    return (await json<{ answers: string[] }>("/v1/changes")).answers;
+    return (await json<{ answers: string[] }>("/v1/changes", { signal })).answers;
   } catch (error) {
     if (error instanceof GatewayError && error.code === "not-found") return [];
     throw error;

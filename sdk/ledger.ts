@@ -1,13 +1,16 @@
 /** A cluster's ledger over HTTP. */
+import type { SignedFile } from "../state-machine/proposal.ts";
+import type { TypedExpectation } from "../state-machine/typed-call.ts";
 import type { Proof } from "./check-proof.ts";
 import { Refused, StillPending } from "./errors.ts";
 import { type EntryFilter, type EventOptions, eventsOf, queryOf } from "./events.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { changesOf, openGateway } from "./http.ts";
-import { refusedResult, type SendOptions, sendOnce } from "./send.ts";
+import { toJson } from "./native-values.ts";
+import { beginSending, refusedResult, type SendOptions, sendOnce } from "./send.ts";
 import type { Signer } from "./sign.ts";
-import { signedSender } from "./signed-sender.ts";
-import type { Account, Entry, Pending, QueryResult, Result } from "./types.ts";
+import { createSignedSender, sendSigned } from "./signed-sender.ts";
+import type { Account, CommandBody, Entry, Call as JsonCall, Pending, QueryResult, Result } from "./types.ts";
 
 export type LedgerOptions = {
   /** For a gateway that is open to other machines. */
@@ -16,28 +19,36 @@ export type LedgerOptions = {
   readonly signer?: Signer;
   /** Your own copy of the cluster's genesis, for `signer`. Without it, the gateway's is believed. */
   readonly genesis?: GenesisFile;
+  /** The same for the interfaces of the modules that you call: a false one could swap two parameters. */
+  readonly interface?: SendOptions["interface"];
 };
 
-/** A command as text, or a call of a published contract. */
-export type Command = string | Call;
+/** A command as text, a call of a published contract, or one that end users have signed (`signCall`). */
+export type Command = string | Call | { readonly signed: SignedFile };
 
-export type Call = {
-  readonly module: string;
-  /** Such as `issue(Unit(...), ...)`. */
-  readonly command: string;
-  /** The most gas that the call may use. */
-  readonly gas?: number;
+/** Its values may also be bigints, dates, bytes and maps. */
+export type Call = Omit<JsonCall, "expect"> & { readonly expect?: readonly (string | TypedExpectation)[] };
+
+export type QueryOptions = {
+  /** The answer is of this log index or a later one. It includes this gateway's own commands anyway. */
+  readonly atLeast?: number;
+  /** Adds `receipt`, for `checkReceipt`. */
+  readonly receipt?: boolean;
+  readonly signal?: AbortSignal;
 };
 
 export type HttpLedger = {
-  /** Sends a command. Rejects with `Refused` if the ledger refuses it, and with `GatewayError` if nothing was sent. */
+  /**
+   * Sends a command. Rejects with `Refused` if the ledger refuses it, with `StillPending` if its effect is unknown, and with
+   * `GatewayError`, which has the `effect`, if the gateway refuses the request.
+   */
   readonly send: (command: Command, options?: SendOptions) => Promise<Result>;
   /** Sends up to 1,000 commands in one request. Results are in their order; a refused command has `ok: false`. */
   readonly batch: (commands: readonly Command[], options?: SendOptions) => Promise<Result[]>;
   /** The result of an earlier request; rejects with `StillPending` if there is none after `wait` seconds. */
   readonly result: (client: number, request: number, wait?: number) => Promise<Result>;
-  /** Evaluates an expression over a contract's state, as of index `atLeast` or later. */
-  readonly query: (module: string, expression: string, atLeast?: number) => Promise<QueryResult>;
+  /** Evaluates an expression over a contract's state. A number stands for `atLeast`. */
+  readonly query: (module: string, expression: string, options?: number | QueryOptions) => Promise<QueryResult>;
   /** The demo's accounts, the first 256 by name. */
   readonly accounts: () => Promise<Account[]>;
   /** Every committed entry from an index on, without end, across interruptions. */
@@ -50,29 +61,30 @@ export type HttpLedger = {
 };
 
 /** Opens no connection yet. */
-export function openLedger(url: string, { token, signer, genesis: own }: LedgerOptions = {}): HttpLedger {
+export function openLedger(
+  url: string,
+  { token, signer, genesis: own, interface: trusted }: LedgerOptions = {},
+): HttpLedger {
   const gateway = openGateway(url, token);
   const { json } = gateway;
   const genesis = () => json<GenesisFile>("/v1/genesis");
-  const sendOne =
-    signer === undefined
-      ? (command: Command, options?: SendOptions) =>
-          sendOnce<Result>(gateway, "/v1/commands", bodyOf(command), options).catch(refusedResult)
-      : signedSender(gateway, signer, own === undefined ? genesis : async () => own);
+  const sender = signer && createSignedSender(gateway, signer, own);
   return {
     send: async (command, options) => {
-      const result = await sendOne(command, options);
+      const [body, sending] = [bodyOf(command), beginSending(options)];
+      const [result] =
+        sender === undefined
+          ? [await sendOnce<Result>(gateway, "/v1/commands", body, sending).catch(refusedResult)]
+          : await sendSigned(sender, [body], sending, options?.interface ?? trusted);
+      if (result === undefined) throw new Error("assert: a command has a result");
       if (!result.ok) throw new Refused(result);
       return result;
     },
-    batch: async (commands, options) => {
-      if (signer === undefined) {
-        const body = { commands: commands.map(bodyOf) };
-        return (await sendOnce<{ results: Result[] }>(gateway, "/v1/batch", body, options)).results;
-      }
-      const results: Result[] = [];
-      for (const command of commands) results.push(await sendOne(command, options));
-      return results;
+    batch: async (given, options) => {
+      const [commands, sending] = [given.map(bodyOf), beginSending({ ...options, receipt: false })];
+      return sender === undefined
+        ? (await sendOnce<{ results: Result[] }>(gateway, "/v1/batch", { commands }, sending)).results
+        : sendSigned(sender, commands, sending, options?.interface ?? trusted);
     },
     result: async (client, request, wait = 0) => {
       const path = `/v1/commands/${client}/${request}?wait=${wait}`;
@@ -80,9 +92,14 @@ export function openLedger(url: string, { token, signer, genesis: own }: LedgerO
       if ("pending" in answer) throw new StillPending(undefined, client, request);
       return answer;
     },
-    query: (module, expression, atLeast) => {
-      const body = { module, expression, ...(atLeast === undefined ? {} : { atLeast }) };
-      return json("/v1/query", { method: "POST", body });
+    query: (module, expression, options) => {
+      const { atLeast, receipt, signal }: QueryOptions =
+        typeof options === "number" ? { atLeast: options } : { ...options };
+      return json(`/v1/query${receipt ? "?receipt=1" : ""}`, {
+        method: "POST",
+        body: { module, expression, atLeast },
+        signal,
+      });
     },
     accounts: async () => (await json<{ accounts: Account[] }>("/v1/accounts")).accounts,
     events: (options = {}) => eventsOf(gateway, options),
@@ -96,6 +113,7 @@ export function openLedger(url: string, { token, signer, genesis: own }: LedgerO
   };
 }
 
-function bodyOf(command: Command): unknown {
-  return typeof command === "string" ? { command } : { call: command };
+function bodyOf(command: Command): CommandBody {
+  if (typeof command === "string") return { command };
+  return "signed" in command ? command : { call: toJson(command) as JsonCall };
 }

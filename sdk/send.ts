@@ -1,5 +1,10 @@
-/** Sends commands so that each takes effect once, whatever happens to connections and to the gateway. */
+/**
+ * Repeats a request until it is certain what became of its command, whatever happens to connections, proxies and the gateway.
+ *
+ * Rule  once a request may have arrived without an answer, only a final answer of the gateway or `StillPending` ends the sending
+ */
 import { bytesToHex } from "@noble/hashes/utils.js";
+import type { ModuleInterface } from "../hopper/json/interface.ts";
 import { GatewayError, StillPending } from "./errors.ts";
 import type { Gateway } from "./http.ts";
 import { pause } from "./pause.ts";
@@ -9,7 +14,23 @@ export type SendOptions = {
   /** Ends the waiting, with `StillPending`. Default: after a minute. */
   readonly signal?: AbortSignal;
   /** Names the command: sent again with the same key, it still takes effect once. Default: a random one. */
-  readonly key?: string;
+  readonly key?: string | undefined;
+  /** Adds `receipt` to the result, for `checkReceipt`. Not for batches. */
+  readonly receipt?: boolean;
+  /** With a signer: your own copy, for the called module and those that `expect` names. Without it, the gateway's is believed. */
+  readonly interface?: ModuleInterface | readonly ModuleInterface[];
+};
+
+/** One call of `send` or `batch`. */
+export type Sending = {
+  readonly key: string;
+  /** The key was made here, so no earlier call can have sent the command. */
+  readonly isNew: boolean;
+  readonly signal: AbortSignal;
+  readonly receipt: boolean;
+  /** A request of this call may have led to a command. */
+  isInDoubt: boolean;
+  address: Partial<Pending>;
 };
 
 /** Seconds that a gateway may hold a request; then it is repeated. */
@@ -17,28 +38,68 @@ const waitSeconds = 30;
 const patienceMs = 60_000;
 const pauseMs = 500;
 
+export function beginSending(options: SendOptions = {}): Sending {
+  const { signal = AbortSignal.timeout(patienceMs), key, receipt = false } = options;
+  const misplaced = ["expect", "gas", "args"].find((name) => name in options);
+  if (misplaced !== undefined) throw new TypeError(`${misplaced} is in the wrong place; write it in the call`);
+  if (key !== undefined && /[^\t -~\x80-\xff]/.test(key))
+    throw new TypeError("key: a header cannot carry these characters; use ASCII");
+  return { key: key ?? randomKey(), isNew: key === undefined, signal, receipt, isInDoubt: false, address: {} };
+}
+
+export function stillPending({ key, address }: Sending, cause: unknown): StillPending {
+  return new StillPending(key, address.client, address.request ?? undefined, cause);
+}
+
 /** Repeats the request with the same key until no result is pending. */
-export async function sendOnce<T extends object>(
+export function sendOnce<T extends object>(
   gateway: Gateway,
   path: string,
   body: unknown,
-  { signal = AbortSignal.timeout(patienceMs), key = randomKey() }: SendOptions = {},
+  sending: Sending,
 ): Promise<T> {
+  const { key, signal, receipt } = sending;
   const options = { method: "POST", headers: { "Idempotency-Key": key }, body, signal } as const;
-  let last: Partial<Pending> = {};
+  return persist(sending, async () => {
+    const response = await gateway.request(`${path}?wait=${waitSeconds}${receipt ? "&receipt=1" : ""}`, options);
+    const answer = (await response.json()) as T;
+    if (response.status !== 202) return answer;
+    sending.address = answer;
+    return undefined;
+  });
+}
+
+/** Repeats `attempt` while it gives undefined, or fails in a way that leaves the command's effect open. */
+export async function persist<T>(sending: Sending, attempt: () => Promise<T | undefined>): Promise<T> {
+  const { signal } = sending;
+  let cause: unknown;
   while (!signal.aborted) {
     try {
-      const response = await gateway.request(`${path}?wait=${waitSeconds}`, options);
-      const answer = (await response.json()) as T & Partial<Pending>;
-      if (response.status !== 202) return answer;
-      last = answer;
+      const answer = await attempt();
+      if (answer !== undefined) return answer;
     } catch (error) {
-      if (error instanceof GatewayError) throw error;
-      // The connection broke, so the command may have been sent.
+      const final = error instanceof GatewayError ? finalErrorOf(sending, error) : undefined;
+      if (final !== undefined) throw final;
+      if (!signal.aborted) cause = error;
       await pause(pauseMs, signal);
     }
+    sending.isInDoubt = true;
   }
-  throw new StillPending(key, last.client, last.request ?? undefined);
+  throw stillPending(sending, cause);
+}
+
+/** Undefined if another try may help. */
+function finalErrorOf(sending: Sending, error: GatewayError): Error | undefined {
+  const { status, code, effect, problem, retryAfter } = error;
+  const isTransient = status >= 500 || status === 429 || status === 408;
+  if (effect === "done" || code === "refused" || code === "key-reused") return error;
+  // An earlier request may still be on its way, and find the gateway in a better state.
+  if (effect === "never") return sending.isInDoubt && isTransient ? undefined : error;
+  if (code === "read-only" || code === "gone") return stillPending(sending, error);
+  if (isTransient) return undefined;
+  if (sending.isInDoubt) return stillPending(sending, error);
+  // This request was turned away unread, as for a wrong token.
+  return sending.isNew ? new GatewayError(status, { ...problem, effect: "never" }, retryAfter) : error;
 }
 
 /** The result that a refusal of the ledger has; throws every other error. */

@@ -60,11 +60,3 @@ export async function signGreeting(cluster: Digest, { client, sign }: Signer, no
   putBytes(frame, putBytes(frame, 0, signedTag, signed), signatureTag, signature);
   return frame;
 }
-
-let last = 0;
-
-/** The time in microseconds, and always above the last one. The ledger accepts each number of a client once. */
-export function nextRequest(): number {
-  last = Math.max(last + 1, Date.now() * 1000 + (Math.floor(performance.now() * 1000) % 1000));
-  return last;
-}

@@ -1,14 +1,23 @@
-/** Sends commands that are signed here, and believes only results that f+1 validators signed. */
-import { base64Of } from "./base64.ts";
-import { checkAnswers } from "./check-answers.ts";
+/**
+ * Sends commands that are signed here, and believes only results that f+1 validators signed.
+ *
+ * Rule  a key's command is signed again only if f+1 validators have signed that its last envelope can never take effect
+ */
+import type { ModuleInterface } from "../hopper/json/interface.ts";
+import { createCommandReader } from "../wire/command-reader.ts";
+import { sameBytes } from "../wire/types.ts";
+import { base64Of, bytesOfBase64 } from "./base64.ts";
+import { checkAnswers, isVoid } from "./check-answers.ts";
 import { GatewayError } from "./errors.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { changesOf, type Gateway } from "./http.ts";
-import type { Command } from "./ledger.ts";
 import { type Members, membersOf, validatorsOf } from "./members.ts";
-import { refusedResult, type SendOptions, sendOnce } from "./send.ts";
-import { nextRequest, type Signer, signCommand, signGreeting } from "./sign.ts";
-import type { Result } from "./types.ts";
+import { payloadOf } from "./payloads.ts";
+import { numbersOf, openNumber, type RequestNumbers, skipRefused, skipUsed } from "./request-numbers.ts";
+import { persist, refusedResult, type Sending, type SendOptions, sendOnce, stillPending } from "./send.ts";
+import { type Signer, signCommand, signGreeting } from "./sign.ts";
+import type { CommandBody, PublishedModule, Result } from "./types.ts";
+import { isSigned } from "./verify.ts";
 
 /** The cluster's members as far as this sender knows. */
 type Known = {
@@ -16,65 +25,234 @@ type Known = {
   readonly members: Members;
   readonly changes: readonly string[];
   readonly greetings: readonly string[];
+  readonly numbers: RequestNumbers;
 };
-type SignedResult = Result & { readonly answers: readonly string[] };
 
-export function signedSender(
-  gateway: Gateway,
-  signer: Signer,
-  genesis: () => Promise<GenesisFile>,
-): (command: Command, options?: SendOptions) => Promise<Result> {
-  let known: Promise<Known> | undefined;
-  let file: Promise<GenesisFile> | undefined;
-  const refresh = (): Promise<Known> => {
-    file ??= genesis();
-    known = prepare(gateway, signer, file);
-    known.catch(() => {
-      known = undefined;
-      file = undefined;
-    });
-    return known;
-  };
-  return async (command, options) => {
-    if (typeof command !== "string") throw new TypeError("a call of a contract cannot be signed here yet");
-    let now = await (known ?? refresh());
-    const request = nextRequest();
-    const envelope = base64Of(
-      await signCommand(now.members.cluster, signer, request, new TextEncoder().encode(command)),
-    );
-    const send = () =>
-      sendOnce<SignedResult>(gateway, "/v1/signed", { signed: envelope, greetings: now.greetings }, options);
-    const check = ({ answers }: SignedResult) =>
-      checkAnswers(now.genesis, { client: signer.client, request }, answers, now.changes);
-    const given = await send()
-      .catch(async (error: unknown) => {
-        if (!hasOtherMembers(error, now)) throw error;
-        now = await refresh();
-        return send();
-      })
-      .catch(refusedResult);
-    const checked = check(given as SignedResult);
-    if (checked.ok) return checked.value;
-    // The members may have changed since.
-    now = await refresh();
-    const again = check(given as SignedResult);
-    if (!again.ok) throw new Error(`the gateway's result is false: ${again.reason}`);
-    return again.value;
+type Signed = { readonly request: number; readonly envelope: Promise<Uint8Array> };
+
+/** The command of one key. */
+type Keyed = { readonly key: string; readonly payload: Uint8Array; signed: Signed | undefined };
+
+export type SignedSender = {
+  readonly gateway: Gateway;
+  readonly signer: Signer;
+  genesis: GenesisFile | undefined;
+  known: Known | undefined;
+  /** By key: the commands without a result, and the newest ones with one. The gateway remembers the others. */
+  readonly open: Map<string, Keyed>;
+  readonly settled: Map<string, Keyed>;
+  /** When the last result came. */
+  busyAt: number;
+};
+
+const settledMax = 1_000;
+/** Numbers that a command may lose to other programs. */
+const refusalsMax = 12;
+/** After this long without a result, another program may have used the client's numbers. */
+const restMs = 1_000;
+
+/** Without a genesis, the gateway's is believed. */
+export function createSignedSender(gateway: Gateway, signer: Signer, genesis: GenesisFile | undefined): SignedSender {
+  return {
+    gateway,
+    signer,
+    genesis,
+    known: undefined,
+    open: new Map(),
+    settled: new Map(),
+    busyAt: Number.NEGATIVE_INFINITY,
   };
 }
 
-/** Whether the gateway refused the command because it knows a newer configuration. */
-function hasOtherMembers(error: unknown, { members }: Known): boolean {
-  const index = error instanceof GatewayError ? Number(error.problem.configuration) : 0;
-  return index > (members.configurations.at(-1)?.origin.index ?? 0);
+/** Sends the commands one after the other. Nothing is sent if one of them is mistaken. */
+export async function sendSigned(
+  sender: SignedSender,
+  commands: readonly CommandBody[],
+  sending: Sending,
+  own: SendOptions["interface"],
+): Promise<Result[]> {
+  const payloads = await payloadsOf(sender, commands, sending, own);
+  const results: Result[] = [];
+  for (const [i, payload] of payloads.entries()) {
+    try {
+      results.push(
+        await sendKeyed(sender, keyedOf(sender, i === 0 ? sending.key : `${sending.key}\n${i}`, payload), sending),
+      );
+    } catch (error) {
+      // Of a batch, the others are done or still to be sent.
+      const isOfAll =
+        !(error instanceof GatewayError) ||
+        payloads.length === 1 ||
+        error.code === "key-reused" ||
+        (i === 0 && error.effect !== "done");
+      throw isOfAll ? error : stillPending(sending, error);
+    }
+  }
+  return results;
+}
+
+async function payloadsOf(
+  sender: SignedSender,
+  commands: readonly CommandBody[],
+  sending: Sending,
+  own: SendOptions["interface"],
+): Promise<readonly Uint8Array[]> {
+  const interfaces = new Map([own ?? []].flat().map((one) => [one.path, one]));
+  const interfaceOf = async (path: string): Promise<ModuleInterface | undefined> => {
+    if (interfaces.has(path)) return interfaces.get(path);
+    if (own !== undefined) throw new TypeError(`interface: that of ${path} is missing`);
+    const published = await read<PublishedModule>(sender, `/v1/modules/${encodeURIComponent(path)}`, sending);
+    interfaces.set(path, published.interface);
+    return published.interface;
+  };
+  const rulesOf = (known: Known | undefined): number => known?.members.configurations.at(-1)?.configuration.rules ?? 0;
+  const rules = async (): Promise<number> =>
+    rulesOf(rulesOf(sender.known) < 3 ? await refresh(sender, sending) : sender.known);
+  const payloads: Uint8Array[] = [];
+  for (const command of commands) payloads.push(await payloadOf(command, { interfaceOf, rules }));
+  return payloads;
+}
+
+/** On a copy of `sending`: a read that fails raises no doubt about the command. */
+function read<T>({ gateway }: SignedSender, path: string, sending: Sending): Promise<T> {
+  return persist({ ...sending }, () => gateway.json<T>(path, { signal: sending.signal }));
+}
+
+function keyedOf({ open, settled }: SignedSender, key: string, payload: Uint8Array): Keyed {
+  const keyed = open.get(key) ?? settled.get(key) ?? { key, payload, signed: undefined };
+  if (!sameBytes(keyed.payload, payload)) {
+    const effect = settled.has(key) ? "done" : "unknown";
+    throw new GatewayError(
+      409,
+      { code: "key-reused", detail: "this key was first sent with another command", effect },
+      undefined,
+    );
+  }
+  open.set(key, keyed);
+  return keyed;
+}
+
+async function sendKeyed(sender: SignedSender, keyed: Keyed, sending: Sending): Promise<Result> {
+  let known = sender.known ?? (await refresh(sender, sending));
+  const { numbers, members } = known;
+  if (performance.now() - sender.busyAt > restMs) await askForNumbers(sender, numbers, sending);
+  for (let refusals = 0; ; refusals++) {
+    if (keyed.signed === undefined) {
+      const request = openNumber(numbers);
+      keyed.signed = { request, envelope: signCommand(members.cluster, sender.signer, request, keyed.payload) };
+    }
+    const { signed } = keyed;
+    const envelope = await signed.envelope.catch((error: unknown) => {
+      forget(sender, numbers, keyed);
+      throw error;
+    });
+    try {
+      const body = { signed: base64Of(envelope), greetings: known.greetings, key: keyed.key };
+      const given = await sendOnce<Result>(sender.gateway, "/v1/signed", body, sending).catch(refusedResult);
+      sending.isInDoubt = true;
+      const request = (sending.isNew ? undefined : earlierRequestOf(sender, known, keyed, given)) ?? signed.request;
+      const result = await checkResult(sender, known, { ...given, request }, sending);
+      settle(sender, numbers, keyed);
+      return result;
+    } catch (error) {
+      const { configuration, answers } = problemOf(error);
+      const isVoided = (): boolean =>
+        isVoid(known.members, { client: sender.signer.client, request: signed.request }, envelope, answers);
+      const before = newestIndexOf(known);
+      if (Number(configuration) > before || (problemOf(error).mayHaveTakenEffect === false && !isVoided()))
+        known = await refresh(sender, sending);
+      if (refusals < refusalsMax && isVoided()) {
+        skipRefused(numbers, signed.request, refusals);
+        if (keyed.signed === signed) keyed.signed = undefined;
+      } else if (newestIndexOf(known) === before) {
+        if (error instanceof GatewayError && (sending.isNew || error.code === "key-reused"))
+          forget(sender, numbers, keyed);
+        throw error;
+      }
+    }
+  }
+}
+
+function problemOf(error: unknown): GatewayError["problem"] {
+  if (error instanceof GatewayError) return error.problem;
+  return error instanceof Error ? problemOf(error.cause) : {};
+}
+
+function newestIndexOf({ members }: Known): number {
+  return members.configurations.at(-1)?.origin.index ?? 0;
+}
+
+function forget({ open }: SignedSender, numbers: RequestNumbers, { key, signed }: Keyed): void {
+  open.delete(key);
+  numbers.open.delete(signed?.request ?? 0);
+}
+
+function settle(sender: SignedSender, numbers: RequestNumbers, keyed: Keyed): void {
+  const { settled } = sender;
+  forget(sender, numbers, keyed);
+  sender.busyAt = performance.now();
+  const [oldest = ""] = settled.set(keyed.key, keyed).keys();
+  if (settled.size > settledMax) settled.delete(oldest);
+}
+
+/** Only a hint, which gateways of version 0.2 do not give. */
+async function askForNumbers(
+  { gateway, signer }: SignedSender,
+  numbers: RequestNumbers,
+  { signal }: Sending,
+): Promise<void> {
+  const used = await gateway
+    .json<{ request: number }>(`/v1/clients/${signer.client}`, { signal })
+    .catch(() => undefined);
+  skipUsed(numbers, used?.request ?? 0);
+}
+
+/** The number under which an earlier run of the program signed this key's command, if the gateway shows that envelope. */
+function earlierRequestOf(
+  { signer }: SignedSender,
+  { members }: Known,
+  { payload }: Keyed,
+  { signed }: Result,
+): number | undefined {
+  if (signed === undefined) return undefined;
+  const envelope = bytesOfBase64(signed);
+  const reader = createCommandReader(members.cluster);
+  if (!reader.read(envelope, 0, envelope.length) || reader.client !== signer.client) return undefined;
+  const signature = envelope.subarray(reader.signatureStart, reader.signatureStart + 64);
+  const message = envelope.subarray(reader.signedStart, reader.signedEnd);
+  const clients = members.configurations.flatMap(({ configuration }) => configuration.clients);
+  const isOwn = clients.some(({ id, publicKey }) => id === signer.client && isSigned(signature, message, publicKey));
+  return isOwn && sameBytes(envelope.subarray(reader.payloadStart, reader.payloadEnd), payload)
+    ? reader.request
+    : undefined;
+}
+
+async function checkResult(sender: SignedSender, known: Known, given: Result, sending: Sending): Promise<Result> {
+  const { request, answers = [], receipt, noReceipt } = given;
+  const check = ({ genesis, changes }: Known) =>
+    checkAnswers(genesis, { client: sender.signer.client, request }, answers, changes);
+  const first = check(known);
+  // The members may have changed since.
+  const checked = first.ok ? first : check(await refresh(sender, sending));
+  if (!checked.ok) throw stillPending(sending, new Error(`the gateway's result is false: ${checked.reason}`));
+  return {
+    ...checked.value,
+    ...(receipt === undefined ? {} : { receipt }),
+    ...(noReceipt === undefined ? {} : { noReceipt }),
+  };
 }
 
 /** A validator sends a client's results only where it got the client's greeting. */
-async function prepare(gateway: Gateway, signer: Signer, file: Promise<GenesisFile>): Promise<Known> {
-  const [genesis, changes] = await Promise.all([file, changesOf(gateway)]);
+async function refresh(sender: SignedSender, sending: Sending): Promise<Known> {
+  const { gateway, signer } = sender;
+  sender.genesis ??= await read<GenesisFile>(sender, "/v1/genesis", sending);
+  const { genesis } = sender;
+  const changes = await persist({ ...sending }, () => changesOf(gateway, sending.signal));
   const members = membersOf(genesis, changes);
   if (!members.ok) throw new Error(members.reason);
   const validators = [...validatorsOf(members.value).keys()];
   const greetings = await Promise.all(validators.map((node) => signGreeting(members.value.cluster, signer, node)));
-  return { genesis, members: members.value, changes, greetings: greetings.map(base64Of) };
+  const numbers = numbersOf(genesis.clusterId, signer.client);
+  sender.known = { genesis, members: members.value, changes, greetings: greetings.map(base64Of), numbers };
+  return sender.known;
 }

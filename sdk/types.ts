@@ -1,5 +1,6 @@
 /** The JSON of a gateway. All numbers are below 2^53. Generated from gateway/schemas.ts by `npm run api`. */
 import type { JsonValue, ModuleInterface } from "../hopper/json/interface.ts";
+import type { Receipt } from "./check-receipt.ts";
 
 /** One of the demo's accounts. */
 export type Account = {
@@ -8,128 +9,10 @@ export type Account = {
   readonly balance: string;
 };
 
-/** A call of a published contract. */
-export type Call = {
-  /** The path of a published module, such as std/money. */
-  readonly module: string;
-  /** With `args`, the command's name. Without, a call in Hopper's notation. */
-  readonly command: string;
-  /** JSON values, by the names of the parameters. */
-  readonly args?: Readonly<Record<string, unknown>>;
-  /** The most gas that the call may use; default: 100000. */
-  readonly gas?: number;
-  /** Limits that hold whatever the module does. A text is written as purse[UNIT, ACCOUNT] >= -30. */
-  readonly expect?: readonly (string | Expectation)[];
+/** In the order of the commands. */
+export type BatchResult = {
+  readonly results: readonly (Result | Pending)[];
 };
-
-/** The account's row has to change by at least `least`, or the call changes nothing. */
-export type Expectation = {
-  /** Such as std/money.purse; without a path, a table of the called module. */
-  readonly table: string;
-  /** The first column of a key of two. */
-  readonly unit?: unknown;
-  readonly account: unknown;
-  readonly least: string | number;
-};
-
-/** A committed log entry with its result. */
-export type Entry = {
-  readonly index: number;
-  readonly term: number;
-  readonly client: number;
-  readonly request: number;
-  /** The command as text. */
-  readonly command: string;
-  /** Absent with `repeat`. */
-  readonly ok?: boolean;
-  readonly text?: string;
-  readonly changes?: readonly Change[];
-  /** The entry repeats an earlier command and had no effect. */
-  readonly repeat?: true;
-};
-
-/** One row that a command changed, as text; null where there was or is no row. */
-export type Change = {
-  readonly key: string;
-  readonly before: string | null;
-  readonly after: string | null;
-};
-
-/** The newest version of a contract, as of `index`. */
-export type PublishedModule = {
-  readonly index: number;
-  readonly path: string;
-  readonly hash: string;
-  readonly commands: readonly string[];
-  readonly tables: readonly string[];
-  readonly source: string;
-  readonly interface: ModuleInterface;
-};
-
-/** A published contract, with its commands and tables as text. */
-export type ModuleSummary = {
-  readonly path: string;
-  readonly hash: string;
-  readonly commands: readonly string[];
-  readonly tables: readonly string[];
-};
-
-/** A command without a result, which may still take effect. */
-export type Pending = {
-  readonly client: number;
-  /** Null until the command is signed. */
-  readonly request: number | null;
-  readonly pending: true;
-};
-
-/** A refusal (RFC 9457). */
-export type Problem = {
-  readonly status: number;
-  readonly title: string;
-  /** The mistake, and how to correct it. */
-  readonly detail: string;
-  readonly code:
-    | "malformed"
-    | "no-token"
-    | "foreign"
-    | "unsigned"
-    | "off"
-    | "not-found"
-    | "method"
-    | "key-reused"
-    | "gone"
-    | "too-large"
-    | "refused"
-    | "busy"
-    | "internal"
-    | "no-quorum"
-    | "read-only"
-    | "behind";
-  /** On the routes of commands. */
-  readonly effect?: Effect;
-  /** With `refused`. */
-  readonly result?: Result;
-  /** As far as a batch, or the earlier request with this key, has come. */
-  readonly results?: readonly (Result | Pending)[];
-  /** The malformed command of a batch, from 0. */
-  readonly command?: number;
-  /** The mistake in a command's text, from 0. */
-  readonly position?: number;
-  /** With `gone` from /v1/signed. */
-  readonly mayHaveTakenEffect?: boolean;
-  /** From /v1/signed: the refusals that validators signed. */
-  readonly answers?: readonly string[];
-  /** From /v1/signed: the index of the configuration in force. */
-  readonly configuration?: number;
-  /** With `gone`: the first entry that the gateway has. */
-  readonly first?: number;
-  /** With `behind`: how far the gateway has read the log. */
-  readonly applied?: number;
-  readonly committed?: number | null;
-};
-
-/** done: the command is in the log. never: it takes no effect unless it is sent again. unknown: ask again with the same key. */
-export type Effect = "done" | "never" | "unknown";
 
 /** A command's result. */
 export type Result = {
@@ -160,6 +43,19 @@ export type Result = {
   readonly rows?: readonly ChangedRow[];
   /** Only from /v1/signed: what these validators signed. */
   readonly answers?: readonly string[];
+  /** Only from /v1/signed: the envelope that took effect, if it is an earlier one with this key. */
+  readonly signed?: string;
+  /** If it was asked for. With null, the answer stands all the same. */
+  readonly receipt?: Receipt | null;
+  /** Why `receipt` is null. */
+  readonly noReceipt?: string;
+};
+
+/** One row that a command changed, as text; null where there was or is no row. */
+export type Change = {
+  readonly key: string;
+  readonly before: string | null;
+  readonly after: string | null;
 };
 
 /** An event that a call emitted. */
@@ -179,6 +75,139 @@ export type ChangedRow = {
   readonly after: JsonValue | null;
 };
 
+/** A command without a result, which may still take effect. */
+export type Pending = {
+  readonly client: number;
+  /** Null until the command is signed. */
+  readonly request: number | null;
+  readonly pending: true;
+};
+
+/** A call of a published contract. */
+export type Call = {
+  /** The path of a published module, such as std/money. */
+  readonly module: string;
+  /** With `args`, the command's name. Without, a call in Hopper's notation. */
+  readonly command: string;
+  /** JSON values, by the names of the parameters. */
+  readonly args?: Readonly<Record<string, unknown>>;
+  /** The most gas that the call may use; default: 100000. */
+  readonly gas?: number;
+  /** Limits that hold whatever the module does. A text is written as purse[UNIT, ACCOUNT] >= -30. */
+  readonly expect?: readonly (string | Expectation)[];
+};
+
+/** The account's row has to change by at least `least`, or the call changes nothing. */
+export type Expectation = {
+  /** Such as std/money.purse; without a path, a table of the called module. */
+  readonly table: string;
+  /** The first column of a key of two. */
+  readonly unit?: unknown;
+  readonly account: unknown;
+  readonly least: string | number;
+};
+
+/** A command, in one of three forms. */
+export type CommandBody = {
+  /** A command of the demo, such as CreateAccount Ann. */
+  readonly command?: string;
+  readonly call?: Call;
+  /** A call or a policy that end users have signed. Needs rules 3. */
+  readonly signed?: {
+    /** In hex, like keys and signatures. */
+    readonly command: string;
+    /** The last log index at which it may run. */
+    readonly until: number;
+    readonly keys: readonly string[];
+    readonly signatures: readonly (string | null)[];
+  };
+};
+
+/** A committed log entry with its result. */
+export type Entry = {
+  readonly index: number;
+  readonly term: number;
+  readonly client: number;
+  readonly request: number;
+  /** The command as text. */
+  readonly command: string;
+  /** Absent with `repeat`. */
+  readonly ok?: boolean;
+  readonly text?: string;
+  readonly changes?: readonly Change[];
+  /** The entry repeats an earlier command and had no effect. */
+  readonly repeat?: true;
+};
+
+/** The newest version of a contract, as of `index`. */
+export type PublishedModule = {
+  readonly index: number;
+  readonly path: string;
+  readonly hash: string;
+  readonly commands: readonly string[];
+  readonly tables: readonly string[];
+  readonly source: string;
+  readonly interface: ModuleInterface;
+};
+
+/** A published contract, with its commands and tables as text. */
+export type ModuleSummary = {
+  readonly path: string;
+  readonly hash: string;
+  readonly commands: readonly string[];
+  readonly tables: readonly string[];
+};
+
+/** A refusal (RFC 9457). */
+export type Problem = {
+  readonly status: number;
+  readonly title: string;
+  /** The mistake, and how to correct it. */
+  readonly detail: string;
+  readonly code:
+    | "malformed"
+    | "no-token"
+    | "foreign"
+    | "unsigned"
+    | "off"
+    | "not-found"
+    | "method"
+    | "key-reused"
+    | "gone"
+    | "too-large"
+    | "refused"
+    | "busy"
+    | "internal"
+    | "no-quorum"
+    | "full"
+    | "read-only"
+    | "behind";
+  /** On the routes of commands. */
+  readonly effect?: Effect;
+  /** With `refused`. */
+  readonly result?: Result;
+  /** As far as a batch, or the earlier request with this key, has come. */
+  readonly results?: readonly (Result | Pending)[];
+  /** The malformed command of a batch, from 0. */
+  readonly command?: number;
+  /** The mistake in a command's text, from 0. */
+  readonly position?: number;
+  /** With `gone` from /v1/signed. */
+  readonly mayHaveTakenEffect?: boolean;
+  /** From /v1/signed: the refusals that validators signed. */
+  readonly answers?: readonly string[];
+  /** From /v1/signed: the index of the configuration in force. */
+  readonly configuration?: number;
+  /** With `gone`: the first entry that the gateway has. */
+  readonly first?: number;
+  /** With `behind`: how far the gateway has read the log. */
+  readonly applied?: number;
+  readonly committed?: number | null;
+};
+
+/** done: the command is in the log. never: it takes no effect unless it is sent again. unknown: ask again with the same key. */
+export type Effect = "done" | "never" | "unknown";
+
 /** An expression's value, as of `index`. */
 export type QueryResult = {
   readonly index: number;
@@ -196,4 +225,8 @@ export type QueryResult = {
   };
   /** The nodes left out a part of a very large outcome. */
   readonly cut?: true;
+  /** If it was asked for. With null, the answer stands all the same. */
+  readonly receipt?: Receipt | null;
+  /** Why `receipt` is null. */
+  readonly noReceipt?: string;
 };

@@ -15,7 +15,7 @@ import { byKey } from "./show-outcome.ts";
 
 /** Limits, since each key takes a signature check. From rules 3 on, all admins of a cluster can sign one command. */
 const keysMaxBefore3 = 16;
-const keysMax = 64;
+export const keysMax = 64;
 
 /** A mark's key is `until`, big-endian, and then the command's hash, so that the oldest mark is first. */
 const untilBytes = 8;

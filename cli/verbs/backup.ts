@@ -1,15 +1,18 @@
-/** `juno backup`: copies a node's log and state into one file, while the node runs. */
+/** `juno backup`: copies a node's log and state, or a gateway's idempotency keys, into one file, while it runs. */
 
 import { existsSync, rmSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { because } from "../../cluster/files/because.ts";
 import { findCluster } from "../../cluster/files/cluster-layout.ts";
 import { type Founding, readGenesisFile } from "../../cluster/files/genesis-file.ts";
+import { readGatewayConfig } from "../../cluster/gateway-config.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
 import { flawOfState } from "../../cluster/replica/check-state.ts";
 import type { Environment } from "../../cluster/settings/layers.ts";
+import { backUpKeys, keysFileIn } from "../../gateway/keys.ts";
 import { backUp } from "../../ledger/backup.ts";
+import { explain } from "../../ledger/sqlite.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { encodeGenesis } from "../../wire/genesis.ts";
 import type { Checked } from "../../wire/types.ts";
@@ -22,9 +25,13 @@ export type BackupFlags = { readonly dir: string };
 export async function backup(this: Context, { dir }: BackupFlags, node: string, file: string): Promise<void> {
   const { env, stderr, stdout } = this.process;
   const target = resolve(file);
+  if (existsSync(target)) return fail(this, exitCodes.usage, `${target}: already exists; choose another name`);
+  const gateway = [node, join(dir, node)]
+    .map((folder) => readGatewayConfig(join(folder, "config.toml"), env, {}))
+    .find(({ ok }) => ok);
+  if (gateway?.ok) return backUpGateway(this, gateway.value.gateway.data, target);
   const source = sourceOf(dir, node, env);
   if (!source.ok) return fail(this, exitCodes.usage, source.reason);
-  if (existsSync(target)) return fail(this, exitCodes.usage, `${target}: already exists; choose another name`);
   const { name, data, genesisFile, genesis, clusterId: cluster } = source.value;
   const progress = createProgress(stderr, "entries", env.NO_COLOR);
   try {
@@ -48,6 +55,19 @@ export async function backup(this: Context, { dir }: BackupFlags, node: string, 
   } catch (error) {
     progress.finish();
     fail(this, exitCodes.failed, `no backup was made: ${because(error)}`);
+  }
+}
+
+/** All else in a gateway's folder can be read from the nodes again. */
+function backUpGateway(context: Context, data: string, target: string): void {
+  try {
+    backUpKeys(data, target);
+    context.process.stdout.write(`${target}: the gateway's idempotency keys; ${megabytes(statSync(target).size)}\n`);
+    context.process.stderr.write(
+      `To restore them, stop the gateway, empty ${data}, and copy this file to ${keysFileIn(data)}\n`,
+    );
+  } catch (error) {
+    fail(context, exitCodes.failed, `no backup was made: ${explain(error, keysFileIn(data))}`);
   }
 }
 

@@ -25,16 +25,25 @@ export function CommandLine({ ledger, onSent }: Props): ComponentChild {
   const [said, setSaid] = useState<Said>();
   const past = useRef<{ lines: string[]; at: number }>({ lines: [], at: 0 });
 
+  /** The keys of lines whose effect is unknown. */
+  const openKeys = useRef(new Map<string, string | undefined>());
+
   async function send(command: string): Promise<void> {
     if (command === "" || said?.kind === "waiting") return;
     past.current = { lines: [...past.current.lines, command], at: past.current.lines.length + 1 };
     setSaid({ kind: "waiting", text: "Waiting until enough validators agree…" });
     const startedAt = performance.now();
     try {
-      const result = await ledger.send(command, { signal: AbortSignal.timeout(patienceMs) });
+      const result = await ledger.send(command, {
+        key: openKeys.current.get(command),
+        signal: AbortSignal.timeout(patienceMs),
+      });
+      openKeys.current.delete(command);
       setSaid({ kind: "good", result, ms: performance.now() - startedAt });
       setLine("");
     } catch (error) {
+      if (error instanceof StillPending) openKeys.current.set(command, error.key);
+      if (error instanceof Refused) openKeys.current.delete(command);
       setSaid(failureOf(error));
     }
     onSent();
@@ -110,9 +119,10 @@ function failureOf(error: unknown): Said {
   if (error instanceof StillPending) {
     return {
       kind: "warning",
-      text: "No agreement yet. The command may still take effect: watch the ledger before you repeat it.",
+      text: "No agreement yet. The command may still take effect: send it again on this page to learn its result. It takes effect once.",
     };
   }
-  if (error instanceof GatewayError) return { kind: "bad", text: `Not sent: ${error.message}` };
+  if (error instanceof GatewayError && error.effect === "never")
+    return { kind: "bad", text: `Not sent: ${error.message}` };
   return { kind: "bad", text: messageOf(error) };
 }

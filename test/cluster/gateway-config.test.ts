@@ -18,6 +18,8 @@ test("a gateway's configuration reads back; one that would let strangers in is r
     client: "/c.toml",
     unsigned: true,
     data: join(file, "..", "data"),
+    keyHours: 24,
+    keyBytesMax: 8 * 2 ** 30,
     flood: false,
     hosts: [],
     origins: [],

@@ -27,6 +27,6 @@ test("the original Juno's requests have its answers, with real log indexes", asy
   t.like(results[4], { status: "ERROR", cmdid: "7-1", logidx: -1 });
 
   t.like(await ask("accounts/create", { name: "TSLA" }), { status: "Failure", cmdid: "" });
-  t.like(await ask("accounts/adjust", { account: "TSLA", amount: 1e-9 }), { status: "Failure" });
+  t.like(await ask("accounts/adjust", { account: "TSLA", amount: true }), { status: "Failure" });
   t.regex((await post("/hopper", "Observe")).text, /unknown command/);
 });
