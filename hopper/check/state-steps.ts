@@ -48,7 +48,7 @@ export function checkEventStep(body: Body, step: Node<"event">, close: Close): r
 
 export function checkUpgradeStep(body: Body, step: Node<"upgrade">, from: string | null, close: Close): TestStep {
   if (from === null) {
-    const hint = 'name its file: test "…" from "before.hop" {';
+    const hint = "after the test's name, write `from` and the file of that version in quotes";
     body.report.error("no-version", step.span, "this test starts on no older version", { hint });
   }
   return { ...step, signers: step.signers.map((who) => close(check(body, who, base("Principal")))) };

@@ -21,7 +21,7 @@ const unit = "  ";
 const unfinished = new Set(
   "= => -> , || && == != < <= > >= ++ + - * / | then else or in by call expect as at signed".split(" "),
 );
-/** Words that continue the statement of the line before. */
+/** Words that continue the statement of the line before, except in `expect event`. */
 const goingOn = new Set(["expect", "signed", "reads", "writes"]);
 
 /** Undefined if the text has characters that start no token. */
@@ -90,7 +90,8 @@ function indentsOf(lines: readonly Line[]): number[] {
     else {
       const inside = open.at(-1);
       const base = inside === undefined ? (startsDeclaration(first) ? 0 : 1) : inside.indent + 1;
-      const goesOn = goesOnFrom(before) || isWord(first, goingOn) || (first.text === "call" && waitsForCall(previous));
+      const isTail = isWord(first, goingOn) && tokens[1]?.text !== "event";
+      const goesOn = goesOnFrom(before) || isTail || (first.text === "call" && waitsForCall(previous));
       const isBody = inside === undefined && before?.text === "=" && endsHeader(lines, i);
       indent = goesOn && !isBody && !endsItem(before, inside) ? base + (base === 0 ? 0 : 1) : base;
     }
@@ -114,7 +115,7 @@ const givens: ReadonlySet<string> = new Set(["as", "at"]);
 /** True for a test step that names its signers or its time, but no call yet. */
 function waitsForCall(line: readonly Token[]): boolean {
   const [first] = line;
-  return first !== undefined && isWord(first, givens) && line.every(({ text }) => text !== "call");
+  return first !== undefined && isWord(first, givens) && line.every(({ text }) => text !== "call" && text !== "expect");
 }
 
 function goesOnFrom(before: Token | undefined): boolean {

@@ -20,6 +20,7 @@ for (const path of [
   test(`${path}: tests and invariants hold`, (t) => {
     const result = tested(sourceOf(path));
     t.deepEqual(failures(result), []);
+    t.is(formatModule(sourceOf(path)), sourceOf(path));
     t.true(result.searches.some(({ calls }) => calls > 5));
   });
 }
@@ -123,6 +124,10 @@ test "no file" from "none.hop" {
 test "other module" from "other.hop" {
 }
 `;
+
+test("a call after an upgrade is laid out as a step of its own", (t) => {
+  t.true(formatModule(second)?.includes("upgrade expect ok\n  call read()"));
+});
 
 test("juno hopper test upgrades from a file, prints a counterexample, and names untaken branches", async (t) => {
   const folder = temporaryFolder();

@@ -452,14 +452,14 @@ test("words that are looked for are found", (t) => {
 
 /**
  * The only file that creates functions from strings, which generated-code.test.ts and straight.test.ts check; files that report why bytes
- * are refused; and files that split bytes, search in lists or calculate with bigints, where shifts and remainders are exact.
+ * are refused; and files that split bytes, search in lists, or calculate with bigints or days, where shifts and remainders are exact.
  */
 const allowed: Readonly<Record<string, RegExp>> = {
   "generated code": /run\/function-of-text\.ts$/,
   // Only messages of Juno's own errors, of a refused state, and of tests.
   "messages of the platform": /run\/(?:decode|state-bytes|run-tests)\.ts$/,
   "shifts and remainders":
-    /(?:run\/(?:canonical|decode|dictionary|heads|integer|journal|packed|utf8)|core\/cbor|check\/literal|state-machine\/(?:canonical-bytes|utf8|demo\/(?:direct-transfer|rational|show|show-double)))\.ts$/,
+    /(?:run\/(?:canonical|date-primitives|decode|dictionary|heads|integer|journal|packed|utf8)|core\/cbor|check\/literal|state-machine\/(?:canonical-bytes|utf8|demo\/(?:direct-transfer|rational|show|show-double)))\.ts$/,
 };
 
 for (const [what, words] of Object.entries(unreachable)) {
