@@ -13,6 +13,7 @@ import {
 } from "@stricli/core";
 import { junoVersion } from "../cluster/version.ts";
 import { adminRoutes, changeRoutes, readonlyRoutes, rulesCommand } from "./admin-commands.ts";
+import { mirrorCommand, newCommand } from "./application-commands.ts";
 import { backupCommand } from "./backup-commands.ts";
 import {
   configRoutes,
@@ -51,6 +52,8 @@ const routes = buildRouteMap<
   | "send"
   | "contract"
   | "hopper"
+  | "new"
+  | "mirror"
   | "status"
   | "audit"
   | "verify"
@@ -82,6 +85,8 @@ const routes = buildRouteMap<
     send: sendCommand,
     contract: contractRoutes,
     hopper: hopperRoutes,
+    new: newCommand,
+    mirror: mirrorCommand,
     status: statusCommand,
     audit: auditCommand,
     verify: verifyCommand,

@@ -1,5 +1,7 @@
 /** The verbs of `juno contract`, with their flags and help texts. Each verb's code is loaded when it is called. */
+
 import { buildCommand, buildRouteMap, type RouteMap } from "@stricli/core";
+import { rowsCommand } from "./application-commands.ts";
 import type { Context } from "./context.ts";
 import {
   clientFlags,
@@ -54,7 +56,7 @@ const keyFlag = {
 } as const;
 
 export const contractRoutes: RouteMap<Context> = buildRouteMap<
-  "publish" | "call" | "policy" | "sign" | "submit" | "query" | "who",
+  "publish" | "call" | "policy" | "sign" | "submit" | "query" | "rows" | "who",
   Context
 >({
   routes: {
@@ -275,6 +277,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
         ],
       },
     }),
+    rows: rowsCommand,
     who: buildCommand<WhichKey, [], Context>({
       loader: async () => (await import("./verbs/contract-sign.ts")).contractWho,
       parameters: { flags: { ...clientFlags, key: keyFlag } },

@@ -1,5 +1,7 @@
 /** The verbs for writing contracts, with their flags and help texts. Each verb's code is loaded when it is called. */
+
 import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
+import { typesCommand } from "./application-commands.ts";
 import type { Context } from "./context.ts";
 import { outputFlag, textOf, wholeNumberIn } from "./flags.ts";
 import type { HopperCheckFlags } from "./verbs/hopper-check.ts";
@@ -196,7 +198,7 @@ const lspCommand: Command<Context> = buildCommand<{ readonly stdio: boolean }, [
 });
 
 export const hopperRoutes: RouteMap<Context> = buildRouteMap<
-  "check" | "fmt" | "test" | "run" | "cost" | "repl" | "lsp",
+  "check" | "fmt" | "test" | "run" | "cost" | "types" | "repl" | "lsp",
   Context
 >({
   routes: {
@@ -205,6 +207,7 @@ export const hopperRoutes: RouteMap<Context> = buildRouteMap<
     test: testCommand,
     run: runCommand,
     cost: costCommand,
+    types: typesCommand,
     repl: replCommand,
     lsp: lspCommand,
   },

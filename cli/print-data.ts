@@ -17,3 +17,8 @@ export function renderItems<Item>(
       return items.map((item) => `${JSON.stringify(item)}\n`).join("");
   }
 }
+
+/** A stranger's text must not add lines, or control the terminal. */
+export function visible(line: string): string {
+  return line.replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (letter) => `\\u{${letter.codePointAt(0)?.toString(16)}}`);
+}

@@ -25,6 +25,11 @@ export function lastIndexOf({ first, commands }: Chunk): LogIndex {
   return (first + commands.length - 1) as LogIndex;
 }
 
+/** Of its commands and outcomes, without compression. */
+export function bytesOfChunk({ commands, outcomes }: Chunk): number {
+  return [...commands, ...outcomes].reduce((sum, part) => sum + (part?.length ?? 0), 0);
+}
+
 const headBytes = 16;
 /** Smaller ones are not worth the compression. They are joined later. */
 const compressedMin = 4096;

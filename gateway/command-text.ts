@@ -35,7 +35,7 @@ function textOf(command: ContractCommand, machine: Machine): string {
     case "signed":
       return `${textOf(command.inner, machine)}, signed by ${command.keys.length} keys`;
     case "clock":
-      return `clock ${new Date(command.time).toISOString()}`;
+      return `clock ${new Date(command.time).toJSON() ?? command.time}`;
     case "state":
       return `state at index ${command.index}`;
   }

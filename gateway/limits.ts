@@ -61,8 +61,9 @@ export const guestTickMs = 100;
 /** Entries that are stored together, and chunks of them that stay in memory for readers. */
 export const chunkEntriesMax = 256;
 export const chunksCachedMax = 32;
-/** Bytes of an outcome that the gateway keeps whole; the text and the changes of longer ones are cut. */
-export const outcomeBytesMax = 4096;
+/** A chunk ends with the entries that exceed this. */
+export const chunkBytesMax: number = 1024 * 1024;
+export const cachedBytesMax: number = 16 * chunkBytesMax;
 /** Entries that wait to be applied; the gateway asks the nodes for no more until there are fewer. */
 export const entriesWaitingMax = 4096;
 /** The replica applies entries for at most this long before other work has its turn. */
@@ -72,6 +73,11 @@ export const checkpointEntries = 65_536;
 
 /** Entries in one answer of /v1/entries. */
 export const entriesPerPageMax = 1_000;
+/** Rows in one answer of /v1/tables, and rows that it looks at. */
+export const rowsPerPageMax = 1_000;
+export const rowsLookedMax = 10_000;
+/** A page of entries or rows ends with the item that exceeds this. */
+export const pageBytesMax: number = 4 * 1024 * 1024;
 /** A stream without new entries sends a sign of life this often. */
 export const aliveMs = 15_000;
 /** The longest wait for an index that a caller names with `atLeast`. */

@@ -3,24 +3,32 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { z } from "zod";
 import type { Proof } from "../sdk/check-proof.ts";
+import type { Contracts } from "../state-machine/contracts.ts";
 import type { LogIndex } from "../wire/types.ts";
-import { lastIndexOf } from "./chunk.ts";
+import { type Chunk, lastIndexOf } from "./chunk.ts";
 import type { EntryWriter, Filter, WrittenEntry } from "./entry-text.ts";
 import { type Freshness, waitForReplica } from "./fresh-reads.ts";
-import { aliveMs, atLeastMs, entriesPerPageMax, lagMs } from "./limits.ts";
+import { aliveMs, atLeastMs, entriesPerPageMax, lagMs, pageBytesMax } from "./limits.ts";
 import { problem } from "./problems.ts";
 import { behind } from "./progress.ts";
 import { proofOf } from "./proof.ts";
+import { findTable, namesOfRow } from "./reading/table-pages.ts";
 import { type Answer, type Call, json, type Route, route, type Values } from "./route.ts";
 import { base64, entrySchema, problemAnswer } from "./schemas.ts";
 
-type Parts = { readonly replica: Freshness; readonly entries: EntryWriter };
+type Parts = { readonly replica: Freshness; readonly entries: EntryWriter; readonly contracts: Contracts };
 
 const selection = {
   from: z.int().min(-entriesPerPageMax).default(1).describe("The first index wanted; -20 means the last 20 entries."),
   client: z.int().min(0).optional().describe("Only this client's commands."),
   account: z.string().optional().describe("Only entries that changed this account."),
   text: z.int().min(0).max(1).default(0).describe("1: with each result's text for people."),
+  typed: z.int().min(0).max(1).default(0).describe("1: with calls, results, events and rows as JSON values."),
+  module: z.string().optional().describe("Only entries with a call, publication, event or row of this module."),
+  event: z.string().optional().describe("Only entries with this event, such as std/money.Moved."),
+  table: z.string().optional().describe("Only entries that changed this table, such as std/money.purse."),
+  key: z.array(z.unknown()).optional().describe("With `table`: only this row, by a JSON array of its key's columns."),
+  reports: z.int().min(0).max(1).default(1).describe("0: without the validators' reports of their clocks and states."),
 };
 const paging = {
   ...selection,
@@ -70,7 +78,11 @@ export function logRoutes(parts: Parts): readonly Route[] {
       answers: {
         200: {
           about: "`entries`, and in `last` the newest index.",
-          schema: z.object({ entries: z.array(entrySchema), last: z.int() }),
+          schema: z.object({
+            entries: z.array(entrySchema),
+            last: z.int(),
+            next: z.int().describe("The next page's `from`."),
+          }),
         },
         410: goneAnswer,
       },
@@ -95,17 +107,43 @@ export function logRoutes(parts: Parts): readonly Route[] {
 /** The first index that a caller wants, or why it cannot get it. */
 function startOf({ results, progress }: Freshness, wanted: number): number | Answer {
   const { isReady, failure } = progress();
-  if (failure !== undefined || (wanted < 0 && !isReady)) return behind(progress());
+  if (failure !== undefined || results.isRenewing || (wanted < 0 && !isReady)) return behind(progress());
   const start = wanted < 0 ? Math.max(results.first, results.last + 1 + wanted) : Math.max(wanted, 1);
   if (start >= results.first) return start;
   return gone(results.first);
 }
 
-function filterOf({ query: { client, account, text } }: Call<Selection>): Filter {
-  return { client, account, withText: text === 1 };
+/** Or why it cannot be applied. */
+function filterOf({ replica, contracts }: Parts, { query }: Call<Selection>): Filter | Answer {
+  const { client, account, module, event, table, key, text, typed, reports } = query;
+  const filter = {
+    client,
+    account,
+    module,
+    event,
+    table,
+    withText: text === 1,
+    isTyped: typed === 1,
+    hidesReports: reports === 0,
+  };
+  // After a start, the state lacks the modules of stored entries for a moment.
+  const needsModules = filter.isTyped || (module ?? event ?? table) !== undefined;
+  if (needsModules && replica.progress().applied < replica.results.last) return behind(replica.progress());
+  if (table === undefined) return key === undefined ? filter : problem("malformed", "key: it needs `table`");
+  const found = findTable(contracts, table);
+  if (!found.ok) return replica.progress().isReady ? problem("not-found", found.reason) : behind(replica.progress());
+  const row = key === undefined ? undefined : namesOfRow(found.value, key);
+  return row?.ok === false ? problem("malformed", row.reason) : { ...filter, row: row?.value };
 }
 
-async function pageAnswer({ replica, entries }: Parts, call: Call<Values<typeof paging>>): Promise<Answer> {
+/** The next chunk that may have a wanted entry. */
+function chunkFrom({ results }: Freshness, from: number, { row }: Filter): Chunk | undefined {
+  const index = Math.max(from, 1);
+  return results.chunkAt((row === undefined ? index : results.nextChangeOf(row, index)) as LogIndex);
+}
+
+async function pageAnswer(parts: Parts, call: Call<Values<typeof paging>>): Promise<Answer> {
+  const { replica } = parts;
   // During a long replay, the pages that are there already can be read.
   const { from } = call.query;
   const isOld = !replica.progress().isReady && from >= 0 && from + call.query.limit <= replica.results.last;
@@ -114,19 +152,63 @@ async function pageAnswer({ replica, entries }: Parts, call: Call<Values<typeof 
     return behind(replica.progress());
   const start = startOf(replica, from);
   if (typeof start !== "number") return start;
-  const { results } = replica;
-  const [filter, limit] = [filterOf(call), call.query.limit];
-  const found: WrittenEntry[] = [];
-  for (let next = start; next <= results.last && found.length < limit && !call.signal.aborted; ) {
-    const chunk = results.chunkAt(Math.max(next, 1) as LogIndex);
+  const filter = filterOf(parts, call);
+  if ("status" in filter) return filter;
+  const { page, next } = await (from < 0 && filter.hidesReports
+    ? readNewest(parts, filter, call)
+    : readPage(parts, start, filter, call));
+  return {
+    ...json(undefined),
+    content: `{"entries":[${page.join(",")}],"last":${replica.results.last},"next":${next}}\n`,
+  };
+}
+
+type Page = { readonly page: readonly string[]; readonly next: number };
+
+/** The last `-from` entries that pass the filter, however many reports lie between them. */
+async function readNewest(
+  { replica: { results }, entries }: Parts,
+  filter: Filter,
+  { query, signal }: Call<Values<typeof paging>>,
+): Promise<Page> {
+  const next = results.last + 1;
+  const wanted = Math.min(-query.from, query.limit);
+  const page: string[] = [];
+  for (
+    let [before, bytes] = [next, 0];
+    page.length < wanted && bytes <= pageBytesMax && !signal.aborted;
+    await nextTurn()
+  ) {
+    const chunk = results.chunkAt(results.lastCommandBefore(before) as LogIndex);
     if (chunk === undefined) break;
-    found.push(...entries.write(chunk, next, filter));
+    const found = entries.write(chunk, 0, filter).flatMap(({ index, json: text }) => (index < before ? text : []));
+    page.unshift(...found);
+    bytes += found.reduce((sum, { length }) => sum + length, 0);
+    before = chunk.first;
+  }
+  return { page: page.slice(-wanted), next };
+}
+
+async function readPage(
+  { replica, entries }: Parts,
+  start: number,
+  filter: Filter,
+  { query, signal }: Call<Values<typeof paging>>,
+): Promise<Page> {
+  const page: string[] = [];
+  let [next, bytes] = [start, 0];
+  while (!signal.aborted) {
+    const chunk = chunkFrom(replica, next, filter);
+    if (chunk === undefined) return { page, next: Math.max(next, replica.results.last + 1) };
+    for (const entry of entries.write(chunk, next, filter)) {
+      bytes += entry.json.length;
+      if (page.push(entry.json) === query.limit || bytes > pageBytesMax) return { page, next: entry.index + 1 };
+    }
     next = lastIndexOf(chunk) + 1;
     // With a filter, many chunks may have no matching entry.
     await nextTurn();
   }
-  const page = found.slice(0, limit).map((one) => one.json);
-  return { ...json(undefined), content: `{"entries":[${page.join(",")}],"last":${results.last}}\n` };
+  return { page, next };
 }
 
 type Form = {
@@ -152,8 +234,10 @@ function eventsAnswer(parts: Parts, call: Call<Selection>): Answer {
   if (seen !== undefined && !/^\d{1,15}$/.test(seen)) return problem("malformed", "Last-Event-ID must be an index");
   const start = startOf(parts.replica, seen === undefined ? call.query.from : Number(seen) + 1);
   if (typeof start !== "number") return start;
+  const filter = filterOf(parts, call);
+  if ("status" in filter) return filter;
   const form = call.headers.accept?.includes(jsonLines.type) === true ? jsonLines : serverSent;
-  return { status: 200, type: form.type, content: events(parts, start, filterOf(call), form, call.signal) };
+  return { status: 200, type: form.type, content: events(parts, start, filter, form, call.signal) };
 }
 
 /** Reads from disk at the caller's pace, so that a slow one costs the memory of one piece. */
@@ -172,7 +256,7 @@ async function* events(
   try {
     let next = start;
     for (let sentAt = performance.now(); !signal.aborted && replica.progress().failure === undefined; ) {
-      const chunk = results.chunkAt(Math.max(next, 1) as LogIndex);
+      const chunk = chunkFrom(replica, next, filter);
       let text = "";
       if (chunk !== undefined) {
         text = entries.write(chunk, next, filter).map(form.event).join("");

@@ -123,6 +123,7 @@ export function openReplicaState(options: Options): ReplicaState {
 function openWithResults(options: Options, parts: Omit<ApplierOptions, "log">): OpenApplier {
   const { results } = options;
   const log = logOfResults(results, options);
+  if (results.isRenewing) return startEmpty({ ...parts, log });
   const applier = openApplier({ ...parts, log });
   if (applier === undefined) {
     // Without the state before them, the entries are of no use.

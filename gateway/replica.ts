@@ -9,10 +9,9 @@ import { type InForce, inForceAtFirst } from "../wire/configuration.ts";
 import { commandAt, digestAt, lastOf, type Segment, sliceSegment } from "../wire/entries.ts";
 import { clusterIdOf, originIndexOf } from "../wire/genesis.ts";
 import type { Certificate, Digest, LogIndex, Term } from "../wire/types.ts";
-import { type Chunk, lastIndexOf } from "./chunk.ts";
+import { bytesOfChunk, type Chunk, lastIndexOf } from "./chunk.ts";
 import { segmentOf } from "./chunk-segment.ts";
-import { cutOutcome } from "./cut-outcome.ts";
-import { aliveMs, applyMs, chunkEntriesMax, entriesWaitingMax } from "./limits.ts";
+import { aliveMs, applyMs, chunkBytesMax, chunkEntriesMax, entriesWaitingMax } from "./limits.ts";
 import { Diverged, openReplicaState, type ReplicaState } from "./replica-state.ts";
 import { openResults, type Results } from "./results.ts";
 
@@ -51,6 +50,8 @@ type Work = {
   readonly certificate: Certificate | undefined;
   /** From results.sqlite. */
   readonly isStored: boolean;
+  /** A stored chunk whose outcomes are computed again, with those so far. */
+  readonly renewed?: Chunk & { readonly outcomes: (Uint8Array | undefined)[] };
 };
 
 type Own = Omit<Replica, "close" | "progress" | "newest" | "hasState" | "onNews"> & {
@@ -188,6 +189,8 @@ function applyNext(own: Own): void {
     const rest = sliceSegment(segment, (end + 1) as LogIndex, lastOf(segment));
     own.waiting.unshift({ ...next, segment: rest });
   }
+  next.renewed?.outcomes.push(...outcomes);
+  if (isLast && next.renewed !== undefined) own.results.renew(next.renewed);
   if (!next.isStored) gather(own, piece, outcomes, isLast ? next.certificate : undefined);
 }
 
@@ -206,7 +209,8 @@ function nextStored(own: Own): Work | undefined {
     own.results.removeAfter((chunk.first - 1) as LogIndex);
     return undefined;
   }
-  return { segment: sliceSegment(segment, from, lastOf(segment)), certificate: undefined, isStored: true };
+  const renewed = own.results.isRenewing ? { renewed: { ...chunk, outcomes: [] } } : {};
+  return { ...renewed, segment: sliceSegment(segment, from, lastOf(segment)), certificate: undefined, isStored: true };
 }
 
 function follow(own: Own): LogFollower {
@@ -265,10 +269,14 @@ function onTransferEnded(own: Own, installed: Install | undefined): void {
 }
 
 /** Adds applied entries to those that are stored next. */
-function gather(own: Own, piece: Segment, found: readonly (Uint8Array | undefined)[], certificate?: Certificate): void {
+function gather(
+  own: Own,
+  piece: Segment,
+  outcomes: readonly (Uint8Array | undefined)[],
+  certificate?: Certificate,
+): void {
   const { entries, hashes, first } = piece;
   const rows = Array.from({ length: entries.count }, (_, row) => row);
-  const outcomes = found.map((outcome) => outcome && cutOutcome(outcome));
   const before = own.gathered;
   const chunk: Chunk = {
     first: before?.first ?? first,
@@ -280,7 +288,8 @@ function gather(own: Own, piece: Segment, found: readonly (Uint8Array | undefine
     certificate,
   };
   own.gathered = chunk;
-  if (certificate === undefined && chunk.commands.length < chunkEntriesMax) return;
+  if (certificate === undefined && chunk.commands.length < chunkEntriesMax && bytesOfChunk(chunk) < chunkBytesMax)
+    return;
   own.gathered = undefined;
   own.results.write(chunk);
   ring(own);

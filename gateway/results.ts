@@ -2,6 +2,7 @@
  * The committed log with the outcome of each entry, in `results.sqlite`. Everything in it can be read from the nodes again, so a damaged
  * file may be deleted.
  */
+
 import { rmSync } from "node:fs";
 import {
   bytesOf,
@@ -16,8 +17,9 @@ import { certificateOf } from "../ledger/state-row.ts";
 import { encodeCertificate } from "../wire/certificate.ts";
 import { decodeConfiguration, encodeConfiguration, type InForce } from "../wire/configuration.ts";
 import type { Digest, LogIndex, Term } from "../wire/types.ts";
-import { type Chunk, lastIndexOf, packBody, unpackBody } from "./chunk.ts";
-import { chunkEntriesMax, chunksCachedMax } from "./limits.ts";
+import { bytesOfChunk, type Chunk, lastIndexOf, packBody, unpackBody } from "./chunk.ts";
+import { cachedBytesMax, chunkBytesMax, chunkEntriesMax, chunksCachedMax } from "./limits.ts";
+import { openRowHistory, type RowHistory } from "./reading/row-history.ts";
 
 /** Where a copy of the log begins that lacks the first entries. */
 type Beginning = {
@@ -32,6 +34,15 @@ export type Results = {
   /** The first and the last entry; 0 if there is none. Without entries after the beginning, `first` is above `last`. */
   readonly first: LogIndex;
   readonly last: LogIndex;
+  /** Version 0.2 stored the entries up to here with shortened outcomes, and without a history; 0 if there are none. */
+  readonly cutUpTo: number;
+  /** True until those have been computed again, which takes the log from its first entry on. */
+  readonly isRenewing: boolean;
+  /** Replaces such a chunk by one with whole outcomes. */
+  readonly renew: (chunk: Chunk) => void;
+  /** The first entry from an index on that may have changed the row of these names; infinite if there is none. */
+  readonly nextChangeOf: RowHistory["next"];
+  readonly lastCommandBefore: RowHistory["lastCommandBefore"];
   /** Removes everything, and begins after a state that came from nodes, or with the log's first entry. */
   readonly begin: (beginning: Beginning | undefined) => void;
   /** The last entry that is missing at the beginning, and the chain hash there; undefined if none is. */
@@ -49,8 +60,8 @@ export type Results = {
   readonly close: () => void;
 };
 
-/** Increase it when the form of the rows changes: the file is then made again. */
-const formatVersion = 1;
+/** Increase it when the form of the rows changes: a file of an unknown version is made again. */
+const formatVersion = 2;
 const schema = `CREATE TABLE IF NOT EXISTS chunk (
   first INTEGER PRIMARY KEY, last INTEGER NOT NULL, prev_hash BLOB NOT NULL, hash BLOB NOT NULL, certificate BLOB, body BLOB NOT NULL
 ) STRICT;
@@ -60,17 +71,24 @@ CREATE TABLE IF NOT EXISTS configuration (
 CREATE TABLE IF NOT EXISTS cluster (id BLOB NOT NULL) STRICT`;
 /** Has one row, or none if the log is there from its first entry on. */
 const beginningTable = "CREATE TABLE IF NOT EXISTS beginning (origin INTEGER NOT NULL, hash BLOB NOT NULL) STRICT";
+/** Version 1 may have cut its outcomes. */
+const toVersion2 = `BEGIN; CREATE TABLE cut (last INTEGER NOT NULL) STRICT;
+INSERT INTO cut SELECT coalesce(max(last), 0) FROM chunk; PRAGMA user_version = 2; COMMIT`;
 
 type Store = {
   readonly db: Database;
   readonly statements: Readonly<Record<"insert" | "remove" | "select" | "range", Statement>>;
   /** By first index: those that were written or read last. */
-  readonly cache: Map<number, Chunk>;
+  readonly cache: Cache;
+  readonly history: RowHistory;
+  cutUpTo: number;
   first: LogIndex;
   last: LogIndex;
   /** Where the small chunks at the end begin. */
   smallFrom: number;
+  smallBytes: number;
 };
+type Cache = Map<number, { readonly chunk: Chunk; readonly bytes: number }>;
 
 /** Opens the file, or makes a new one if it belongs to another cluster or version. Throws SQLite's errors. */
 export function openResults(file: string, cluster: Digest): Results {
@@ -87,7 +105,17 @@ export function openResults(file: string, cluster: Digest): Results {
     const insert = db.prepare("INSERT OR REPLACE INTO configuration (origin, term, hash, body) VALUES (?, ?, ?, ?)");
     insert.run(index, term, hash, encodeConfiguration(configuration));
   };
-  const store: Store = { db, statements, cache: new Map(), first: 0 as LogIndex, last: 0 as LogIndex, smallFrom: 0 };
+  const store: Store = {
+    db,
+    statements,
+    cache: new Map(),
+    history: openRowHistory(db),
+    cutUpTo: 0,
+    smallBytes: 0,
+    first: 0 as LogIndex,
+    last: 0 as LogIndex,
+    smallFrom: 0,
+  };
   findRange(store);
   return {
     get first(): LogIndex {
@@ -96,10 +124,21 @@ export function openResults(file: string, cluster: Digest): Results {
     get last(): LogIndex {
       return store.last;
     },
+    get cutUpTo(): number {
+      return store.cutUpTo;
+    },
+    get isRenewing(): boolean {
+      return store.cutUpTo > 0 && store.first === 1;
+    },
+    renew: (chunk) => renew(store, chunk),
+    nextChangeOf: (names, from) => (from <= store.cutUpTo ? from : store.history.next(names, from)),
+    lastCommandBefore: (index) => store.history.lastCommandBefore(index) || Math.min(index - 1, store.cutUpTo),
     write: (chunk) => write(store, chunk),
     chunkAt: (index) => chunkAt(store, index),
     begin: (beginning) => {
-      db.exec("BEGIN; DELETE FROM beginning; DELETE FROM chunk; DELETE FROM configuration");
+      db.exec(
+        "BEGIN; DELETE FROM beginning; DELETE FROM chunk; DELETE FROM configuration; DELETE FROM history; DELETE FROM cut",
+      );
       if (beginning !== undefined) {
         db.prepare("INSERT INTO beginning VALUES (?, ?)").run(beginning.index, beginning.hash);
         for (const one of beginning.configurations) addConfiguration(one);
@@ -110,18 +149,27 @@ export function openResults(file: string, cluster: Digest): Results {
     },
     beginning: () => beginningOf(db),
     addConfiguration,
-    configurationAfter: (index) => {
-      const newest =
-        "SELECT origin, term, hash, body FROM configuration WHERE origin <= ? ORDER BY origin DESC LIMIT 1";
-      return inForceOf(db.prepare(newest).get(index));
-    },
+    configurationAfter: configurationReader(db),
     removeAfter: (index) => {
       statements.remove.run(index);
+      db.prepare("UPDATE cut SET last = min(last, ?)").run(index);
       db.prepare("DELETE FROM configuration WHERE origin > ?").run(index);
       store.cache.clear();
       findRange(store);
     },
     close: () => db.close(),
+  };
+}
+
+/** Readers of the log ask for one configuration again and again, so the last one stays decoded. */
+function configurationReader(db: Database): Results["configurationAfter"] {
+  const newest = db.prepare("SELECT max(origin) AS origin FROM configuration WHERE origin <= ?");
+  const select = db.prepare("SELECT origin, term, hash, body FROM configuration WHERE origin = ?");
+  let last: InForce | undefined;
+  return (index) => {
+    const origin = integerOf(newest.get(index)?.origin);
+    if (origin !== last?.origin.index) last = origin === undefined ? undefined : inForceOf(select.get(origin));
+    return last;
   };
 }
 
@@ -145,17 +193,34 @@ function findRange(store: Store): void {
   store.first = (integerOf(row?.first) ?? (before === undefined ? 0 : before + 1)) as LogIndex;
   store.last = (integerOf(row?.last) ?? before ?? 0) as LogIndex;
   store.smallFrom = store.last + 1;
+  store.cutUpTo = integerOf(store.db.prepare("SELECT last FROM cut").get()?.last) ?? 0;
+}
+
+function renew(store: Store, chunk: Chunk): void {
+  putWithHistory(store, chunk);
+  if (lastIndexOf(chunk) < store.cutUpTo) return;
+  store.db.exec("DELETE FROM cut");
+  store.cutUpTo = 0;
+}
+
+function putWithHistory(store: Store, chunk: Chunk): void {
+  store.db.exec("BEGIN");
+  put(store, chunk);
+  store.history.add(chunk);
+  store.db.exec("COMMIT");
 }
 
 function write(store: Store, chunk: Chunk): void {
   if (store.last > 0 && chunk.first !== store.last + 1) {
     throw new Error(`assert: entry ${chunk.first} after ${store.last}`);
   }
-  put(store, chunk);
+  putWithHistory(store, chunk);
   if (store.first === 0) store.first = chunk.first;
   store.last = lastIndexOf(chunk);
-  if (store.last - store.smallFrom + 1 < chunkEntriesMax) return;
+  store.smallBytes += bytesOfChunk(chunk);
+  if (store.last - store.smallFrom + 1 < chunkEntriesMax && store.smallBytes < chunkBytesMax) return;
   if (chunk.first > store.smallFrom) joinSmall(store);
+  store.smallBytes = 0;
   store.smallFrom = store.last + 1;
 }
 
@@ -194,8 +259,8 @@ function joinSmall(store: Store): void {
 
 function chunkAt({ statements, cache, first, last }: Store, index: LogIndex): Chunk | undefined {
   if (index < first || index > last) return undefined;
-  const known = [...cache.values()].findLast((chunk) => chunk.first <= index && index <= lastIndexOf(chunk));
-  if (known !== undefined) return known;
+  const known = [...cache.values()].findLast(({ chunk }) => chunk.first <= index && index <= lastIndexOf(chunk));
+  if (known !== undefined) return known.chunk;
   const row = statements.select.get(index);
   if (row === undefined) return undefined;
   const chunk = chunkOf(row);
@@ -211,10 +276,10 @@ function openFor(file: string, cluster: Digest): Database {
   if (version === 0) {
     db.exec(schema);
     db.prepare("INSERT INTO cluster VALUES (?)").run(cluster);
-    db.exec(`PRAGMA user_version = ${formatVersion}`);
-    return db;
   }
-  const owner = version === formatVersion ? bytesOf(db.prepare("SELECT id FROM cluster").get()?.id) : undefined;
+  if (version === 0 || version === 1) db.exec(toVersion2);
+  const owner =
+    pragma(db, "user_version") === formatVersion ? bytesOf(db.prepare("SELECT id FROM cluster").get()?.id) : undefined;
   if (owner !== undefined && Buffer.compare(owner, cluster) === 0) return db;
   db.close();
   for (const end of ["", "-wal", "-shm"]) rmSync(`${file}${end}`, { force: true });
@@ -222,11 +287,15 @@ function openFor(file: string, cluster: Digest): Database {
 }
 
 /** Readers of the newest entries share them. */
-function remember(cache: Map<number, Chunk>, chunk: Chunk): void {
+function remember(cache: Cache, chunk: Chunk): void {
   cache.delete(chunk.first);
-  cache.set(chunk.first, chunk);
-  const [oldest] = cache.keys();
-  if (cache.size > chunksCachedMax && oldest !== undefined) cache.delete(oldest);
+  cache.set(chunk.first, { chunk, bytes: bytesOfChunk(chunk) });
+  let sum = cache.values().reduce((all, { bytes }) => all + bytes, 0);
+  for (const [first, { bytes }] of cache) {
+    if (cache.size === 1 || (cache.size <= chunksCachedMax && sum <= cachedBytesMax)) return;
+    cache.delete(first);
+    sum -= bytes;
+  }
 }
 
 function chunkOf(row: Columns): Chunk {

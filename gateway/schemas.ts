@@ -169,6 +169,15 @@ export const entrySchema: z.ZodType<Api.Entry> = z
     text: z.string().exactOptional(),
     changes: z.array(change).exactOptional(),
     repeat: z.literal(true).exactOptional().describe("The entry repeats an earlier command and had no effect."),
+    call: z
+      .object({ module: z.string(), command: z.string(), args: jsonValueSchema })
+      .exactOptional()
+      .describe(
+        "With `typed`, like the members below. Arguments that do not fit the command are a list of their bytes.",
+      ),
+    published: z.string().exactOptional().describe("The path of which the entry has put a version into force."),
+    signers: z.array(z.string()).exactOptional().describe("The keys whose authority the command had."),
+    ...typedOutcome,
   })
   .meta({ id: "Entry", description: "A committed log entry with its result." });
 

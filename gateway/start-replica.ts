@@ -8,12 +8,15 @@ import { readTls } from "../cluster/settings/tls-setting.ts";
 import { loadEngine } from "../pools/engine.ts";
 import { sha256 } from "../pools/sha256.ts";
 import { createCommandReader } from "../wire/command-reader.ts";
+import { configurationOf } from "../wire/configuration.ts";
 import { clusterIdOf } from "../wire/genesis.ts";
-import type { Checked, ClientId, NodeId } from "../wire/types.ts";
+import type { Checked, ClientId, LogIndex, NodeId } from "../wire/types.ts";
 import { type Changes, openChanges } from "./changes.ts";
 import { createEntryWriter } from "./entry-text.ts";
 import type { Freshness } from "./fresh-reads.ts";
 import { logRoutes } from "./log-routes.ts";
+import { memberRoutes } from "./reading/member-routes.ts";
+import { tableRoutes } from "./reading/table-routes.ts";
 import { openReplica, type Replica } from "./replica.ts";
 import type { Route } from "./route.ts";
 import { stateRoutes } from "./state-routes.ts";
@@ -53,6 +56,18 @@ export async function startReplica(
 /** All routes that read from the replica. */
 export function replicaRoutes(replica: StartedReplica, prover: Prover): readonly Route[] {
   const { machine, genesis } = replica.state;
-  const entries = createEntryWriter(machine.contracts.machine, createCommandReader(clusterIdOf(sha256, genesis)));
-  return [...logRoutes({ replica, entries }), ...stateRoutes(replica, prover)];
+  const { contracts } = machine;
+  const first = configurationOf(genesis);
+  const entries = createEntryWriter({
+    contracts,
+    reader: createCommandReader(clusterIdOf(sha256, genesis)),
+    configurationAt: (index) => replica.results.configurationAfter((index - 1) as LogIndex)?.configuration ?? first,
+    cutUpTo: () => replica.results.cutUpTo,
+  });
+  return [
+    ...logRoutes({ replica, entries, contracts }),
+    ...tableRoutes(replica),
+    ...memberRoutes(replica),
+    ...stateRoutes(replica, prover),
+  ];
 }

@@ -2,9 +2,11 @@
  * Follows the committed log. It reads JSON lines by fetch, because EventSource cannot send a token, and continues after
  * the last entry when a connection ends, breaks or is silent for too long.
  */
+
 import { GatewayError } from "./errors.ts";
 import type { Gateway } from "./http.ts";
 import { pause } from "./pause.ts";
+import { searchOf } from "./rows.ts";
 import type { Entry } from "./types.ts";
 
 /** Which entries, and how much of them. */
@@ -15,6 +17,17 @@ export type EntryFilter = {
   readonly account?: string;
   /** True: with each result's text for people. */
   readonly text?: boolean;
+  /** True: with calls, results, events and rows as JSON values. */
+  readonly typed?: boolean;
+  /** Only entries with a call, publication, event or row of this module. */
+  readonly module?: string;
+  /** Only entries with this event, such as `std/money.Moved`. */
+  readonly event?: string;
+  /** Only entries that changed this table, such as `std/money.purse`; with `key`, this row. */
+  readonly table?: string;
+  readonly key?: readonly unknown[];
+  /** False: without the validators' reports of their clocks and states. */
+  readonly reports?: boolean;
 };
 
 export type EventOptions = EntryFilter & {
@@ -65,11 +78,10 @@ export async function* eventsOf(gateway: Gateway, options: EventOptions): AsyncG
 /** The query part of an address; undefined values are left out. */
 export function queryOf(
   range: { readonly from: number; readonly limit?: number | undefined },
-  { client, account, text }: EntryFilter,
+  { client, account, text, typed, module, event, table, key, reports }: EntryFilter,
 ): string {
-  const values = { ...range, client, account, text: text === true ? 1 : undefined };
-  const given = Object.entries(values).flatMap(([key, value]) => (value === undefined ? [] : [[key, String(value)]]));
-  return `?${new URLSearchParams(given)}`;
+  const switches = { ...(text && { text: 1 }), ...(typed && { typed: 1 }), ...(reports === false && { reports: 0 }) };
+  return searchOf({ ...range, client, account, module, event, table, key, ...switches });
 }
 
 async function* linesOf(body: Response["body"], silence: AbortController): AsyncGenerator<string, void, undefined> {

@@ -12,6 +12,7 @@ export type { SignedFile } from "../state-machine/proposal.ts";
 export { checkAnswers } from "./check-answers.ts";
 export { checkProof, nameOfClient, type Proof, type Proven } from "./check-proof.ts";
 export { checkReceipt, type Receipt, type Verified } from "./check-receipt.ts";
+export type { Contract, Principal, TypedContract, TypedEvent } from "./contract.ts";
 export { GatewayError, Refused, StillPending } from "./errors.ts";
 export type { EntryFilter, EventOptions } from "./events.ts";
 export type { GenesisFile } from "./genesis.ts";
@@ -22,6 +23,7 @@ export {
   type LedgerOptions,
   openLedger,
 } from "./ledger.ts";
+export type { RowOptions, RowPage } from "./rows.ts";
 export type { SendOptions } from "./send.ts";
 export { type Signer, signerOf } from "./sign.ts";
 export { addSignature, principalOf, readSignedCall, signCall } from "./sign-call.ts";

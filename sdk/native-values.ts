@@ -1,7 +1,7 @@
 /** Converts between the JSON form of values and that of `juno hopper types`: whole numbers are bigints, and times are dates. */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { Shape } from "../hopper/ir/ir.ts";
-import { type Field, fieldsOf, type JsonValue, type NamedShapes } from "../hopper/json/interface.ts";
+import { type Field, fieldsOf, type JsonValue, memberOf, type NamedShapes } from "../hopper/json/interface.ts";
 
 /** A copy in which each bigint, `Date`, `Uint8Array` and `Map` has its JSON form. `T` has to allow both forms. */
 export function toJson<T>(value: T): T;
@@ -14,28 +14,27 @@ export function toJson(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, toJson(member)]));
 }
 
-/** Throws a `TypeError` if the value has another shape: it was shortened, or is of another version of its module. */
+/** A part of another shape stays as it is: the nodes shortened it, or it is of another version of its module. */
 export function fromJson(json: JsonValue | undefined, shape: Shape, shapes: NamedShapes): unknown {
   switch (shape.of) {
     case "Int":
     case "Nat":
     case "Duration":
-      return BigInt(digitsOf(json));
+      return isWhole(json) ? BigInt(json) : json;
     case "Time":
-      return new Date(Number(digitsOf(json)));
+      return isWhole(json) ? new Date(Number(json)) : json;
     case "list":
-      return itemsOf(json).map((item) => fromJson(item, shape.item, shapes));
+      return Array.isArray(json) ? json.map((item) => fromJson(item, shape.item, shapes)) : json;
     case "tuple":
-      return shape.items.map((one, i) => fromJson(itemsOf(json)[i], one, shapes));
+      return Array.isArray(json) ? shape.items.map((one, i) => fromJson(json[i], one, shapes)) : json;
     case "map":
-      return itemsOf(json).map((pair) => fromJson(pair, { of: "tuple", items: [shape.key, shape.value] }, shapes));
+      return fromJson(json, { of: "list", item: { of: "tuple", items: [shape.key, shape.value] } }, shapes);
     case "named": {
-      const name = memberOf(json, "$") ?? json;
-      const made = shapes[shape.index]?.constructors.find((one) => one.name === name) ?? misfit();
-      return made.fields.length === 0 ? name : { $: name, ...fieldsFromJson(json, fieldsOf(made), shapes) };
+      const made = shapes[shape.index]?.constructors.find(({ name }) => name === memberOf(json, "$"));
+      return made === undefined ? json : { $: made.name, ...fieldsFromJson(json, fieldsOf(made), shapes) };
     }
     default:
-      return json === undefined || memberOf(json, "$cut") !== undefined ? misfit() : json;
+      return json;
   }
 }
 
@@ -47,20 +46,6 @@ export function fieldsFromJson(
   return Object.fromEntries(fields.map(({ name, shape }) => [name, fromJson(memberOf(json, name), shape, shapes)]));
 }
 
-function memberOf(json: JsonValue | undefined, name: string): JsonValue | undefined {
-  return typeof json === "object" ? Object.getOwnPropertyDescriptor(json, name)?.value : undefined;
-}
-
-function digitsOf(json: JsonValue | undefined): string {
-  return typeof json === "string" && /^-?\d+$/.test(json) ? json : misfit();
-}
-
-function itemsOf(json: JsonValue | undefined): readonly JsonValue[] {
-  return Array.isArray(json) ? json : misfit();
-}
-
-function misfit(): never {
-  throw new TypeError(
-    "a value does not fit these types: the nodes shortened it, or it is of another version of the module",
-  );
+function isWhole(json: JsonValue | undefined): json is string {
+  return typeof json === "string" && /^-?\d+$/.test(json);
 }

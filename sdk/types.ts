@@ -137,6 +137,28 @@ export type Entry = {
   readonly changes?: readonly Change[];
   /** The entry repeats an earlier command and had no effect. */
   readonly repeat?: true;
+  /** With `typed`, like the members below. Arguments that do not fit the command are a list of their bytes. */
+  readonly call?: {
+    readonly module: string;
+    readonly command: string;
+    readonly args: JsonValue;
+  };
+  /** The path of which the entry has put a version into force. */
+  readonly published?: string;
+  /** The keys whose authority the command had. */
+  readonly signers?: readonly string[];
+  readonly gas?: number;
+  /** The result of a call or a query. */
+  readonly value?: JsonValue;
+  /** Why a contract refused, and in which function. */
+  readonly fault?: {
+    readonly name: string;
+    readonly where?: string;
+  };
+  /** The nodes left out a part of a very large outcome. */
+  readonly cut?: true;
+  readonly events?: readonly ContractEvent[];
+  readonly rows?: readonly ChangedRow[];
 };
 
 /** The newest version of a contract, as of `index`. */

@@ -124,7 +124,8 @@ export function showTypedCall({ module, command, args }: CallCommand, called?: M
   return { module, command, args: fits ? Object.fromEntries(fields) : args.map((bytes) => `0x${hexOf({ bytes })}`) };
 }
 
-function jsonOfBytes(bytes: string, shape: Shape, { shapes }: ModuleInterface): JsonValue | undefined {
+/** Undefined unless these are the canonical bytes of a value of the shape. */
+export function jsonOfBytes(bytes: string, shape: Shape, { shapes }: ModuleInterface): JsonValue | undefined {
   const decoded = decode(bytes, shape, shapes);
   return decoded.ok ? readValue(showUpTo(limits.valueBytes, decoded.value, shape, shapes).text) : undefined;
 }

@@ -13,7 +13,7 @@ import type { Checked } from "../../wire/types.ts";
 import { listOf } from "../change/describe.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { type OutputForm, renderItems } from "../print-data.ts";
+import { type OutputForm, renderItems, visible } from "../print-data.ts";
 
 export type VerifyFlags = {
   readonly dir: string;
@@ -81,9 +81,4 @@ function describe({ name, clusterId }: GenesisFile, verified: Verified): string 
     ...changes.map(({ key, before, after }) => `row      ${key}: ${before ?? "none"} -> ${after ?? "none"}`),
   ];
   return lines.map(visible).join("\n");
-}
-
-/** A stranger wrote the command: it must not add lines, or control the terminal. */
-function visible(line: string): string {
-  return line.replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (letter) => `\\u{${letter.codePointAt(0)?.toString(16)}}`);
 }

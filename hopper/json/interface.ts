@@ -57,3 +57,8 @@ export function fieldsOf({ fields, labels }: NamedShape["constructors"][number])
   const names = labels.includes(null) ? [] : labels;
   return fields.map((shape, i) => ({ name: names[i] ?? String(i), shape }));
 }
+
+/** An own member, also one that is named `__proto__`. */
+export function memberOf(json: JsonValue | undefined, name: string): JsonValue | undefined {
+  return typeof json === "object" ? Object.getOwnPropertyDescriptor(json, name)?.value : undefined;
+}

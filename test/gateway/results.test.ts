@@ -1,16 +1,15 @@
 /** The gateway's copy of the log on disk: chunks of any size, and outcomes that are too long. */
+
 import { join } from "node:path";
 import test from "ava";
 import type { Chunk } from "../../gateway/chunk.ts";
-import { cutOutcome } from "../../gateway/cut-outcome.ts";
-import { outcomeBytesMax } from "../../gateway/limits.ts";
 import { logRoutes } from "../../gateway/log-routes.ts";
 import { openResults } from "../../gateway/results.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";
-import { decodeOutcome, encodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import type { Digest, LogIndex, Term } from "../../wire/types.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
 import { certificate } from "../ledger/signed-cluster.ts";
+import { keyedLedger } from "../state-machine/keyed-ledger.ts";
 
 const digest = (byte: number) => new Uint8Array(32).fill(byte) as Digest;
 const textOf = (index: number) => Buffer.from(`entry ${index}`);
@@ -77,6 +76,7 @@ test("entries before the first stored one are gone, and the answer names the fir
   });
   const routes = logRoutes({
     replica: { results, progress, written: { index: 0 }, onNews: () => () => undefined },
+    contracts: keyedLedger(3).machine.contracts,
     entries: { write: ({ first }) => [{ index: first, json: String(first) }] },
   });
   const ask = async (path: string, from: number) => {
@@ -96,17 +96,4 @@ test("entries before the first stored one are gone, and the answer names the fir
     t.deepEqual([status, body.code, body.first], [410, "gone", 5], path);
     t.is((await ask(path, 5)).status, 200, path);
   }
-});
-
-test("a long outcome keeps the beginning of its text, and as many changes as fit", (t) => {
-  const change = (i: number) => ({ key: `row ${1000 + i}`, before: null, after: "x".repeat(100) });
-  const outcome = { ok: true, text: "é".repeat(5000), diff: Array.from({ length: 100 }, (_, i) => change(i)) };
-  const cut = decodeOutcome(cutOutcome(encodeOutcome(outcome)));
-  if (!cut.ok) return t.fail(cut.reason);
-  t.is(cut.outcome.text, `${"é".repeat(outcomeBytesMax)}…`);
-  t.deepEqual(cut.outcome.diff, outcome.diff.slice(0, cut.outcome.diff.length));
-  t.true(cut.outcome.diff.length > 20);
-  const short = encodeOutcome({ ok: false, text: "no", diff: [] });
-  t.is(cutOutcome(short), short);
-  return undefined;
 });

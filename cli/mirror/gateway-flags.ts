@@ -1,0 +1,33 @@
+/** Opens the gateway of a verb that reads the ledger over HTTP. */
+import { because, unreadable } from "../../cluster/files/because.ts";
+import { readTextFile } from "../../cluster/files/text-file.ts";
+import { GatewayError } from "../../sdk/errors.ts";
+import { type Gateway, openGateway } from "../../sdk/http.ts";
+import type { Checked } from "../../wire/types.ts";
+
+export type GatewayFlags = { readonly gateway: string; readonly tokenFile?: string };
+
+/** The gateway did not answer, or not yet: a later attempt may succeed. */
+export class Unavailable extends Error {}
+
+const answerMs = 60_000;
+
+/** Its `json` rejects with `Unavailable`, or with the `GatewayError` of a request that is wrong. */
+export function gatewayOf({ gateway: url, tokenFile }: GatewayFlags, stop?: AbortSignal): Checked<Gateway> {
+  if (!/^https?:$/.test(URL.parse(url)?.protocol ?? ""))
+    return { ok: false, reason: "--gateway: expected an address such as http://localhost:10300" };
+  try {
+    const gateway = openGateway(url, tokenFile === undefined ? undefined : readTextFile(tokenFile).trim());
+    const json = <T>(path: string): Promise<T> => {
+      const signal = AbortSignal.any([AbortSignal.timeout(answerMs), ...(stop === undefined ? [] : [stop])]);
+      return gateway.json<T>(path, { signal }).catch((error: Error) => {
+        if (error instanceof GatewayError && error.status >= 400 && error.status < 500 && error.status !== 429)
+          throw error;
+        throw new Unavailable(`${url} is not available: ${because(error.cause ?? error)}`);
+      });
+    };
+    return { ok: true, value: { ...gateway, json } };
+  } catch (error) {
+    return { ok: false, reason: unreadable(error, tokenFile ?? url, "correct --token-file") };
+  }
+}

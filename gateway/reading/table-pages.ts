@@ -1,0 +1,199 @@
+/** Reads the rows of a contract's table page by page, in the order of their keys' bytes. */
+import { hash } from "node:crypto";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import { bytesToHex } from "@noble/hashes/utils.js";
+import { interfaceOfModule } from "../../client/contracts/written-call.ts";
+import { type Column, columnOfField, columnsOf, constructorsOf, type JsonRow } from "../../hopper/json/columns.ts";
+import { encodeJson } from "../../hopper/json/encode-json.ts";
+import {
+  fieldsOf,
+  keyColumnsOf,
+  type ModuleInterface,
+  memberOf,
+  type TableInterface,
+} from "../../hopper/json/interface.ts";
+import { readColumns, readValue } from "../../hopper/json/read-value.ts";
+import { bytesOfText, head } from "../../hopper/run/canonical.ts";
+import { decode } from "../../hopper/run/decode.ts";
+import type { Machine } from "../../hopper/run/machine.ts";
+import type { Row } from "../../hopper/run/row.ts";
+import { showKeyUpTo, showUpTo } from "../../hopper/run/show.ts";
+import type { Table } from "../../hopper/run/table.ts";
+import type { Contracts } from "../../state-machine/contracts.ts";
+import { jsonOfBytes, splitTable } from "../../state-machine/typed-call.ts";
+import type { Checked } from "../../wire/types.ts";
+import { applyMs, pageBytesMax, rowsLookedMax } from "../limits.ts";
+
+export type FoundTable = {
+  readonly machine: Machine;
+  readonly module: ModuleInterface;
+  readonly declared: TableInterface;
+  readonly table: Table;
+};
+
+export type PageRequest = {
+  /** The whole key, or its first columns. */
+  readonly key?: readonly unknown[] | undefined;
+  /** Columns or fields, and the values that they must have. */
+  readonly where?: Readonly<Record<string, unknown>> | undefined;
+  /** The `next` of the page before. */
+  readonly after?: string | undefined;
+  readonly limit: number;
+};
+
+export type Page = { readonly index: number; readonly rows: readonly JsonRow[]; readonly next: string | null };
+
+type Condition = (row: JsonRow) => boolean;
+
+type Scan = {
+  readonly prefix: string;
+  readonly conditions: readonly Condition[];
+  readonly limit: number;
+  readonly rows: JsonRow[];
+  /** The next row has this key, or a higher one; undefined at the end. */
+  from: string | undefined;
+  looked: number;
+  letters: number;
+};
+
+/** `name` is written as `std/money.purse`. */
+export function findTable({ machine, checked }: Contracts, name: string): Checked<FoundTable> {
+  const { path, name: own } = splitTable("", name);
+  const { current = "", lineage } = machine.names.get(path) ?? {};
+  const source = checked.get(current);
+  if (source === undefined)
+    return refuse(`no module ${JSON.stringify(path)} is published; name a table as in std/money.purse`);
+  const module = interfaceOfModule(source);
+  const [declared, table] = [module.tables.find((one) => one.name === own), machine.tables.get(`${lineage}/${own}`)];
+  if (declared !== undefined && table !== undefined) return { ok: true, value: { machine, module, declared, table } };
+  return refuse(
+    `${path} has no table ${JSON.stringify(own)}; it has: ${module.tables.map((one) => one.name).join(", ")}`,
+  );
+}
+
+function refuse(reason: string): Checked<never> {
+  return { ok: false, reason };
+}
+
+/** The bytes with which all keys begin that have these first columns. */
+function prefixOf({ declared, module }: FoundTable, key: readonly unknown[]): Checked<string> {
+  const columns = keyColumnsOf(declared);
+  let prefix = declared.key.of === "tuple" ? head(4, columns.length) : "";
+  for (const [i, value] of key.entries()) {
+    const column = columns[i];
+    if (column === undefined) return refuse(`key: its columns are ${columns.map(({ name }) => name).join(", ")}`);
+    const bytes = encodeJson(value, column.shape, module.shapes, `key[${i}]`);
+    if (!bytes.ok) return bytes;
+    prefix += bytes.value;
+  }
+  return { ok: true, value: prefix };
+}
+
+/** Both names that the row with this whole key can have in outcomes (row-history.ts). */
+export function namesOfRow(found: FoundTable, key: readonly unknown[]): Checked<readonly string[]> {
+  const { machine, module, declared } = found;
+  const bytes = prefixOf(found, key);
+  if (!bytes.ok) return bytes;
+  const value = decode(bytes.value, declared.key, module.shapes);
+  if (!value.ok) return refuse(`key: a row's history needs all ${keyColumnsOf(declared).length} columns`);
+  const table = `${module.path}.${declared.name}`;
+  const { text } = showKeyUpTo(pageBytesMax, value.value, declared.key, module.shapes);
+  const digest = bytesToHex(machine.sha256(bytesOfText(bytes.value)).subarray(0, 8));
+  return { ok: true, value: [`${table}[${text}]`, `${table}#${digest}`] };
+}
+
+/** Besides columns, `where` knows the fields of each of several constructors, and `$` for a constructor's name. */
+function conditionOf({ declared, module }: FoundTable, name: string, wanted: unknown): Checked<Condition> {
+  const { shapes } = module;
+  const tag: Column = { name: "$", shape: { of: "Text" }, read: ({ value }) => memberOf(value, "$") ?? value };
+  const known = [
+    ...columnsOf(declared, shapes),
+    ...constructorsOf(declared.value, shapes).flatMap(fieldsOf).map(columnOfField),
+    tag,
+  ];
+  let refusal = refuse(
+    `where.${name}: unknown; the fields are ${[...new Set(known.map((one) => one.name))].join(", ")}`,
+  );
+  for (const { shape, read } of known.filter((one) => one.name === name)) {
+    const bytes = encodeJson(wanted, shape, shapes, `where.${name}`);
+    if (bytes.ok) {
+      const value = jsonOfBytes(bytes.value, shape, module);
+      return { ok: true, value: (row) => isDeepStrictEqual(read(row), value) };
+    }
+    refusal = bytes;
+  }
+  return refusal;
+}
+
+/** A page shows one state: other work has its turns during a long search, and the page ends early if an entry takes effect. */
+export async function readPage(
+  found: FoundTable,
+  request: PageRequest,
+  appliedIndex: () => number,
+): Promise<Checked<Page>> {
+  const { key = [], where = {}, after = "", limit } = request;
+  const prefix = prefixOf(found, key);
+  if (!prefix.ok) return prefix;
+  const conditions: Condition[] = [];
+  for (const [name, wanted] of Object.entries(where)) {
+    const condition = conditionOf(found, name, wanted);
+    if (!condition.ok) return condition;
+    conditions.push(condition.value);
+  }
+  const start = startOf(found.table, after);
+  const from = start > prefix.value ? start : prefix.value;
+  const scan: Scan = { prefix: prefix.value, conditions, limit, rows: [], from, looked: 0, letters: 0 };
+  const index = appliedIndex();
+  do {
+    scanSlice(found, scan);
+    found.machine.home.openRows.trim();
+    if (!isFull(scan)) await nextTurn();
+  } while (!isFull(scan) && appliedIndex() === index);
+  return { ok: true, value: { index, rows: scan.rows, next: scan.from === undefined ? null : cursorOf(scan.from) } };
+}
+
+function isFull({ from, rows, limit, looked, letters }: Scan): boolean {
+  return from === undefined || rows.length >= limit || looked >= rowsLookedMax || letters >= pageBytesMax;
+}
+
+function scanSlice({ table }: FoundTable, scan: Scan): void {
+  const until = performance.now() + applyMs;
+  for (const row of table.rowsFrom(scan.from ?? "")) {
+    if (!row.bytes.startsWith(scan.prefix)) break;
+    if (isFull(scan)) return;
+    const shown = showRow(scan, row);
+    if (shown !== undefined && scan.conditions.every((holds) => holds(shown))) scan.rows.push(shown);
+    // No key lies between this one and itself with a zero byte added.
+    scan.from = `${row.bytes}\0`;
+    if (++scan.looked > scan.limit && performance.now() > until) return;
+  }
+  scan.from = undefined;
+}
+
+function showRow(scan: Scan, { table: { shape, shapes }, key, value }: Row): JsonRow | undefined {
+  if (value === undefined) return undefined;
+  const columns = `[${showKeyUpTo(pageBytesMax, key, shape.key, shapes).text}]`;
+  const { text } = showUpTo(2 * pageBytesMax, value, shape.value, shapes);
+  scan.letters += columns.length + text.length;
+  return { key: readColumns(columns) ?? [{ $cut: columns }], value: readValue(text) ?? { $cut: text } };
+}
+
+/** A cursor has to fit into an address. That of a longer key has the key's beginning, and the hash of all of it. */
+const cursorBytesMax = 3000;
+
+function cursorOf(from: string): string {
+  const start = Buffer.from(from.slice(0, cursorBytesMax), "latin1").toString("base64url");
+  return from.length <= cursorBytesMax ? start : `${start}.${hash("sha256", from)}`;
+}
+
+/** If the row of a long cursor is gone, the rows that begin like it come again. */
+function startOf(table: Table, cursor: string): string {
+  const [start = "", whole] = cursor.split(".");
+  const from = Buffer.from(start, "base64url").toString("latin1");
+  for (const { bytes } of whole === undefined ? [] : table.rowsFrom(from)) {
+    if (!bytes.startsWith(from)) break;
+    if (hash("sha256", `${bytes}\0`) === whole) return `${bytes}\0`;
+  }
+  return from;
+}

@@ -1,0 +1,53 @@
+/** Lists the rows of a contract's table. */
+import type { JsonRow } from "../hopper/json/columns.ts";
+import type { Gateway } from "./http.ts";
+import { toJson } from "./native-values.ts";
+
+export type RowOptions = {
+  /** The whole key, or its first columns. */
+  readonly key?: readonly unknown[] | undefined;
+  /** Fields, and the values that they must have. */
+  readonly where?: Readonly<Record<string, unknown>> | undefined;
+  /** The most rows of one page: 100 by default, and up to 1,000. */
+  readonly limit?: number | undefined;
+  /** The `next` of the page before. */
+  readonly after?: string | undefined;
+  /** Waits until this entry has taken effect. */
+  readonly atLeast?: number | undefined;
+};
+
+/** The rows as of `index`. A page may be short or empty: only a `next` of null is the end. */
+export type RowPage = { readonly index: number; readonly rows: readonly JsonRow[]; readonly next: string | null };
+
+/** The query part of an address. Undefined values are left out, and all but texts are JSON. */
+export function searchOf(values: Readonly<Record<string, unknown>>): string {
+  const given = Object.entries(values).filter(([, value]) => value !== undefined);
+  return `?${new URLSearchParams(given.map(([name, value]): [string, string] => [name, typeof value === "string" ? value : JSON.stringify(toJson(value))]))}`;
+}
+
+/** `table` is written as `std/money.purse`. */
+export function pageOf(gateway: Gateway, table: string, options: RowOptions = {}): Promise<RowPage> {
+  return gateway.json(`/v1/tables/${table.split("/").map(encodeURIComponent).join("/")}${searchOf(options)}`);
+}
+
+/** Later pages may show a later state, and never an earlier one. */
+export async function* pagesOf(
+  gateway: Gateway,
+  table: string,
+  options: RowOptions = {},
+): AsyncGenerator<RowPage, void, undefined> {
+  let page = await pageOf(gateway, table, options);
+  yield page;
+  while (page.next !== null) {
+    page = await pageOf(gateway, table, { ...options, after: page.next, atLeast: page.index });
+    yield page;
+  }
+}
+
+export async function* rowsOf(
+  gateway: Gateway,
+  table: string,
+  options?: RowOptions,
+): AsyncGenerator<JsonRow, void, undefined> {
+  for await (const { rows } of pagesOf(gateway, table, options)) yield* rows;
+}
