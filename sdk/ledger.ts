@@ -1,12 +1,15 @@
 /** A cluster's ledger over HTTP. */
+import type { JsonRow } from "../hopper/json/columns.ts";
 import type { SignedFile } from "../state-machine/proposal.ts";
 import type { TypedExpectation } from "../state-machine/typed-call.ts";
 import type { Proof } from "./check-proof.ts";
+import { type Contract, type ContractTypes, type TypedContract, typedContract } from "./contract.ts";
 import { Refused, StillPending } from "./errors.ts";
 import { type EntryFilter, type EventOptions, eventsOf, queryOf } from "./events.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { changesOf, openGateway } from "./http.ts";
 import { toJson } from "./native-values.ts";
+import { type RowOptions, rowsOf } from "./rows.ts";
 import { beginSending, refusedResult, type SendOptions, sendOnce } from "./send.ts";
 import type { Signer } from "./sign.ts";
 import { createSignedSender, sendSigned } from "./signed-sender.ts";
@@ -49,6 +52,10 @@ export type HttpLedger = {
   readonly result: (client: number, request: number, wait?: number) => Promise<Result>;
   /** Evaluates an expression over a contract's state. A number stands for `atLeast`. */
   readonly query: (module: string, expression: string, options?: number | QueryOptions) => Promise<QueryResult>;
+  /** All rows of a table such as `std/money.purse`. Later ones may be of a later state. */
+  readonly rows: (table: string, options?: RowOptions) => AsyncGenerator<JsonRow, void, undefined>;
+  /** Typed calls, rows and events of a module, from the output of `juno hopper types`. */
+  readonly contract: <Types extends ContractTypes>(module: Contract<Types>) => TypedContract<Types>;
   /** The demo's accounts, the first 256 by name. */
   readonly accounts: () => Promise<Account[]>;
   /** Every committed entry from an index on, without end, across interruptions. */
@@ -69,7 +76,7 @@ export function openLedger(
   const { json } = gateway;
   const genesis = () => json<GenesisFile>("/v1/genesis");
   const sender = signer && createSignedSender(gateway, signer, own);
-  return {
+  const ledger: HttpLedger = {
     send: async (command, options) => {
       const [body, sending] = [bodyOf(command), beginSending(options)];
       const [result] =
@@ -101,6 +108,13 @@ export function openLedger(
         signal,
       });
     },
+    rows: (table, options) => rowsOf(gateway, table, options),
+    contract: (module) =>
+      typedContract(
+        gateway,
+        (call, options) => ledger.send(call, { interface: [module, trusted ?? []].flat(), ...options }),
+        module,
+      ),
     accounts: async () => (await json<{ accounts: Account[] }>("/v1/accounts")).accounts,
     events: (options = {}) => eventsOf(gateway, options),
     entries: async (from, limit, filter = {}) =>
@@ -111,6 +125,7 @@ export function openLedger(
     },
     genesis,
   };
+  return ledger;
 }
 
 function bodyOf(command: Command): CommandBody {
