@@ -163,7 +163,7 @@ test("types name values from rules 2 on, and rules 1 refuse their modules as bef
   const coin = readFileSync(new URL("../../hopper/std/coin.hop", import.meta.url), "utf8");
   const stateMachine = start({});
   const refused = [
-    ["std/money", money, "8:17: a type parameter is Data, Asset, Local or Type, and 13 more"],
+    ["std/money", money, "8:17: a type parameter is Data, Asset, Local or Type, and 21 more"],
     ["tagged", tagged, "3:15: this is not a type"],
     ["evidence", evidence, "2:29: Auth takes no arguments, not 1, and 1 more"],
   ] as const;
