@@ -108,6 +108,8 @@ test.serial("kill -9 at steps between a change's commit and the next configurati
       t.regex(await change(t.context, newClient(genesis, 20 + from)), /^Configuration \d+ is in force$/),
     );
     total += await flood.stop();
+    // The next change is built on the configuration of one node, which may still lack this one.
+    await cluster.agreement();
   }
   t.regex(await checkAccount(t.context), new RegExp(`\\b${total}\\b`));
   await cluster.agreement();

@@ -106,7 +106,11 @@ export const changes: readonly Behaviour[] = [
       return {
         ...(rewrite === undefined ? {} : { rewrite }),
         tick: (node) => {
-          const made = node === liars[0] && lair.choose.chance(0.1) ? next(node) : undefined;
+          // A future key may be in force by the time that a client's frame arrives: only entries use it.
+          const hasOldKey = lair
+            .actors(node)
+            ?.consensus.core.configuration.retired.some(({ role }) => role === "client");
+          const made = node === liars[0] && lair.choose.chance(0.1) && hasOldKey ? next(node) : undefined;
           if (made !== undefined) for (const to of lair.everyone) lair.sendAsClient(made.client, to, made.command);
         },
       };
