@@ -22,7 +22,8 @@ export function sendChunk(pump: Pump, job: Job, node: NodeId): Omit<Held, "job" 
   const { pending } = pump;
   const now = performance.now();
   const signed: SignedCommand[] = [];
-  const countMax = job.batched ? batchCommandsMax : singlesPerTurn;
+  // Recording commands takes as long again as signing them, and the caller has other work too.
+  const countMax = job.batched && job.onSigned === undefined ? batchCommandsMax : singlesPerTurn;
   const isSentAlone = !job.batched && job.onSigned === undefined;
   let bytes = 0;
   while (job.next !== undefined && signed.length < countMax) {

@@ -1,7 +1,9 @@
 /** Checks the parameters and the body of a request against a route's schemas. Each reason names the place of the mistake. */
+
 import { z } from "zod";
 import { because } from "../cluster/files/because.ts";
 import type { Checked } from "../wire/types.ts";
+import { bodyDepthMax, bodyPartsMax, objectMembersMax } from "./limits.ts";
 import { flawOfStray, tidyMembers } from "./stray-members.ts";
 
 export type Shape = Readonly<Record<string, z.ZodType>>;
@@ -76,11 +78,36 @@ export function checkText<Body>({ schema, parse }: BodyForm<Body>, text: string)
 }
 
 function readJson(text: string, parse: (text: string) => unknown = JSON.parse): Checked<unknown> {
+  const reason = text.length > bodyDepthMax ? flawOfStructure(text) : undefined;
+  if (reason !== undefined) return { ok: false, reason };
   try {
     return { ok: true, value: parse(text) };
   } catch (error) {
     return { ok: false, reason: `not JSON: ${because(error)}` };
   }
+}
+
+/** Looks before the text is parsed: a megabyte of nested arrays, or in one object, would keep the parser busy for a tenth of a second. */
+function flawOfStructure(text: string): string | undefined {
+  const outer: number[] = [];
+  let members = 0;
+  let parts = 0;
+  let isInText = false;
+  for (let at = 0; at < text.length; at++) {
+    const letter = text[at];
+    if (letter === '"') isInText = !isInText;
+    else if (isInText) at += letter === "\\" ? 1 : 0;
+    else if (letter === "]" || letter === "}") members = outer.pop() ?? 0;
+    else if ((letter === ":" || letter === "[" || letter === "{") && ++parts > bodyPartsMax)
+      return `the body has more than ${bodyPartsMax} objects, arrays and members; split it`;
+    else if (letter === ":" && ++members > objectMembersMax)
+      return `an object has more than ${objectMembersMax} members`;
+    else if (letter === "[" || letter === "{") {
+      if (outer.push(members) > bodyDepthMax) return `the JSON nests more than ${bodyDepthMax} deep`;
+      members = 0;
+    }
+  }
+  return undefined;
 }
 
 /** UTF-8 goes first: some libraries declare Latin-1 whatever they send. */

@@ -55,7 +55,7 @@ export function commandRoutes(parts: Parts): readonly Route[] {
       ...sending,
       id: "sendBatch",
       path: "/v1/batch",
-      summary: "Sends up to 1,000 commands in one message",
+      summary: "Sends up to 1,000 commands at once",
       about: "They take effect in their order; each has its own result.",
       query: { wait: waitParameter(waitDefault) },
       body: {

@@ -39,7 +39,7 @@ export type Submission = {
   isStored: boolean;
   /** Number of its commands under way. */
   underWay: number;
-  /** Resolves once a command has its number, or none is under way. */
+  /** Resolves once the last command has its number, or none is under way. */
   readonly signed: PromiseWithResolvers<void>;
   /** Resolves once none is under way. */
   readonly settled: PromiseWithResolvers<void>;
@@ -90,7 +90,7 @@ export function isUnderWay({ receipt, failure }: Sent): boolean {
   return receipt === undefined && failure === undefined;
 }
 
-/** Adds the payloads to the submission, and sends them, in one message if there are several. */
+/** Adds the payloads to the submission, and sends them in their order. */
 export function sendPayloads(commands: Commands, submission: Submission, payloads: readonly Uint8Array[]): void {
   const sent = payloads.map(() => addCommand(submission));
   for (const one of sent) begin(commands, one);
@@ -122,9 +122,7 @@ function begin(commands: Commands, sent: Sent): void {
   commands.underWay++;
   submission.underWay++;
   commands.active.set(submission.key, submission);
-  if (request === undefined) return;
-  commands.known.set(request, sent);
-  submission.signed.resolve();
+  if (request !== undefined) commands.known.set(request, sent);
 }
 
 async function sign(commands: Commands, all: readonly Sent[], payloads: readonly Uint8Array[]): Promise<void> {
@@ -165,7 +163,7 @@ function recorder({ keys, known }: Commands, all: readonly Sent[]): OnSigned {
       sent.request = request;
       sent.envelope = envelope;
       known.set(request, sent);
-      sent.submission.signed.resolve();
+      if (sent === sent.submission.sent.at(-1)) sent.submission.signed.resolve();
     }
     return all[0]?.submission.isStored ? keys.makeDurable : undefined;
   };

@@ -165,7 +165,7 @@ export async function waitForResults(
   signal: AbortSignal,
 ): Promise<void> {
   const { signed, settled, sent } = submission;
-  const isUnsigned = (): boolean => submission.underWay > 0 && sent.every(({ request }) => request === undefined);
+  const isUnsigned = (): boolean => submission.underWay > 0 && sent.at(-1)?.request === undefined;
   if (submission.underWay > 0 && ms > 0) await waitFor(settled.promise, ms, signal);
   if (isUnsigned() && ms < signMs) await waitFor(signed.promise, signMs, signal);
   // The cluster is connected, and only this process is slow.

@@ -3,6 +3,11 @@
 export const bodyBytesMax: number = 1024 * 1024;
 /** Values of a body that are checked against a schema; those inside `args` do not count. A full batch may have 30 for each command. */
 export const bodyValuesMax = 30_000;
+/** Far more than valid arguments have. */
+export const bodyDepthMax = 1_000;
+export const objectMembersMax = 10_000;
+/** Objects, arrays and members in one body. A full batch may have 60 for each command. */
+export const bodyPartsMax = 60_000;
 /** Different unknown members in the objects of one kind. */
 export const strayNamesMax = 256;
 export const headerBytesMax: number = 16 * 1024;

@@ -8,7 +8,7 @@ import { detailOf, type Failure, resultOf } from "./command-answers.ts";
 import type { Sent } from "./commands.ts";
 import { inSlices } from "./in-slices.ts";
 import { findCommand, type Sender, submit, waitForResults } from "./keyed-commands.ts";
-import { slowMs, underWayMax, waitMax } from "./limits.ts";
+import { underWayMax, waitMax } from "./limits.ts";
 import { json, plainText, type Route, route } from "./route.ts";
 
 const account = z.string().regex(/^\s*\S+\s*$/, "expected a name without blanks");
@@ -139,7 +139,6 @@ async function lastSent(
   if ("code" in submission) return submission;
   const { sent } = submission;
   await waitForResults(sender.commands, submission, ms, signal);
-  if (sent.at(-1)?.request === undefined) await waitForResults(sender.commands, submission, slowMs, signal);
   const last = sent.findLast(({ request }) => request !== undefined) ?? sent[0]?.failure;
   if (last === undefined) throw new Error("assert: a command is signed or taken back");
   return last;

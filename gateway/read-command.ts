@@ -15,10 +15,6 @@ export type Reading = ContractSource & {
   readonly refusal: string | undefined;
 };
 
-/** Valid arguments nest far less deeply, and have far fewer fields. */
-const hashedDepthMax = 1_000;
-const sortedMembersMax = 10_000;
-
 /** A failure has the position of its `command`. */
 export async function encodeCommands(
   reading: Reading,
@@ -59,16 +55,14 @@ export async function hashOfCommands(given: readonly GivenCommand[]): Promise<Ui
   const hash = createHash("sha256");
   for await (const one of inSlices(given)) {
     const text = typeof one === "string" ? one : one.command;
-    hash.update(`${JSON.stringify(text?.trim() ?? inOrder(one, 0))}\n`);
+    hash.update(`${JSON.stringify(text?.trim() ?? inOrder(one))}\n`);
   }
   return hash.digest();
 }
 
-function inOrder(value: unknown, depth: number): unknown {
-  if (typeof value !== "object") return value;
-  if (depth > hashedDepthMax) return null;
-  if (Array.isArray(value)) return value.map((item) => inOrder(item, depth + 1));
-  const names = Object.keys(value ?? {});
-  if (!isTable(value) || names.length > sortedMembersMax) return null;
-  return { members: names.sort().map((name) => [name, inOrder(value[name], depth + 1)]) };
+function inOrder(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(inOrder);
+  if (!isTable(value)) return value;
+  const names = Object.keys(value).sort();
+  return { members: names.map((name) => [name, inOrder(value[name])]) };
 }

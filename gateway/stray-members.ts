@@ -19,7 +19,10 @@ type Walk = {
 /** A request without one of these is valid, but does something else. */
 const conditions: readonly string[] = ["expect", "gas", "args", "atLeast"];
 
-/** Removes members that are null, as generated clients write absent ones. Returns the first member that must not be ignored. */
+/**
+ * Returns the first member that must not be ignored. Removes members that are null, as generated clients write absent ones, and the items
+ * after a wrong one, since the schema would describe thousands of mistakes.
+ */
 export function tidyMembers(body: z.ZodType, document: unknown): Stray | undefined {
   return visit({ body, harmless: new Map(), values: 0 }, body, document, []);
 }
@@ -33,6 +36,7 @@ function visit(walk: Walk, schema: z.core.$ZodType, value: unknown, path: Stray[
     for (const [i, item] of value.entries()) {
       const stray = visit(walk, form.element, item, [...path, i]);
       if (stray !== undefined) return stray;
+      if (value.length > 1 && !z.safeParse(form.element, item).success) value.length = i + 1;
     }
   }
   return undefined;

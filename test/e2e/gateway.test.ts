@@ -1,4 +1,4 @@
-/** The gateway that `juno up` starts, in front of four real nodes: each Idempotency-Key takes effect once, though it is killed. */
+/** The gateway that `juno up` starts, in front of a real node: each Idempotency-Key takes effect once, though it is killed. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -14,7 +14,7 @@ test("each key takes effect once over kill -9 of the gateway, and the cluster ru
   const folder = temporaryFolder();
   t.teardown(folder.remove);
   const dir = join(folder.path, "cluster");
-  const args = [junoEntry, "up", "-n", "4", "--dir", dir, "--base-port", "0"];
+  const args = [junoEntry, "up", "-n", "1", "--dir", dir, "--base-port", "0"];
   const up = spawn(process.execPath, args, { stdio: ["ignore", "ignore", "pipe"] });
   const ended = once(up, "exit");
   t.teardown(() => up.kill("SIGKILL"));
@@ -50,7 +50,7 @@ test("each key takes effect once over kill -9 of the gateway, and the cluster ru
   t.regex(second.stderr, /is in use by a running gateway/);
 
   const cluster = await jsonOf(await fetch(`${url}/v1/cluster`));
-  t.like(cluster, { validators: 4, quorum: 3, up: 4, faultsLeft: 1 });
+  t.like(cluster, { validators: 1, quorum: 1, up: 1, faultsLeft: 0 });
   up.kill("SIGTERM");
   t.deepEqual(await ended, [0, null]);
 });

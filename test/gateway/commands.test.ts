@@ -112,10 +112,11 @@ test("without enough validators nothing is sent; beyond the limit the gateway is
   );
   const commands = JSON.stringify({ commands: Array(1000).fill("ObserveAccounts") });
   for (let sent = 0; sent + 1000 <= underWayMax; sent += 1000) {
-    t.is((await post("/v1/batch?wait=0", commands)).status, 202);
+    t.is((await post("/v1/batch?wait=0", commands, { "Idempotency-Key": `${sent}` })).status, 202);
   }
   const busy = await post("/v1/batch?wait=0", commands);
-  t.is(busy.status, 429);
+  t.like(jsonIn(busy), { status: 429, effect: "never" });
+  t.is((await post("/v1/batch?wait=0", commands, { "Idempotency-Key": "0" })).status, 202);
   t.is(busy.headers["retry-after"], "1");
 
   await cluster.close();

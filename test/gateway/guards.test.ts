@@ -1,7 +1,10 @@
 /** Who may use the gateway: no foreign web page, and elsewhere than on loopback nobody without the token. */
-import { writeFileSync } from "node:fs";
+
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
+import { problem, problemCodes } from "../../gateway/problems.ts";
+import { apiTypes } from "../../scripts/write-api-types.ts";
 import { gatewayTo, jsonIn } from "./running-gateway.ts";
 
 test("pages of other origins and other host names are refused, unless the configuration names them", async (t) => {
@@ -49,4 +52,41 @@ test("pages of other origins and other host names are refused, unless the config
   });
   t.is(unsigned.status, 403);
   t.is(jsonIn(unsigned).code, "unsigned");
+});
+
+test("HTTP by its standards: HEAD, OPTIONS, Allow, absolute targets, and names in any case", async (t) => {
+  const { ask, url, restart, folder } = await gatewayTo(t, ["honest"], { hosts: ["Ledger.Example.org"] });
+  t.like(await ask("HEAD", "/v1/events"), { status: 200, headers: { "content-type": "text/event-stream" } });
+  t.regex((await ask("GET", "/metrics")).text, /^juno_http_streams\S* 0$/m);
+  const allow = "GET, HEAD, OPTIONS";
+  t.like(await ask("OPTIONS", "/livez"), { status: 204, headers: { allow, "content-length": undefined } });
+  t.like(await ask("DELETE", "/livez"), { status: 405, headers: { allow } });
+  t.is((await ask("GET", `${url()}/livez?a=b`)).status, 200);
+  const proxied = { Host: "LEDGER.example.org", Origin: "https://ledger.example.org" };
+  t.is((await ask("GET", "/livez", { headers: proxied })).status, 200);
+
+  const tokenFile = join(folder, "token");
+  for (const [text, message] of [
+    ["a\nb\n", /several lines/],
+    ["sécret", /outside ASCII/],
+    ["a".repeat(20_000), /more than/],
+  ] as const) {
+    writeFileSync(tokenFile, text, { mode: 0o600 });
+    await t.throwsAsync(restart({ tokenFile }), { message });
+  }
+  writeFileSync(tokenFile, "\ufeffSecret\r\n", "utf16le");
+  await restart({ tokenFile });
+  t.is((await ask("GET", "/v1/genesis", { headers: { Authorization: "bearer  Secret" } })).status, 200);
+  t.is((await ask("GET", "/v1/genesis", { headers: { Authorization: "bearer secret" } })).status, 401);
+});
+
+test("the page lists every error code, and the SDK's types are those of the schemas", (t) => {
+  const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
+  const listed = read("docs/clients/http-errors.md").match(/^\| \d+ \| `.*?`/gm) ?? [];
+  t.deepEqual(
+    [...listed],
+    problemCodes.map((code) => `| ${problem(code, "").status} | \`${code}\``),
+  );
+  const words = (text: string) => text.match(/[\w?[\]]+/g)?.join("");
+  t.is(words(read("sdk/types.ts")), words(apiTypes()), "run npm run api");
 });

@@ -30,3 +30,30 @@ test("the original Juno's requests have its answers, with real log indexes", asy
   t.like(await ask("accounts/adjust", { account: "TSLA", amount: true }), { status: "Failure" });
   t.regex((await post("/hopper", "Observe")).text, /unknown command/);
 });
+
+test("amounts are exact, charsets are read, and a mistaken request sends nothing", async (t) => {
+  const { ask, post } = await gatewayTo(t, ["honest"]);
+  const send = async (path: string, payload: string, headers = {}) =>
+    jsonIn(
+      await ask("POST", `/api/juno/v1/${path}`, { body: Buffer.from(`{"payload":${payload}}`, "latin1"), headers }),
+    );
+  for (const [path, payload, message] of [
+    ["accounts/adjust", '{"account":"Ann","ammount":5}', /ammount/],
+    ["accounts/adjust", '{"account":"Ann","sum":5}', /amount/],
+    ["cmd/batch", JSON.stringify({ cmds: ['{"account":"Ann","sum":5}'] }), /sum/],
+    ["accounts/create", '{"account":"José"}', /not UTF-8/],
+    ["poll", '{"cmdids":[{"toString":1}]}', /cmdids\[0\]/],
+  ] as const) {
+    const answer = await send(path, payload);
+    t.is(answer.status, "Failure");
+    t.regex(String(answer.message), message);
+  }
+  const latin = { "Content-Type": "application/json; charset=ISO-8859-1" };
+  await send("accounts/create", '{"account":"José"}', latin);
+  await send("accounts/adjust", '{"account":"José","amount":12345678901234567.89}', latin);
+  await send("cmd/batch", JSON.stringify({ cmds: ['{"account":"José","amount":2e-2}'] }), latin);
+  t.like(jsonIn(await post("/v1/commands", "ObserveAccount José")), {
+    index: 4,
+    text: "Just (1234567890123456791 % 100)",
+  });
+});

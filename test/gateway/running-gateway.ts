@@ -18,6 +18,7 @@ export type TestGateway = {
   readonly cluster: TestCluster;
   /** Its folder, for further files. */
   readonly folder: string;
+  readonly data: string;
   /** Sends any request, also with a foreign Host. */
   readonly ask: (
     method: string,
@@ -39,8 +40,8 @@ export async function gatewayTo(
   const folder = temporaryFolder();
   t.teardown(folder.remove);
   const client = writeClientFiles(folder.path, cluster);
+  const data = join(dirname(client), "gateway");
   const start = async (more: Partial<GatewayConfig["gateway"]>) => {
-    const data = join(dirname(client), "gateway");
     const own = { listen: "http://127.0.0.1:0", client, unsigned: true, data, flood: true, hosts: [], origins: [] };
     const started = await startGateway({ gateway: { ...own, ...more }, node: [] }, { env: {}, onNote: t.log });
     if (!started.ok) throw new Error(started.reason);
@@ -50,7 +51,7 @@ export async function gatewayTo(
   t.teardown(() => running.stop());
   const ask: TestGateway["ask"] = (method, path, { body = "", headers = {} } = {}) =>
     new Promise((resolve, reject) => {
-      const asking = request(`${running.url}${path}`, { method, headers }, (response) => {
+      const asking = request(running.url, { path, method, headers }, (response) => {
         let text = "";
         response.setEncoding("utf8").on("data", (part: string) => {
           text += part;
@@ -63,6 +64,7 @@ export async function gatewayTo(
     url: () => running.url,
     cluster,
     folder: folder.path,
+    data,
     ask,
     post: (path, body, headers = {}) => ask("POST", path, { body, headers }),
     restart: async (more = {}) => {

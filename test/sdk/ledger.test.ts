@@ -1,10 +1,15 @@
 /** The client for browsers, here in Node.js, with a real gateway. */
+
 import test from "ava";
+import { connect } from "../../client/client.ts";
 import { renderGenesis } from "../../cluster/files/genesis-file.ts";
 import { loadEngine } from "../../pools/engine.ts";
+import { readGenesis } from "../../sdk/genesis.ts";
 import { GatewayError, openLedger, Refused, StillPending } from "../../sdk/index.ts";
+import { signCommand } from "../../sdk/sign.ts";
 import { replace } from "../client/change-members.ts";
 import { testClient } from "../client/test-cluster.ts";
+import { accepted } from "../cluster/reason-of.ts";
 import { gatewayTo } from "../gateway/running-gateway.ts";
 import { breakingProxy } from "./breaking-proxy.ts";
 
@@ -29,15 +34,17 @@ test("sends commands, and rejects with what the gateway says", async (t) => {
   t.true(given instanceof StillPending);
 });
 
-test("a command takes effect once, although the connection breaks before its result comes", async (t) => {
+test("a command takes effect once, although the connection breaks or a proxy answers in place of the gateway", async (t) => {
   const { url } = await gatewayTo(t, ["honest", "honest", "honest", "honest"]);
   const proxy = await breakingProxy(url(), (answer, to, number) => {
     if (number === 0) to.destroy();
+    else if (number < 3) to.writeHead(500 + 2 * number).end("<html>");
+    else if (number === 3) to.writeHead(429).end('{"code":"busy","effect":"never"}');
     else answer.pipe(to);
   });
   t.teardown(proxy.close);
   t.is((await openLedger(proxy.url).send("CreateAccount Acct1")).index, 1);
-  t.is(proxy.connections(), 2);
+  t.is(proxy.connections(), 5);
 });
 
 test("a program that signs its commands goes on when all validators it knew are replaced", async (t) => {
@@ -55,4 +62,29 @@ test("a program that signs its commands goes on when all validators it knew are 
     t.is(result.text, "Just (0 % 1)");
     nodes = result.nodes;
   }
+});
+
+test("a signer signs again if validators sign that its number is too low, but not on the gateway's word", async (t) => {
+  const { url, cluster } = await gatewayTo(t, ["honest"]);
+  const { secretSeed } = cluster.clientKey;
+  const signer = { client: testClient, sign: async (message: Uint8Array) => engine.sign(message, secretSeed) };
+  const genesis = JSON.parse(renderGenesis(cluster.genesis));
+  const ahead = (Date.now() + 60_000) * 1000;
+  await using other = await connect({ ...cluster, client: testClient, secretSeed });
+  await Promise.all(
+    other.pass([
+      await signCommand(accepted(readGenesis(genesis)).cluster, signer, ahead, Buffer.from("ObserveAccounts")),
+    ]),
+  );
+  const ledger = openLedger(url(), { signer, genesis });
+  const results = await Promise.all(["A", "B", "C"].map((name) => ledger.send(`CreateAccount ${name}`)));
+  t.deepEqual(results.map(({ index }) => index).sort(), [2, 3, 4]);
+
+  const liar = await breakingProxy(url(), (answer, to) => {
+    if (to.req.method === "POST") to.writeHead(410).end('{"code":"gone","effect":"never","mayHaveTakenEffect":false}');
+    else answer.pipe(to);
+  });
+  t.teardown(liar.close);
+  await t.throwsAsync(openLedger(liar.url, { signer, genesis }).send("CreateAccount D"), { code: "gone" });
+  t.is((await ledger.send("ObserveAccounts")).index, 6);
 });

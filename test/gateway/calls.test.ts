@@ -1,0 +1,327 @@
+/** Calls of contracts over HTTP and by the SDK, at the gateway of a real node. All tests share one ledger, which begins under rules 2. */
+
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import test from "ava";
+import { connect } from "../../client/index.ts";
+import { problemSchema, resultSchema } from "../../gateway/schemas.ts";
+import { startGateway } from "../../gateway/start-gateway.ts";
+import { readGenesis } from "../../sdk/genesis.ts";
+import {
+  checkProof,
+  checkReceipt,
+  GatewayError,
+  openLedger,
+  Refused,
+  StillPending,
+  signCall,
+} from "../../sdk/index.ts";
+import { signCommand } from "../../sdk/sign.ts";
+import { encodeContractCommand } from "../../state-machine/contract-command.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
+import { accepted } from "../cluster/reason-of.ts";
+import { eventually, makeCluster } from "../e2e/cluster-processes.ts";
+import { breakingProxy } from "../sdk/breaking-proxy.ts";
+import { bankOf } from "./bank.ts";
+
+const cluster = await makeCluster(1, 3, 1, 2);
+const { dir } = cluster.layout;
+cluster.start(0, { JUNO_THREADS_LAYOUT: "single" });
+const { genesis, pay, principal, user, unit, ...bank } = await bankOf(cluster);
+const client = await connect(join(dir, "client0/config.toml"));
+for (const command of bank.founding) await client.sendAll([command]);
+
+async function start(listen: string, unsigned = true) {
+  const files = { client: join(dir, "client1/config.toml"), data: join(dir, "gateway") };
+  const gateway = { listen, unsigned, flood: false, hosts: [], origins: [], ...files };
+  const started = accepted(await startGateway({ gateway, node: [] }, { env: {}, onNote: () => undefined }));
+  await eventually(
+    "the replica",
+    async () => (await fetch(`${started.url}/readyz`).catch(() => undefined))?.ok || undefined,
+  );
+  return started;
+}
+
+let running = await start("http://127.0.0.1:0");
+const { url } = running;
+const ledger = openLedger(url);
+const signing = (at = url) => openLedger(at, { signer: bank.signer(2), genesis });
+const keyOf = (owner: string) => `key("${owner.slice("key:".length)}")`;
+const usd = `Unit(${keyOf(principal(0))}, "USD")`;
+const purseOf = (name: string) => `get purse[${usd}, Account(${keyOf(principal(0))}, "${name}")].amount`;
+const balanceOf = async (name: string) => (await ledger.query("std/money", purseOf(name))).value;
+const read = async (path: string) => JSON.parse(await (await fetch(url + path)).text());
+
+async function post(path: string, body: unknown, key?: string) {
+  const headers = key === undefined ? {} : { "Idempotency-Key": key };
+  const answer = await fetch(url + path, {
+    method: "POST",
+    headers,
+    body: typeof body === "string" ? body : JSON.stringify(body),
+  });
+  return { ...JSON.parse(await answer.text()), status: answer.status };
+}
+
+test.after.always(async () => {
+  await Promise.all([running.stop(), client.close()]);
+  await cluster.dispose();
+});
+
+test.serial("values arrive unchanged, results are typed, and `expect` holds, with and without a signer", async (t) => {
+  const name = '12" pipes\r\n"), 500) -- José 🧾';
+  for (const [i, one] of [ledger, signing()].entries()) {
+    const owner = principal(i + 1);
+    const expect = [{ table: "purse", unit, account: { owner, name: "main" }, least: -30n }];
+    const paid = await one.send({ ...pay(owner, name, 30), expect }, { receipt: true, key: "pipes" });
+    t.deepEqual(resultSchema.parse(paid), paid);
+    t.like(
+      paid.rows?.find(({ key }) => Object(key[1]).name === name),
+      { table: "purse", after: { amount: String(30 * (i + 1)) } },
+    );
+    t.like(paid.receipt && accepted(checkReceipt(genesis, paid.receipt)), { index: paid.index, rows: paid.rows });
+    const refused = await t.throwsAsync(one.send({ ...pay(owner, name, 31), expect }), { instanceOf: Refused });
+    t.regex(refused.result.fault?.name ?? "", /Expect/);
+    t.deepEqual(await one.send({ ...pay(owner, name, 30), expect }, { receipt: true, key: "pipes" }), paid);
+    await t.throwsAsync(one.send(pay(owner, name, -1)), { message: /^args\.n: / });
+    await t.throwsAsync(one.send({ ...pay(owner, name), ...{ expcet: expect } }), { message: /expcet/ });
+  }
+  const { value, receipt } = await ledger.query("std/money", purseOf("main"), { receipt: true });
+  t.deepEqual([value, receipt && accepted(checkReceipt(genesis, receipt)).value], ["1000000", "1000000"]);
+  const other = { ...(await read("/v1/modules/std/money")).interface, commands: [] };
+  await t.throwsAsync(signing().send(pay(principal(2), name), { interface: other }), {
+    instanceOf: TypeError,
+    message: /transfer/,
+  });
+});
+
+test.serial("a misplaced or misspelt member is named, and a program's own members are ignored", async (t) => {
+  const call = pay(principal(1), "limited", 500);
+  for (const [path, body, detail] of [
+    ["/v1/commands", { call, expect: [] }, /^expect is in the wrong place.* call\.expect$/],
+    ["/v1/commands", { call, options: { gasLimit: 5 } }, /^options\.gasLimit is in the wrong place/],
+    ["/v1/commands?expect=1", { call }, /^the parameter expect is in the wrong place/],
+    ["/v1/commands?reciept=1", { call }, /reciept is unknown; write receipt/],
+    ["/v1/commands", { call, idempotency_key: "a" }, /send the header/],
+    ["/v1/commands", { call, command: "ObserveAccounts" }, /exactly one/],
+    ["/v1/commands", { call: { ...call, args: { ...call.args, expect: [] } } }, /^args\.expect/],
+    [
+      "/v1/commands",
+      { call: { ...call, expect: [{ table: "purse", account: "a", least: 1, most: 2 }] } },
+      /expect\[0\].*most/,
+    ],
+    ["/v1/commands", { call: { module: "std/money", command: "x".repeat(9000) } }, /at most 8192 characters/],
+    ["/v1/batch", { commands: [{ call }], expect: [] }, /commands\[\]\.call\.expect$/],
+    ["/v1/batch", { commands: [{ call }, { call: { ...call, gas: 0 } }] }, /^commands\[1\]\.call\.gas: /],
+    ...["Expect", "expects", "expectations", "except", "exepct", "expekt"].map(
+      (name) =>
+        [
+          "/v1/commands",
+          { call: { ...call, [name]: [] } },
+          new RegExp(`^call.${name} is unknown; write expect`),
+        ] as const,
+    ),
+  ] as const) {
+    const answer = await post(path, body);
+    t.like(problemSchema.parse(answer), { status: 400, effect: "never" });
+    t.regex(answer.detail, detail);
+  }
+  const own = { id: 1, memo: "m", comment: "c", caller: "c", account: "a", tags: [], meta: { module: "m" } };
+  t.is((await post("/v1/commands?_=1", { ...own, call: { ...own, ...call, gas: null } })).status, 200);
+  const question = { module: "std/money", expression: purseOf("limited") };
+  t.like(await post("/v1/query", { ...question, atLeast: null }), { value: "500" });
+  t.regex((await post("/v1/query", { ...question, at_least: 1 })).detail, /write atLeast/);
+});
+
+test.serial("a module can be called as soon as it is published, also in Hopper's notation", async (t) => {
+  const sources = {
+    lib: "pub fn twice (n : Nat) -> Nat = 2 * n",
+    till: "use lib (twice)\ncommand double (n : Nat) = twice(n)",
+  };
+  await client.sendAll(
+    Object.entries(sources).map(([path, text]) =>
+      encodeContractCommand({ kind: "publish", path, source: `module ${path}\n${text}\n` }),
+    ),
+  );
+  t.is((await ledger.send({ module: "till", command: "double(twice(21))" })).value, "84");
+});
+
+test.serial(
+  "an end user's command is relayed only under rules 3, with valid signatures, and no publication",
+  async (t) => {
+    const money = (await read("/v1/modules/std/money")).interface;
+    const sign = (owner: string) =>
+      signCall({ genesis, interface: money, call: pay(owner, "shop"), keys: [user.pair], after: 0 });
+    const signed = await sign(user.principal);
+    t.like(await post("/v1/commands", { signed }), { code: "off", effect: "never" });
+    await t.throwsAsync(signing().send({ signed }), { message: /only under rules 3/ });
+    t.like(await runJunoHere(["rules", "3", "--dir", dir, "--force"]), { code: 0 });
+    await running.stop();
+    running = await start(url, false);
+    for (const [wrong, message] of [
+      [{ until: signed.until + 1 }, /signatures\[0\]: not valid/],
+      [{ signatures: [null] }, /has not signed/],
+      [{ command: Buffer.from(bank.founding[0]).toString("hex") }, /calls and policies only/],
+    ] as const)
+      await t.throwsAsync(ledger.send({ signed: { ...signed, ...wrong } }), { code: "malformed", message });
+    await t.throwsAsync(ledger.batch([{ signed }, "ObserveAccounts"]), { code: "unsigned" });
+    await ledger.send({ signed });
+    await t.throwsAsync(signing().send({ signed }), { instanceOf: Refused, message: /has run before/ });
+    await t.throwsAsync(ledger.send({ signed: await sign(principal(1)) }), { message: /NotSigned/ });
+    t.is(await balanceOf("shop"), "1");
+    await running.stop();
+    running = await start(url);
+  },
+);
+
+test.serial("with a signer, the key of StillPending pays once, also in another run of the program", async (t) => {
+  const patience = new AbortController();
+  const proxy = await breakingProxy(url, (answer, to) => {
+    if (to.req.method === "POST") patience.abort();
+    answer.pipe(to.writeHead(answer.statusCode ?? 0));
+  });
+  t.teardown(proxy.close);
+  const [first, call] = [signing(proxy.url), pay(principal(2), "twice")];
+  const { key } = await t.throwsAsync(first.batch([call, call], { signal: patience.signal }), {
+    instanceOf: StillPending,
+  });
+  t.deepEqual(await signing().batch([call, call], { key }), await first.batch([call, call], { key }));
+  await t.throwsAsync(signing().send("ObserveAccounts", { key }), { code: "key-reused" });
+  t.is(await balanceOf("twice"), "2");
+});
+
+test.serial("send, read and prove, again and again, right after another program has used the key", async (t) => {
+  const one = signing();
+  for (let round = 1; round <= Number(process.env.PROOF_ROUNDS ?? 6); round++) {
+    if (round % 3 === 0) {
+      await using other = await cluster.client(2);
+      await other.send("ObserveAccounts");
+    }
+    const { index } = await (round % 2 === 0 ? one : signing()).send(pay(principal(2), "rounds"));
+    const [balance, proof, entries] = await Promise.all([balanceOf("rounds"), one.proof(index), one.entries(index)]);
+    t.deepEqual(
+      [balance, accepted(checkProof(genesis, proof)).index, entries[0]?.index],
+      [String(round), index, index],
+    );
+  }
+});
+
+test.serial(
+  "in read-only mode a new command is never sent, a signed one is unknown, and a known key is done",
+  async (t) => {
+    const [call, own] = [pay(principal(1), "closed"), pay(principal(2), "closed")];
+    const done = await ledger.send(call, { key: "before" });
+    await runJunoHere(["readonly", "on", "audit", "--dir", dir]);
+    await ledger.query("std/money", "1", done.index + 1);
+    t.like(await t.throwsAsync(ledger.send(call), { instanceOf: GatewayError }), {
+      code: "read-only",
+      effect: "never",
+    });
+    const one = signing();
+    const { key } = await t.throwsAsync(one.send(own), { instanceOf: StillPending, message: /audit/ });
+    t.deepEqual(await ledger.send(call, { key: "before" }), done);
+    // As if the gateway had signed this key's command just before the mode began.
+    const request = done.request + 1;
+    const envelope = await signCommand(
+      accepted(readGenesis(genesis)).cluster,
+      bank.signer(1),
+      request,
+      Buffer.from("CreateAccount Late"),
+    );
+    using keys = new DatabaseSync(join(dir, "gateway", "keys.sqlite"));
+    keys
+      .prepare("UPDATE command SET outcome = NULL, request = ?, envelope = ? WHERE key = 'before'")
+      .run(request, envelope);
+    t.like(await post("/v1/commands?wait=60", { call }, "before"), { code: "read-only", effect: "unknown" });
+    await runJunoHere(["readonly", "off", "--dir", dir]);
+    t.like(await read(`/v1/commands/1/${request}?wait=60`), { ok: true, request });
+    await one.send(own, { key });
+    t.is(await balanceOf("closed"), "2");
+  },
+);
+
+test.serial("a result that a power cut took and the validators have forgotten is found in the log", async (t) => {
+  const call = pay(principal(1), "forgotten");
+  const { index, request, rows } = await ledger.send(call, { key: "cut" });
+  await eventually(
+    "a window of later numbers",
+    async () => (await ledger.send("ObserveAccounts")).request > request + 20_000 || undefined,
+  );
+  using keys = new DatabaseSync(join(dir, "gateway", "keys.sqlite"));
+  keys
+    .prepare("UPDATE command SET outcome = NULL, envelope = ? WHERE key = 'cut'")
+    .run(Buffer.from((await ledger.proof(index)).signed, "base64"));
+  t.like(await ledger.send(call, { key: "cut" }), { index, rows, nodes: [] });
+  t.is(await balanceOf("forgotten"), "1");
+});
+
+test.serial("a signed command whose answers were missed is not to be signed again", async (t) => {
+  const [one, call] = [signing(), pay(principal(2), "missed")];
+  const { index, request } = await one.send(call, { key: "missed" });
+  await using other = await cluster.client(2);
+  await eventually(
+    "a window of later numbers",
+    async () => (await other.send("ObserveAccounts")).request > request + 20_000 || undefined,
+  );
+  using keys = new DatabaseSync(join(dir, "gateway", "keys.sqlite"));
+  keys.exec("DELETE FROM note");
+  t.like(await t.throwsAsync(one.send(call, { key: "missed" })), {
+    code: "gone",
+    effect: "done",
+    problem: { result: { index } },
+  });
+  t.is(await balanceOf("missed"), "1");
+});
+
+/** The most processor time of this thread between two turns of its event loop, in milliseconds. */
+async function longestTurnMs(work: () => Promise<unknown>): Promise<number> {
+  let [longest, last] = [0, process.threadCpuUsage()];
+  const look = (): void => {
+    const { user: own, system } = process.threadCpuUsage(last);
+    [longest, last] = [Math.max(longest, (own + system) / 1000), process.threadCpuUsage()];
+  };
+  const ticker = setInterval(look, 1);
+  await work().finally(() => clearInterval(ticker));
+  look();
+  return longest;
+}
+
+test.serial("no request keeps the gateway from others for 100 ms", async (t) => {
+  const main = `main(${keyOf(principal(1))})`;
+  const written = (n: string) => ({ module: "std/money", command: `transfer(${usd}, ${main}, ${main}, ${n})` });
+  const commands = Array.from({ length: 1000 }, (_, i) => ({
+    call: i % 2 === 0 ? pay(principal(1), `many ${i}`) : written(`${i}`),
+  }));
+  const endless = "for a in range(1000), s = 0 { for b in range(1000), r = s { r + 1 } }";
+  const members = Object.fromEntries(Array.from({ length: 70_000 }, (_, i) => [`m${i}`, 0]));
+  for (const [name, path, body, status] of [
+    ["batch", "/v1/batch?wait=60", { commands }, 200],
+    ["batch", "/v1/batch?wait=60", { commands }, 200],
+    ["argument", "/v1/commands", { call: written(endless) }, 400],
+    ["query", "/v1/query", { module: "std/money", expression: endless }, 200],
+    ["members", "/v1/commands", { call: { ...pay("", ""), args: members } }, 400],
+    ["objects", "/v1/commands", { call: { ...pay("", ""), args: { n: Array(330_000).fill({}) } } }, 400],
+    ["numbers", "/v1/commands", { call: { ...pay("", ""), args: { n: Array(200_000).fill(1) } } }, 400],
+    ["items", "/v1/batch", { commands: Array(29_000).fill(0) }, 400],
+    ["mistakes", "/v1/commands", { call: { ...pay("", ""), expect: Array(29_000).fill({}) } }, 400],
+    [
+      "depth",
+      "/v1/commands",
+      `{"call":{"module":"till","command":"double","args":{"n":${"[".repeat(4e5)}${"]".repeat(4e5)}}}}`,
+      400,
+    ],
+  ] as const) {
+    const request = {
+      method: "POST",
+      headers: { "Idempotency-Key": name },
+      body: typeof body === "string" ? body : JSON.stringify(body),
+    };
+    const ms = await longestTurnMs(async () => {
+      const answer = await fetch(url + path, request);
+      const text = await answer.text();
+      t.is(answer.status, status, name);
+      if (request.body.includes(endless)) t.regex(text, /Gas/);
+    });
+    t.log(`${name}: ${ms.toFixed(0)} ms`);
+    t.true(ms < 100, name);
+  }
+});
