@@ -1,11 +1,13 @@
 /** The verbs for admins, keys, read-only mode and shared changes. Each verb's code is loaded when it is called. */
 
 import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
+import { authorityDays, certificateDays } from "../cluster/tls/limits.ts";
 import { adminsMax } from "../wire/limits.ts";
 import type { ChangeFlags } from "./change/run-change.ts";
-import { aliases, approvals, cardCommand, changeFlags, changing } from "./change-flags.ts";
+import { aliases, approvals, cardCommand, changeFlags, changing, optionalText, several } from "./change-flags.ts";
 import type { Context } from "./context.ts";
 import { oneArgument, outputFlag, wholeNumberIn } from "./flags.ts";
+import type { CertifyFlags } from "./verbs/certify.ts";
 import type { ShowFlags } from "./verbs/change.ts";
 import type { RotateFlags } from "./verbs/rotate.ts";
 import type { RulesFlags } from "./verbs/rules.ts";
@@ -146,5 +148,27 @@ export const rotateCommand: Command<Context> = buildCommand<RotateFlags, [string
       { input: "client0-key.card", brief: "on an admin's machine, for a key on another one" },
     ],
     fullDescription: `Run it where the member's key is. Without an admin's key there, it makes a card for an admin.\n${approvals}`,
+  },
+});
+
+export const certifyCommand: Command<Context> = buildCommand<CertifyFlags, string[], Context>({
+  loader: async () => (await import("./verbs/certify.ts")).keysCertify,
+  parameters: {
+    flags: {
+      dir: changeFlags.dir,
+      days: {
+        kind: "parsed",
+        parse: wholeNumberIn(1, authorityDays),
+        brief: `How long they are valid (${certificateDays})`,
+        placeholder: "count",
+        optional: true,
+      },
+      hosts: { ...optionalText("Where others dial the node; default: as before", "host,..."), variadic: "," },
+    },
+    positional: several("Members' certificates, which are replaced", "file"),
+  },
+  docs: {
+    brief: "Sign or renew TLS certificates",
+    customUsage: [{ input: "juno-data/node0/tls/cert.pem", brief: "where an admin's folder is" }],
   },
 });

@@ -89,7 +89,7 @@ export const cardFlags: {
   id: {
     kind: "parsed",
     parse: wholeNumberIn(0, 0xffff_ffff),
-    brief: "Its id, which nobody had before; by default the next one",
+    brief: "Its id, which nobody had before; by default the next one at an admin, and a random one elsewhere",
     placeholder: "id",
     optional: true,
   },

@@ -4,7 +4,7 @@ import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stric
 import { newestRules } from "../hopper/ir/rules.ts";
 import { engineNames } from "../pools/engine.ts";
 import { adminsMax } from "../wire/limits.ts";
-import { rotateCommand } from "./admin-commands.ts";
+import { certifyCommand, rotateCommand } from "./admin-commands.ts";
 import type { Context } from "./context.ts";
 import {
   dirFlag,
@@ -125,6 +125,11 @@ export const initCommand: Command<Context> = buildCommand<InitFlags, [], Context
       nodes: { ...nodesFlag, brief: "Number of nodes (4)", optional: true },
       ...foundingFlags,
       hosts: hostsFlag,
+      tls: {
+        kind: "boolean",
+        brief: "Encrypt all links: makes an authority, and a certificate for each member",
+        optional: true,
+      },
       admins: {
         kind: "parsed",
         parse: wholeNumberIn(0, adminsMax),
@@ -271,7 +276,7 @@ export const configRoutes: RouteMap<Context> = buildRouteMap<"check" | "print", 
   docs: { brief: "Check or print a configuration" },
 });
 
-export const keysRoutes: RouteMap<Context> = buildRouteMap<"new" | "show" | "rotate", Context>({
+export const keysRoutes: RouteMap<Context> = buildRouteMap<"new" | "show" | "rotate" | "certify", Context>({
   routes: {
     new: buildCommand<KeysNewFlags, [string], Context>({
       loader: async () => (await import("./verbs/keys.ts")).keysNew,
@@ -301,6 +306,7 @@ export const keysRoutes: RouteMap<Context> = buildRouteMap<"new" | "show" | "rot
       },
     }),
     rotate: rotateCommand,
+    certify: certifyCommand,
   },
   docs: { brief: "Make, show and replace keys" },
 });

@@ -20,6 +20,7 @@ import {
   receiveConfiguration,
   removeNode,
 } from "../wire/configuration-poll.ts";
+import { faultyMax, quorumOf } from "../wire/quorum.ts";
 import {
   type ClientId,
   type Configuration,
@@ -46,8 +47,13 @@ export type OperatorOptions = {
   readonly onChange?: (newest: InForce) => void;
 };
 
-/** A node of the configuration; without a report, `reached` tells an old or busy node from one that is away. */
-export type NodeSurvey = { readonly report: NodeReport | undefined; readonly reached: boolean };
+export type NodeSurvey = {
+  readonly report: NodeReport | undefined;
+  /** A connection was open at some time. */
+  readonly reached: boolean;
+  /** It closes each connection that brings a request, as version 0.1 does. No such node runs after the first change. */
+  readonly isOld: boolean;
+};
 
 export type Survey = { readonly inForce: InForce; readonly nodes: ReadonlyMap<number, NodeSurvey> };
 
@@ -55,7 +61,7 @@ export type Operator = {
   /** Resolves once each node has answered, or has not been reached within `waitMs` milliseconds. */
   survey(waitMs: number): Promise<Survey>;
   /**
-   * Sends a change, signed by `signer`, until it is in force. Rejects with `Overtaken` if another change is first, and with the
+   * Sends a change, signed by `signer`, until it is in force. Rejects with `Overtaken` if another change is first; with `KeyRefused`; and with the
    * signal's reason: the change may still take effect then.
    */
   submit(signer: Signer, payload: Uint8Array, signal: AbortSignal): Promise<InForce>;
@@ -63,11 +69,15 @@ export type Operator = {
 };
 
 export class Overtaken extends Error {}
+/** After a change was sent, f+1 validators refuse the key that asks them: the change may have retired it. */
+export class KeyRefused extends Error {}
 
 const pollMs = 25;
 /** Between two requests to the same node, and between two sends of a change. */
 const askMs = 150;
 const repeatMs = 1000;
+/** A node that closes so many connections in a row without an answer refuses the request; one that restarts closes fewer. */
+const closesMin = 3;
 const turnsMin = 10;
 /** How long a connected node may take: its first answer starts a thread there. */
 const busyMs = 20_000;
@@ -78,10 +88,13 @@ export function connectOperator(options: OperatorOptions): Operator {
   const identity = createIdentity(cluster, signer.client, sha256, sign);
   /** Nodes to which a connection was open at some time. */
   const reached = new Set<number>();
+  const closes = new Map<number, number>();
+  const refuses = (node: number): boolean => (closes.get(node) ?? 0) >= closesMin;
   const committed: Uint8Array[] = [];
   let conflict: Error | undefined;
   const links = openLinks({
     urls: urlsOf(options.inForce.configuration, options.urls),
+    given: options.urls,
     otherwise: (node) => clientsUrlOf(follower.newest.configuration, node),
     ...(options.tls === undefined ? {} : { tls: options.tls }),
     hello: identity.hello,
@@ -90,8 +103,14 @@ export function connectOperator(options: OperatorOptions): Operator {
       follower.connected.add(node);
       askNode(follower, node, performance.now());
     },
-    onClose: (node) => removeNode(follower, node, performance.now()),
-    onFrame: (node, frame) => receiveConfiguration(follower, node, frame, performance.now()),
+    onClose: (node) => {
+      closes.set(node, (closes.get(node) ?? 0) + 1);
+      removeNode(follower, node, performance.now());
+    },
+    onFrame: (node, frame) => {
+      closes.delete(node);
+      receiveConfiguration(follower, node, frame, performance.now());
+    },
   });
   const follower = createFollower(
     {
@@ -113,18 +132,23 @@ export function connectOperator(options: OperatorOptions): Operator {
   function askAll(): void {
     const now = performance.now();
     for (const node of follower.connected) {
-      const isOld = follower.closedAt.has(node);
-      if (!isOld && now - (follower.askedAt.get(node) ?? 0) >= askMs) askNode(follower, node, now);
+      if (now - (follower.askedAt.get(node) ?? 0) >= askMs) askNode(follower, node, now);
     }
   }
 
   function isDone(node: NodeId, isLate: boolean): boolean {
     const { configurationIndex } = follower.reports.get(node) ?? {};
     if (configurationIndex !== undefined) return configurationIndex <= follower.newest.origin.index;
-    if (follower.closedAt.has(node)) return true;
+    if (refuses(node)) return true;
+    const { validators } = follower.newest.configuration;
+    const answers = validators.filter(({ id }) => follower.reports.has(id as NodeId)).length;
+    const hasQuorum = answers >= quorumOf(validators.length);
+    if (follower.connected.has(node)) return isLate && hasQuorum;
+    // A node that the quorum needs may be starting again with its new key.
+    if (!hasQuorum && reached.size > 0) return isLate;
     const link = links.stats().get(node);
     // The first attempt may have gone to an old address.
-    return !follower.connected.has(node) && (isLate || link === undefined || link.failedDials > 1);
+    return isLate || link === undefined || link.failedDials > 1;
   }
 
   return {
@@ -143,7 +167,8 @@ export function connectOperator(options: OperatorOptions): Operator {
         if (isLate && waited >= busyMs) break;
       } while (!nodes().every((node) => isDone(node, isLate)));
       const entries = nodes().map((node) => {
-        return [node, { report: follower.reports.get(node), reached: reached.has(node) }] as const;
+        const isOld = refuses(node) && follower.newest.configuration.index === 0;
+        return [node, { report: follower.reports.get(node), reached: reached.has(node), isOld }] as const;
       });
       return { inForce: follower.newest, nodes: new Map(entries) };
     },
@@ -151,9 +176,13 @@ export function connectOperator(options: OperatorOptions): Operator {
       const writer = createIdentity(cluster, client, sha256, (message) => opensslEngine.sign(message, secretSeed));
       const command = writer.command((Date.now() * 1000) as RequestId, payload);
       const before = follower.newest;
+      closes.clear();
       for (let sentAt = Number.NEGATIVE_INFINITY; follower.newest === before; await pause(pollMs)) {
         signal.throwIfAborted();
         if (conflict !== undefined) throw conflict;
+        const { validators } = before.configuration;
+        if (validators.filter(({ id }) => refuses(id)).length > faultyMax(validators.length))
+          throw new KeyRefused("validators refuse this key now");
         if (performance.now() - sentAt >= repeatMs) {
           sentAt = performance.now();
           for (const node of follower.connected) links.send(node, command);

@@ -128,6 +128,7 @@ export function openSession(config: SessionConfig): Session {
   }
   const links = openLinks({
     urls,
+    given: config.urls,
     otherwise: (node) => clientsUrlOf(follower.newest.configuration, node),
     ...(tls === undefined ? {} : { tls }),
     hello: identity.hello,

@@ -5,6 +5,7 @@
 
 import { frameBytesMax } from "../wire/limits.ts";
 import type { NodeId } from "../wire/types.ts";
+import { because } from "./files/because.ts";
 import { addressAt, parseAddress } from "./nng/address.ts";
 import type { TlsOptions } from "./nng/credentials.ts";
 import { type Dialer, type DialerStats, dial } from "./nng/dialer.ts";
@@ -20,7 +21,9 @@ type LinksConfig = {
   readonly hello?: (node: NodeId) => Uint8Array;
   readonly onOpen: (node: NodeId) => void;
   readonly onClose: (node: NodeId) => void;
-  /** `follow` has skipped an address. */
+  /** The URLs that the caller chose. Others come from the configuration, and are skipped if they cannot be used. Default: all. */
+  readonly given?: ReadonlyMap<NodeId, string>;
+  /** An address was skipped. Default: a warning of the process. */
   readonly onFlaw?: (reason: string) => void;
   /** The frame owns its memory. */
   readonly onFrame: (node: NodeId, frame: Uint8Array<ArrayBuffer>) => void;
@@ -61,7 +64,26 @@ export function openLinks(config: LinksConfig): Links {
     ending.add(closed);
   };
 
-  for (const [node, url] of config.urls) open(node, url);
+  const skipped = new Set<string>();
+  const skip = (url: string, error: unknown): void => {
+    if (!skipped.has(url)) (config.onFlaw ?? warnOfAddress)(because(error));
+    skipped.add(url);
+  };
+
+  for (const [node, url] of config.urls) {
+    try {
+      open(node, url);
+    } catch (error) {
+      if ((config.given ?? config.urls).get(node) !== url) skip(url, error);
+      else {
+        // The caller gets no links to close, and is not ready for their events.
+        const opened = [...links.values()];
+        links.clear();
+        for (const { dialer } of opened) void dialer.close(0);
+        throw error;
+      }
+    }
+  }
   return {
     send: (node, frame) => {
       const dialer = links.get(node)?.dialer;
@@ -76,7 +98,7 @@ export function openLinks(config: LinksConfig): Links {
           if (!links.has(node)) open(node, url);
         } catch (error) {
           // The configuration has an address that cannot be used here, such as one without TLS: the others suffice.
-          config.onFlaw?.(error instanceof Error ? error.message : String(error));
+          skip(url, error);
         }
       }
     },
@@ -84,6 +106,10 @@ export function openLinks(config: LinksConfig): Links {
       await Promise.all([...[...links.values()].map(({ dialer }) => dialer.close(drainMs)), ...ending]);
     },
   };
+}
+
+function warnOfAddress(reason: string): void {
+  process.emitWarning(`a node's address is skipped: ${reason}. An admin corrects it with juno member update`);
 }
 
 /** Events of a link that was replaced are dropped. */

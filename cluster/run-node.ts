@@ -25,6 +25,7 @@ import { controlPath } from "./status/control-path.ts";
 import { startingStatus } from "./status/idle-status.ts";
 import type { NodeStatus, Replayed, Wanted } from "./status/node-status.ts";
 import { type Closable, serveControl } from "./status/serve-control.ts";
+import { watchExpiry } from "./tls/expiry.ts";
 
 export type NodeProcess = {
   readonly addresses: RunningNode["addresses"];
@@ -95,7 +96,9 @@ export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<N
   process.on("SIGUSR2", report);
   const note = async (): Promise<void> => noteReached(config.node.key, (await running.status("brief")).durable);
   const noting = setInterval(() => void note().catch(() => undefined), reachedEveryMs).unref();
+  const stopWarning = watchExpiry(setup.value.tls, (text) => logger.warn(text));
   const stopNode = async (): Promise<void> => {
+    stopWarning();
     process.off("SIGUSR2", report);
     clearInterval(noting);
     // An actor that has failed answers no more.
@@ -104,12 +107,7 @@ export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<N
     await running.stop();
     lock.value.release();
   };
-  if (running.addresses.peers !== "") {
-    logger.info(
-      { ...running.addresses, engine: config.verifier.engine, threads: config.verifier.threads },
-      "listening",
-    );
-  }
+  if (running.addresses.peers !== "") logger.info({ ...running.addresses, ...config.verifier }, "listening");
   const failed = running.failed.catch(async (error: Error) => {
     logger.fatal(error.message);
     await stopNode();

@@ -18,7 +18,9 @@ import {
 import { commandLine } from "../../cluster/juno-command.ts";
 import type { TlsOptions } from "../../cluster/nng/credentials.ts";
 import { nextKeyFile } from "../../cluster/node/own-key.ts";
-import { readTls, type TlsPaths } from "../../cluster/settings/tls-setting.ts";
+import { readTls } from "../../cluster/settings/tls-setting.ts";
+import { expiryOf, expiryWarning } from "../../cluster/tls/expiry.ts";
+import { tlsPathsIn } from "../../cluster/tls/member-tls.ts";
 import { clientIdOf } from "../../wire/commanders.ts";
 import { approversOf, changerIdOf, type InForce, inForceAtFirst } from "../../wire/configuration.ts";
 import { type Checked, type ClientId, type Configuration, type NodeId, sameBytes } from "../../wire/types.ts";
@@ -83,7 +85,7 @@ export async function withOperator<T>(
         const nodes = [...survey.nodes.values()];
         if (nodes.some(({ report }) => report !== undefined))
           return { ok: true, value: await act({ folders: folders.value, addresses, operator, survey, connectReader }) };
-        reason = whyNoAnswer(survey, dir);
+        reason = whyNoAnswer(survey, dir, tls.value);
         if (!nodes.some(({ reached }) => reached)) break;
       } finally {
         await operator.close();
@@ -113,7 +115,10 @@ function connectAs(
   });
 }
 
-function whyNoAnswer({ nodes }: Survey, dir: string): string {
+function whyNoAnswer({ nodes }: Survey, dir: string, tls: TlsOptions | undefined): string {
+  const expiry = tls && expiryOf(tls);
+  if (expiry?.ok === false) return expiry.reason;
+  if (expiry !== undefined && expiry.value < Date.now()) return `no node answers: ${expiryWarning(expiry.value)}`;
   const isReached = [...nodes.values()].some(({ reached }) => reached);
   return isReached
     ? "nodes are reached but do not answer: they run an older version of Juno, or know no key in this folder"
@@ -173,7 +178,9 @@ function clientOf({ role, id }: FoundKey): ClientId {
   return role === "node" ? clientIdOf(id as NodeId) : (id as ClientId);
 }
 
-function tlsOf({ admins, clients, nodes }: MemberFolders): ReturnType<typeof readTls> | { ok: true; value: undefined } {
-  const paths: TlsPaths | undefined = [...admins, ...clients, ...nodes].find(({ tls }) => tls !== undefined)?.tls;
+/** A machine may have an admin's config.toml without its keys. */
+function tlsOf(folders: MemberFolders): Checked<TlsOptions | undefined> {
+  const all = tlsPathsIn(folders);
+  const paths = all.find(({ key }) => existsSync(key)) ?? all[0];
   return paths === undefined ? { ok: true, value: undefined } : readTls(paths);
 }

@@ -42,3 +42,14 @@ function noQuorum(current: Configuration, next: Configuration, answering: Readon
     `${listOf(silent)} ${verb} not answer: ${without}there is no quorum. Start ${listOf(silent.slice(0, missing))}`,
   ];
 }
+
+/** New addresses that members with, or without, TLS cannot dial. */
+export function unusableAddresses(current: Configuration, next: Configuration, withTls: boolean): string[] {
+  const urlsOf = ({ validators, standbys }: Configuration): string[] =>
+    [...validators, ...standbys].flatMap(({ peers, clients }) => [peers, clients]);
+  const [wrong, right, uses] = withTls ? ["tcp:", "tls+tcp:", "TLS"] : ["tls+tcp:", "tcp:", "no TLS"];
+  const known = new Set(urlsOf(current));
+  return urlsOf(next)
+    .filter((url) => url.startsWith(wrong) && !known.has(url))
+    .map((url) => `${url} cannot be dialed, since this cluster uses ${uses}: write ${right}//`);
+}

@@ -1,7 +1,9 @@
 /** Sends a change of the configuration: checks it, names its risks, gets the approvals, and waits until it is in force. */
 
-import { Overtaken } from "../../client/operator.ts";
+import { KeyRefused, Overtaken } from "../../client/operator.ts";
+import { because } from "../../cluster/files/because.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
+import { tlsPathsIn } from "../../cluster/tls/member-tls.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { type Change, encodeChange, type Step } from "../../wire/change.ts";
 import { changerIdOf, type InForce } from "../../wire/configuration.ts";
@@ -11,9 +13,10 @@ import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
 import { type Approver, approve, approvedBy, writeChange } from "./change-file.ts";
+import { confirmChange } from "./confirm-change.ts";
 import { describeChange, listOf, showIndex } from "./describe.ts";
 import { approversIn, type Opened, type OperatorFlags, withOperator } from "./open-operator.ts";
-import { risksOf } from "./risks.ts";
+import { risksOf, unusableAddresses } from "./risks.ts";
 import { changeOf, checkSteps } from "./steps.ts";
 
 export type ChangeFlags = OperatorFlags & {
@@ -56,14 +59,20 @@ function refuse(context: Context, reason: string): undefined {
 }
 
 /** Old nodes would stop at the change: they know no such command. */
-export function isSafe(context: Context, { force }: ChangeFlags, { survey }: Opened, next: Configuration): boolean {
+export function isSafe(
+  context: Context,
+  { force }: ChangeFlags,
+  { survey, folders }: Opened,
+  next: Configuration,
+): boolean {
   const { configuration } = survey.inForce;
   const nodes = [...survey.nodes];
   const nameOf = (id: number) => configuration.validators.find((one) => one.id === id)?.name ?? `node ${id}`;
-  const old = nodes.filter(([, { report, reached }]) => report === undefined && reached).map(([id]) => nameOf(id));
+  const old = nodes.filter(([, { isOld }]) => isOld).map(([id]) => nameOf(id));
   const answering = new Set(nodes.flatMap(([id, { report }]) => (report === undefined ? [] : [id])));
   const risks = [
     ...(old.length === 0 ? [] : [`${listOf(old)} cannot follow changes: install this version of Juno there first`]),
+    ...unusableAddresses(configuration, next, tlsPathsIn(folders).length > 0),
     ...risksOf(configuration, next, answering),
   ];
   for (const risk of risks) context.process.stderr.write(`${risk}${force ? "" : ", or add --force"}\n`);
@@ -108,19 +117,26 @@ export async function approveAndSend(
 async function send(
   context: Context,
   { timeout, output }: ChangeFlags,
-  { operator, survey }: Opened,
+  opened: Opened,
   change: Change,
   signer: Approver,
 ): Promise<InForce | undefined> {
+  const { operator, survey } = opened;
   const approvals = change.approvals.filter(({ node }) => node !== signer.id);
   const signal = timeout > 0 ? AbortSignal.timeout(timeout * 1000) : new AbortController().signal;
   try {
     const payload = encodeChange({ ...change, approvals });
-    const next = await operator.submit(
-      { client: changerIdOf(signer.id), secretSeed: signer.secretSeed },
-      payload,
-      signal,
-    );
+    const next = await operator
+      .submit({ client: changerIdOf(signer.id), secretSeed: signer.secretSeed }, payload, signal)
+      .catch((error: unknown) =>
+        error instanceof KeyRefused ? confirmChange(context, opened, change) : Promise.reject(error),
+      );
+    if (next === undefined) {
+      context.process.stderr.write(
+        "in force: validators refuse the key that this change retires, and no other one is here\n",
+      );
+      return undefined;
+    }
     const steps = describeChange(survey.inForce.configuration, change);
     const item = { index: next.configuration.index, steps };
     context.process.stdout.write(renderItems(output, [item], () => `in force from ${showIndex(item.index)} on`));
@@ -128,7 +144,7 @@ async function send(
   } catch (error) {
     if (error instanceof Overtaken) fail(context, exitCodes.failed, `${error.message}: run the command again`);
     else {
-      const why = signal.aborted ? `not in force within ${timeout} s` : String(error);
+      const why = signal.aborted ? `not in force within ${timeout} s` : because(error);
       const next = commandLine("member", "list");
       fail(context, exitCodes.pending, `${why}: the change may still take effect. Next: ${next}`);
     }

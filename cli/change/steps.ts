@@ -41,10 +41,27 @@ export function membersOf(current: Configuration, kind: Kind): { readonly role: 
   return [...current.validators.map(as("validator")), ...current.standbys.map(as("standby"))];
 }
 
-/** The lowest id that no member of this kind has or had. */
-export function freeId(current: Configuration, kind: Kind): number {
-  const used = [...membersOf(current, kind).map(({ member }) => member.id), ...retiredIds(current, kind)];
-  return Math.max(-1, ...used) + 1;
+/** Cards that are made away from the admins get a random id from here on. */
+export const randomIdsFrom = 2048;
+
+/** The next id that no member of this kind has or had, and that is not `taken`. */
+export function freeId(current: Configuration, kind: Kind, taken: readonly number[] = []): number {
+  const used = [...membersOf(current, kind).map(({ member }) => member.id), ...retiredIds(current, kind), ...taken];
+  let id = Math.max(-1, ...used.filter((one) => one < randomIdsFrom)) + 1;
+  while (used.includes(id)) id++;
+  return id;
+}
+
+/** Machines that know nothing of each other give their nodes the same default name: later ones are named after their ids. */
+function withOwnNames(current: Configuration, cards: readonly Put[]): Put[] {
+  const names = new Set(membersOf(current, "node").map(({ member }) => member.name));
+  return cards.map((card) => {
+    const { role, member } = card;
+    if (role !== "standby" || member === undefined) return card;
+    const isTaken = names.has(member.name) && member.id >= randomIdsFrom && /^node\d+$/.test(member.name);
+    names.add(member.name);
+    return isTaken ? { ...card, member: { ...member, name: `node${member.id}` } } : card;
+  });
 }
 
 function retiredIds({ retired }: Configuration, kind: Kind): number[] {
@@ -52,19 +69,25 @@ function retiredIds({ retired }: Configuration, kind: Kind): number[] {
 }
 
 /** Adds members by their cards. Nodes become standbys; with `join` also validators, as soon as they have the log. */
-export function stepsToAdd(current: Configuration, cards: readonly Put[], join: boolean): Checked<Step[]> {
-  for (const { role, member } of cards) {
+export function stepsToAdd(current: Configuration, given: readonly Put[], join: boolean): Checked<Step[]> {
+  const cards = withOwnNames(current, given);
+  for (const [i, { role, member }] of cards.entries()) {
     if (member === undefined) return refuse("the card names no member");
     const kind = role === "standby" ? "node" : role;
     if (kind === "validator") return refuse(`the card of "${member.name}" replaces a key: give it to keys rotate`);
-    const isTaken = membersOf(current, kind as Kind).some((one) => one.member.id === member.id);
+    const others = [...membersOf(current, kind as Kind), ...cards.slice(0, i).filter((one) => one.role === role)];
+    const isTaken = others.some((one) => one.member?.id === member.id);
     if (isTaken || retiredIds(current, kind as Kind).includes(member.id)) {
-      const free = freeId(current, kind as Kind);
+      const free = freeId(
+        current,
+        kind as Kind,
+        cards.flatMap((one) => one.member?.id ?? []),
+      );
       return refuse(
         `the id ${member.id} belongs or belonged to another ${kind}: make the card again with --id ${free}`,
       );
     }
-    const namesake = membersOf(current, kind as Kind).some((one) => one.member.name === member.name);
+    const namesake = others.some((one) => one.member?.name === member.name);
     if (namesake)
       return refuse(`a ${kind} is already called "${member.name}": make the card again with another --name`);
   }

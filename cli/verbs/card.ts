@@ -1,15 +1,19 @@
 /** `juno member card`, `client card`, `admin card`: make a key, its folder, and the card that an admin needs. */
+
+import { randomInt } from "node:crypto";
 import { join } from "node:path";
 import { because } from "../../cluster/files/because.ts";
 import { configurationIn, readKnownConfiguration } from "../../cluster/files/known-configuration.ts";
 import { type MemberFolders, readMemberFolders } from "../../cluster/files/member-folders.ts";
 import { type NewMember, newAdmin, newClient, newNode, removeFolder } from "../../cluster/init/new-member.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
+import { findClusterTls, tlsPathsIn } from "../../cluster/tls/member-tls.ts";
 import type { Put } from "../../wire/change.ts";
-import { configurationOf } from "../../wire/configuration.ts";
+import { configurationOf, memberIdsMax } from "../../wire/configuration.ts";
 import type { Checked, Configuration } from "../../wire/types.ts";
 import { signCard, writeCard } from "../change/card.ts";
-import { freeId, type Kind } from "../change/steps.ts";
+import { approversIn, keysIn } from "../change/open-operator.ts";
+import { freeId, type Kind, membersOf, randomIdsFrom } from "../change/steps.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 
@@ -54,32 +58,48 @@ export async function makeCard(
     return fail(context, exitCodes.failed, written.reason);
   }
   context.process.stdout.write(`${file}\n`);
+  sayUnsigned(context, made.value);
   const verb = kind === "node" ? "member" : kind;
   context.process.stderr.write(
     `Next, where an admin's key is: ${commandLine(verb, "add", `${made.value.member.name}.card`)}\n`,
   );
 }
 
-/** Makes the folder of a new member. Without an id, it gets the first that nobody has in the configuration known here. */
-export function makeMember(
+export function sayUnsigned({ process: { stderr } }: Context, { unsigned }: NewMember): void {
+  if (unsigned === undefined) return;
+  const next = commandLine("keys", "certify", "cert.pem");
+  stderr.write(`The TLS authority must sign ${unsigned}: bring it to an admin, run ${next} there, and put it back\n`);
+}
+
+/** Makes the folder of a new member, with TLS if the members here use it. */
+export async function makeMember(
   folders: MemberFolders,
   current: Configuration,
   kind: Kind,
-  { id = nextId(folders, current, kind), name, host = "127.0.0.1", basePort }: Partial<NodeCardFlags>,
-): Promise<Checked<NewMember>> | Checked<NewMember> {
-  const named = { id, name: name ?? `${kind}${id}` };
-  if (kind === "client") return newClient(folders, current, named);
-  return kind === "admin" ? newAdmin(folders, current, named) : newNode(folders, current, named, { host, basePort });
+  flags: Partial<NodeCardFlags>,
+): Promise<Checked<NewMember>> {
+  const tls = findClusterTls(tlsPathsIn(folders));
+  if (!tls.ok) return tls;
+  const site = { ...folders, tls: tls.value };
+  const number = nextNumber(folders, current, kind);
+  // Other machines may make cards at the same time, and know nothing of this one.
+  const isElsewhere = approversIn(current, folders).length === 0;
+  const { id = isElsewhere ? randomInt(randomIdsFrom, memberIdsMax) : number, host = "127.0.0.1", basePort } = flags;
+  const named = { id, name: flags.name ?? `${kind}${flags.id ?? number}` };
+  if (kind === "client") return newClient(site, current, named);
+  return kind === "admin" ? newAdmin(site, current, named) : newNode(site, current, named, { host, basePort });
 }
 
-/** Members with a folder here may not be in the configuration yet. */
-function nextId({ nodes, clients, admins }: MemberFolders, current: Configuration, kind: Kind): number {
-  const here = {
-    node: nodes.map(({ node }) => node),
-    client: clients.map(({ client }) => client),
-    admin: admins.map(({ admin }) => admin),
-  };
-  return Math.max(freeId(current, kind), ...here[kind].map(({ id }) => id + 1));
+/** A number that is free as an id and in a name. Members with a folder here may not be in the configuration yet. */
+function nextNumber(folders: MemberFolders, current: Configuration, kind: Kind): number {
+  const here = keysIn(folders).filter(({ role }) => role === kind);
+  const names = new Set([...here, ...membersOf(current, kind).map(({ member }) => member)].map(({ name }) => name));
+  const taken = here.map(({ id }) => id);
+  for (;;) {
+    const number = freeId(current, kind, taken);
+    if (!names.has(`${kind}${number}`)) return number;
+    taken.push(number);
+  }
 }
 
 export function cardOf({ clusterId }: MemberFolders, kind: Kind, { member, key }: NewMember): Put {

@@ -5,6 +5,8 @@ import { readClientConfig } from "../../cluster/client-config.ts";
 import { readGatewayConfig } from "../../cluster/gateway-config.ts";
 import { readAdminIdentity, readClientIdentity, readNodeIdentity } from "../../cluster/identity.ts";
 import { explainNodeConfig, readNodeConfig } from "../../cluster/node-config.ts";
+import { readTls, type TlsPaths } from "../../cluster/settings/tls-setting.ts";
+import { expiryOf, expiryWarning } from "../../cluster/tls/expiry.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -14,25 +16,38 @@ export type ConfigFlags = { readonly set?: readonly string[] };
 
 /** Checks the file, the genesis and key that it names, and that they belong together. */
 export async function configCheck(this: Context, flags: ConfigFlags, file: string): Promise<void> {
-  const flaw = flawOf(file, flags, this.process.env);
-  if (flaw === undefined) this.process.stdout.write(`${file}: ok\n`);
-  else fail(this, exitCodes.usage, flaw);
+  const checked = check(file, flags, this.process.env);
+  if (!checked.ok) return fail(this, exitCodes.usage, checked.reason);
+  if (checked.value !== undefined) this.process.stderr.write(`warning: ${checked.value}\n`);
+  this.process.stdout.write(`${file}: ok\n`);
 }
 
-function flawOf(file: string, flags: ConfigFlags, env: NodeJS.ProcessEnv): string | undefined {
+/** The value is a warning. */
+type Verdict = Checked<string | undefined>;
+
+function check(file: string, flags: ConfigFlags, env: NodeJS.ProcessEnv): Verdict {
   const overrides = overridesOf(flags.set ?? []);
-  if (!overrides.ok) return overrides.reason;
-  if (hasSection(file, "client")) return flawIn(readClientConfig(file, env, overrides.value), readClientIdentity);
-  if (hasSection(file, "admin")) return flawIn(readAdminConfig(file, env, overrides.value), readAdminIdentity);
-  if (!hasSection(file, "gateway")) return flawIn(readNodeConfig(file, env, overrides.value), readNodeIdentity);
+  if (!overrides.ok) return overrides;
+  if (hasSection(file, "client")) return checkMember(readClientConfig(file, env, overrides.value), readClientIdentity);
+  if (hasSection(file, "admin")) return checkMember(readAdminConfig(file, env, overrides.value), readAdminIdentity);
+  if (!hasSection(file, "gateway")) return checkMember(readNodeConfig(file, env, overrides.value), readNodeIdentity);
   const config = readGatewayConfig(file, env, overrides.value);
-  return config.ok ? flawIn(readClientConfig(config.value.gateway.client, env, {}), readClientIdentity) : config.reason;
+  return config.ok ? checkMember(readClientConfig(config.value.gateway.client, env, {}), readClientIdentity) : config;
 }
 
-function flawIn<Config>(config: Checked<Config>, identify: (config: Config) => Checked<unknown>): string | undefined {
-  if (!config.ok) return config.reason;
+function checkMember<Config extends { readonly tls?: TlsPaths }>(
+  config: Checked<Config>,
+  identify: (config: Config) => Checked<unknown>,
+): Verdict {
+  if (!config.ok) return config;
   const identity = identify(config.value);
-  return identity.ok ? undefined : identity.reason;
+  if (!identity.ok) return identity;
+  if (config.value.tls === undefined) return { ok: true, value: undefined };
+  const tls = readTls(config.value.tls);
+  const expiry = tls.ok ? expiryOf(tls.value) : tls;
+  if (!expiry.ok) return expiry;
+  const warning = expiryWarning(expiry.value);
+  return expiry.value > Date.now() ? { ok: true, value: warning } : { ok: false, reason: `[tls] cert: ${warning}` };
 }
 
 /**

@@ -22,6 +22,7 @@ export type FoundingFlags = {
 
 export type InitFlags = FoundingFlags & {
   readonly hosts?: readonly string[];
+  readonly tls?: boolean;
   readonly admins?: number;
   readonly threshold?: number;
 };

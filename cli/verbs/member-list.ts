@@ -1,8 +1,10 @@
 /** `juno member list`: all members, and what each node says of itself. */
 import type { NodeSurvey, Survey } from "../../client/operator.ts";
+import { commandLine } from "../../cluster/juno-command.ts";
 import { approversOf, thresholdOf } from "../../wire/configuration.ts";
 import { showIndex } from "../change/describe.ts";
 import { type Opened, type OperatorFlags, withOperator } from "../change/open-operator.ts";
+import type { Node } from "../change/steps.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
@@ -11,6 +13,8 @@ import { createProgress } from "../progress.ts";
 export type MemberListFlags = OperatorFlags & { readonly output: OutputForm; readonly wait: boolean };
 
 const waitPollMs = 500;
+/** Nodes answer at different times, so one that has the log may seem this far behind. */
+const caughtUpEntries = 1000;
 
 type Row = {
   readonly role: "validator" | "standby" | "client" | "admin";
@@ -18,6 +22,8 @@ type Row = {
   readonly name: string;
   readonly publicKey: string;
   readonly state: string;
+  /** Why a node that is to become a validator is none yet. */
+  readonly waits?: string;
   readonly peers?: string;
   readonly clients?: string;
   readonly version?: string;
@@ -37,16 +43,21 @@ export async function memberList(this: Context, flags: MemberListFlags): Promise
   const rows = rowsOf(shown.value);
   if (flags.output === "table") this.process.stdout.write(`${headline(shown.value)}\n`);
   else if (configuration.readOnly !== "") this.process.stderr.write(`read-only: ${configuration.readOnly}\n`);
-  this.process.stdout.write(renderItems(flags.output, rows, table));
+  this.process.stdout.write(renderItems(flags.output, rows, () => [table(rows), ...waitingLines(rows)].join("\n")));
 }
 
 /** Shows how much of the log the nodes have that are about to become validators, until they are. */
 async function untilJoined({ process: { stderr, env } }: Context, { operator, survey }: Opened): Promise<Survey> {
   const progress = createProgress(stderr, "entries", env.NO_COLOR);
   let now = survey;
+  const said = new Set<string>();
   for (;;) {
     const { joining } = now.inForce.configuration;
     if (joining === undefined) break;
+    for (const line of waitingLines(rowsOf(now))) {
+      if (!said.has(line)) stderr.write(`${line}\n`);
+      said.add(line);
+    }
     const indexes = joining.join.map((id) => now.nodes.get(id)?.report?.commitIndex ?? 0);
     const highest = Math.max(...[...now.nodes.values()].map(({ report }) => report?.commitIndex ?? 0));
     progress.update(Math.min(...indexes), highest);
@@ -72,6 +83,9 @@ function rowsOf({ inForce: { configuration }, nodes }: Survey): Row[] {
     ...listed(role, member),
     state: stateOf(nodes.get(member.id), state(member.id)),
     ...(member.peers === "" ? {} : { peers: member.peers, clients: member.clients }),
+    ...(joining?.join.includes(member.id)
+      ? { waits: whyWaiting(member, joining.ready, reportOf(nodes.get(member.id), highest).behind) }
+      : {}),
     ...reportOf(nodes.get(member.id), highest),
   });
   return [
@@ -82,13 +96,26 @@ function rowsOf({ inForce: { configuration }, nodes }: Survey): Row[] {
   ];
 }
 
+function whyWaiting({ id, name, peers, clients }: Node, ready: readonly number[], behind: number | undefined): string {
+  if (ready.includes(id)) return "it is ready, and joins together with the others";
+  const update = commandLine("member", "update", name);
+  if (behind === undefined)
+    return `it cannot be reached at ${clients}; start it, or correct its addresses with ${update}`;
+  if (behind > caughtUpEntries) return "it is getting the log";
+  return `too few validators have reached it at ${peers}; if that lasts, open the port, or correct it with ${update}`;
+}
+
+function waitingLines(rows: readonly Row[]): string[] {
+  return rows.flatMap(({ name, waits }) => (waits === undefined ? [] : [`${name} waits: ${waits}`]));
+}
+
 function listed(role: Row["role"], { id, name, publicKey }: { id: number; name: string; publicKey: Uint8Array }) {
   return { role, id, name, publicKey: Buffer.from(publicKey).toString("hex") };
 }
 
 function stateOf(survey: NodeSurvey | undefined, state: string): string {
   if (survey?.report !== undefined) return state;
-  return survey?.reached === true ? "older version" : "no answer";
+  return survey?.isOld === true ? "older version" : "no answer";
 }
 
 function reportOf(survey: NodeSurvey | undefined, highest: number): Pick<Row, "version" | "commitIndex" | "behind"> {

@@ -13,7 +13,7 @@ import { type ChangeFlags, runChange } from "../change/run-change.ts";
 import * as steps from "../change/steps.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { cardOf, makeMember } from "./card.ts";
+import { cardOf, makeMember, sayUnsigned } from "./card.ts";
 
 export type AddFlags = ChangeFlags & { readonly standby: boolean };
 export type ReplaceFlags = ChangeFlags & { readonly host?: string; readonly basePort?: number };
@@ -90,7 +90,8 @@ function keepOrRemove(
   const folders = made === undefined ? undefined : readMemberFolders(flags.dir, context.process.env);
   if (made === undefined || folders?.ok !== true) return;
   if (next !== undefined) writeKnownConfiguration(configurationIn(made.folder), folders.value.clusterId, next);
-  else if (context.process.exitCode !== exitCodes.pending) removeFolder(folders.value, made);
+  if (next !== undefined || context.process.exitCode === exitCodes.pending) sayUnsigned(context, made);
+  else removeFolder(folders.value, made);
 }
 
 type Verb = (this: Context, flags: ChangeFlags, name: string) => Promise<void>;

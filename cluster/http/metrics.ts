@@ -41,6 +41,7 @@ export function metricsText(status: NodeStatus, facts: NodeFacts): string {
     metric("juno_last_index", "gauge", "The last log entry.", one(status.lastIndex)),
     metric("juno_checkpoint_index", "gauge", "The last checkpoint agreed on.", one(status.checkpointIndex)),
     ...catchUpMetrics(status),
+    tlsMetric(status),
     metric("juno_evidence", "gauge", "Proofs of validators' lies that are kept.", one(store.evidence ?? 0)),
     metric("juno_store_bytes", "gauge", "Size of the ledger's files.", one(store.bytes ?? 0)),
     metric("juno_mailbox_depth", "gauge", "Pieces that wait in a queue.", queues(mailboxes, "depth")),
@@ -115,4 +116,14 @@ function events(counters: NodeStatus["counters"]): Sample[] {
 function catchUpMetrics({ catchUp }: NodeStatus): string[] {
   const gauges = catchUp === undefined ? {} : catchUpGauges(catchUp);
   return Object.entries(gauges).map(([name, { help, samples }]) => metric(name, "gauge", help, samples));
+}
+
+function tlsMetric({ tlsExpiresMs }: NodeStatus): string {
+  const samples: Sample[] = tlsExpiresMs === undefined ? [] : [[{}, tlsExpiresMs / 1000]];
+  return metric(
+    "juno_tls_expiry_timestamp_seconds",
+    "gauge",
+    "When its certificate or the authority's expires.",
+    samples,
+  );
 }

@@ -7,14 +7,16 @@
  * Rule  a slow or absent reader costs one piece of its stream
  */
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
 import {
   createServer,
   type IncomingHttpHeaders,
   type IncomingMessage,
   type Server,
+  type ServerOptions,
   type ServerResponse,
 } from "node:http";
+import { readTextFile } from "../files/text-file.ts";
+import { followRenewals } from "../nng/credentials.ts";
 import type { HttpAddress } from "./address.ts";
 
 export type HttpRequest = {
@@ -99,14 +101,7 @@ export async function listenHttp(options: Options): Promise<HttpServer> {
     requestTimeout: limits.requestMs,
     headersTimeout: limits.requestMs,
   };
-  const server: Server =
-    tls === undefined
-      ? createServer(settings)
-      : (await import("node:https")).createServer({
-          ...settings,
-          cert: readFileSync(tls.cert),
-          key: readFileSync(tls.key),
-        });
+  const server: Server = tls === undefined ? createServer(settings) : await createHttpsServer(settings, tls);
   server.on("request", (request, response) => void respond(state, request, response));
   server.maxConnections = limits.connectionsMax;
   server.listen({ host: address.host, port: address.port });
@@ -114,6 +109,13 @@ export async function listenHttp(options: Options): Promise<HttpServer> {
   const bound = server.address();
   const port = typeof bound === "object" && bound !== null ? bound.port : address.port;
   return { address: { ...address, port }, streams: () => state.streams.size, close: () => close(state, server) };
+}
+
+async function createHttpsServer(settings: ServerOptions, paths: NonNullable<Options["tls"]>): Promise<Server> {
+  const [cert, key] = [readTextFile(paths.cert), readTextFile(paths.key)];
+  const server = (await import("node:https")).createServer({ ...settings, cert, key });
+  // Callers present no certificate, so the server needs no authority but its own chain.
+  return followRenewals(server, { cert, key, ca: cert, files: { ...paths, ca: paths.cert } });
 }
 
 async function close(state: State, server: Server): Promise<void> {

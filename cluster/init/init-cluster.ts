@@ -6,6 +6,7 @@ import { generateKeyPair, type KeyPair } from "../../pools/public-key.ts";
 import { adminsMax } from "../../wire/limits.ts";
 import type { Checked, Genesis } from "../../wire/types.ts";
 import { adminName, type ClusterLayout, clientName, nodeName } from "../files/cluster-layout.ts";
+import { newClusterTls } from "../tls/member-tls.ts";
 import { firstChangeOf } from "./first-change.ts";
 import { writeCluster } from "./write-cluster.ts";
 
@@ -29,6 +30,8 @@ export type InitOptions = {
   /** For a cluster on several machines: their addresses, one node on each, in this order. Replaces `host` and `transport`. */
   readonly hosts?: readonly string[];
   readonly transport?: "tcp" | "ipc";
+  /** Makes an authority, and a certificate for each member. */
+  readonly tls?: boolean;
   readonly engine?: EngineName;
   /** Threads that check signatures, for each node; 0 uses half of the processors. */
   readonly threads?: number;
@@ -60,7 +63,8 @@ export async function initCluster(options: InitOptions): Promise<Checked<Cluster
   const keys = [...validators, ...clients, ...admins];
   const { rules = newestRules } = options;
   const firstChange = rules === 1 ? undefined : firstChangeOf(genesis, rules, keys);
-  return writeCluster({ ...options, firstChange }, genesis, keys);
+  const tls = options.tls ? await newClusterTls() : undefined;
+  return writeCluster({ ...options, firstChange, tls }, genesis, keys);
 }
 
 function flawOfOptions(options: InitOptions): string | undefined {

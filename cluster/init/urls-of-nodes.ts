@@ -6,6 +6,7 @@ import { nodeName } from "../files/cluster-layout.ts";
 import { formatHttpAddress, httpOff } from "../http/address.ts";
 import { formatAddress, parseAddress } from "../nng/address.ts";
 import { socketPath } from "../nng/socket-path.ts";
+import { type ClusterTls, urlWith } from "../tls/member-tls.ts";
 import { freePorts } from "./free-ports.ts";
 
 /** Where others reach one node. */
@@ -72,6 +73,14 @@ export function urlsOfHosts(hosts: readonly string[], basePort: number): Checked
     urls.push({ ...at(host.value), listen: at(host.value.includes(":") ? "::" : "0.0.0.0") });
   }
   return { ok: true, value: urls };
+}
+
+export function urlsWith(tls: ClusterTls | undefined, { peers, clients, listen }: NodeUrls): NodeUrls {
+  return {
+    peers: urlWith(tls, peers),
+    clients: urlWith(tls, clients),
+    ...(listen === undefined ? {} : { listen: urlsWith(tls, listen) }),
+  };
 }
 
 /** Where each node answers HTTP: only on its own machine, unless the configuration is changed. */

@@ -13,11 +13,15 @@ import { renderGenesis } from "../files/genesis-file.ts";
 import { writeKeyFile } from "../files/key-file.ts";
 import { httpOff } from "../http/address.ts";
 import { type NodeConfig, nodeDefaults, renderNodeConfig } from "../node-config.ts";
+import { type ClusterTls, sectionWith, writeMemberTls } from "../tls/member-tls.ts";
 import { gatewayUrl, writeNewGateway } from "./gateway-files.ts";
 import type { InitOptions } from "./init-cluster.ts";
-import { basePortDefault, httpUrls, type NodeUrls, urlsOfHosts, urlsOfNodes } from "./urls-of-nodes.ts";
+import { basePortDefault, httpUrls, type NodeUrls, urlsOfHosts, urlsOfNodes, urlsWith } from "./urls-of-nodes.ts";
 
-type Options = Omit<InitOptions, "clients" | "admins" | "threshold" | "name" | "rules"> & {
+type Options = Omit<InitOptions, "clients" | "admins" | "threshold" | "name" | "rules" | "tls"> & {
+  readonly tls?: ClusterTls | undefined;
+  /** A node's settings that replace the defaults. */
+  readonly settingsOf?: (id: number) => Partial<Pick<NodeConfig, "log" | "consensus" | "limits">>;
   readonly firstChange?: ConfigurationProof | undefined;
   /** Adds to the nodes' folders before the cluster counts as complete. */
   readonly complete?: (layout: ClusterLayout) => Promise<void>;
@@ -35,7 +39,9 @@ export async function writeCluster(
   keys: readonly KeyPair[],
 ): Promise<Checked<ClusterLayout>> {
   const dir = resolve(options.dir);
-  const { hosts, basePort = basePortDefault, host = "127.0.0.1" } = options;
+  const { tls, hosts, basePort = basePortDefault, host = "127.0.0.1" } = options;
+  if (tls !== undefined && options.transport === "ipc")
+    return { ok: false, reason: "tls: needs tcp; leave out --transport ipc" };
   const urls =
     hosts === undefined ? await urlsOfNodes({ ...options, dir, basePort, host }) : urlsOfHosts(hosts, basePort);
   if (!urls.ok) return urls;
@@ -53,7 +59,7 @@ export async function writeCluster(
     };
   }
   const { validators, clients, admins } = genesis;
-  const addresses = validators.map(({ id }, i) => ({ id, ...urls.value[i] }) as Addresses);
+  const addresses = urls.value.map((one, i): Addresses => ({ id: validators[i]?.id ?? i, ...urlsWith(tls, one) }));
   const write = (folder: string | undefined, member: Member, config: string): string | undefined =>
     writeMember(folder, member, keys, config);
   try {
@@ -64,9 +70,18 @@ export async function writeCluster(
       if (key !== undefined) permitFirstStart(key, options.firstChange);
     }
     for (const [i, member] of clients.entries())
-      write(layout.clients[i]?.dir, member, renderClientConfig(clientConfig(addresses, member)));
+      write(
+        layout.clients[i]?.dir,
+        member,
+        renderClientConfig({ ...clientConfig(addresses, member), ...sectionWith(tls) }),
+      );
     for (const [i, member] of admins.entries())
-      write(layout.admins[i]?.dir, member, renderAdminConfig(adminConfig(addresses, member)));
+      write(
+        layout.admins[i]?.dir,
+        member,
+        renderAdminConfig({ ...adminConfig(addresses, member), ...sectionWith(tls) }),
+      );
+    if (tls !== undefined) await writeCertificates(layout, tls, addresses);
     // The nodes of other machines answer HTTP only there.
     if (gateway !== undefined) writeNewGateway(layout, gateway, hosts === undefined ? http : []);
     await options.complete?.(layout);
@@ -80,6 +95,19 @@ export async function writeCluster(
 }
 
 type Addresses = NodeUrls & { readonly id: number };
+
+/** The admins keep the authority's key; if none has a folder here, the nodes do. */
+async function writeCertificates(
+  { nodes, clients, admins }: ClusterLayout,
+  tls: ClusterTls,
+  addresses: readonly Addresses[],
+): Promise<void> {
+  const keepers = admins.some(({ dir }) => existsSync(dir)) ? admins : nodes;
+  for (const [i, member] of [...nodes, ...clients, ...admins].entries()) {
+    const holder = { name: member.name, url: addresses[i]?.peers, keepsAuthority: keepers.includes(member) };
+    if (existsSync(member.dir)) await writeMemberTls(member.dir, tls, holder);
+  }
+}
 
 /** Returns the path of its key; undefined if that is not here. */
 function writeMember(
@@ -115,6 +143,8 @@ function nodeConfig(
   if (own === undefined) throw new Error(`${name} has no address`);
   return {
     ...defaults,
+    ...options.settingsOf?.(id),
+    ...sectionWith(options.tls),
     listen: {
       ...defaults.listen,
       ...(own.listen ?? { peers: own.peers, clients: own.clients }),

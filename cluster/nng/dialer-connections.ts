@@ -10,7 +10,7 @@ import type { SecureContext } from "node:tls";
 import { type Address, formatAddress } from "./address.ts";
 import { type Backoff, backoffWaitMs } from "./backoff.ts";
 import { type CloseReason, type ConnectionLimits, type Link, runConnection } from "./connection.ts";
-import type { TlsOptions } from "./credentials.ts";
+import { renewedContext, type TlsOptions } from "./credentials.ts";
 import type { Protocol } from "./hello.ts";
 import { openSocket } from "./open-socket.ts";
 import type { Outbox } from "./outbox.ts";
@@ -96,7 +96,7 @@ export function connect(state: DialerState): void {
   const address = addressOf(state);
   state.timer = undefined;
   state.sockets++;
-  const socket = openSocket(address, context, lookup);
+  const socket = openSocket(address, renewedContext(config.tls) ?? context, lookup);
   const link: Link = runConnection({
     id: ++state.ids,
     remote: formatAddress(address),

@@ -4,7 +4,7 @@ import { createServer as createTlsServer, type TLSSocket } from "node:tls";
 import { type Address, formatAddress } from "./address.ts";
 import { bind } from "./bind.ts";
 import { type CloseReason, type Connection, type ConnectionLimits, type Link, runConnection } from "./connection.ts";
-import { minVersion, secureContextFor, type TlsOptions } from "./credentials.ts";
+import { followRenewals, minVersion, secureContextFor, type TlsOptions } from "./credentials.ts";
 import { createDeadline, type Deadline } from "./deadline.ts";
 import type { Protocol } from "./hello.ts";
 import { createOutbox, type Outbox } from "./outbox.ts";
@@ -134,15 +134,19 @@ export async function listen(config: ListenerConfig): Promise<Listener> {
 
 function createServerFor(state: State): Server {
   const { config, secure } = state;
-  const server = secure
-    ? createTlsServer({
-        ...config.tls,
-        minVersion,
-        requestCert: true,
-        rejectUnauthorized: true,
-        handshakeTimeout: config.limits.handshakeMs,
-      })
-    : createServer();
+  const server =
+    config.tls !== undefined
+      ? followRenewals(
+          createTlsServer({
+            ...config.tls,
+            minVersion,
+            requestCert: true,
+            rejectUnauthorized: true,
+            handshakeTimeout: config.limits.handshakeMs,
+          }),
+          config.tls,
+        )
+      : createServer();
   server.on("connection", (socket: Socket) => admit(state, socket));
   server.on(secure ? "secureConnection" : "connection", (socket: Socket) => open(state, socket));
   server.on("tlsClientError", (error: NodeJS.ErrnoException, socket: TLSSocket) => {

@@ -26,7 +26,7 @@ import type { InitOptions } from "../init/init-cluster.ts";
 import { writeCluster } from "../init/write-cluster.ts";
 import { type ContinuedState, continueState } from "./continue-state.ts";
 
-export type RecoverOptions = Omit<InitOptions, "clients" | "admins" | "threshold"> & {
+export type RecoverOptions = Omit<InitOptions, "clients" | "admins" | "threshold" | "tls"> & {
   /** Ledgers of stopped nodes, or backups. */
   readonly ledgers: readonly string[];
   /** Of the old cluster. */

@@ -29,7 +29,7 @@ export function readTls(paths: TlsPaths): Checked<TlsOptions> {
     const cert = readTextFile(file);
     file = paths.ca;
     const ca = readTextFile(file);
-    return { ok: true, value: { cert, key: key.value, ca } };
+    return { ok: true, value: { cert, key: key.value, ca, files: paths } };
   } catch (error) {
     return { ok: false, reason: `[tls]: ${unreadable(error, file, "correct the path")}` };
   }

@@ -5,6 +5,7 @@ import { isTable } from "../settings/layers.ts";
 import type { NodeSetup } from "../threads/boot.ts";
 import type { Crew } from "../threads/crew.ts";
 import { actorNames } from "../threads/layout.ts";
+import { expiryOf } from "../tls/expiry.ts";
 import { junoVersion } from "../version.ts";
 import { type ActorAnswers, askingOf } from "./actor-answers.ts";
 import { type Durations, type MailboxStatus, memberships, type NodeStatus, type Wanted } from "./node-status.ts";
@@ -32,6 +33,7 @@ export function statusOf(
 
 function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy }: ActorAnswers): NodeStatus {
   const facts: Record<string, unknown> = { ...actors.consensus.facts, ...actors.applier.facts };
+  const expiry = setup.tls && expiryOf(setup.tls);
   const cpu = process.cpuUsage();
   const { durable, baseIndex } = Object(actors.log.facts);
   const { catchUp } = Object(actors.consensus.facts);
@@ -64,6 +66,7 @@ function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy }
     busy,
     layout: setup.layout,
     version,
+    ...(expiry?.ok ? { tlsExpiresMs: expiry.value } : {}),
     ...configurationIn(facts),
     ...(catchUp === undefined ? {} : { catchUp }),
     ...(isTable(durable) ? { durable: reachedIn(durable) } : {}),

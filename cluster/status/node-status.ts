@@ -47,6 +47,8 @@ export type NodeStatus = {
   readonly rules?: number;
   /** How it gets the entries that it lacks; absent during the start, and before version 0.3. */
   readonly catchUp?: Standing;
+  /** When its TLS certificate or the authority's expires, since 1970; absent without TLS. */
+  readonly tlsExpiresMs?: number;
   /** Of its program. */
   readonly version?: string;
   /** Actors that did not answer in time: their part of the status is older. */

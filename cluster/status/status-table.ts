@@ -3,6 +3,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { juno } from "../juno-command.ts";
+import { expiryWarning } from "../tls/expiry.ts";
 import type { NodeStatus } from "./node-status.ts";
 
 export type StatusRow = {
@@ -95,7 +96,8 @@ export function renderStatusTable(rows: readonly StatusRow[], options: TableOpti
   const titles = paint(line(columns.map(({ title }) => title)), "bold");
   const body = rows.map((row, i) => paint(line(cells[i] ?? []), colourOf(row)));
   const further = [
-    ...configurations(rows).map((text) => paint(text, "yellow")),
+    ...configurations(rows),
+    ...certificates(rows).map((text) => paint(text, "yellow")),
     ...[...silences(rows), ...prunings(rows)].map((text) => paint(text, "yellow")),
     ...[...contradictions(rows), ...departures(rows), ...laggards(rows)].map((text) => paint(text, "red")),
   ];
@@ -198,6 +200,13 @@ function configurations(rows: readonly StatusRow[]): string[] {
     ...(readOnly === "" ? [] : [`READ-ONLY: ${printable(readOnly)}`]),
     ...(rules < newestRules ? [oldRules] : []),
   ];
+}
+
+function certificates(rows: readonly StatusRow[]): string[] {
+  return rows.flatMap(({ name, status }) => {
+    const warning = expiryWarning(status?.tlsExpiresMs ?? Number.POSITIVE_INFINITY);
+    return warning === undefined ? [] : [`WARNING: ${printable(name)}: ${warning}`];
+  });
 }
 
 /** Nodes that lack entries which were committed seconds ago. */

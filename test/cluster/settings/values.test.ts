@@ -68,7 +68,7 @@ function files(t: ExecutionContext) {
 }
 
 test("the three files are read, each in its place", (t) => {
-  t.deepEqual(accepted(readTls(files(t))), { cert: "the cert", key: "the key", ca: "the ca" });
+  t.like(accepted(readTls(files(t))), { cert: "the cert", key: "the key", ca: "the ca" });
 });
 
 test("a key that others can read is refused; certificates are for everybody", (t) => {
