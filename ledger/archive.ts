@@ -2,6 +2,7 @@
  * Archives: before a node deletes old entries, it copies them to `ledger-FIRST-LAST.sqlite` in its data folder. It never
  * needs them again, so they can be moved to another disk. `juno audit` reads them.
  */
+
 import { readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { digestAt } from "../wire/entries.ts";
@@ -11,6 +12,7 @@ import { type Copy, copyLog, type Range } from "./copy-log.ts";
 import { kindOf, ownerOf } from "./schema.ts";
 import { bytesOf, type Database, integerOf, openDatabase } from "./sqlite.ts";
 import { readState } from "./state-row.ts";
+import type { Store } from "./store.ts";
 
 /**
  * Copies the committed entries of a node's store up to `upTo`, unless the oldest ones are in an archive already: then the
@@ -20,6 +22,15 @@ import { readState } from "./state-row.ts";
 export function archiveLog(store: string, cluster: Digest, upTo: LogIndex): Copy | undefined {
   const targetOf = (range: Range): string => join(dirname(store), nameOf(store, range));
   return archiveOfOldest(store, cluster) ?? copyLog({ source: store, cluster, kind: "archive", upTo, targetOf });
+}
+
+/** Archives all committed entries, before a snapshot replaces them. Pruning that was interrupted is finished first. */
+export function archiveAll(store: Store, file: string, cluster: Digest): void {
+  for (;;) {
+    const archive = archiveLog(file, cluster, store.commitIndex);
+    if (archive === undefined || archive.last === store.commitIndex) return;
+    while (store.baseIndex < archive.last) store.prune(archive.last);
+  }
 }
 
 function nameOf(store: string, { first, last }: Range): string {

@@ -4,7 +4,7 @@ import { receive, type State, start } from "../../actors/log.ts";
 import type { Mailbox } from "../../actors/mailbox.ts";
 import { runShell } from "../../actors/shell.ts";
 import { writeOfSnapshot } from "../../consensus/catch-up/log-base.ts";
-import { archiveLog } from "../../ledger/archive.ts";
+import { archiveAll } from "../../ledger/archive.ts";
 import { openStore, type Store } from "../../ledger/store.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { committedPoint, type Write } from "../../wire/durable.ts";
@@ -104,7 +104,7 @@ export function host({ setup, ports, notes }: Boot): LogControl {
       if (store === undefined) throw new Error("a new base before the store is open");
       const before = store.load();
       if (!before.ok) return before;
-      archiveLog(setup.storeFile, setup.cluster, store.commitIndex);
+      archiveAll(store, setup.storeFile, setup.cluster);
       store.write([writeOfSnapshot(before.value, point, proofs)]);
       return loadStore(store);
     },
