@@ -72,6 +72,21 @@ export const parts: readonly Part[] = [
     ],
   },
   {
+    name: "payments",
+    share: 1,
+    command: (minutes, seed) => [
+      "env",
+      `PAYMENTS_SEED=${seed}`,
+      `PAYMENTS_ROUNDS=${Math.ceil(2 * minutes)}`,
+      "PROOF_ROUNDS=300",
+      "npx",
+      "ava",
+      "--timeout=10h",
+      "test/e2e/payments.test.ts",
+      "test/gateway/calls.test.ts",
+    ],
+  },
+  {
     name: "crash images",
     share: 1,
     // By the clock of its own test runner; so many that each takes about the time of its share.

@@ -151,6 +151,17 @@ run("a row of the ledger opens to its certificate, and the text of others stays 
   t.is(await page.locator(".entry img").count(), 0);
 });
 
+run("a page of another origin learns why it is refused", async (t) => {
+  const { port } = new URL(url);
+  const other = await browser.newPage();
+  await other.goto(`http://localhost:${port}/livez`);
+  const program = `import("/assets/sdk/index.js")
+    .then(({ openLedger }) => openLedger("http://127.0.0.1:${port}").send("ObserveAccounts"))
+    .catch(({ code, effect, message }) => [code, effect, message].join())`;
+  t.regex(await other.evaluate<string>(program), /^foreign,never,.*add it to origins/);
+  await other.close();
+});
+
 run("fits on a phone, and the browser logs no error", async (t) => {
   t.true(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"));
   t.deepEqual(errors, []);
