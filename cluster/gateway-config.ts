@@ -120,7 +120,10 @@ export function readGatewayConfig(file: string, env: Environment, overrides: Ove
 
 /** The configuration as a TOML file with a comment for each key; paths may be relative to the file. */
 export function renderGatewayConfig(config: GatewayConfig): string {
-  return renderSettings<GatewayConfig>("Juno: the configuration of the HTTP gateway.", sections, config);
+  return renderSettings<GatewayConfig>("Juno: the configuration of the HTTP gateway.", sections, {
+    ...config,
+    gateway: { ...keyDefaults, ...config.gateway },
+  });
 }
 
 function contradictions({ gateway, node, tls }: GatewayConfig): readonly Contradiction[] {

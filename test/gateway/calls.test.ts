@@ -1,8 +1,12 @@
 /** Calls of contracts over HTTP and by the SDK, at the gateway of a real node. All tests share one ledger, which begins under rules 2. */
 
+import { execFile } from "node:child_process";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { promisify } from "node:util";
 import test from "ava";
+import { generateApi } from "swagger-typescript-api";
 import { connect } from "../../client/index.ts";
 import { problemSchema, resultSchema } from "../../gateway/schemas.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
@@ -324,4 +328,26 @@ test.serial("no request keeps the gateway from others for 100 ms", async (t) => 
     t.log(`${name}: ${ms.toFixed(0)} ms`);
     t.true(ms < 100, name);
   }
+});
+
+test.serial("a client that is generated from /openapi.json compiles and runs", async (t) => {
+  const spec = await read("/openapi.json");
+  const ids = Object.values<object>(spec.paths).flatMap((path) =>
+    Object.values(path).map(({ operationId }) => operationId),
+  );
+  t.is(new Set(ids.filter((id) => /^\w+$/.test(id ?? ""))).size, ids.length);
+  const { files } = await generateApi({ spec, output: false, silent: true, generateUnionEnums: true });
+  writeFileSync(join(dir, "api.mts"), files[0]?.fileContent.replace("// @ts-nocheck", "") ?? "");
+  const program = `import { Api } from "./api.mjs";
+    const { v1 } = new Api({ baseUrl: "${url}" });
+    const { data } = await v1.sendCommand({ call: { module: "till", command: "double", args: { n: "4" } } }, { wait: 60 });
+    const index: number = data.index;
+    export const found = [data.value, (await v1.getProof(index)).data.index - index, (await v1.getModule("till")).data.path];
+    // @ts-expect-error
+    export const misplaced = () => v1.sendCommand({ expect: [] });`;
+  writeFileSync(join(dir, "program.mts"), program);
+  const tsc = join(import.meta.dirname, "../../node_modules/typescript/bin/tsc");
+  const flags = ["--strict", "--skipLibCheck", "--module", "nodenext", "program.mts"];
+  await promisify(execFile)(process.execPath, [tsc, ...flags], { cwd: dir });
+  t.deepEqual((await import(join(dir, "program.mjs"))).found, ["8", 0, "till"]);
 });
