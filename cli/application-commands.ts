@@ -2,19 +2,20 @@
 import { buildCommand, type Command } from "@stricli/core";
 import { isTable } from "../cluster/settings/layers.ts";
 import type { Context } from "./context.ts";
-import { oneArgument, outputFlag, pathOf, textOf, wholeNumberIn } from "./flags.ts";
+import { dirFlag, oneArgument, outputFlag, pathOf, textOf, wholeNumberIn } from "./flags.ts";
 import { outputForms } from "./print-data.ts";
 import type { RowsFlags } from "./verbs/contract-rows.ts";
 import type { HopperTypesFlags } from "./verbs/hopper-types.ts";
 import type { MirrorFlags } from "./verbs/mirror.ts";
 
 const gatewayFlags = {
+  dir: dirFlag,
   gateway: {
     kind: "parsed",
     parse: textOf,
-    brief: "The gateway's address",
+    brief: "The gateway's address; default: that of the cluster's folder",
     placeholder: "url",
-    default: "http://localhost:10300",
+    optional: true,
   },
   tokenFile: {
     kind: "parsed",

@@ -13,7 +13,7 @@ import type { CommandReader } from "../wire/command-reader.ts";
 import { validatorClientsFrom } from "../wire/commanders.ts";
 import type { Configuration } from "../wire/types.ts";
 import type { Chunk } from "./chunk.ts";
-import { commandText } from "./command-text.ts";
+import { changeText, commandText } from "./command-text.ts";
 import { rowNameOf } from "./reading/row-history.ts";
 
 /** Callers' choice of entries and fields. An entry has to pass every filter. */
@@ -123,7 +123,7 @@ function jsonOf(sources: EntrySources, entry: Read, { withText, isTyped }: Filte
   const { head, payload, outcome } = entry;
   entry.json ??= JSON.stringify({
     ...head,
-    command: commandText(payload, sources.contracts.machine),
+    command: changeText(head.client, payload) ?? commandText(payload, sources.contracts.machine),
     ...(outcome === undefined ? { repeat: true } : { ok: outcome.ok, changes: outcome.diff }),
   });
   const mayBeCut = head.index <= sources.cutUpTo() && typedOf(sources, entry).cut;

@@ -74,7 +74,7 @@ function nameOf(members: readonly { readonly id: number; readonly name: string }
   return members.find((member) => member.id === id)?.name ?? String(id);
 }
 
-function stepText(step: Step): string {
+export function stepText(step: Step): string {
   switch (step.$case) {
     case "put":
       return `put ${step.value.role} ${step.value.member?.id} "${step.value.member?.name}"`;

@@ -16,7 +16,7 @@ import { decodeContractCommand, signingBytes } from "../state-machine/contract-c
 import { type ShownCall, showTypedCall } from "../state-machine/typed-call.ts";
 import { chainer, leafHash } from "../wire/chain.ts";
 import { createCommandReader } from "../wire/command-reader.ts";
-import { validatorClientsFrom } from "../wire/commanders.ts";
+import { changersFrom, standbyClientsFrom, validatorClientsFrom } from "../wire/commanders.ts";
 import type { InForce } from "../wire/configuration.ts";
 import { quorumOf } from "../wire/quorum.ts";
 import type { Checked, Digest, LogIndex, NodeId, Term } from "../wire/types.ts";
@@ -158,10 +158,28 @@ function signersOf(inForce: InForce, { term, index, hash, endorsements }: Proof[
     : refuse(`${signers.size} validators signed, and ${quorum} must`);
 }
 
-/** The name of the member that signed a command: validators put the time and checkpoints into the log. */
-export function nameOfClient(genesis: GenesisFile, client: number): string {
-  const isValidator = client >= validatorClientsFrom;
-  const members = isValidator ? genesis.validators : genesis.clients;
-  const id = isValidator ? client - validatorClientsFrom : client;
-  return members.find((member) => member.id === id)?.name ?? `client ${client}`;
+export type Sender = {
+  readonly role: "validator" | "standby" | "admin" | "client";
+  readonly id: number;
+  readonly isChange: boolean;
+};
+
+/** Who signs under a client id: validators report the time and checkpoints, admins and standbys change the configuration. */
+export function senderOf(client: number): Sender {
+  if (client >= validatorClientsFrom) return { role: "validator", id: client - validatorClientsFrom, isChange: false };
+  if (client >= standbyClientsFrom) return { role: "standby", id: client - standbyClientsFrom, isChange: true };
+  if (client >= changersFrom) return { role: "admin", id: client - changersFrom, isChange: true };
+  return { role: "client", id: client, isChange: false };
+}
+
+/** The name that the signer of a command has in the genesis. */
+export function nameOfClient({ validators, admins, clients }: GenesisFile, client: number): string {
+  const { role, id } = senderOf(client);
+  const members = {
+    validator: validators,
+    standby: [],
+    admin: admins.length > 0 ? admins : validators,
+    client: clients,
+  };
+  return members[role].find((member) => member.id === id)?.name ?? `${role} ${id}`;
 }

@@ -60,7 +60,7 @@ export function readSignedFile(file: unknown): Encoded<Proposal> {
 }
 
 function isHex(text: unknown): text is string {
-  return typeof text === "string" && text.length % 2 === 0 && /^[\da-f]*$/i.test(text);
+  return typeof text === "string" && Number.isInteger(text.length / 2) && /^[\da-f]*$/i.test(text);
 }
 
 function isSameKey(a: Uint8Array, b: Uint8Array): boolean {

@@ -1,11 +1,14 @@
 /** Opens the gateway of a verb that reads the ledger over HTTP. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { because, unreadable } from "../../cluster/files/because.ts";
 import { readTextFile } from "../../cluster/files/text-file.ts";
+import { readGatewayConfig } from "../../cluster/gateway-config.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import { type Gateway, openGateway } from "../../sdk/http.ts";
 import type { Checked } from "../../wire/types.ts";
 
-export type GatewayFlags = { readonly gateway: string; readonly tokenFile?: string };
+export type GatewayFlags = { readonly dir: string; readonly gateway?: string; readonly tokenFile?: string };
 
 /** The gateway did not answer, or not yet: a later attempt may succeed. */
 export class Unavailable extends Error {}
@@ -13,7 +16,19 @@ export class Unavailable extends Error {}
 const answerMs = 60_000;
 
 /** Its `json` rejects with `Unavailable`, or with the `GatewayError` of a request that is wrong. */
-export function gatewayOf({ gateway: url, tokenFile }: GatewayFlags, stop?: AbortSignal): Checked<Gateway> {
+export function gatewayOf({ dir, gateway, tokenFile }: GatewayFlags, stop?: AbortSignal): Checked<Gateway> {
+  if (gateway !== undefined) return openAt(gateway, tokenFile, stop);
+  const file = join(dir, "gateway", "config.toml");
+  if (!existsSync(file))
+    return {
+      ok: false,
+      reason: `${file} does not exist; name a gateway by --gateway, or its cluster's folder by --dir`,
+    };
+  const config = readGatewayConfig(file, {}, {});
+  return config.ok ? openAt(config.value.gateway.listen, tokenFile ?? config.value.gateway.tokenFile, stop) : config;
+}
+
+function openAt(url: string, tokenFile: string | undefined, stop: AbortSignal | undefined): Checked<Gateway> {
   if (!/^https?:$/.test(URL.parse(url)?.protocol ?? ""))
     return { ok: false, reason: "--gateway: expected an address such as http://localhost:10300" };
   try {

@@ -1,4 +1,5 @@
 /** The page: polls the gateway, and shows the cluster, the ledger and the contracts. */
+
 import { type ComponentChild, h } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { GatewayError, type GenesisFile } from "../../sdk/index.ts";
@@ -16,14 +17,18 @@ import { advance, emptyHistory, type History } from "./history.ts";
 import { NodeCards } from "./node-cards.ts";
 import { healthOf, Overview } from "./overview.ts";
 import { usePolling } from "./polling.ts";
+import { Receipts } from "./receipts.ts";
 import { TokenForm } from "./token-form.ts";
+import { Members } from "./values.ts";
 
 const tokenKey = "juno-token";
+const tabs = ["ledger", "contracts", "receipts"] as const;
 
 export function App(): ComponentChild {
   const [token, setToken] = useState(sessionStorage.getItem(tokenKey) ?? undefined);
   const api = useMemo(() => openApi(token), [token]);
   const cluster = usePolling(api.cluster, 1_000);
+  const { value: members = [] } = usePolling(api.members, 5_000);
   const [history, setHistory] = useState<History>(emptyHistory);
   useEffect(() => {
     const { value } = cluster;
@@ -62,7 +67,7 @@ export function App(): ComponentChild {
       "main",
       { class: silent ? "stale" : "" },
       view === undefined ? null : h(Cluster, { history, view }),
-      h(Ledger, { api, history, commitIndex: view?.commitIndex ?? 0 }),
+      h(Members.Provider, { value: members }, h(Ledger, { api, history, commitIndex: view?.commitIndex ?? 0 })),
     ),
   ];
 }
@@ -91,7 +96,7 @@ type LedgerProps = { readonly api: Api; readonly history: History; readonly comm
 
 function Ledger({ api, history, commitIndex }: LedgerProps): ComponentChild {
   const { ledger } = api;
-  const [tab, setTab] = useState<"ledger" | "contracts">("ledger");
+  const [tab, setTab] = useState<(typeof tabs)[number]>("ledger");
   const { value: accounts, error, refresh } = usePolling(ledger.accounts, 1_000);
   const [genesis, setGenesis] = useState<GenesisFile>();
   useEffect(() => {
@@ -112,22 +117,23 @@ function Ledger({ api, history, commitIndex }: LedgerProps): ComponentChild {
     h(
       "nav",
       { class: "tabs", "aria-label": "Views" },
-      (["ledger", "contracts"] as const).map((one) =>
+      tabs.map((one) =>
         h("button", { key: one, type: "button", "aria-current": tab === one, onClick: () => setTab(one) }, one),
       ),
     ),
-    tab === "contracts"
-      ? h(Contracts, { api })
-      : h(
-          "div",
-          { class: "books" },
-          h(
-            "section",
-            { class: "panel ledger", "aria-label": "Ledger" },
-            h(CommandLine, { ledger, onSent: refresh }),
-            h(Entries, { ledger, genesis, commitIndex }),
-          ),
-          h(Accounts, { accounts, error }),
+    tab === "contracts" && h(Contracts, { api }),
+    tab === "receipts" && genesis !== undefined && h(Receipts, { api, genesis }),
+    tab === "ledger" &&
+      h(
+        "div",
+        { class: "books" },
+        h(
+          "section",
+          { class: "panel ledger", "aria-label": "Ledger" },
+          h(CommandLine, { api, onSent: refresh }),
+          h(Entries, { ledger, genesis, commitIndex }),
         ),
+        h(Accounts, { accounts, error }),
+      ),
   ];
 }

@@ -1,8 +1,10 @@
 /** The proof that an entry is committed, checked here and not by the gateway. */
+
 import { type ComponentChild, h } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useContext, useEffect, useState } from "preact/hooks";
 import { checkProof, type Entry, type GenesisFile, type HttpLedger, type Proof, type Proven } from "../../sdk/index.ts";
-import { count, messageOf } from "./format.ts";
+import { count, messageOf, readable } from "./format.ts";
+import { Members } from "./values.ts";
 
 type State =
   | { readonly kind: "checking" }
@@ -31,9 +33,9 @@ export function Certificate({ id, entry, ledger, genesis }: Props): ComponentChi
   return h(
     "div",
     { id, class: `certificate certificate-${state.kind}` },
-    h("p", { class: "verdict", role: "status" }, verdictOf(state, genesis)),
+    h("p", { class: "verdict", role: "status" }, verdictOf(state)),
     state.kind === "proven" ? h(Facts, { ...state, genesis }) : null,
-    h("pre", null, entry.command, entry.text === undefined ? "" : `\n\n${entry.text}`),
+    h("pre", null, entry.command, entry.text === undefined ? "" : `\n\n${readable(entry.text)}`),
   );
 }
 
@@ -49,12 +51,11 @@ async function stateOf(ledger: HttpLedger, genesis: GenesisFile, index: number):
   }
 }
 
-function verdictOf(state: State, genesis: GenesisFile | undefined): string {
+function verdictOf(state: State): string {
   if (state.kind === "checking") return "Checking the signatures…";
   if (state.kind !== "proven") return state.text;
   const { signers } = state.proven;
-  const all = genesis?.validators.length ?? signers.length;
-  return `Committed: ${signers.length} of ${all} validators signed. This page checked their signatures.`;
+  return `Committed: a quorum of ${signers.length} validators signed. This page checked their signatures.`;
 }
 
 function Facts({
@@ -62,7 +63,9 @@ function Facts({
   proof,
   genesis,
 }: Extract<State, { kind: "proven" }> & Pick<Props, "genesis">): ComponentChild {
-  const nameOf = (id: number) => genesis?.validators.find((one) => one.id === id)?.name ?? `node ${id}`;
+  const present = useContext(Members).filter(({ role }) => role === "validator");
+  const nameOf = (id: number) =>
+    [...present, ...(genesis?.validators ?? [])].find((one) => one.id === id)?.name ?? `node ${id}`;
   const { certificate } = proof;
   const rows: readonly (readonly [string, ComponentChild])[] = [
     ["Signed by", proven.signers.map((id) => h("span", { key: id, class: "signer" }, nameOf(id)))],

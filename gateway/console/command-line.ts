@@ -1,8 +1,10 @@
 /** A line for commands, with examples to click, and the result of the last one. */
 import { type ComponentChild, h } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { GatewayError, type HttpLedger, Refused, type Result, StillPending } from "../../sdk/index.ts";
-import { count, latency, messageOf, refusalOf } from "./format.ts";
+import type { Result } from "../../sdk/index.ts";
+import { failureOf, type Notice, waiting } from "./answer.ts";
+import type { Api } from "./api.ts";
+import { count, latency, readable } from "./format.ts";
 
 const examples = [
   "CreateAccount Acct1",
@@ -11,39 +13,26 @@ const examples = [
   "transfer(Acct1->Acct2, 1%1)",
 ] as const;
 
-const patienceMs = 15_000;
+type Said = Notice | { readonly kind: "good"; readonly result: Result; readonly ms: number };
 
-type Said =
-  | { readonly kind: "waiting" | "bad" | "warning"; readonly text: string }
-  | { readonly kind: "good"; readonly result: Result; readonly ms: number };
+type Props = { readonly api: Api; readonly onSent: () => void };
 
-type Props = { readonly ledger: HttpLedger; readonly onSent: () => void };
-
-export function CommandLine({ ledger, onSent }: Props): ComponentChild {
+export function CommandLine({ api, onSent }: Props): ComponentChild {
   const input = useRef<HTMLInputElement>(null);
   const [line, setLine] = useState("");
   const [said, setSaid] = useState<Said>();
   const past = useRef<{ lines: string[]; at: number }>({ lines: [], at: 0 });
 
-  /** The keys of lines whose effect is unknown. */
-  const openKeys = useRef(new Map<string, string | undefined>());
-
   async function send(command: string): Promise<void> {
     if (command === "" || said?.kind === "waiting") return;
     past.current = { lines: [...past.current.lines, command], at: past.current.lines.length + 1 };
-    setSaid({ kind: "waiting", text: "Waiting until enough validators agree…" });
+    setSaid(waiting);
     const startedAt = performance.now();
     try {
-      const result = await ledger.send(command, {
-        key: openKeys.current.get(command),
-        signal: AbortSignal.timeout(patienceMs),
-      });
-      openKeys.current.delete(command);
+      const result = await api.send(command);
       setSaid({ kind: "good", result, ms: performance.now() - startedAt });
       setLine("");
     } catch (error) {
-      if (error instanceof StillPending) openKeys.current.set(command, error.key);
-      if (error instanceof Refused) openKeys.current.delete(command);
       setSaid(failureOf(error));
     }
     onSent();
@@ -111,18 +100,5 @@ function textOf(said: Said): ComponentChild {
   const { index, text, nodes } = said.result;
   const [first = ""] = text.split("\n");
   const agreed = `nodes ${nodes.toSorted((a, b) => a - b).join(" and ")} agree`;
-  return [h("strong", null, first), ` at index ${count(index)} after ${latency(said.ms)}, ${agreed}`];
-}
-
-function failureOf(error: unknown): Said {
-  if (error instanceof Refused) return { kind: "bad", text: `Refused: ${refusalOf(error.result.text)}` };
-  if (error instanceof StillPending) {
-    return {
-      kind: "warning",
-      text: "No agreement yet. The command may still take effect: send it again on this page to learn its result. It takes effect once.",
-    };
-  }
-  if (error instanceof GatewayError && error.effect === "never")
-    return { kind: "bad", text: `Not sent: ${error.message}` };
-  return { kind: "bad", text: messageOf(error) };
+  return [h("strong", null, readable(first)), ` at index ${count(index)} after ${latency(said.ms)}, ${agreed}`];
 }

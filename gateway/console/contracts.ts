@@ -1,10 +1,16 @@
-/** Published contracts: what each offers, its source, and a box for questions to its state. */
+/** Published contracts: the rows of their tables, a form for each command, a box for queries, and their source. */
 import { type ComponentChild, h } from "preact";
-import { useEffect, useState } from "preact/hooks";
-import { Refused, type Result } from "../../sdk/index.ts";
-import type { Api, Module } from "./api.ts";
-import { count, messageOf } from "./format.ts";
+import { useContext, useEffect, useState } from "preact/hooks";
+import type { ModuleInterface } from "../../hopper/json/interface.ts";
+import type { QueryResult } from "../../sdk/index.ts";
+import type { PublishedModule } from "../../sdk/types.ts";
+import { Answered, useAnswer } from "./answer.ts";
+import type { Api } from "./api.ts";
+import { CallForm, membersList } from "./call-form.ts";
+import { messageOf } from "./format.ts";
 import { usePolling } from "./polling.ts";
+import { TableView } from "./table-view.ts";
+import { Members } from "./values.ts";
 
 /** Its commands are those of the command line. */
 const demoPath = "demo/juno";
@@ -12,7 +18,7 @@ const demoPath = "demo/juno";
 export function Contracts({ api }: { readonly api: Api }): ComponentChild {
   const { value: modules, error } = usePolling(api.modules, 5_000);
   const [chosen, setChosen] = useState<string>();
-  const path = chosen ?? modules?.[0]?.path;
+  const path = chosen ?? (modules?.find((one) => one.path !== demoPath) ?? modules?.[0])?.path;
   if (modules === undefined)
     return h("p", { class: "empty panel" }, error === undefined ? "Reading…" : messageOf(error));
   if (path === undefined) {
@@ -33,96 +39,97 @@ export function Contracts({ api }: { readonly api: Api }): ComponentChild {
         ),
       ),
     ),
-    h(Contract, { key: path, api, path }),
+    h(Contract, { key: modules.find((one) => one.path === path)?.hash, api, path }),
   );
 }
 
 function Contract({ api, path }: { readonly api: Api; readonly path: string }): ComponentChild {
-  const [module, setModule] = useState<Module>();
+  const [module, setModule] = useState<PublishedModule>();
+  const members = useContext(Members);
   const [problem, setProblem] = useState<string>();
   useEffect(() => {
     api.module(path).then(setModule, (error: unknown) => setProblem(messageOf(error)));
   }, [api, path]);
+  if (module === undefined) return h("p", { class: "empty panel" }, problem ?? "Reading…");
+  const { commands, tables } = module.interface;
+  const forms = commands.map((command, i) =>
+    h(CallForm, {
+      key: command.name,
+      api,
+      module: module.interface,
+      command,
+      signature: module.commands[i] ?? command.name,
+    }),
+  );
+  const hasForms = path !== demoPath && forms.length > 0;
   return h(
     "section",
     { class: "panel contract", "aria-labelledby": "contract-title" },
     h("h2", { id: "contract-title" }, path),
-    problem === undefined ? null : h("p", { class: "said said-bad" }, problem),
-    list("Commands", module?.commands),
-    list("Tables", module?.tables),
+    h(Tables, { api, module: module.interface }),
+    hasForms && h("div", { class: "offers" }, h("h3", null, "Commands, signed by the gateway's client"), forms),
+    h(
+      "datalist",
+      { id: membersList },
+      members.map(({ role, name }) => role === "client" && h("option", { value: name })),
+    ),
     h(Question, {
-      title: "Query its state",
-      placeholder: `get ${nameOf(module?.tables, "table")}[…]`,
-      button: "Query",
-      ask: (expression) => api.ledger.query(path, expression),
+      placeholder: `get ${tables[0]?.name ?? "table"}[…]`,
+      query: (expression, receipt) => api.ledger.query(path, expression, { receipt }),
     }),
-    path === demoPath
-      ? null
-      : h(Question, {
-          title: "Call a command, signed by the gateway's client",
-          placeholder: `${nameOf(module?.commands, "command")}(…)`,
-          button: "Call",
-          ask: (command) => api.ledger.send({ module: path, command }),
-        }),
-    module?.source === undefined
-      ? null
-      : h("pre", { class: "source", tabIndex: 0, "aria-label": "Source" }, module.source),
+    h(
+      "details",
+      null,
+      h("summary", null, "Source"),
+      h("pre", { class: "source", tabIndex: 0, "aria-label": "Source" }, module.source),
+    ),
   );
 }
 
-/** The name that begins a signature. */
-function nameOf(signatures: readonly string[] | undefined, missing: string): string {
-  return /^\w+/.exec(signatures?.[0] ?? "")?.[0] ?? missing;
+function Tables({ api, module }: { readonly api: Api; readonly module: ModuleInterface }): ComponentChild {
+  const [table, setTable] = useState(module.tables[0]);
+  if (table === undefined) return null;
+  const tabs = module.tables.map((one) =>
+    h(
+      "button",
+      { key: one.name, type: "button", "aria-current": one === table, onClick: () => setTable(one) },
+      one.name,
+    ),
+  );
+  return h(
+    "div",
+    null,
+    h("div", { class: "tabs", role: "group", "aria-label": "Tables" }, tabs),
+    h(TableView, { key: table.name, api, module, table, hasHistory: module.path !== demoPath }),
+  );
 }
-
-function list(title: string, items: readonly string[] | undefined): ComponentChild {
-  if (items === undefined || items.length === 0) return null;
-  const shown = items.map((item) => h("li", { key: item }, h("code", null, item)));
-  return h("div", { class: "offers" }, h("h3", null, title), h("ul", null, shown));
-}
-
-type Answer = Pick<Result, "index" | "ok" | "text">;
 
 type QuestionProps = {
-  readonly title: string;
   readonly placeholder: string;
-  readonly button: string;
-  readonly ask: (text: string) => Promise<Answer>;
+  readonly query: (text: string, withReceipt: boolean) => Promise<QueryResult>;
 };
 
-function Question({ title, placeholder, button, ask }: QuestionProps): ComponentChild {
+function Question({ placeholder, query }: QuestionProps): ComponentChild {
   const [text, setText] = useState("");
-  const [answer, setAnswer] = useState<Answer | string>();
-  async function submit(event: Event): Promise<void> {
+  const { answer, ask } = useAnswer();
+  const submit = (event: Event): void => {
     event.preventDefault();
-    setAnswer("…");
-    try {
-      setAnswer(await ask(text));
-    } catch (error) {
-      setAnswer(error instanceof Refused ? error.result : messageOf(error));
-    }
-  }
+    ask(() => query(text, false));
+  };
+  const onInput = ({ currentTarget }: { readonly currentTarget: HTMLInputElement }): void =>
+    setText(currentTarget.value);
+  const disabled = text.trim() === "";
   return h(
     "form",
     { class: "question", onSubmit: submit },
     h(
       "label",
       null,
-      title,
-      h("input", {
-        value: text,
-        placeholder,
-        autocomplete: "off",
-        spellcheck: false,
-        onInput: (event: Event) => setText((event.currentTarget as HTMLInputElement).value),
-      }),
+      "Query its state",
+      h("input", { value: text, placeholder, autocomplete: "off", spellcheck: false, onInput }),
     ),
-    h("button", { disabled: text.trim() === "" }, button),
-    h("output", null, answer === undefined ? null : answerText(answer)),
+    h("button", { disabled }, "Query"),
+    h("button", { type: "button", disabled, onClick: () => ask(() => query(text, true)) }, "Prove"),
+    h(Answered, { answer }),
   );
-}
-
-function answerText(answer: Answer | string): ComponentChild {
-  if (typeof answer === "string") return answer;
-  return [h("code", { class: answer.ok ? "" : "said-bad" }, answer.text), ` at index ${count(answer.index)}`];
 }

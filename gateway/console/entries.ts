@@ -1,12 +1,17 @@
 /** The newest log entries, or those from an index on. A row opens to its certificate. */
+
 import { type ComponentChild, h } from "preact";
-import { useCallback, useRef, useState } from "preact/hooks";
+import { useCallback, useContext, useRef, useState } from "preact/hooks";
+import { senderOf } from "../../sdk/check-proof.ts";
 import { type Change, type Entry, type GenesisFile, type HttpLedger, nameOfClient } from "../../sdk/index.ts";
+import type { Member } from "./api.ts";
 import { Certificate } from "./certificate.ts";
 import { amount, count, messageOf, refusalOf } from "./format.ts";
 import { usePolling } from "./polling.ts";
+import { briefly, callText, Difference, Members } from "./values.ts";
 
 const shownMax = 30;
+const changesMax = 3;
 
 type Props = {
   readonly ledger: HttpLedger;
@@ -18,7 +23,11 @@ export function Entries({ ledger, genesis, commitIndex }: Props): ComponentChild
   /** Undefined: the newest ones. */
   const [from, setFrom] = useState<number>();
   const [open, setOpen] = useState<number>();
-  const ask = useCallback(() => ledger.entries(from ?? -shownMax, shownMax, { text: true }), [ledger, from]);
+  const [reports, setReports] = useState(false);
+  const ask = useCallback(
+    () => ledger.entries(from ?? -shownMax, shownMax, { text: true, typed: true, reports }),
+    [ledger, from, reports],
+  );
   const { value, error } = usePolling(ask, 1_000);
   // The list stands still while a row is open: in a flood it would be gone at once.
   const still = useRef<readonly Entry[]>([]);
@@ -30,7 +39,7 @@ export function Entries({ ledger, genesis, commitIndex }: Props): ComponentChild
   return [
     h(Position, {
       note: isLive
-        ? `live${others === 0 ? "" : `, ${count(others)} not shown`}`
+        ? `live${others === 0 || !reports ? "" : `, ${count(others)} not shown`}`
         : others === 0
           ? "paused"
           : `${count(others)} newer`,
@@ -40,6 +49,12 @@ export function Entries({ ledger, genesis, commitIndex }: Props): ComponentChild
         setFrom(index);
       },
     }),
+    h(
+      "label",
+      { class: "switch" },
+      h("input", { type: "checkbox", checked: reports, onChange: () => setReports(!reports) }),
+      "Show the validators' clocks and states",
+    ),
     entries.length === 0
       ? h("p", { class: "empty" }, value === undefined ? waitingText(error) : emptyText(from))
       : null,
@@ -121,7 +136,11 @@ type RowProps = Pick<Props, "ledger" | "genesis"> & {
 };
 
 function Row({ entry, ledger, genesis, isOpen, onToggle }: RowProps): ComponentChild {
-  const { index, client, command, ok, repeat } = entry;
+  const { index, client, command, call, ok, repeat } = entry;
+  const members = useContext(Members);
+  const sender = senderOf(client);
+  const name = members.find(({ role, id }) => role === sender.role && id === sender.id)?.name;
+  const text = sender.isChange ? "a change of the configuration" : command;
   const kind = repeat === true ? "repeat" : ok === false ? "refused" : "fine";
   const id = `entry-${index}`;
   return h(
@@ -131,18 +150,33 @@ function Row({ entry, ledger, genesis, isOpen, onToggle }: RowProps): ComponentC
       "button",
       { type: "button", "aria-expanded": isOpen, "aria-controls": id, onClick: onToggle },
       h("span", { class: "entry-index" }, count(index)),
-      h("code", { class: "entry-command" }, command),
-      h("span", { class: "entry-result" }, resultOf(entry)),
-      h("span", { class: "entry-client" }, genesis === undefined ? `client ${client}` : nameOfClient(genesis, client)),
+      h(
+        "code",
+        { class: "entry-command" },
+        call === undefined ? text : callText(`${call.module}.${call.command}`, call.args, members),
+      ),
+      h("span", { class: "entry-result" }, resultOf(entry, members)),
+      h("span", { class: "entry-client" }, name ?? (genesis && nameOfClient(genesis, client))),
     ),
     isOpen ? h(Certificate, { id, entry, ledger, genesis }) : null,
   );
 }
 
-function resultOf({ ok, repeat, text = "", changes = [] }: Entry): ComponentChild {
+function resultOf({ ok, repeat, text = "", changes = [], rows }: Entry, members: readonly Member[]): ComponentChild {
   if (repeat === true) return "repeats an earlier request";
   if (ok === false) return `refused: ${refusalOf(text)}`;
-  return changes.slice(0, 3).map((change) => h("span", { key: change.key, class: "change" }, textOf(change)));
+  const shown =
+    rows
+      ?.slice(0, changesMax)
+      .map(({ table, key, before, after }) => [
+        `${table}${briefly(key, members)} `,
+        h(Difference, { before, after }),
+      ]) ?? changes.slice(0, changesMax).map(textOf);
+  const more = (rows ?? changes).length - shown.length;
+  return [
+    shown.map((change) => h("span", { class: "change" }, change)),
+    more > 0 && h("small", null, `and ${count(more)} more`),
+  ];
 }
 
 function textOf({ key, before, after }: Change): ComponentChild {

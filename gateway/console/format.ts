@@ -45,7 +45,15 @@ export function latency(ms: number): string {
 /** Why the ledger refused a command: results keep the form of the original Juno, with the reason inside. */
 export function refusalOf(text: string): string {
   const [first = ""] = text.split("\n");
-  return /^Execution issue .*"(.+)"\)+$/.exec(first)?.[1] ?? first;
+  return readable(/^Execution issue .*"(.+)"\)+$/.exec(first)?.[1] ?? first);
+}
+
+/** The demo's results write `é` as Haskell does, `\233`. Letters that cannot be seen stay escaped. */
+export function readable(text: string): string {
+  return text.replaceAll(/\\\\|\\(\d{3,6})(?:\\&)?/g, (written, code: string | undefined) => {
+    const letter = code === undefined ? "" : String.fromCodePoint(Number(code));
+    return /[\p{L}\p{M}\p{N}\p{P}\p{S}]/u.test(letter) ? letter : written;
+  });
 }
 
 /** For people: a `GatewayError` has the gateway's own words. */

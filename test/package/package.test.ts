@@ -1,45 +1,90 @@
-/** The installed package, outside of the checkout: a cluster, a program in plain JavaScript, and its types. */
-import { execFile, spawn } from "node:child_process";
-import { once } from "node:events";
+/**
+ * The installed package, outside of the checkout, used as its pages say: from an empty folder to a shop and a receipt, and the console
+ * behind nginx. All tests share one cluster.
+ */
+import { execFile } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import test from "ava";
+import { type Browser, chromium } from "playwright-core";
 import { tooOldNode } from "../../client/node-version.ts";
+import { freePorts } from "../../cluster/init/free-ports.ts";
+import { openLedger, principalOf } from "../../sdk/index.ts";
 import { eventually } from "../e2e/cluster-processes.ts";
+import { hasNginx, startNginx } from "../gateway/nginx.ts";
+import { checkReceipts, readLog, useContract } from "./console-tour.ts";
+import { blocksOf, follow, type Reader, stopAll } from "./follow-page.ts";
 import { installPackage } from "./installed-package.ts";
 
 const execute = promisify(execFile);
+const executablePath = "/usr/bin/chromium";
+const withBrowser = existsSync(executablePath) ? test.serial : test.serial.skip;
+const withNginx = hasNginx ? withBrowser : test.serial.skip;
+if (!existsSync(executablePath) || !hasNginx) console.log("parts of the package's test need chromium and nginx");
 
-test("runs a cluster and a program, and type-checks in strict TypeScript", async (t) => {
-  const { folder, own, remove } = installPackage();
-  t.teardown(remove);
-  const env = {
-    PATH: process.env.PATH,
-    HOME: folder,
-    TMPDIR: process.env.TMPDIR,
-    NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,
-  };
+const { folder, own, remove } = installPackage();
+const [shopPort] = await freePorts(1, "127.0.0.1");
+const shop = `http://localhost:${shopPort}`;
+const config = join(folder, "shop/juno-data/gateway/config.toml");
+const { PATH, TMPDIR, NODE_COMPILE_CACHE } = process.env;
+const env = { PATH, TMPDIR, NODE_COMPILE_CACHE, HOME: folder, GATEWAY: "", PORT: String(shopPort) };
+const reader: Reader = {
+  folder,
+  env,
+  running: [],
+  adapt: (command) =>
+    command.replace(/juno up$/, "$& --base-port 0").replace("npx juno", `node "${own}/dist/client/juno.js"`),
+};
+let browser: Browser | undefined;
 
+const section = (heading: string, language = "console") =>
+  blocksOf(join(own, "docs/clients/build-an-application.md"), language, heading);
+const answers = (url: string) =>
+  eventually(url, async () => (await fetch(url).catch(() => undefined))?.ok || undefined);
+
+async function clusterIsUp() {
+  env.GATEWAY = await eventually("the gateway's address", async () =>
+    existsSync(config) ? /^listen = "(.*)"/m.exec(readFileSync(config, "utf8"))?.[1] : undefined,
+  );
+  await answers(`${env.GATEWAY}/readyz`);
+}
+
+async function openPage(url: string) {
+  // Root needs --no-sandbox. The pages are this checkout's own.
+  browser ??= await chromium.launch({
+    executablePath,
+    args: ["--no-sandbox", "--no-proxy-server", "--host-resolver-rules=MAP books.example 127.0.0.1"],
+  });
+  const page = await browser.newPage({ ignoreHTTPSErrors: true });
+  page.setDefaultTimeout(30_000);
+  await eventually(url, () => page.goto(url).catch(() => undefined));
+  return page;
+}
+
+test.after.always(async () => {
+  await browser?.close();
+  await stopAll(reader);
+  remove();
+});
+
+test.serial("is small, and has the pages, the wire's schema and the grammar", (t) => {
   const sizes = readdirSync(own, { recursive: true, withFileTypes: true }).map((entry) =>
     entry.isFile() ? statSync(join(entry.parentPath, entry.name)).size : 0,
   );
   t.true(sizes.reduce((sum, size) => sum + size, 0) < 6_500_000);
   for (const file of ["docs/guide.md", "wire/juno.proto", "hopper/tools/hopper.tmLanguage.json"])
     t.true(existsSync(join(own, file)), file);
+});
 
-  const juno = join(own, "dist", "client", "juno.js");
-  const up = spawn(process.execPath, [juno, "up", "-n", "4", "--base-port", "0"], {
-    cwd: folder,
-    env,
-    stdio: "ignore",
-  });
-  const ended = once(up, "exit");
-  t.teardown(() => up.kill("SIGKILL"));
-  const genesis = join(folder, "juno-data", "genesis.json");
-  await eventually("the cluster's files", async () => existsSync(genesis) || undefined);
+test.serial("starts a shop from an empty folder", async (t) => {
+  await follow(t, reader, section("The contract"), clusterIsUp);
+  await follow(t, reader, section("The service"), () => answers(shop));
+  t.deepEqual(await cachedFiles(env.GATEWAY), ["icon.svg", "console.css", "console.js"]);
+});
 
+test.serial("runs a program in plain JavaScript", async (t) => {
   const program = `import { connect, Refused } from "juno-bft";
 const ledger = await connect("juno-data/client1/config.toml");
 const { index, text, ok, changes, nodes } = await ledger.send("CreateAccount Acct1");
@@ -48,8 +93,8 @@ const results = await ledger.sendAll(["AdjustAccount Acct1 5%1", "AdjustAccount 
 console.log(JSON.stringify({ text, ok, changes, agree: nodes.length, refused: again instanceof Refused, at: again.result.index - index, all: results.map((one) => one.ok) }));
 await ledger.close();
 `;
-  writeFileSync(join(folder, "program.js"), program);
-  const { stdout } = await execute(process.execPath, ["program.js"], { cwd: folder, env, timeout: 120_000 });
+  writeFileSync(join(reader.folder, "program.js"), program);
+  const { stdout } = await execute(process.execPath, ["program.js"], { cwd: reader.folder, env, timeout: 120_000 });
   t.deepEqual(JSON.parse(stdout), {
     text: 'Created Account: "Acct1"',
     ok: true,
@@ -59,22 +104,83 @@ await ledger.close();
     at: 1,
     all: [true, false],
   });
+});
 
-  const listen = /^listen = "(.*)"/m.exec(readFileSync(join(folder, "juno-data", "gateway", "config.toml"), "utf8"));
-  t.deepEqual(await cachedFiles(listen?.[1] ?? ""), ["icon.svg", "console.css", "console.js"]);
+test.serial(
+  "type-checks programs in strict TypeScript, and refuses a call that does not fit the contract",
+  async (t) => {
+    writeFileSync(join(reader.folder, "program.ts"), readFileSync(join(reader.folder, "program.js")));
+    const typed = `import { openLedger } from "juno-bft/http"; import { shop } from "./shop.ts"; declare const seller: string;\n${section("The service", "ts")[0]}`;
+    writeFileSync(join(reader.folder, "right.ts"), typed);
+    writeFileSync(join(reader.folder, "wrong.ts"), typed.replace("item:", "itme:"));
+    const tsc = fileURLToPath(new URL("../../node_modules/typescript/bin/tsc", import.meta.url));
+    const flags =
+      "--ignoreConfig --strict --noEmit --allowImportingTsExtensions --module nodenext --target esnext --types node".split(
+        " ",
+      );
+    const types = ["--typeRoots", fileURLToPath(new URL("../../node_modules/@types", import.meta.url))];
+    const files = ["program.ts", "service.ts", "right.ts", "wrong.ts"];
+    const checked = await execute(process.execPath, [tsc, ...flags, ...types, ...files], { cwd: reader.folder }).catch(
+      (e) => e,
+    );
+    t.regex(checked.stdout, /^wrong.ts.*'itme'.*\n$/);
+  },
+);
 
-  // The same program as TypeScript: every name that it uses has a type.
-  writeFileSync(join(folder, "program.ts"), program);
-  const tsc = fileURLToPath(new URL("../../node_modules/typescript/bin/tsc", import.meta.url));
-  const flags = ["--strict", "--noEmit", "--module", "nodenext", "--target", "es2024", "--types", "node"];
-  const types = ["--typeRoots", fileURLToPath(new URL("../../node_modules/@types", import.meta.url))];
-  const checked = await execute(process.execPath, [tsc, ...flags, ...types, "program.ts"], { cwd: folder }).catch(
-    (e) => e,
+withBrowser("sells to a browser's own key, with a receipt that is checked offline", async (t) => {
+  const page = await openPage(shop);
+  const memo = '=1+1 ", 99) <b>José</b> \\ 🫖';
+  await page.getByLabel("Address").fill("1 Tea Street");
+  await page.getByLabel("Memo").fill(memo);
+  await page.getByRole("button", { name: "Buy" }).click();
+  t.is(await page.getByRole("listitem").innerText(), `Tea, Paid. ${memo}`);
+  t.regex(await page.getByRole("status").innerText(), /^Paid at index \d+, say validators/);
+  const [saved] = await Promise.all([page.waitForEvent("download"), page.getByText("Save the receipt").click()]);
+  await saved.saveAs(join(reader.folder, "receipt.json"));
+  await follow(t, reader, [...section("The receipt"), ...section("Other languages, spreadsheets and SQL")]);
+});
+
+withNginx("serves the console behind nginx, with TLS and a token, under a path", async (t) => {
+  const ledger = openLedger(env.GATEWAY);
+  const seller = principalOf((await ledger.genesis()).clients.at(-1)?.publicKey ?? "");
+  t.is((await ledger.entries(1))[0]?.command, "rules 3");
+  for (let i = 0; i < 20; i++)
+    await ledger.send({
+      module: "shop",
+      command: "offer",
+      args: { seller, item: `<b>item</b> ${i}`, price: 1 },
+    });
+  await stopAll(reader);
+
+  const recipe = (language: string) => blocksOf(join(own, "docs/operating/reverse-proxy.md"), language).join("");
+  const token = "0123456789abcdef".repeat(4);
+  writeFileSync(
+    config,
+    readFileSync(config, "utf8").replace("hosts = []\n", "").replace("[gateway]\n", recipe("toml")),
   );
-  t.is(checked.stdout, "");
+  writeFileSync(join(config, "../token"), `${token}\n`, { mode: 0o600 });
+  await follow(t, reader, ["$ npx juno up --dir juno-data &"], clusterIsUp);
+  const request = "req -x509 -newkey rsa:2048 -nodes -subj /CN=books.example -keyout books.key -out books.crt";
+  await execute("openssl", request.split(" "), { cwd: folder });
+  const [port] = await freePorts(1, "127.0.0.1");
+  const server = recipe("nginx")
+    .replaceAll(/^server \{|^\}/gm, "")
+    .replace("443", `127.0.0.1:${port}`);
+  const nginx = await startNginx(
+    folder,
+    server.replace("http://127.0.0.1:10300", env.GATEWAY).replaceAll("/etc/nginx", folder),
+  );
+  t.teardown(nginx.stop);
 
-  up.kill("SIGTERM");
-  t.deepEqual(await ended, [0, null]);
+  const page = await openPage(`https://books.example:${port}/juno`);
+  await page.getByLabel("Token").fill(token);
+  await page.keyboard.press("Enter");
+  await readLog(t, page);
+  await checkReceipts(t, page, await useContract(t, page));
+});
+
+test.serial("ends at SIGTERM with exit code 0", async (t) => {
+  t.is((await stopAll(reader)).at(-1), 0);
 });
 
 /** The files that the gateway's page names and that browsers may keep. */

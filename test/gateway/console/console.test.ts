@@ -146,7 +146,7 @@ run("a row of the ledger opens to its certificate, and the text of others stays 
   await opened.value.client.send('<img src="x" onerror="document.title = 1">');
   await opened.value.client.close();
   await page.getByRole("button", { name: "<img src" }).first().click();
-  t.regex(await page.getByText("validators signed").innerText(), /^Committed: 3 of 4/);
+  t.regex(await page.getByText("validators signed").innerText(), /^Committed: a quorum of 3 /);
   t.is(await page.title(), "Juno");
   t.is(await page.locator(".entry img").count(), 0);
 });

@@ -1,0 +1,128 @@
+/** A form for one command of a contract, with a control for each part of its arguments. The gateway's client signs. */
+import { type ComponentChild, h } from "preact";
+import { useContext, useState } from "preact/hooks";
+import type { Shape } from "../../hopper/ir/ir.ts";
+import { constructorsOf } from "../../hopper/json/columns.ts";
+import {
+  type CommandInterface,
+  type Field,
+  fieldsOf,
+  type ModuleInterface,
+  type NamedShapes,
+} from "../../hopper/json/interface.ts";
+import { Answered, useAnswer } from "./answer.ts";
+import type { Api, Member } from "./api.ts";
+import { Members } from "./values.ts";
+
+/** The id of the list of members' names. */
+export const membersList = "members";
+
+/** Deeper records are written as JSON: a type may contain itself. */
+const depthMax = 3;
+
+const hints: Partial<Record<Shape["of"], string>> = {
+  Int: "a whole number",
+  Nat: "a whole number",
+  Rat: "1.5 or 3%2",
+  Duration: "milliseconds",
+  Time: "2027-01-31T12:00:00Z",
+  Bytes: "0x01ff",
+  Id: "0x01ff",
+  Principal: "a member's name, or key:HASH",
+  Text: "",
+};
+
+/** A control, or the controls of a record's fields. `place` is its label, such as `from.owner`. */
+type Part = Field & { readonly place: string; readonly fields: readonly Part[] | undefined };
+
+function partsOf(fields: readonly Field[], shapes: NamedShapes, above: readonly string[] = []): readonly Part[] {
+  return fields.map((field) => {
+    const path = [...above, field.name];
+    const [only, another] = constructorsOf(field.shape, shapes);
+    const isRecord = only !== undefined && another === undefined && path.length < depthMax;
+    return { ...field, place: path.join("."), fields: isRecord ? partsOf(fieldsOf(only), shapes, path) : undefined };
+  });
+}
+
+function controlOf({ place, shape, fields }: Part, shapes: NamedShapes): ComponentChild {
+  if (fields !== undefined) return fields.map((field) => controlOf(field, shapes));
+  const constructors = constructorsOf(shape, shapes);
+  const choices = shape.of === "Bool" ? ["false", "true"] : constructors.map(({ name }) => name);
+  // With the prefix, no control hides a property of its form.
+  const name = `args.${place}`;
+  const example = constructors
+    .map((one) => (one.fields.length === 0 ? one.name : `{"$":"${one.name}",…}`))
+    .join(" or ");
+  const control =
+    choices.length > 0 && constructors.every((one) => one.fields.length === 0)
+      ? h(
+          "select",
+          { name },
+          choices.map((choice) => h("option", null, choice)),
+        )
+      : h("input", {
+          name,
+          placeholder: hints[shape.of] ?? (example || "a JSON array"),
+          autocomplete: "off",
+          spellcheck: false,
+          ...(shape.of === "Principal" && { list: membersList }),
+        });
+  return h("label", { key: place }, h("span", null, place), control);
+}
+
+function valuesOf(parts: readonly Part[], form: FormData, members: readonly Member[]): Record<string, unknown> {
+  const valueOfPart = ({ place, shape, fields }: Part): unknown => {
+    if (fields !== undefined) return valuesOf(fields, form, members);
+    const written = String(form.get(`args.${place}`));
+    if (shape.of === "Text") return written;
+    const text = written.trim();
+    const member = shape.of === "Principal" ? members.find(({ name }) => name === text) : undefined;
+    try {
+      return member?.principal ?? (shape.of === "Bool" || /^["[{]/.test(text) ? JSON.parse(text) : text);
+    } catch {
+      throw new Error(`Not sent: ${place} is not JSON`);
+    }
+  };
+  return Object.fromEntries(parts.map((part) => [part.name, valueOfPart(part)]));
+}
+
+type Props = {
+  readonly api: Api;
+  readonly module: ModuleInterface;
+  readonly command: CommandInterface;
+  readonly signature: string;
+};
+
+export function CallForm({ api, module, command, signature }: Props): ComponentChild {
+  const members = useContext(Members);
+  const [isOpen, setOpen] = useState(false);
+  const { answer, ask } = useAnswer();
+  const parts = isOpen ? partsOf(command.params, module.shapes) : [];
+  const submit = (event: Event & { readonly currentTarget: HTMLFormElement }): void => {
+    event.preventDefault();
+    const form = new FormData(event.currentTarget);
+    ask(async () =>
+      api.send({
+        module: module.path,
+        command: command.name,
+        args: valuesOf(parts, form, members),
+        gas: Number(form.get("gas")),
+      }),
+    );
+  };
+  const gas = h("input", { name: "gas", defaultValue: "100000", inputMode: "numeric" });
+  return h(
+    "details",
+    { class: "call", onToggle: () => setOpen(true) },
+    h("summary", null, h("code", null, signature)),
+    isOpen &&
+      h(
+        "form",
+        { onSubmit: submit, "aria-label": command.name },
+        parts.map((part) => controlOf(part, module.shapes)),
+        h("label", null, h("span", null, "most gas"), gas),
+        h("button", { class: "primary", disabled: answer?.kind === "waiting" }, "Call"),
+        h(Answered, { answer }),
+      ),
+  );
+}
