@@ -41,6 +41,8 @@ export type Mail =
     }
   /** From applier, if it starts from a checkpoint: the requests that took effect before it, which are not replayed. */
   | { readonly kind: "restored"; readonly clients: readonly (readonly [ClientId, RequestWindow])[] }
+  /** From the receiver of a standby: the nodes that have a link to it. */
+  | { readonly kind: "reachedBy"; readonly nodes: readonly NodeId[] }
   | Configured;
 
 export type Io = {
@@ -55,6 +57,7 @@ export type Io = {
 
 export type State = {
   core: Core;
+  reachedBy: readonly NodeId[];
   /** From receiver, sender and commit tracker. */
   readonly round: Round;
   readonly io: Io;
@@ -67,6 +70,7 @@ export type State = {
 export function start(config: Config, io: Io): State {
   return {
     core: createState(config.core, config.durable),
+    reachedBy: [],
     round: createRound(3),
     io,
     counters: {},
@@ -86,6 +90,10 @@ export function receive(state: State, mail: Mail): readonly Post[] {
   }
   if (mail.kind === "restored") {
     for (const [client, window] of mail.clients) restoreCommitted(state.core.pool, client, window);
+    return [];
+  }
+  if (mail.kind === "reachedBy") {
+    state.reachedBy = mail.nodes;
     return [];
   }
   if (mail.kind !== "tick") tally(state.counters, mail.kind);

@@ -39,6 +39,8 @@ export type Peers = {
   readonly wantHints: Set<NodeId>;
   /** Peers for which that has changed, until the sender knows it. */
   readonly hintsChanged: Set<NodeId>;
+  /** A connection was identified or has ended since consensus last heard who reaches this node. */
+  isReachChanged: boolean;
 };
 
 export function createPeers(self: NodeId, others: number, accounts: Accounts): Peers {
@@ -50,6 +52,7 @@ export function createPeers(self: NodeId, others: number, accounts: Accounts): P
     all: new Map(),
     wantHints: new Set(),
     hintsChanged: new Set(),
+    isReachChanged: false,
   };
 }
 
@@ -78,6 +81,7 @@ function join(peers: Peers, connection: number, node: NodeId, greeted: boolean):
   peers.all.set(name, peer);
   peers.byConnection.set(connection, peer);
   peer.connections.add(connection);
+  peers.isReachChanged = true;
   return peer;
 }
 
@@ -102,6 +106,7 @@ export function leave(peers: Peers, connection: number): void {
   peers.byConnection.delete(connection);
   if (peer === undefined) return;
   peer.connections.delete(connection);
+  peers.isReachChanged = true;
   // It may come back as an older version, which refuses frames with hints and does not greet.
   if (peer.greeted && peer.connections.size === 0) setHints(peers, peer.node, false);
 }

@@ -156,7 +156,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     default:
       return unreachable(mail);
   }
-  return [...hintsNews(state), ...aheadNews(state), ...startBatches(state)];
+  return [...hintsNews(state), ...aheadNews(state), ...reachNews(state), ...startBatches(state)];
 }
 
 /** From now on, frames count as messages of the new configuration. Those in the lanes are judged once they are verified. */
@@ -198,6 +198,14 @@ function aheadNews(state: State): readonly Post[] {
   if (node === undefined) return [];
   state.ahead = undefined;
   return [{ to: "consensus", mail: { kind: "laterConfiguration", node } }];
+}
+
+/** Tells a standby's consensus which nodes have greeted it on a connection that is still open. */
+function reachNews({ peers, members }: State): readonly Post[] {
+  if (!peers.isReachChanged || members.validators.has(peers.self)) return [];
+  peers.isReachChanged = false;
+  const nodes = [...peers.byConnection.values()].flatMap(({ node, greeted }) => (greeted ? [node] : []));
+  return [{ to: "consensus", mail: { kind: "reachedBy", nodes } }];
 }
 
 /** Tells the sender which peers want hints. */

@@ -17,6 +17,7 @@ import {
   textOf,
   wholeNumberIn,
 } from "./flags.ts";
+import { reclaimCommand } from "./role-commands.ts";
 import type { ConfigFlags } from "./verbs/config.ts";
 import type { GatewayFlags } from "./verbs/gateway.ts";
 import type { InitFlags } from "./verbs/init.ts";
@@ -167,6 +168,23 @@ export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, strin
       ...founding,
       dir: { kind: "parsed", parse: pathOf, brief: "The folder of the new cluster", placeholder: "folder" },
       hosts: hostsFlag,
+      admins: {
+        kind: "parsed",
+        parse: wholeNumberIn(0, adminsMax),
+        brief: "Replace all admins by so many new ones",
+        placeholder: "count",
+        optional: true,
+      },
+      threshold: {
+        kind: "parsed",
+        parse: wholeNumberIn(1, adminsMax),
+        brief: "How many admins must approve each change",
+        placeholder: "count",
+        optional: true,
+      },
+      without: { ...hostsFlag, brief: "Clients and admins to leave out", placeholder: "name,..." },
+      writable: { kind: "boolean", brief: "End the old cluster's read-only mode", optional: true },
+      tls: { kind: "boolean", brief: "Encrypt all links; default: as the old cluster", optional: true },
       genesis: {
         ...genesisFlag,
         brief: "The old cluster's genesis; default: the one that its nodes' config.toml names",
@@ -276,7 +294,7 @@ export const configRoutes: RouteMap<Context> = buildRouteMap<"check" | "print", 
   docs: { brief: "Check or print a configuration" },
 });
 
-export const keysRoutes: RouteMap<Context> = buildRouteMap<"new" | "show" | "rotate" | "certify", Context>({
+export const keysRoutes: RouteMap<Context> = buildRouteMap<"new" | "show" | "rotate" | "reclaim" | "certify", Context>({
   routes: {
     new: buildCommand<KeysNewFlags, [string], Context>({
       loader: async () => (await import("./verbs/keys.ts")).keysNew,
@@ -306,6 +324,7 @@ export const keysRoutes: RouteMap<Context> = buildRouteMap<"new" | "show" | "rot
       },
     }),
     rotate: rotateCommand,
+    reclaim: reclaimCommand,
     certify: certifyCommand,
   },
   docs: { brief: "Make, show and replace keys" },

@@ -2,7 +2,7 @@
 import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
 import { aliases, changeFlags, optionalText } from "./change-flags.ts";
 import type { Context } from "./context.ts";
-import { clientFlags, outputFlag, textOf, timeoutFlag } from "./flags.ts";
+import { clientFlags, oneArgument, outputFlag, textOf, timeoutFlag } from "./flags.ts";
 import type { PublishersFlags, RoleFlags } from "./verbs/cluster-roles.ts";
 
 const flags = {
@@ -63,4 +63,14 @@ export const demoRoutes: RouteMap<Context> = buildRouteMap<"on" | "off", Context
     }),
   },
   docs: { brief: "Turn the demo's ownerless accounts off and on" },
+});
+
+export const reclaimCommand: Command<Context> = buildCommand<RoleFlags, [string], Context>({
+  loader: async () => (await import("./verbs/cluster-roles.ts")).keysReclaim,
+  parameters: { flags, aliases, positional: oneArgument("The client or admin", "name") },
+  docs: {
+    brief: "Let a member's present key sign for its former keys in contracts",
+    customUsage: [{ input: "client0", brief: "after keys rotate client0 --stolen" }],
+    fullDescription,
+  },
 });

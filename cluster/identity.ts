@@ -7,6 +7,7 @@ import type { ClientConfig } from "./client-config.ts";
 import { type Founding, readGenesisFile } from "./files/genesis-file.ts";
 import { readKeyFile } from "./files/key-file.ts";
 import { newestKnown } from "./files/known-configuration.ts";
+import { readNextKey } from "./node/own-key.ts";
 import type { NodeConfig } from "./node-config.ts";
 
 export type Identity = Founding & {
@@ -99,6 +100,8 @@ function readIdentity(
     return refuse(`[${section}] name: must be "${member.name}" as in ${self.genesis}; is "${self.name}"`);
   }
   if (!sameBytes(member.publicKey, pair.value.publicKey)) {
+    const next = readNextKey(self.key, member.publicKey);
+    if (next !== undefined) return { ok: true, value: { ...founding.value, ...next } };
     const [have, want] = [pair.value.publicKey, member.publicKey].map((key) => Buffer.from(key).toString("hex"));
     return refuse(
       `[${section}] key: ${self.key} has public key ${have}; the genesis has ${want} for ${self.name}; use the file of that key`,

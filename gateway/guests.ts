@@ -138,6 +138,7 @@ function connect(
   );
   const { requests } = matching.pending;
   const links = openLinks({
+    given: new Map(),
     urls: new Map([...urls].filter(([node]) => greetings.has(node))),
     ...(tls === undefined ? {} : { tls }),
     hello: (node) => greetings.get(node) ?? new Uint8Array(0),

@@ -90,6 +90,10 @@ const queries = {
     ON CONFLICT (key, position) DO UPDATE SET request = excluded.request, envelope = excluded.envelope, failure = NULL`,
   result: "UPDATE command SET log_index = ?, outcome = ?, nodes = ?, envelope = x'' WHERE key = ? AND position = ?",
   failure: "UPDATE command SET failure = ? WHERE key = ? AND position = ?",
+  withEnvelope: "SELECT * FROM command WHERE length(envelope) > 0 ORDER BY request",
+  abandon: "UPDATE command SET failure = ?, envelope = x'' WHERE key = ? AND position = ?",
+  removeLast:
+    "DELETE FROM command WHERE key = $key AND position = $position AND position = (SELECT max(position) FROM command WHERE key = $key)",
   touch: "INSERT OR REPLACE INTO age VALUES (?, ?)",
   readNote: "SELECT text FROM note WHERE key = ? AND name = ?",
   writeNote: "INSERT OR REPLACE INTO note VALUES (?, ?, ?)",
@@ -168,6 +172,24 @@ export function queueResult(keys: Keys, key: string, position: number, { index, 
 /** With a reason, the command is sent again only if its caller asks again; with null, it is under way. */
 export function queueFailure(keys: Keys, key: string, position: number, reason: string | null): void {
   enqueue(keys, key, () => keys.statements.failure.run(reason, key, position));
+}
+
+/** Those that may be sent again, by ascending request. */
+export function commandsWithEnvelope({ statements }: Keys): readonly KeyedCommand[] {
+  return statements.withEnvelope.all().map(readRow);
+}
+
+/** Its envelope is never sent again. If it had no effect and is its key's last command, a repeated request signs it again. */
+export function queueAbandoned(
+  keys: Keys,
+  { key, position }: KeyedCommand,
+  effect: "never" | "unknown",
+  reason: string,
+): void {
+  enqueue(keys, key, () => {
+    keys.statements.abandon.run(reason, key, position);
+    if (effect === "never") keys.statements.removeLast.run({ key, position });
+  });
 }
 
 export function readNote({ statements }: Keys, key: string, name: NoteName): string | undefined {
@@ -267,6 +289,30 @@ export function backUpKeys(folder: string, target: string): void {
     throw error;
   } finally {
     closeSync(file);
+  }
+}
+
+/**
+ * Copies the keys for the gateway of a successor, which has the log up to `lastIndex`. Commands after it are lost, so their keys take
+ * effect again. Returns the number of those commands.
+ */
+export function carryKeysOver(from: string, to: string, lastIndex: number): number {
+  backUpKeys(from, keysFileIn(to));
+  const keys = openKeys(to, { keyHours: Number.POSITIVE_INFINITY, keyBytesMax: Number.POSITIVE_INFINITY });
+  try {
+    const lost = keys.db
+      .prepare("SELECT * FROM command WHERE log_index > ? ORDER BY position DESC")
+      .all(lastIndex)
+      .map(readRow);
+    keys.db.prepare("UPDATE command SET log_index = NULL, outcome = NULL WHERE log_index > ?").run(lastIndex);
+    for (const row of lost) {
+      keys.statements.removeNotes.run(row.key);
+      queueAbandoned(keys, row, "never", "it was lost when the cluster was recovered");
+    }
+    keys.makeDurable();
+    return lost.length;
+  } finally {
+    closeKeys(keys);
   }
 }
 

@@ -16,7 +16,13 @@ import { findTable, namesOfRow } from "./reading/table-pages.ts";
 import { type Answer, type Call, json, type Route, route, type Values } from "./route.ts";
 import { base64, entrySchema, problemAnswer } from "./schemas.ts";
 
-type Parts = { readonly replica: Freshness; readonly entries: EntryWriter; readonly contracts: Contracts };
+/** `origin` is the last index that a recovered cluster took over. */
+type Parts = {
+  readonly origin?: number | undefined;
+  readonly replica: Freshness;
+  readonly entries: EntryWriter;
+  readonly contracts: Contracts;
+};
 
 const selection = {
   from: z.int().min(-entriesPerPageMax).default(1).describe("The first index wanted; -20 means the last 20 entries."),
@@ -114,6 +120,21 @@ function startOf({ results, progress }: Freshness, wanted: number): number | Ans
 }
 
 /** Or why it cannot be applied. */
+/** A reader of the old cluster may have entries that the recovery lost. If it went on, it would miss those that take their places. */
+async function beyondTheEnd(
+  { replica, origin }: Parts,
+  start: number,
+  signal: AbortSignal,
+): Promise<Answer | undefined> {
+  if (origin === undefined) return undefined;
+  const { results, written, progress } = replica;
+  const last = (): number => Math.max(results.last, written.index, progress().committed ?? 0);
+  if (await waitForReplica(replica, () => start <= last() + 1, lagMs, signal)) return undefined;
+  if (!progress().isReady) return behind(progress());
+  const detail = `the log ends at ${last()}. This cluster was recovered at ${origin}: discard the old one's later entries`;
+  return problem("gone", detail, { first: results.first });
+}
+
 function filterOf({ replica, contracts }: Parts, { query }: Call<Selection>): Filter | Answer {
   const { client, account, module, event, table, key, text, typed, reports } = query;
   const filter = {
@@ -152,6 +173,8 @@ async function pageAnswer(parts: Parts, call: Call<Values<typeof paging>>): Prom
     return behind(replica.progress());
   const start = startOf(replica, from);
   if (typeof start !== "number") return start;
+  const refusal = await beyondTheEnd(parts, start, call.signal);
+  if (refusal !== undefined) return refusal;
   const filter = filterOf(parts, call);
   if ("status" in filter) return filter;
   const { page, next } = await (from < 0 && filter.hidesReports
@@ -229,11 +252,13 @@ const jsonLines: Form = {
   alive: (last) => `{"last":${last}}\n`,
 };
 
-function eventsAnswer(parts: Parts, call: Call<Selection>): Answer {
+async function eventsAnswer(parts: Parts, call: Call<Selection>): Promise<Answer> {
   const seen = call.headers["last-event-id"]?.toString();
   if (seen !== undefined && !/^\d{1,15}$/.test(seen)) return problem("malformed", "Last-Event-ID must be an index");
   const start = startOf(parts.replica, seen === undefined ? call.query.from : Number(seen) + 1);
   if (typeof start !== "number") return start;
+  const refusal = await beyondTheEnd(parts, start, call.signal);
+  if (refusal !== undefined) return refusal;
   const filter = filterOf(parts, call);
   if ("status" in filter) return filter;
   const form = call.headers.accept?.includes(jsonLines.type) === true ? jsonLines : serverSent;

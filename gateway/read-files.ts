@@ -1,15 +1,16 @@
 /** Reads the files that the gateway's configuration names, before anything is opened or dialed. */
 import { type ClientConfig, readClientConfig } from "../cluster/client-config.ts";
-import { readGenesisFile } from "../cluster/files/genesis-file.ts";
 import { readTextFile } from "../cluster/files/text-file.ts";
 import type { GatewayConfig } from "../cluster/gateway-config.ts";
 import { readTokenFile } from "../cluster/http/guards.ts";
+import { type Identity, readClientIdentity } from "../cluster/identity.ts";
 import type { Environment } from "../cluster/settings/layers.ts";
 import type { Checked, Genesis } from "../wire/types.ts";
 import type { NodeSource } from "./node-status.ts";
 
 export type Files = {
   readonly client: ClientConfig;
+  readonly identity: Identity;
   readonly genesis: Genesis;
   readonly genesisText: string;
   readonly token: string | undefined;
@@ -20,8 +21,8 @@ export function readFiles({ gateway, node }: GatewayConfig, env: Environment): C
   const client = readClientConfig(gateway.client, env, {});
   if (!client.ok) return client;
   const file = client.value.client.genesis;
-  const founding = readGenesisFile(file);
-  if (!founding.ok) return founding;
+  const identity = readClientIdentity(client.value);
+  if (!identity.ok) return identity;
   const token = readToken(gateway.tokenFile);
   if (!token.ok) return token;
   const nodes: NodeSource[] = [];
@@ -30,10 +31,17 @@ export function readFiles({ gateway, node }: GatewayConfig, env: Environment): C
     if (!own.ok) return own;
     nodes.push({ id, http, token: own.value });
   }
-  const { genesis } = founding.value;
+  const { genesis } = identity.value;
   return {
     ok: true,
-    value: { client: client.value, genesis, genesisText: readTextFile(file), token: token.value, nodes },
+    value: {
+      client: client.value,
+      identity: identity.value,
+      genesis,
+      genesisText: readTextFile(file),
+      token: token.value,
+      nodes,
+    },
   };
 }
 

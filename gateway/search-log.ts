@@ -6,6 +6,7 @@
 import type { Receipt } from "../client/job.ts";
 import { requestWindowWidth } from "../consensus/request-window.ts";
 import { type CommandReader, createCommandReader } from "../wire/command-reader.ts";
+import { originIndexOf } from "../wire/genesis.ts";
 import { type ClientId, type Digest, type LogIndex, type RequestId, sameBytes } from "../wire/types.ts";
 import type { Chunk } from "./chunk.ts";
 import { type Freshness, waitForReplica } from "./fresh-reads.ts";
@@ -51,8 +52,8 @@ export function logSearcher(
 }
 
 /** Resolves the searches that it finds. False if the others may be in a part of the log that is gone. */
-async function searchBackwards(
-  replica: Freshness,
+export async function searchBackwards(
+  replica: Freshness & Pick<Replica, "state">,
   reader: CommandReader,
   client: ClientId,
   searches: readonly Search[],
@@ -72,7 +73,7 @@ async function searchBackwards(
       open.delete(reader.request);
       if (open.size === 0 || reader.request <= tooEarly) return true;
     }
-    if (first === 1) return true;
+    if (first === originIndexOf(replica.state.genesis) + 1) return true;
   }
   return false;
 }

@@ -18,14 +18,16 @@ import { type GatewayConfig, keyDefaults } from "../cluster/gateway-config.ts";
 import { formatHttpAddress, parseHttpAddress } from "../cluster/http/address.ts";
 import type { ReadyCheck } from "../cluster/http/readiness.ts";
 import type { Environment } from "../cluster/settings/layers.ts";
+import { readTls } from "../cluster/settings/tls-setting.ts";
 import { observe } from "../cluster/threads/histogram.ts";
+import { watchExpiry } from "../cluster/tls/expiry.ts";
 import { junoVersion } from "../cluster/version.ts";
 import { lockFile } from "../ledger/lock.ts";
 import { explain } from "../ledger/sqlite.ts";
 import { sha256 } from "../pools/sha256.ts";
 import { clusterIdOf } from "../wire/genesis.ts";
 import { faultyMax } from "../wire/quorum.ts";
-import type { Checked, Configuration } from "../wire/types.ts";
+import type { Checked, ClientId, Configuration } from "../wire/types.ts";
 import { changesRoutes } from "./changes-routes.ts";
 import { clusterRoutes } from "./cluster-routes.ts";
 import { commandRoutes } from "./command-routes.ts";
@@ -40,6 +42,7 @@ import { countRequest, createMetrics, type Metrics, metricsText } from "./metric
 import { statusReader } from "./node-status.ts";
 import { oldRoutes } from "./old-routes.ts";
 import { openapiRoute } from "./openapi.ts";
+import { settleOldCommands, watchClientKey } from "./own-key.ts";
 import { probeRoutes } from "./probe-routes.ts";
 import { logCheck, progressGauges } from "./progress.ts";
 import { type Files, readFiles } from "./read-files.ts";
@@ -69,7 +72,7 @@ type Refused = {
   readonly configuration: boolean;
 };
 
-/** Does not wait for the cluster. Starts again by itself when it has got the state from nodes that no longer have the whole log. */
+/** Does not wait for the cluster. Starts again by itself with a new key, or with the state of nodes that no longer have the whole log. */
 export async function startGateway(
   config: GatewayConfig,
   surroundings: Surroundings,
@@ -84,14 +87,14 @@ export async function startGateway(
     await old.stop();
     const next = await startOnce({ ...config, gateway: { ...config.gateway, listen: url } }, surroundings);
     if (!next.ok) surroundings.onNote("warn", `the gateway has stopped: ${next.reason}`);
-    else void next.value.hasState.then(onState);
+    else void next.value.restart.then(onRestart);
     return next.ok ? next.value : old;
   };
-  const onState = (): void => {
-    surroundings.onNote("info", "starting again with the state of the nodes, which no longer have the whole log");
+  const onRestart = (what: string): void => {
+    surroundings.onNote("info", `starting again with ${what}`);
     current = current.then(startAgain);
   };
-  void started.value.hasState.then(onState);
+  void started.value.restart.then(onRestart);
   const stop = async (): Promise<void> => {
     isStopping = true;
     await (await current).stop();
@@ -99,7 +102,8 @@ export async function startGateway(
   return { ok: true, value: { url, stop } };
 }
 
-type StartedGateway = RunningGateway & Pick<Replica, "hasState">;
+/** `restart` resolves with what the gateway has got that needs a new start. */
+type StartedGateway = RunningGateway & { readonly restart: Promise<string> };
 
 async function startOnce(
   config: GatewayConfig,
@@ -117,7 +121,10 @@ async function startOnce(
   const replica = await startReplica(files.value.client, config.gateway.data, onNote);
   if (!replica.ok) return { ...replica, configuration: false };
   opened.defer(replica.value.close);
+  await settleOldCommands(keys.value, replica.value, files.value.identity, client.value.client.id as ClientId);
+  const restart = whenToRestart(files.value, replica.value, opened);
   const guests = createGuests(await guestsConfig(files.value, replica.value.newest));
+  opened.defer(watchCertificate(files.value, onNote));
   opened.defer(() => closeGuests(guests));
   const metrics = createMetrics();
   const stopping = new AbortController();
@@ -155,7 +162,19 @@ async function startOnce(
     /^http:/,
     config.tls === undefined ? "http:" : "https:",
   );
-  return { ok: true, value: { url, hasState: replica.value.hasState, stop: () => running.disposeAsync() } };
+  return { ok: true, value: { url, restart, stop: () => running.disposeAsync() } };
+}
+
+function whenToRestart({ client, identity }: Files, replica: Replica, opened: AsyncDisposableStack): Promise<string> {
+  return new Promise((resolve) => {
+    void replica.hasState.then(() => resolve("the state of the nodes, which no longer have the whole log"));
+    opened.defer(watchClientKey(client, identity, replica.newest, () => resolve("its new key")));
+  });
+}
+
+function watchCertificate({ client }: Files, onNote: Surroundings["onNote"]): () => void {
+  const tls = client.tls && readTls(client.tls);
+  return watchExpiry(tls?.ok ? tls.value : undefined, (text) => onNote("warn", text));
 }
 
 /** Locks the gateway's folder, and opens the commands that it has written there. */

@@ -4,6 +4,7 @@ import type { Prover } from "../client/receipts/with-receipt.ts";
 import type { ClientConfig } from "../cluster/client-config.ts";
 import { because } from "../cluster/files/because.ts";
 import { readClientIdentity } from "../cluster/identity.ts";
+import { nextKeySigner } from "../cluster/node/own-key.ts";
 import { readTls } from "../cluster/settings/tls-setting.ts";
 import { loadEngine } from "../pools/engine.ts";
 import { sha256 } from "../pools/sha256.ts";
@@ -40,6 +41,7 @@ export async function startReplica(
       genesis,
       client: config.client.id as ClientId,
       sign: (message: Uint8Array) => engine.sign(message, secretSeed),
+      signWithNextKey: nextKeySigner(config.client.key),
       verify: engine.verify,
       urls: new Map(config.nodes.map(({ id, url }) => [id as NodeId, url])),
       ...(tls === undefined ? {} : { tls: tls.value }),
@@ -65,7 +67,7 @@ export function replicaRoutes(replica: StartedReplica, prover: Prover): readonly
     cutUpTo: () => replica.results.cutUpTo,
   });
   return [
-    ...logRoutes({ replica, entries, contracts }),
+    ...logRoutes({ origin: genesis.origin?.index, replica, entries, contracts }),
     ...tableRoutes(replica),
     ...memberRoutes(replica),
     ...stateRoutes(replica, prover),

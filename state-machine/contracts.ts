@@ -23,6 +23,7 @@ import { hexOf } from "../hopper/run/show.ts";
 import { exportState, importState, type Recompile } from "../hopper/run/state-bytes.ts";
 import { partsOfKey } from "../hopper/run/table.ts";
 import { giveUp } from "../hopper/run/upgrade.ts";
+import { type Bytes, principal } from "../hopper/run/value.ts";
 import { type ReportedState, reportState } from "./agreed-state.ts";
 import { reportClock } from "./agreed-time.ts";
 import {
@@ -107,6 +108,8 @@ export type CommandContext = {
   readonly index: number;
   /** The validator that sent the command; undefined if a client did. */
   readonly validator?: number | undefined;
+  /** The keys that members no longer have, in the form of `signers`. */
+  readonly retired?: ReadonlySet<string>;
 };
 
 const policyGas = 1_000_000;
@@ -161,9 +164,10 @@ function applyPlain(contracts: Contracts, command: PlainCommand, given: CommandC
 function applyPolicy(
   contracts: Contracts,
   { who, policy }: Extract<PlainCommand, { kind: "policy" }>,
-  { signers, now }: CommandContext,
+  { signers, now, retired }: CommandContext,
 ): Outcome {
-  const ran = setPolicy(contracts.machine, who, policy, { signers, now, gasLimit: policyGas });
+  const isRetired = who[0] === principal.key && retired?.has((who[1] as Bytes).bytes) === true;
+  const ran = setPolicy(contracts.machine, who, policy, { signers, now, gasLimit: policyGas }, isRetired);
   if (ran.failure !== undefined) return failed(faultText(ran));
   return { ok: true, text: `Policy set for ${ran.gasUsed} gas`, diff: shownChanges(contracts.machine, ran.changes) };
 }

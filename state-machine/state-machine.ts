@@ -7,7 +7,7 @@
  */
 
 import type { Rules } from "../hopper/ir/rules.ts";
-import { textOfBytes } from "../hopper/run/canonical.ts";
+import { bytesOfText, textOfBytes } from "../hopper/run/canonical.ts";
 import type { FrozenState } from "../hopper/run/freeze.ts";
 import type { Evaluator } from "../hopper/run/machine.ts";
 import { freezeMachine } from "../hopper/run/state-bytes.ts";
@@ -73,6 +73,8 @@ export type StateMachine = {
 
 /** What follows from the members: who signs for whom, and what validators agree on. */
 type InForce = {
+  /** SHA-256 of the retired keys. */
+  readonly retired: ReadonlySet<string>;
   readonly members: Members;
   readonly signersOf: ReadonlyMap<number, ReadonlySet<string>>;
   readonly honest: number;
@@ -83,7 +85,8 @@ type InForce = {
 function inForce(members: Members, sha256: StateMachineOptions["sha256"]): InForce {
   const { clients, validators, faulty } = members;
   const signersOf = new Map([...clients].map(([id, key]) => [id, new Set([textOfBytes(sha256(key))])]));
-  return { members, signersOf, honest: validators.size - faulty, demoRefusals: new Map() };
+  const retired = new Set([...(members.retired ?? [])].map((key) => textOfBytes(sha256(bytesOfText(key)))));
+  return { members, retired, signersOf, honest: validators.size - faulty, demoRefusals: new Map() };
 }
 
 const nobody: ReadonlySet<string> = new Set();
@@ -127,6 +130,7 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
       now,
       index,
       validator,
+      retired: present.retired,
     });
     if (validator !== undefined && outcome.ok) {
       now = agreedTime(own.clocks, present.members.faulty);

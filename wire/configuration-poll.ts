@@ -98,7 +98,8 @@ export function removeNode(follower: Follower, node: NodeId, now: number): void 
   const { connected, askedAt, reports, closedAt } = follower;
   connected.delete(node);
   const isAsked = now - (askedAt.get(node) ?? Number.NEGATIVE_INFINITY) < restMs;
-  if (isAsked && !reports.has(node)) closedAt.set(node, now);
+  // No node of version 0.1 runs after a change: then the node has restarted, or refused the key.
+  if (isAsked && !reports.has(node) && follower.newest.configuration.index === 0) closedAt.set(node, now);
   if (follower.waitingFor !== node) return;
   follower.waitingFor = undefined;
   follower.restsUntil = now;

@@ -1,4 +1,4 @@
-/** `juno publishers` and `juno demo`: short forms of `contract policy` for the consortium's two roles, signed by the admins. */
+/** `juno publishers`, `demo` and `keys reclaim`: short forms of `contract policy` that the admins sign. */
 import { randomInt } from "node:crypto";
 import { readIdentity } from "../../client/open-client.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
@@ -26,7 +26,10 @@ export type PublishersFlags = RoleFlags & { readonly everybody: boolean };
 /** Names of clients and admins. */
 type Holders = readonly string[] | "everybody";
 /** A command with the signatures of the admins whose keys are here, and the names of those who have yet to sign. */
-type Prepared = { readonly proposal: Proposal; readonly missing: readonly string[] };
+type Prepared = { readonly name: string; readonly proposal: Proposal; readonly missing: readonly string[] };
+
+/** A policy to set, and the name of its file. */
+type Grant = { readonly who: Data; readonly policy: Data; readonly name: string };
 
 /** How many entries may pass while admins sign: this many at least, and at random up to twice as many, so that no two files are equal. */
 const validEntries = 100_000_000;
@@ -45,15 +48,61 @@ export async function demoOn(this: Context, flags: RoleFlags, ...names: readonly
   await grantRole(this, flags, "demo", names.length === 0 ? "everybody" : names);
 }
 
+/** Covers all former keys: a thief of the last one could also sign for those that it had replaced. */
+export async function keysReclaim(this: Context, flags: RoleFlags, name: string): Promise<void> {
+  await setPolicies(this, flags, ({ clients, admins, retired }) => {
+    const member = [...clients, ...admins].find((one) => one.name === name);
+    if (member === undefined) return { ok: false, reason: `no client or admin is called "${name}"` };
+    const role = clients.includes(member) ? "client" : "admin";
+    const former = retired.filter((one) => one.role === role && one.id === member.id);
+    if (former.length === 0)
+      return {
+        ok: false,
+        reason: `${name} has no former key. First: ${commandLine("keys", "rotate", name, "--stolen")}`,
+      };
+    const policy = principalOf(member);
+    return { ok: true, value: former.map((key, i) => ({ who: principalOf(key), policy, name: `reclaim-${i + 1}` })) };
+  });
+}
+
+function principalOf({ publicKey }: Pick<Member, "publicKey">): Data {
+  return [principal.key, { bytes: textOfBytes(sha256(publicKey)) }];
+}
+
 async function grantRole(context: Context, flags: RoleFlags, role: ClusterRole, holders: Holders): Promise<void> {
-  const opened = await withOperator(context, flags, async (cluster) => prepare(cluster, flags, role, holders));
+  await setPolicies(context, flags, (configuration) => {
+    const who = clusterRole(sha256, role);
+    const policy: Checked<Data> = holders === "everybody" ? { ok: true, value: who } : anyOf(configuration, holders);
+    return policy.ok ? { ok: true, value: [{ who, policy: policy.value, name: role }] } : policy;
+  });
+}
+
+async function setPolicies(
+  context: Context,
+  flags: RoleFlags,
+  grantsOf: (configuration: Configuration) => Checked<readonly Grant[]>,
+): Promise<void> {
+  const opened = await withOperator(context, flags, async (cluster): Promise<Checked<Prepared>[]> => {
+    const grants = grantsOf(cluster.survey.inForce.configuration);
+    return grants.ok ? grants.value.map((grant) => prepare(cluster, flags, grant)) : [grants];
+  });
   if (!opened.ok) return fail(context, exitCodes.failed, opened.reason);
-  if (!opened.value.ok) return fail(context, exitCodes.usage, opened.value.reason);
-  const { proposal, missing } = opened.value.value;
+  for (const [i, prepared] of opened.value.entries()) {
+    if (!prepared.ok) return fail(context, exitCodes.usage, prepared.reason);
+    const numbered = i === 0 ? flags.file : flags.file?.replace(/(\.json)?$/, `-${i + 1}$1`);
+    await sendOrWrite(context, flags, prepared.value, numbered ?? `${prepared.value.name}.json`);
+  }
+}
+
+async function sendOrWrite(
+  context: Context,
+  flags: RoleFlags,
+  { proposal, missing }: Prepared,
+  file: string,
+): Promise<void> {
   const command = signedCommandOf(proposal);
   if (command !== undefined && readIdentity(flags, context.process.env).ok)
     return sendPayloads(context, flags, [encodeContractCommand(command)]);
-  const file = flags.file ?? `${role}.json`;
   const written = writeProposal(file, proposal, "wx");
   if (!written.ok) return fail(context, exitCodes.usage, written.reason);
   const next =
@@ -63,19 +112,16 @@ async function grantRole(context: Context, flags: RoleFlags, role: ClusterRole, 
   fail(context, exitCodes.pending, `${file} ${next}`);
 }
 
-function prepare(opened: Opened, flags: RoleFlags, role: ClusterRole, holders: Holders): Checked<Prepared> {
+function prepare(opened: Opened, flags: RoleFlags, { who, policy, name }: Grant): Checked<Prepared> {
   const { configuration } = opened.survey.inForce;
   if (configuration.rules < 3) return { ok: false, reason: `this needs rules 3. Next: ${commandLine("rules", "3")}` };
-  const who = clusterRole(sha256, role);
-  const policy: Checked<Data> = holders === "everybody" ? { ok: true, value: who } : anyOf(configuration, holders);
-  if (!policy.ok) return policy;
   const here = approversIn(configuration, opened.folders);
   const signers = chooseSigners(configuration, [...here.map(({ name }) => name), ...(flags.admins ?? [])]);
   if (!signers.ok) return signers;
   const keys = signers.value.map(({ publicKey }) => publicKey);
   const until = commitIndexOf(opened) + validEntries + randomInt(validEntries);
   let proposal: Proposal = {
-    command: { kind: "policy", who, policy: policy.value },
+    command: { kind: "policy", who, policy },
     until,
     keys,
     signatures: keys.map(() => undefined),
@@ -84,13 +130,13 @@ function prepare(opened: Opened, flags: RoleFlags, role: ClusterRole, holders: H
   for (const { secretSeed } of here)
     proposal = withSignature(proposal, publicKeyOf(secretSeed), opensslEngine.sign(message, secretSeed));
   const missing = signers.value.filter((_, i) => proposal.signatures[i] === undefined).map(({ name }) => name);
-  return { ok: true, value: { proposal, missing } };
+  return { ok: true, value: { name, proposal, missing } };
 }
 
 function anyOf({ clients, admins }: Configuration, names: readonly string[]): Checked<Data> {
   const members = membersNamed([...clients, ...admins], names);
   if (!members.ok) return members;
-  const items = members.value.map(({ publicKey }): Data => [principal.key, { bytes: textOfBytes(sha256(publicKey)) }]);
+  const items = members.value.map(principalOf);
   return { ok: true, value: [principal.atLeast, 1, { items }] };
 }
 

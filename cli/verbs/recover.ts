@@ -1,17 +1,27 @@
 /** `juno recover`: founds a successor of a cluster that has lost its quorum. */
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { commandLine } from "../../cluster/juno-command.ts";
 import { findOldCluster } from "../../cluster/recover/old-cluster.ts";
 import { type Recovered, recoverCluster } from "../../cluster/recover/recover-cluster.ts";
+import type { MemberChoices } from "../../cluster/recover/successor-members.ts";
+import { carryKeysOver, keysFileIn } from "../../gateway/keys.ts";
 import { loadEngine } from "../../pools/engine.ts";
+import { thresholdOf } from "../../wire/configuration.ts";
+import type { Member } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { createProgress } from "../progress.ts";
 import { type FoundingFlags, nodesDefault } from "./init.ts";
 
-export type RecoverFlags = Omit<FoundingFlags, "clients" | "rules"> & {
-  readonly hosts?: readonly string[];
-  readonly genesis?: string;
-};
+export type RecoverFlags = Omit<FoundingFlags, "clients" | "rules"> &
+  Omit<MemberChoices, "nodes"> & {
+    readonly writable?: boolean;
+    readonly tls?: boolean;
+    readonly hosts?: readonly string[];
+    readonly genesis?: string;
+  };
 
 export async function recover(this: Context, flags: RecoverFlags, ...paths: string[]): Promise<void> {
   const { stdout, stderr, env } = this.process;
@@ -29,10 +39,17 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
     verify,
     onProgress: progress.update,
     onWarning,
+    copyGatewayKeys: (from, to, index) => {
+      if (!existsSync(keysFileIn(from)))
+        return onWarning(`${keysFileIn(from)} is missing: a repeated request takes effect again`);
+      const lost = carryKeysOver(from, to, index);
+      if (lost > 0)
+        onWarning(`the log lacks ${lost} of the commands that the gateway answered: callers can repeat them`);
+    },
   });
   progress.finish();
   if (!made.ok) return fail(this, exitCodes.failed, made.reason);
-  stdout.write(`${summary(made.value).join("\n")}\n`);
+  stdout.write(`${[...summary(made.value), ...keysInForce(made.value)].join("\n")}\n`);
   stderr.write(`Never start the old cluster's nodes again. Next: ${commandLine("up", "--dir", flags.dir)}\n`);
 }
 
@@ -44,5 +61,21 @@ function summary({ layout, index, commitIndex, validators, needed }: Recovered):
     validators >= needed
       ? `every command that was answered is in it, if ${needed} of these ${validators} validators were honest`
       : `COMMANDS MAY BE LOST: ${validators} of the ${needed} validators that would show every answered command`,
+  ];
+}
+
+function keysInForce({ layout, configuration }: Recovered): string[] {
+  const { admins, clients, readOnly } = configuration;
+  const isHere = ({ name }: Member): boolean => existsSync(join(layout.dir, name));
+  const line = (role: string, member: Member): string =>
+    `  ${Buffer.from(member.publicKey).toString("hex")}  ${role} ${member.name}${isHere(member) ? "" : " (its key is not here)"}`;
+  const [here, needed] = [admins.filter(isHere).length, thresholdOf(configuration)];
+  const lack = `${here} of the ${needed} admins' keys that a change needs are here; if the others are lost, recover with --admins`;
+  return [
+    "keys in force; if one was revoked after the log's end, recover with --without NAME:",
+    ...admins.map((one) => line("admin", one)),
+    ...clients.map((one) => line("client", one)),
+    ...(admins.length > 0 && here < needed ? [lack] : []),
+    ...(readOnly === "" ? [] : [`READ-ONLY, as the old cluster was; to end it: ${commandLine("readonly", "off")}`]),
   ];
 }

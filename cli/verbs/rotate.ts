@@ -59,6 +59,10 @@ async function rotateHere(
   adoptNextKey(found.key);
   writeKnownConfiguration(configurationIn(dirname(found.key)), folders.clusterId, next);
   context.process.stderr.write(`${found.key} has the new key; the old one is gone\n`);
+  if (flags.stolen && found.role !== "node")
+    context.process.stderr.write(
+      `To get back what the old key owns in contracts: ${commandLine("keys", "reclaim", found.name)}\n`,
+    );
   if (found.role === "node") context.process.stderr.write(`${found.name} starts again with it by itself, if it runs\n`);
   return undefined;
 }
@@ -95,7 +99,8 @@ async function rotateByCard(context: Context, flags: RotateFlags, file: string):
         reason: `${file}: its ${kind} is no member; to add it: ${commandLine("member", "add", file)}`,
       };
     name = member.name;
-    return { ok: true, value: [{ $case: "put", value: card.value }] };
+    const consent = flags.stolen ? new Uint8Array() : card.value.consent;
+    return { ok: true, value: [{ $case: "put", value: { ...card.value, consent } }] };
   });
   if (next !== undefined)
     context.process.stderr.write(`On the machine of ${name}, its key.next.pem now takes the place of key.pem\n`);

@@ -16,6 +16,7 @@ import type { Write } from "../../wire/durable.ts";
 import { emptyColumns } from "../../wire/entries.ts";
 import { decode } from "../../wire/envelope.ts";
 import * as proto from "../../wire/gen/juno.ts";
+import { originIndexOf } from "../../wire/genesis.ts";
 import type { Checked, ConfigurationProof } from "../../wire/types.ts";
 import { because } from "./because.ts";
 import type { Founding } from "./genesis-file.ts";
@@ -54,7 +55,7 @@ export function readFirstWrite(keyFile: string, founding: Founding): Checked<Wri
 function writeOfProof(proof: ConfigurationProof, { genesis, clusterId }: Founding): Write | undefined {
   const { entry, commit } = proof;
   const configured = followProof(sha256, checksFor(clusterId), inForceAtFirst(genesis, clusterId), proof);
-  if (!configured.ok || entry === undefined || commit?.index !== 1) return undefined;
+  if (!configured.ok || entry === undefined || commit?.index !== originIndexOf(genesis) + 1) return undefined;
   // The store keeps only these columns, and reads the others from the command.
   const entries = { ...emptyColumns(1), count: 1, data: entry.command };
   entries.ends[0] = entry.command.length;

@@ -62,7 +62,7 @@ export async function initCluster(options: InitOptions): Promise<Checked<Cluster
   };
   const keys = [...validators, ...clients, ...admins];
   const { rules = newestRules } = options;
-  const firstChange = rules === 1 ? undefined : firstChangeOf(genesis, rules, keys);
+  const firstChange = rules === 1 ? undefined : firstChangeOf(genesis, { $case: "rules", value: rules }, keys);
   const tls = options.tls ? await newClusterTls() : undefined;
   return writeCluster({ ...options, firstChange, tls }, genesis, keys);
 }

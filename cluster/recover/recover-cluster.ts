@@ -2,45 +2,46 @@
  * Founds a successor of a cluster that has lost its quorum forever: new validators, and the log, state, clients and admins of the
  * cluster before. Source: docs/operating/recovery.md.
  */
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { syncFile } from "../../ledger/copy-log.ts";
 import { type History, historyToContinue } from "../../ledger/history-to-continue.ts";
 import { openSurvivor, type Survivor } from "../../ledger/survivor.ts";
-import { generateKeyPair, type KeyPair } from "../../pools/public-key.ts";
+import type { KeyPair } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { configurationOf } from "../../wire/configuration.ts";
-import { clusterIdOf } from "../../wire/genesis.ts";
+import { approversOf, configurationOf } from "../../wire/configuration.ts";
+import { clusterIdOf, originIndexOf } from "../../wire/genesis.ts";
 import { quorumOf } from "../../wire/quorum.ts";
-import {
-  type Checked,
-  type Configuration,
-  compareBytes,
-  type Genesis,
-  type VerifySignature,
-} from "../../wire/types.ts";
+import { type Checked, type Configuration, type Genesis, sameBytes, type VerifySignature } from "../../wire/types.ts";
 import { because } from "../files/because.ts";
-import { type ClusterLayout, nodeName } from "../files/cluster-layout.ts";
+import type { ClusterLayout } from "../files/cluster-layout.ts";
+import { firstChangeOf } from "../init/first-change.ts";
 import type { InitOptions } from "../init/init-cluster.ts";
 import { writeCluster } from "../init/write-cluster.ts";
-import { type ContinuedState, continueState } from "./continue-state.ts";
+import { juno } from "../juno-command.ts";
+import { settingsOfNode, tlsOfSuccessor, usedTls, writeOldGateway } from "./carry-over.ts";
+import { continueState } from "./continue-state.ts";
+import type { OldCluster } from "./old-cluster.ts";
+import { type MemberChoices, successorMembers } from "./successor-members.ts";
 
-export type RecoverOptions = Omit<InitOptions, "clients" | "admins" | "threshold" | "tls"> & {
-  /** Ledgers of stopped nodes, or backups. */
-  readonly ledgers: readonly string[];
-  /** Of the old cluster. */
-  readonly genesis: Genesis;
-  /** Keys of clients and admins that get a folder in the new cluster; the others keep theirs elsewhere. */
-  readonly keys: readonly KeyPair[];
-  readonly verify: VerifySignature;
-  readonly onProgress: (applied: number, total: number) => void;
-  /** Called with the reason for each checkpoint that is refused. */
-  readonly onWarning?: (text: string) => void;
-};
+export type RecoverOptions = Omit<InitOptions, "clients" | "gateway"> &
+  OldCluster &
+  MemberChoices & {
+    /** Ends read-only mode. */
+    readonly writable?: boolean;
+    readonly verify: VerifySignature;
+    /** Copies the idempotency keys from one gateway's data folder to another's, whose log ends at `index`. */
+    readonly copyGatewayKeys: (from: string, to: string, index: number) => void;
+    readonly onProgress: (applied: number, total: number) => void;
+    /** Called for each checkpoint that is refused, and each setting that does not carry over. */
+    readonly onWarning: (text: string) => void;
+  };
 
 export type Recovered = {
   readonly layout: ClusterLayout;
+  /** The successor's members and mode. */
+  readonly configuration: Configuration;
   /** The last entry whose effect the successor has. */
   readonly index: number;
   /** The last one of them that is known to be committed; those above it may have been. */
@@ -78,29 +79,31 @@ async function found(
   const state = continueState({ ...options, history, survivors, scratch });
   try {
     const before = state.configuration;
-    const validators = Array.from({ length: options.nodes }, (_, id) => ({
-      id,
-      name: nodeName(id),
-      ...generateKeyPair(),
-    }));
+    const { index, hash } = history.end;
+    const newest = newestMembers(options, before);
+    const { members, retired, keys } = successorMembers(newest, index, options);
     const checkpoint = join(scratch, "checkpoint");
-    const genesis = await successorOf(options, { before, validators, history, state, checkpoint });
-    const complete = async ({ nodes, gateway }: ClusterLayout): Promise<void> => {
-      const folders = [...nodes.map(({ dir }) => dir), ...(existsSync(gateway) ? [dirname(gateway)] : [])];
-      for (const dir of folders) {
-        const file = join(dir, "data", "checkpoint");
-        mkdirSync(dirname(file));
-        copyFileSync(checkpoint, file);
-        syncFile(file);
-      }
-    };
-    const layout = await writeCluster({ ...options, complete }, genesis, [...validators, ...options.keys]);
+    const cluster = clusterIdOf(sha256, options.genesis);
+    const origin = { cluster, index, hash, root: new Uint8Array(32), rules: before.rules, retired };
+    const draft = { ...members, name: options.name ?? options.genesis.name, origin };
+    const readOnly = options.writable ? "" : newest.readOnly;
+    const configuration = { ...configurationOf(draft), readOnly };
+    const genesis = { ...draft, origin: { ...origin, root: await state.write(checkpoint, configuration) } };
+    const withTls = options.tls ?? usedTls(options, newest);
+    const layout = await writeSuccessor(options, {
+      genesis,
+      keys: [...keys, ...options.keys],
+      checkpoint,
+      readOnly,
+      withTls,
+    });
     if (!layout.ok) return layout;
     const ids = new Set(before.validators.map(({ id }) => id));
     const shown = new Set(survivors.flatMap(({ isStore, node }) => (isStore && ids.has(node) ? node : [])));
     const value: Recovered = {
       layout: layout.value,
-      index: history.end.index,
+      configuration,
+      index,
       commitIndex: history.commitIndex,
       validators: shown.size,
       needed: ids.size - quorumOf(ids.size) + 1,
@@ -111,37 +114,62 @@ async function found(
   }
 }
 
+/** An old backup lists keys that have been revoked since. */
+function newestMembers({ known, onWarning }: RecoverOptions, inLog: Configuration): Configuration {
+  if (known === undefined || known.index <= inLog.index) return inLog;
+  onWarning(`the log ends before change #${known.index}: keys and read-only mode are taken from configuration.json`);
+  if (known.rules > inLog.rules)
+    onWarning(`the log ends under rules ${inLog.rules}: run ${juno} rules ${known.rules} again`);
+  return known;
+}
+
 type Plan = {
-  /** The old cluster's last configuration. */
-  readonly before: Configuration;
-  readonly validators: Genesis["validators"];
-  readonly history: History;
-  readonly state: ContinuedState;
-  /** Where the state is written. */
+  readonly genesis: Genesis;
+  readonly keys: readonly KeyPair[];
+  /** The file with the state. */
   readonly checkpoint: string;
+  readonly readOnly: string;
+  readonly withTls: boolean;
 };
 
-async function successorOf(
-  { genesis, name = genesis.name }: RecoverOptions,
-  { before, validators, history, state, checkpoint }: Plan,
-): Promise<Genesis> {
-  const { clients, admins, threshold, rules } = before;
-  const { index, hash } = history.end;
-  const replaced = [...before.validators, ...before.standbys].map(({ id, publicKey }) => ({
-    role: "node",
-    id,
-    publicKey,
-    lastIndex: index,
-  }));
-  const retired = [...before.retired, ...replaced].sort((a, b) => compareBytes(a.publicKey, b.publicKey));
-  const members = {
-    name,
-    validators: validators.map(({ id, name: own, publicKey }) => ({ id, name: own, publicKey })),
-    clients,
-    admins,
-    ...(threshold === 0 ? {} : { threshold }),
+async function writeSuccessor(options: RecoverOptions, plan: Plan): Promise<Checked<ClusterLayout>> {
+  const { genesis, keys, readOnly } = plan;
+  const { onWarning, nodeConfigs } = options;
+  const canSign = approversOf(configurationOf(genesis)).some(({ publicKey }) =>
+    keys.some((one) => sameBytes(one.publicKey, publicKey)),
+  );
+  if (readOnly !== "" && !canSign) {
+    const ways = "copy an admin's folder next to genesis.json, or add --admins 1 or --writable";
+    return { ok: false, reason: `the old cluster is read-only, and only an admin's key can keep it so: ${ways}` };
+  }
+  for (const flaw of options.flaws) onWarning(flaw);
+  if (nodeConfigs.length === 0)
+    onWarning("no node's config.toml is here: set keepEntries and other settings again, and add --tls if it was on");
+  const settings = {
+    ...options,
+    gateway: false,
+    tls: plan.withTls ? await tlsOfSuccessor(options, onWarning) : undefined,
+    firstChange: readOnly === "" ? undefined : firstChangeOf(genesis, { $case: "readOnly", value: readOnly }, keys),
+    settingsOf: (id: number) => settingsOfNode(options, id),
+    complete: (layout: ClusterLayout) => writeData(options, plan, layout),
   };
-  const origin = { cluster: clusterIdOf(sha256, genesis), index, hash, root: new Uint8Array(32), rules, retired };
-  const root = await state.write(checkpoint, configurationOf({ ...members, origin }));
-  return { ...members, origin: { ...origin, root } };
+  return writeCluster(settings, genesis, keys);
+}
+
+async function writeData(options: RecoverOptions, { genesis, checkpoint }: Plan, layout: ClusterLayout): Promise<void> {
+  const createData = (dir: string): string => {
+    const file = join(dir, "data", "checkpoint");
+    mkdirSync(dirname(file));
+    copyFileSync(checkpoint, file);
+    syncFile(file);
+    return dirname(file);
+  };
+  for (const { dir } of layout.nodes) createData(dir);
+  const { gateway } = options;
+  if (gateway !== undefined && (await writeOldGateway(layout, gateway, options)))
+    options.copyGatewayKeys(gateway.config.gateway.data, createData(dirname(layout.gateway)), originIndexOf(genesis));
+  else
+    options.onWarning(
+      "no gateway and no idempotency keys carry over: that needs its folder, and its client's key, next to genesis.json",
+    );
 }

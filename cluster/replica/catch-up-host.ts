@@ -27,6 +27,8 @@ export type Asker = Trust & {
   readonly client: ClientId;
   /** Signs with this client's key. */
   readonly sign: (message: Uint8Array) => Uint8Array;
+  /** Signs with the key that is to replace it, if there is one. It may be in force without this client knowing. */
+  readonly signWithNextKey?: (message: Uint8Array) => Uint8Array | undefined;
   /** Where nodes listen for clients; these take precedence over the addresses in the configuration. */
   readonly urls: ReadonlyMap<NodeId, string>;
   /** For `tls+tcp` URLs. */
@@ -46,6 +48,8 @@ export type CatchUpHost = {
   readonly cluster: Digest;
   readonly links: Links;
   readonly deliver: (event: Event) => void;
+  /** Nodes that are asked with the next key. A node closes the connection to refuse a key, and then gets the other one. */
+  readonly withNextKey: Set<NodeId>;
   newest: Configuration | undefined;
   download: Download | undefined;
   /** The last operation on the download. */
@@ -75,7 +79,10 @@ export function openCatchUpHost(options: HostOptions, onEvent: (event: Event) =>
     ...(tls === undefined ? {} : { tls }),
     otherwise: (node) => host.newest && clientsUrlOf(host.newest, node),
     onOpen: (node) => deliver({ kind: "opened", node }),
-    onClose: (node) => deliver({ kind: "closed", node }),
+    onClose: (node) => {
+      if (!host.withNextKey.delete(node)) host.withNextKey.add(node);
+      deliver({ kind: "closed", node });
+    },
     onFrame: (node, frame) => deliver({ kind: "frame", node, frame }),
     onFlaw: (reason) => onNote("warn", `an address cannot be used: ${reason}`),
   });
@@ -84,6 +91,7 @@ export function openCatchUpHost(options: HostOptions, onEvent: (event: Event) =>
     cluster: clusterIdOf(sha256, genesis),
     links,
     deliver,
+    withNextKey: new Set(),
     newest: undefined,
     download: undefined,
     disk: Promise.resolve(),
@@ -119,7 +127,9 @@ export function carryOut(
       return;
     case "ask": {
       const { node, body } = effect;
-      links.send(node, seal(sha256, body.$case, encodeSigned(cluster, options.client, body), options.sign));
+      const signNext = host.withNextKey.has(node) ? options.signWithNextKey : undefined;
+      const sign = (message: Uint8Array): Uint8Array => signNext?.(message) ?? options.sign(message);
+      links.send(node, seal(sha256, body.$case, encodeSigned(cluster, options.client, body), sign));
       return;
     }
     case "note":

@@ -46,7 +46,7 @@ export function host({ setup, ports, notes }: Boot): ConsensusControl {
       const missed = createStandstill(setup.tickMs);
       clock = setInterval(() => {
         shell.deliver({ kind: "tick", missed: missed() });
-        if (state !== undefined) catchUp?.tick(state.core);
+        if (state !== undefined) catchUp?.tick(state.core, state.reachedBy);
       }, setup.tickMs);
     },
     catchUp: async () => {

@@ -89,7 +89,8 @@ export function host({ setup, ports, notes }: Boot): LogControl {
       });
       if (!opened.ok) return opened;
       store = opened.value;
-      if (setup.firstWrite !== undefined && store.lastIndex === 0) store.write([setup.firstWrite]);
+      if (setup.firstWrite !== undefined && store.lastIndex === (setup.origin?.index ?? 0))
+        store.write([setup.firstWrite]);
       const write = measuredWrite(store, syncs, (written) => {
         durable = reachedAfter(durable, written);
       });

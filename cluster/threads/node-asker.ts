@@ -3,6 +3,7 @@ import { askingIdOf } from "../../consensus/catch-up/node.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import { decodeGenesis } from "../../wire/genesis.ts";
+import { nextKeySigner } from "../node/own-key.ts";
 import type { Asker } from "../replica/catch-up-host.ts";
 import type { NodeSetup } from "./boot.ts";
 
@@ -15,6 +16,7 @@ export async function askerOf(setup: NodeSetup): Promise<Asker> {
     genesis: genesis.value,
     client: askingIdOf(setup.self, configurationOf(genesis.value)),
     sign: (message) => engine.sign(message, setup.secretSeed),
+    signWithNextKey: nextKeySigner(setup.keyFile),
     verify: engine.verify,
     urls: setup.learnFrom,
     tls: setup.tls,

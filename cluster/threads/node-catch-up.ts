@@ -17,7 +17,7 @@ import type { Boot } from "./boot.ts";
 import { askerOf } from "./node-asker.ts";
 
 export type RunningCatchUp = {
-  readonly tick: (core: Core) => void;
+  readonly tick: (core: Core, reachedBy: readonly number[]) => void;
   readonly standing: () => Standing;
   readonly close: () => Promise<void>;
 };
@@ -57,7 +57,7 @@ export async function startCatchUp(
   }
 
   return {
-    tick: (core) => tickNode(node, core, performance.now()).forEach(handle),
+    tick: (core, reachedBy) => tickNode(node, core, performance.now(), (id) => reachedBy.includes(id)).forEach(handle),
     standing: () => standingOf(node.state),
     close: () => closeCatchUpHost(host),
   };

@@ -5,6 +5,7 @@
 import { encodeReady } from "../../wire/change.ts";
 import { clientIdOf } from "../../wire/commanders.ts";
 import { standbyClientOf, whyUnchangeable } from "../../wire/configuration.ts";
+import { quorumOf } from "../../wire/quorum.ts";
 import type { ClientId, Configuration, NodeId, RequestId } from "../../wire/types.ts";
 import { isActive } from "../change.ts";
 import type { Event as CoreEvent } from "../protocol.ts";
@@ -65,13 +66,16 @@ export function catchUpNode({ state, waiting }: NodeCatchUp, event: Event, now: 
   return effects;
 }
 
+/** Whether this node has a link from another one. */
+type IsReachedBy = (node: number) => boolean;
+
 /** To be called after each tick of the core. */
-export function tickNode(node: NodeCatchUp, core: Core, now: number): NodeEffect[] {
+export function tickNode(node: NodeCatchUp, core: Core, now: number, isReachedBy: IsReachedBy): NodeEffect[] {
   // The core takes a moment to enter a configuration.
   if (core.successor !== undefined) return [];
   const learned = node.waiting.splice(0, 1);
   const effects = catchUpNode(node, { kind: "tick", position: positionOf(node, core) }, now);
-  if (!isActive(core)) effects.push(...sayReady(node, core, now), ...advise(node, core, now));
+  if (!isActive(core)) effects.push(...sayReady(node, core, now, isReachedBy), ...advise(node, core, now));
   return [...effects, ...learned];
 }
 
@@ -92,17 +96,25 @@ function positionOf({ state, waiting, farewell }: NodeCatchUp, core: Core): Posi
 }
 
 /** Repeated until it is in the log. A later configuration gives it a higher request number. */
-function sayReady(node: NodeCatchUp, core: Core, now: number): NodeEffect[] {
+function sayReady(node: NodeCatchUp, core: Core, now: number, isReachedBy: IsReachedBy): NodeEffect[] {
   const { joining, index: base } = core.configuration;
   const { self } = core.config;
   const session = sessionOf(node.state);
   if (session === undefined || joining?.join.includes(self) !== true || joining.ready.includes(self)) return [];
   const reported = reportedCommitIndex(session.members.reports, core);
   if (reported === undefined || commitIndexOf(core) + nearEntriesMax < reported) return [];
+  if (!isReachable(core.configuration, (id) => id === self || isReachedBy(id))) return [];
   if (node.ready?.base === base && now < node.ready.at + session.config.reportMs) return [];
   node.ready = { base, at: now };
   const request = (base + 1) as RequestId;
   return [{ kind: "command", client: standbyClientOf(self), request, payload: encodeReady({ base }) }];
+}
+
+/** A standby gets the log over connections that it opens itself, but can vote only if a present and a future quorum reach it. */
+function isReachable({ validators, joining }: Configuration, isReachedBy: IsReachedBy): boolean {
+  const present = validators.map(({ id }) => id);
+  const future = [...present.filter((id) => !joining?.leave.includes(id)), ...(joining?.join ?? [])];
+  return [present, future].every((ids) => ids.filter(isReachedBy).length >= quorumOf(ids.length));
 }
 
 /** Tells the operator, once a minute, what can be done with a node that is no member. */

@@ -12,15 +12,23 @@ import { type Data, type List, principal } from "./value.ts";
  * From now on `policy` signs for `who`. The current signer of a key may change it, and for a role its organisation. A key that is its own
  * policy signs for itself again. Faults: NotSigned; BadArgument if `who` is neither key nor role, or if the policy refers back to it;
  * TooLarge; OutOfGas. From rules 3 on, a role that is its own policy has none again, and only changes of the admins set that of the consortium.
+ * The consortium then also sets the policy of a key that `isRetired`, whatever a thief has made of it.
  */
-export function setPolicy(machine: Machine, who: Data, policy: Data, circumstances: Circumstances): Outcome {
+export function setPolicy(
+  machine: Machine,
+  who: Data,
+  policy: Data,
+  circumstances: Circumstances,
+  isRetired = false,
+): Outcome {
   return attempt(machine, circumstances, true, (execution) => {
     const [tag, organisation] = who;
     const isRole = tag === principal.role;
     if (tag !== principal.key && !isRole) fault("BadArgument", "NeitherKeyNorRole");
     const isFrom3 = machine.rules.number >= 3;
     if (isFrom3 && equal(who, consortium(machine.sha256))) fault("BadArgument", "PolicyOfAdmins");
-    if (!execution.hasSigned(isRole ? (organisation as Data) : who)) fault("NotSigned");
+    const isReclaimed = isFrom3 && isRetired && execution.hasSigned(consortium(machine.sha256));
+    if (!isReclaimed && !execution.hasSigned(isRole ? (organisation as Data) : who)) fault("NotSigned");
     const size = weight(policy);
     if (size > policyWeightMax) fault("TooLarge");
     const row = execution.journal.find(machine.own.policies, who);

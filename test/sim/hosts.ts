@@ -152,7 +152,12 @@ function tick(run: Run, host: Host, { consensus }: Actors): void {
     host.catchUp = startCatchUp(run, node);
     carryOut(run, host, { kind: "connect", nodes: [], configurations: [] });
   }
-  for (const effect of tickNode(host.catchUp, consensus.core, now)) carryOut(run, host, effect);
+  // The simulated links between nodes have no greetings.
+  const isReachedBy = (id: number): boolean => {
+    const other = run.nodes[id];
+    return other !== undefined && run.network.reaches(other.slot, node.slot);
+  };
+  for (const effect of tickNode(host.catchUp, consensus.core, now, isReachedBy)) carryOut(run, host, effect);
   for (const id of host.wanted) dial(run, host, id);
   if (run.options.checkpointEvery === 0) return;
   for (const post of tickStatements(host.statements, now, now)) postNow(node, post);

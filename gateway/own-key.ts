@@ -1,0 +1,73 @@
+/** Follows a rotation of the gateway's key: notices the new key, and settles the commands that the old one has signed. */
+import type { ClientConfig } from "../cluster/client-config.ts";
+import { readKeyFile } from "../cluster/files/key-file.ts";
+import { type Identity, readClientIdentity } from "../cluster/identity.ts";
+import { rememberConfiguration } from "../cluster/node/own-key.ts";
+import { loadEngine } from "../pools/engine.ts";
+import { createCommandReader } from "../wire/command-reader.ts";
+import type { InForce } from "../wire/configuration.ts";
+import { type ClientId, sameBytes } from "../wire/types.ts";
+import { waitForReplica } from "./fresh-reads.ts";
+import { commandsWithEnvelope, type KeyedCommand, type Keys, queueAbandoned, queueResult } from "./keys.ts";
+import { atLeastMs } from "./limits.ts";
+import { type Found, searchBackwards } from "./search-log.ts";
+import type { StartedReplica } from "./start-replica.ts";
+
+const lookMs = 500;
+
+/** Calls `onKey` once, when another key of the client is in force and in its folder. Returns a function that stops it. */
+export function watchClientKey(
+  config: ClientConfig,
+  own: Identity,
+  newest: () => InForce,
+  onKey: () => void,
+): () => void {
+  const { id, key } = config.client;
+  const timer = setInterval(() => {
+    const listed = newest().configuration.clients.find((one) => one.id === id)?.publicKey ?? own.publicKey;
+    const isReplaced = !sameBytes(listed, own.publicKey);
+    if (isReplaced) rememberConfiguration(key, own.clusterId, newest());
+    const inFile = readKeyFile(key);
+    if (!isReplaced && inFile.ok && sameBytes(inFile.value.publicKey, own.publicKey)) return;
+    const identity = readClientIdentity(config);
+    if (!identity.ok || sameBytes(identity.value.publicKey, own.publicKey)) return;
+    clearInterval(timer);
+    onKey();
+  }, lookMs).unref();
+  return () => clearInterval(timer);
+}
+
+/** Nodes refuse the commands of a former key, so the log alone shows whether they took effect. To be called before any is sent again. */
+export async function settleOldCommands(
+  keys: Keys,
+  replica: StartedReplica,
+  own: Identity,
+  client: ClientId,
+): Promise<void> {
+  const reader = createCommandReader(own.clusterId);
+  const { verify } = await loadEngine("openssl");
+  const isOwn = ({ envelope }: KeyedCommand): boolean => {
+    if (!reader.read(envelope, 0, envelope.length)) return false;
+    const signature = envelope.subarray(reader.signatureStart, reader.signatureStart + 64);
+    return verify(signature, envelope.subarray(reader.signedStart, reader.signedEnd), own.publicKey);
+  };
+  const old = commandsWithEnvelope(keys).filter((one) => !isOwn(one));
+  if (old.length === 0) return;
+  const { results } = replica;
+  const hasRotation = (): boolean =>
+    results
+      .configurationAfter(results.last)
+      ?.configuration.clients.some(({ publicKey }) => sameBytes(publicKey, own.publicKey)) === true;
+  const isFinal = await waitForReplica(replica, hasRotation, atLeastMs, new AbortController().signal);
+  const found = new Map<KeyedCommand, Found>();
+  const searches = old.map((row) => ({ ...row, client, resolve: (end: Found) => found.set(row, end) }));
+  const isComplete = await searchBackwards(replica, reader, client, searches);
+  for (const row of old.toReversed()) {
+    const { key, position, envelope } = row;
+    const isOurs = reader.read(envelope, 0, envelope.length) && reader.client === client;
+    const end = found.get(row) ?? (isFinal && isComplete && isOurs ? "never" : "unknown");
+    if (typeof end === "object") queueResult(keys, key, position, end);
+    else queueAbandoned(keys, row, end, "the gateway's key was replaced before it had a result");
+  }
+  keys.makeDurable();
+}
