@@ -79,6 +79,7 @@ const repeatMs = 1000;
 /** A node that closes so many connections in a row without an answer refuses the request; one that restarts closes fewer. */
 const closesMin = 3;
 const turnsMin = 10;
+const confirmTurnsMax = 120;
 /** How long a connected node may take: its first answer starts a thread there. */
 const busyMs = 20_000;
 
@@ -151,6 +152,14 @@ export function connectOperator(options: OperatorOptions): Operator {
     return isLate || link === undefined || link.failedDials > 1;
   }
 
+  /** Only a confirmed configuration is stored, and cards and recoveries rely on the stored one. */
+  async function untilConfirmed(): Promise<void> {
+    for (let turns = 0; follower.confirmed !== follower.changes.newest && turns < confirmTurnsMax; turns++) {
+      askAll();
+      await pause(pollMs);
+    }
+  }
+
   return {
     async survey(waitMs) {
       const begin = performance.now();
@@ -189,6 +198,7 @@ export function connectOperator(options: OperatorOptions): Operator {
         }
         askAll();
       }
+      await untilConfirmed();
       if (committed.some((one) => sameBytes(one, command))) return follower.newest;
       throw new Overtaken("another change was first");
     },

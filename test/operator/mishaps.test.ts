@@ -1,7 +1,7 @@
 /** One cluster with TLS meets expiring certificates, a wrong address, a thief, and at last the loss of its only validator. */
 
 import { once } from "node:events";
-import { readFileSync, rmSync } from "node:fs";
+import { readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { connect } from "node:tls";
@@ -29,7 +29,7 @@ import {
   untilVoting,
   writeSetting,
 } from "./machines.ts";
-import { answerOf, balanceAtGateway, pay } from "./payments.ts";
+import { answerOf, balanceAtGateway, pay, payment } from "./payments.ts";
 import { backUp } from "./tasks.ts";
 
 const machines = createMachines({ nodes: 1, tls: true, admins: 1 });
@@ -133,9 +133,24 @@ test.serial("the admins give an owner its coins back, although the thief has cha
   t.true(await isRefused("admin0", ["contract", "submit", file]), "admins have no say over a key in force");
 });
 
-test.serial("a successor from an old backup keeps settings, revocations and idempotency keys", async (t) => {
+test.serial("a payment that the gateway signed with its retired key takes effect once, with the new key", async (t) => {
   start(machines, "gateway");
+  await answerOf(machines, "/v1/commands", { method: "POST", body: "ObserveAccount a" });
+  const card = (await juno(dirOf(machines, gatewayClient), ["keys", "rotate", gatewayClient], 4)).stdout.trim();
+  // Without its next key, the gateway cannot notice the change.
+  const next = fileOf(machines, gatewayClient, "key.next.pem");
+  renameSync(next, `${next}.away`);
+  await at("admin0", "keys", "rotate", card);
+  await eventually(
+    "a signed payment",
+    async () => (await fetch(`${machines.gatewayUrl}/v1/commands?wait=0`, payment(1))).status === 202 || undefined,
+  );
+  renameSync(`${next}.away`, next);
   await pay(machines, 1);
+  t.is(await balanceAtGateway(machines), 1);
+});
+
+test.serial("a successor from an old backup keeps settings, revocations and idempotency keys", async (t) => {
   await at("admin0", "client", "add", "till");
   const backup = await backUp(machines, "node0");
   await pay(machines, 2);

@@ -6,8 +6,11 @@ import type { Machines } from "./machines.ts";
 
 /** Rejects if the gateway refuses it for good, or the machines are gone. */
 export async function pay(machines: Machines, number: number): Promise<void> {
-  const request = { method: "POST", headers: { "Idempotency-Key": `payment-${number}` }, body: "AdjustAccount a 1%1" };
-  await answerOf(machines, "/v1/commands?wait=5", request);
+  await answerOf(machines, "/v1/commands?wait=5", payment(number));
+}
+
+export function payment(number: number): RequestInit {
+  return { method: "POST", headers: { "Idempotency-Key": `payment-${number}` }, body: "AdjustAccount a 1%1" };
 }
 
 export async function balanceAtGateway(machines: Machines): Promise<number> {
