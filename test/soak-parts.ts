@@ -42,6 +42,11 @@ export const parts: readonly Part[] = [
       `${seed}`,
     ],
   },
+  {
+    name: "operator",
+    share: 2,
+    command: (minutes, seed) => ["node", "test/operator/long-walk.ts", "--minutes", `${minutes}`, "--seed", `${seed}`],
+  },
   { name: "faulty members", share: 1, command: () => ["node", "test/chaos/faulty-members.ts"] },
   {
     name: "liars",
