@@ -25,6 +25,8 @@ export type StateMachine = {
   readonly isChange?: (client: ClientId) => boolean;
   /** The clients whose request numbers begin again after the change that was applied last (wire/stolen-keys.ts). */
   readonly renumbered?: () => readonly ClientId[];
+  /** True under rules that bound the kept results and the distance of checkpoints. Default: false. */
+  readonly boundsStorage?: () => boolean;
   /** Why commands of clients are refused now; "" if they are not, as by default. */
   readonly readOnly?: () => string;
   /**

@@ -45,7 +45,7 @@ export type Mail =
 
 export function start({ restored, checkpointEvery }: Config, io: Io): State {
   const appliedIndex = restored?.index ?? (0 as LogIndex);
-  const checkpoints = createCheckpoints(checkpointEvery, restored);
+  const checkpoints = createCheckpoints(checkpointEvery, restored, io.machine.boundsStorage?.());
   const clients = new Map(restored?.clients);
   return {
     io,
@@ -121,9 +121,14 @@ function answer(state: State): Post[] {
 }
 
 /** Summary for `juno status`. It is read twice a second, so its cost must not depend on the size of the state. */
-export function describe({ appliedIndex, checkpoints }: State): object {
+export function describe({ appliedIndex, checkpoints, results }: State): object {
   const { sameAt: checkpointIndex, own } = checkpoints;
   const agreed = own.find(({ index }) => index === checkpointIndex);
   const checkpointHash = agreed === undefined ? "" : Buffer.from(agreed.hash, "latin1").toString("hex");
-  return { appliedIndex, checkpointIndex, checkpointHash };
+  const storage = {
+    keptResultsBytes: results.bytes + results.end,
+    checkpointBytes: checkpoints.shared.size,
+    nextCheckpointIndex: checkpoints.next,
+  };
+  return { appliedIndex, checkpointIndex, checkpointHash, storage };
 }

@@ -5,6 +5,7 @@ import { validatorClientsFrom } from "../wire/commanders.ts";
 import { digestAt, payloadAt, type Segment } from "../wire/entries.ts";
 import type { ClientId, Digest, LogIndex, RequestId } from "../wire/types.ts";
 import { answerDue } from "./answer-queries.ts";
+import { expireResults, expiryEntries } from "./applier/expire-results.ts";
 import type { State } from "./applier-state.ts";
 import { keepPace } from "./checkpoints.ts";
 import { startCheckpoint, startHash } from "./encode-state.ts";
@@ -49,6 +50,7 @@ export function applySegment(state: State, { first, entries, hashes }: Segment):
         break;
     }
     if (state.io.machine.isChange?.(id)) renumber(state);
+    if (index % expiryEntries === 0 && state.io.machine.boundsStorage?.()) expireResults(state.clients, index);
     state.appliedIndex = index;
     if (index === state.queries.next) answerDue(state, index);
     if (state.checkpoints.underWay !== undefined) keepPace(state.checkpoints, index);

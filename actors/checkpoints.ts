@@ -43,6 +43,8 @@ type Place = { readonly index: number; readonly size: number };
 export type Checkpoints = {
   /** The least number of entries between two checkpoints. */
   every: number;
+  /** Whether the rules at the last checkpoint bound the distance to the next one. */
+  isBounded: boolean;
   /** The last checkpoint that validators are known to have made too. */
   shared: Place;
   /** The index of the next checkpoint; while a state is being encoded, its lowest possible index. */
@@ -70,16 +72,20 @@ const ownMax = 16;
  */
 const quickBytes: number = 4 * 1024 * 1024;
 const bytesPerEntry = 16;
+/** From rules 3 on, the delay ends after this many entries, or when they take about as much room as the state, if that is later. */
+const delayEntriesMax = 100_000;
+const logBytesPerEntry = 256;
 
 /** `last` is the checkpoint that the applier starts from, with the length of its snapshot. */
-export function createCheckpoints(every: number, last: Place = { index: 0, size: 0 }): Checkpoints {
+export function createCheckpoints(every: number, last: Place = { index: 0, size: 0 }, isBounded = false): Checkpoints {
   const { index } = last;
   return {
     every,
+    isBounded,
     shared: { index, size: last.size },
     encoded: undefined,
     missedAt: 0,
-    next: nextAfter(every, last),
+    next: nextAfter({ every, isBounded }, last),
     underWay: undefined,
     hashing: 0,
     own: [],
@@ -88,8 +94,10 @@ export function createCheckpoints(every: number, last: Place = { index: 0, size:
   };
 }
 
-function nextAfter(every: number, { index, size }: Place): number {
-  return index + every + Math.ceil(Math.max(0, size - quickBytes) / bytesPerEntry);
+function nextAfter({ every, isBounded }: Pick<Checkpoints, "every" | "isBounded">, { index, size }: Place): number {
+  const delay = Math.max(0, size - quickBytes) / bytesPerEntry;
+  const delayMax = isBounded ? Math.max(delayEntriesMax, size / logBytesPerEntry) : delay;
+  return index + every + Math.ceil(Math.min(delay, delayMax));
 }
 
 /**
@@ -97,17 +105,17 @@ function nextAfter(every: number, { index, size }: Place): number {
  * skipped one in between, the interval is too long, and the next miss corrects it.
  */
 export function alignCheckpoints(checkpoints: Checkpoints, missed: Place, applied: LogIndex): void {
-  const every = missed.index - nextAfter(0, checkpoints.shared);
+  const every = missed.index - nextAfter({ ...checkpoints, every: 0 }, checkpoints.shared);
   checkpoints.shared = missed;
   if (every <= 0 || checkpoints.underWay !== undefined) return;
   checkpoints.every = every;
-  const distance = nextAfter(every, missed) - missed.index;
+  const distance = nextAfter(checkpoints, missed) - missed.index;
   checkpoints.next = missed.index + distance * (1 + Math.floor((applied - missed.index) / distance));
 }
 
 /** Starts the checkpoint at `index`, which must be `next`. */
 export function beginCheckpoint(checkpoints: Checkpoints, index: LogIndex, snapshot: FrozenSnapshot, sink: Sink): void {
-  checkpoints.next = nextAfter(checkpoints.every, { index, size: snapshot.bytesMin });
+  checkpoints.next = nextAfter(checkpoints, { index, size: snapshot.bytesMin });
   checkpoints.underWay = { index, snapshot, sink, size: 0, due: index };
   checkpoints.hashing = index;
   setDue(checkpoints, checkpoints.underWay);
@@ -120,20 +128,20 @@ export function keepPace(checkpoints: Checkpoints, applied: LogIndex): void {
 
 /** Encodes the next piece of the checkpoint in progress. */
 export function encodePiece(checkpoints: Checkpoints): void {
-  const { underWay, every } = checkpoints;
+  const { underWay } = checkpoints;
   if (underWay === undefined) return;
   const { index, snapshot, sink } = underWay;
   const { done, value } = snapshot.pieces.next();
   if (done !== true) {
     sink.write(value);
     underWay.size += value.length;
-    checkpoints.next = Math.max(checkpoints.next, nextAfter(every, underWay));
+    checkpoints.next = Math.max(checkpoints.next, nextAfter(checkpoints, underWay));
     setDue(checkpoints, underWay);
     return;
   }
   checkpoints.underWay = undefined;
   checkpoints.encoded = { index, size: underWay.size };
-  checkpoints.next = nextAfter(every, underWay);
+  checkpoints.next = nextAfter(checkpoints, underWay);
   const hash = sink.end(value);
   if (hash !== undefined) addOwnHash(checkpoints, index, hash);
 }

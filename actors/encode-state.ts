@@ -12,6 +12,7 @@ export function startCheckpoint(
   logHash: Digest,
 ): void {
   interruptHash(hashes);
+  checkpoints.isBounded = io.machine.boundsStorage?.() ?? false;
   // `logHash` may be a view of a large piece of the log.
   const moment = { index, logHash: logHash.slice() as Digest, clients, results, machine: io.machine.freeze() };
   beginCheckpoint(checkpoints, index, freezeSnapshot(moment), io.checkpoint(index));

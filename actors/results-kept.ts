@@ -85,7 +85,7 @@ export function addEncodedResult(kept: ResultsKept, request: RequestId, mark: nu
 /** Returns a part in memory for this request's result, with room for it. */
 function partFor(kept: ResultsKept, request: RequestId, room: number): Part {
   const { memory, parts } = kept;
-  if (memory.frozen !== kept.heldFor && memory.frozen > 0) holdNow(kept);
+  holdForSnapshot(kept);
   const of = Math.floor(request / partWidth);
   let after = parts.length;
   while (after > 0 && (parts[after - 1]?.of ?? 0) > of) after--;
@@ -128,6 +128,12 @@ function forgetOld({ memory, parts, highest }: ResultsKept): void {
 /** Frees all results. `kept` takes no more, but a snapshot in progress can still read it. */
 export function dropResults({ memory, parts }: ResultsKept): void {
   for (const part of parts) dropPart(memory, part);
+}
+
+/** To be called before a client's results change. */
+export function holdForSnapshot(kept: ResultsKept): void {
+  const { memory } = kept;
+  if (memory.frozen !== kept.heldFor && memory.frozen > 0) holdNow(kept);
 }
 
 /** Saves the current results for the snapshot in progress, before they change. */
@@ -183,7 +189,7 @@ function findResult({ memory, parts }: ResultsKept, request: RequestId): Place |
   return undefined;
 }
 
-/** The result of a request in its wire form; undefined if it has none, or has left the window. */
+/** The result of a request in its wire form; undefined if it has none, or has left the window; empty if it has expired. */
 export function keptResult(kept: ResultsKept, request: RequestId): Uint8Array | undefined {
   const found = findResult(kept, request);
   return found && bytesOf(kept.memory, found.part, found.start, found.end);
@@ -203,6 +209,7 @@ export function queueResultAgain(
   if (found === undefined) return;
   const { mark, part, start, end } = found;
   if (mark !== markAt(leaf, 0)) queueRefusal(kept, request, leaf, "void");
+  else if (end === start) queueRefusal(kept, request, leaf, "old");
   else if (end - start > bytesMax) return;
   else if (part.at === undefined) queueAnswer(kept, part.bytes, start, end);
   else queueAnswer(kept, bytesOf(kept.memory, part, start, end), 0, end - start);

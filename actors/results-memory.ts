@@ -53,7 +53,7 @@ export type ResultsMemory = {
   dropped: Part[];
 };
 
-const resultsMemoryMax: number = 32 * 1024 * 1024;
+export const resultsMemoryMax: number = 32 * 1024 * 1024;
 
 export function createResultsMemory(file: SpillFile, bytesMax: number = resultsMemoryMax): ResultsMemory {
   return {
@@ -80,6 +80,16 @@ export function createPart(memory: ResultsMemory, of: number, room: number): Par
   const part: Part = { of, heads, count: 0, bytes: new Uint8Array(room), used: 0, at: undefined };
   memory.inMemory.add(part);
   memory.bytes += sizeInMemory(part);
+  return part;
+}
+
+/** Drops a part, and returns one in memory for the same requests. */
+export function replacePart(memory: ResultsMemory, old: Part, heads: Uint32Array, bytes: Uint8Array): Part {
+  const part: Part = { of: old.of, heads, count: old.count, bytes, used: bytes.length, at: undefined };
+  dropPart(memory, old);
+  memory.inMemory.add(part);
+  memory.bytes += sizeInMemory(part);
+  memory.results += part.count;
   return part;
 }
 

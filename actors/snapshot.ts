@@ -7,6 +7,7 @@
  *     id u32, highest request u64, number of results u32
  *     for each request in the window that has taken effect, ascending:
  *       how far it lies below the highest u32, mark of its command u32, length u32, the result in its wire form
+ *       (none if it has expired)
  *   the state machine's own bytes, to the end
  *
  * Numbers are big-endian. Results are part of the state, since a client that repeats a request gets the same answer.

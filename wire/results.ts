@@ -37,6 +37,21 @@ export function putResult(
   return putBytes(into, end, outcomeTag, outcome);
 }
 
+/** The log index in a result that `putResult` wrote at `at`, for a command that took effect. */
+export function indexOfResult(bytes: Uint8Array, at: number): LogIndex {
+  let tagAt = endOfVarint(bytes, at + 1);
+  if (bytes[tagAt] === requestTag) tagAt = endOfVarint(bytes, tagAt + 1);
+  let index = 0;
+  for (let i = endOfVarint(bytes, tagAt + 1) - 1; i > tagAt; i--) index = index * 128 + ((bytes[i] ?? 0) & 127);
+  return index as LogIndex;
+}
+
+function endOfVarint(bytes: Uint8Array, start: number): number {
+  let at = start;
+  while ((bytes[at] ?? 0) >= 128) at++;
+  return at + 1;
+}
+
 /** The bytes that a node signs to send these results to a client; `results` holds them one after the other. */
 export function encodeResponse(
   cluster: Digest,

@@ -23,6 +23,8 @@ export type NodeStateMachine = StateMachine & {
   readonly isChange: (client: number) => boolean;
   /** The clients whose request numbers begin again after the change that was applied last. */
   readonly renumbered: () => readonly ClientId[];
+  /** True under rules that bound the kept results and the distance of checkpoints. */
+  readonly boundsStorage: () => boolean;
   /** Why commands of clients are refused now; "" if they are not. */
   readonly readOnly: () => string;
   /** The configuration that decides about the next entry. */
@@ -57,6 +59,7 @@ export function createNodeStateMachine(
     ...machine,
     isChange,
     renumbered: () => renumbered,
+    boundsStorage: () => present.rules >= 3,
     readOnly: () => present.readOnly,
     configuration: () => present,
     apply: (payload, client, index) => {
