@@ -31,6 +31,7 @@ import type { Context } from "./context.ts";
 import { contractRoutes } from "./contract-commands.ts";
 import { exitCodes } from "./exit-codes.ts";
 import { exportRoutes } from "./export-commands.ts";
+import { foundRoutes } from "./found-commands.ts";
 import { hopperRoutes } from "./hopper-commands.ts";
 import { auditCommand, replCommand, sendCommand, verifyCommand } from "./ledger-commands.ts";
 import { clientRoutes, memberRoutes, restoreCommand } from "./member-commands.ts";
@@ -61,6 +62,7 @@ const routes = buildRouteMap<
   | "restore"
   | "recover"
   | "init"
+  | "found"
   | "start"
   | "rejoin"
   | "gateway"
@@ -94,6 +96,7 @@ const routes = buildRouteMap<
     restore: restoreCommand,
     recover: recoverCommand,
     init: initCommand,
+    found: foundRoutes,
     start: startCommand,
     rejoin: rejoinCommand,
     gateway: gatewayCommand,

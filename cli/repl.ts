@@ -9,6 +9,7 @@ import { decodedInput } from "./decoded-input.ts";
 import { floodLines, floodTitle, parseFlood } from "./flood.ts";
 import { historyLinesMax, readHistory, writeHistory } from "./history-file.ts";
 import { plainReason } from "./plain-reason.ts";
+import { visible } from "./print-data.ts";
 import { createProgress } from "./progress.ts";
 import { complete, replHelp } from "./repl-words.ts";
 import { noticeWhileWaiting, waitingFor } from "./waiting-notice.ts";
@@ -186,7 +187,8 @@ async function cancellable(
     await work(running.signal);
   } catch (error) {
     session.failed = true;
-    if (error instanceof RequestTaken || error instanceof ReadOnly) output.write(`Refused: ${error.message}\n`);
+    if (error instanceof RequestTaken || error instanceof ReadOnly)
+      output.write(`Refused: ${visible(error.message)}\n`);
     else if (error instanceof StillPending) output.write(`Cancelled: ${error.message}\n`);
     else throw error;
   } finally {

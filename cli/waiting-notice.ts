@@ -3,6 +3,7 @@
 import type { JunoClient } from "../client/client.ts";
 import type { ClientStatus } from "../client/client-status.ts";
 import { juno } from "../cluster/juno-command.ts";
+import { visible } from "./print-data.ts";
 
 /** Milliseconds before the notice: an election may take two seconds. */
 const noticeMs = 3000;
@@ -16,7 +17,7 @@ export function noticeWhileWaiting(client: JunoClient, say: (line: string) => vo
 /** Why a command is not settled yet, in one line. */
 export function waitingFor({ validators, silentRounds, readOnly }: ClientStatus): string {
   if (readOnly !== "")
-    return `the cluster is read-only, and accepts commands again when an admin ends that: ${readOnly}`;
+    return `the cluster is read-only, and accepts commands again when an admin ends that: ${visible(readOnly)}`;
   const up = validators.filter(({ connected }) => connected).length;
   const away = validators.filter(({ connected }) => !connected);
   const failure = away.find(({ lastFailure }) => lastFailure !== undefined)?.lastFailure;

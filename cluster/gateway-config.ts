@@ -17,6 +17,7 @@ export type GatewayConfig = {
     readonly client: string;
     readonly unsigned: boolean;
     readonly data: string;
+    readonly keepEntries?: number;
     readonly keyHours?: number;
     readonly keyBytesMax?: number;
     readonly flood: boolean;
@@ -50,6 +51,11 @@ const sections: SectionsOf<GatewayConfig> = {
         true,
       ),
       data: path("Its own folder.", { fallback: "data" }),
+      keepEntries: wholeNumber("Entries that stay in its copy of the log; older ones are deleted. 0: all stay.", {
+        min: 0,
+        max: 2 ** 40,
+        fallback: 0,
+      }),
       keyHours: wholeNumber("How long an Idempotency-Key holds after its result.", {
         min: 1,
         max: 24 * 3660,
@@ -65,7 +71,7 @@ const sections: SectionsOf<GatewayConfig> = {
         sample: "token",
         isOptional: true,
       }),
-      hosts: texts("More host names by which it is called, such as that of a proxy."),
+      hosts: texts("More host names by which it is called, such as that of a proxy; * stands for one label."),
       origins: texts('Web pages of other servers that may use it, as in ["https://books.example.org"].'),
     },
   },

@@ -26,10 +26,12 @@ export function readNodeConfig(file: string, env: Environment, overrides: Overri
 /** The configuration of a node whose file has only its id and name; paths are relative to the file, and there are no peers. */
 export function nodeDefaults(id: number, name: string): NodeConfig {
   const tables = Object.entries(nodeKeys).flatMap(([section, { kind, settings }]) => {
-    const fallbacks = Object.entries(settings).map(([key, setting]) => [key, setting.fallback]);
+    const fallbacks = Object.entries(settings).flatMap(([key, { fallback }]) =>
+      fallback === undefined ? [] : [[key, fallback]],
+    );
     return kind === "table" ? [[section, Object.fromEntries(fallbacks)] as const] : [];
   });
-  // Every key of a table but these two has a fallback of its type.
+  // Every required key of a table but these two has a fallback of its type.
   const config = Object.fromEntries(tables) as Omit<NodeConfig, "peers">;
   return { ...config, node: { ...config.node, id, name }, peers: [] };
 }

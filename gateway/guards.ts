@@ -22,11 +22,18 @@ export function flawOfOrigin(guards: Guards, headers: IncomingHttpHeaders): stri
   const { host = "", origin = "" } = headers;
   const name = hostNameOf(host);
   // A page cannot make a browser send an IP address that is not the server's.
-  const isOwn = isIP(name) !== 0 || ["localhost", guards.host, ...guards.hosts].some((one) => hostNameOf(one) === name);
+  const isOwn =
+    isIP(name) !== 0 || ["localhost", guards.host, ...guards.hosts].some((one) => matchesHost(hostNameOf(one), name));
   if (name === "" || !isOwn)
     return `this server is not called ${JSON.stringify(host)}; if it is, add the name to hosts in [gateway]`;
   if (isSameOrigin(headers, guards.scheme) || isListed(guards.origins, origin)) return undefined;
   return `pages of ${JSON.stringify(origin)} may not use this gateway; to allow them, add it to origins in [gateway]`;
+}
+
+/** A `*` in the pattern stands for one label. */
+function matchesHost(pattern: string, name: string): boolean {
+  const [wanted, labels] = [pattern.split("."), name.split(".")];
+  return wanted.length === labels.length && wanted.every((label, i) => label === "*" || label === labels[i]);
 }
 
 function isListed(origins: Guards["origins"], origin: string): boolean {

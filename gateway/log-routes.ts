@@ -119,7 +119,6 @@ function startOf({ results, progress }: Freshness, wanted: number): number | Ans
   return gone(results.first);
 }
 
-/** Or why it cannot be applied. */
 /** A reader of the old cluster may have entries that the recovery lost. If it went on, it would miss those that take their places. */
 async function beyondTheEnd(
   { replica, origin }: Parts,
@@ -135,6 +134,7 @@ async function beyondTheEnd(
   return problem("gone", detail, { first: results.first });
 }
 
+/** Or why it cannot be applied. */
 function filterOf({ replica, contracts }: Parts, { query }: Call<Selection>): Filter | Answer {
   const { client, account, module, event, table, key, text, typed, reports } = query;
   const filter = {
@@ -180,6 +180,8 @@ async function pageAnswer(parts: Parts, call: Call<Values<typeof paging>>): Prom
   const { page, next } = await (from < 0 && filter.hidesReports
     ? readNewest(parts, filter, call)
     : readPage(parts, start, filter, call));
+  // Entries may have been pruned while the page was read.
+  if (next < replica.results.first) return gone(replica.results.first);
   return {
     ...json(undefined),
     content: `{"entries":[${page.join(",")}],"last":${replica.results.last},"next":${next}}\n`,
@@ -220,7 +222,7 @@ async function readPage(
 ): Promise<Page> {
   const page: string[] = [];
   let [next, bytes] = [start, 0];
-  while (!signal.aborted) {
+  while (!signal.aborted && next >= replica.results.first) {
     const chunk = chunkFrom(replica, next, filter);
     if (chunk === undefined) return { page, next: Math.max(next, replica.results.last + 1) };
     for (const entry of entries.write(chunk, next, filter)) {
@@ -239,17 +241,21 @@ type Form = {
   readonly event: (entry: WrittenEntry) => string;
   /** Shows that the connection works while there are no new entries. */
   readonly alive: (last: number) => string;
+  /** Ends the stream with a problem, given as a line of JSON. */
+  readonly failure: (line: string) => string;
 };
 
 const serverSent: Form = {
   type: "text/event-stream",
   event: ({ index, json: data }) => `id: ${index}\ndata: ${data}\n\n`,
   alive: (last) => `: ${last}\n\n`,
+  failure: (line) => `event: problem\ndata: ${line}\n`,
 };
 const jsonLines: Form = {
   type: "application/x-ndjson",
   event: ({ json: data }) => `${data}\n`,
   alive: (last) => `{"last":${last}}\n`,
+  failure: (line) => line,
 };
 
 async function eventsAnswer(parts: Parts, call: Call<Selection>): Promise<Answer> {
@@ -281,7 +287,13 @@ async function* events(
   try {
     let next = start;
     for (let sentAt = performance.now(); !signal.aborted && replica.progress().failure === undefined; ) {
+      if (next < results.first) {
+        yield form.failure(String(gone(results.first).content));
+        return;
+      }
       const chunk = chunkFrom(replica, next, filter);
+      // A row without changes has missed nothing, however much is pruned later.
+      if (chunk === undefined) next = Math.max(next, results.last + 1);
       let text = "";
       if (chunk !== undefined) {
         text = entries.write(chunk, next, filter).map(form.event).join("");

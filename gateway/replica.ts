@@ -12,6 +12,7 @@ import type { Certificate, Digest, LogIndex, Term } from "../wire/types.ts";
 import { bytesOfChunk, type Chunk, lastIndexOf } from "./chunk.ts";
 import { segmentOf } from "./chunk-segment.ts";
 import { aliveMs, applyMs, chunkBytesMax, chunkEntriesMax, entriesWaitingMax } from "./limits.ts";
+import { startPruningResults } from "./prune-results.ts";
 import { Diverged, openReplicaState, type ReplicaState } from "./replica-state.ts";
 import { openResults, type Results } from "./results.ts";
 
@@ -41,7 +42,7 @@ export type Progress = {
   readonly failure: string | undefined;
 };
 
-type Options = Omit<HostOptions, "onTransferEnded">;
+type Options = Omit<HostOptions, "onTransferEnded"> & { readonly keepEntries?: number };
 
 /** Entries that wait to be applied. */
 type Work = {
@@ -98,6 +99,7 @@ export function openReplica(options: Options): Replica {
     failure: undefined,
   };
   const alive = setInterval(ring, aliveMs / 4, own);
+  const stopPruning = startPruningResults(own, options, (error) => fail(own, error));
   wake(own);
   return {
     results,
@@ -113,6 +115,7 @@ export function openReplica(options: Options): Replica {
     close: async () => {
       own.isClosed = true;
       clearInterval(alive);
+      stopPruning();
       ring(own);
       await own.follower?.close();
       own.state.close();

@@ -57,6 +57,8 @@ export type Results = {
   readonly configurationAfter: (index: LogIndex) => InForce | undefined;
   /** Removes all chunks that begin after this entry, and later configurations. */
   readonly removeAfter: (index: LogIndex) => void;
+  /** Deletes the oldest chunk if it ends at or before this entry; false if it stays. */
+  readonly prune: (upTo: LogIndex) => boolean;
   readonly close: () => void;
 };
 
@@ -157,6 +159,7 @@ export function openResults(file: string, cluster: Digest): Results {
       store.cache.clear();
       findRange(store);
     },
+    prune: (upTo) => prune(store, upTo),
     close: () => db.close(),
   };
 }
@@ -201,6 +204,21 @@ function renew(store: Store, chunk: Chunk): void {
   if (lastIndexOf(chunk) < store.cutUpTo) return;
   store.db.exec("DELETE FROM cut");
   store.cutUpTo = 0;
+}
+
+function prune(store: Store, upTo: LogIndex): boolean {
+  const { db, history, cache } = store;
+  const chunk = upTo < store.first ? undefined : chunkAt(store, store.first);
+  if (chunk === undefined || lastIndexOf(chunk) > upTo) return false;
+  db.exec("BEGIN; DELETE FROM beginning");
+  db.prepare("INSERT INTO beginning VALUES (?, ?)").run(lastIndexOf(chunk), chunk.hash);
+  db.prepare("DELETE FROM chunk WHERE first = ?").run(chunk.first);
+  history.remove(chunk);
+  db.exec("COMMIT");
+  cache.delete(chunk.first);
+  store.first = (lastIndexOf(chunk) + 1) as LogIndex;
+  store.smallFrom = Math.max(store.smallFrom, store.first);
+  return true;
 }
 
 function putWithHistory(store: Store, chunk: Chunk): void {

@@ -40,8 +40,9 @@ export function logSearcher(
           staleAt = Math.min(staleAt, replica.state.appliedIndex());
         return replica.results.last >= staleAt;
       };
-      const canSearch = await waitForReplica(replica, hasEnough, atLeastMs, stopped);
-      const isComplete = canSearch && (await searchBackwards(replica, reader, client, searches).catch(() => false));
+      const isStale = await waitForReplica(replica, hasEnough, atLeastMs, stopped);
+      // A request inside the window is too old if its result has expired. It can be found, but not ruled out.
+      const isComplete = (await searchBackwards(replica, reader, client, searches).catch(() => false)) && isStale;
       for (const { resolve } of searches) resolve(isComplete ? "never" : "unknown");
     }
   };

@@ -26,7 +26,7 @@ import { lockFile } from "../ledger/lock.ts";
 import { explain } from "../ledger/sqlite.ts";
 import { sha256 } from "../pools/sha256.ts";
 import { clusterIdOf } from "../wire/genesis.ts";
-import { faultyMax } from "../wire/quorum.ts";
+import { quorumOf } from "../wire/quorum.ts";
 import type { Checked, ClientId, Configuration } from "../wire/types.ts";
 import { changesRoutes } from "./changes-routes.ts";
 import { clusterRoutes } from "./cluster-routes.ts";
@@ -118,7 +118,7 @@ async function startOnce(
   const client = await openClientOf(config.gateway.client, env);
   if (!client.ok) return { ...client, configuration: true };
   opened.use(client.value.client);
-  const replica = await startReplica(files.value.client, config.gateway.data, onNote);
+  const replica = await startReplica(files.value.client, config.gateway, onNote);
   if (!replica.ok) return { ...replica, configuration: false };
   opened.defer(replica.value.close);
   await settleOldCommands(keys.value, replica.value, files.value.identity, client.value.client.id as ClientId);
@@ -285,7 +285,7 @@ function routesOf({
 
 function connectionCheck(client: JunoClient, validators: Configuration["validators"]): ReadyCheck {
   const connected = client.status().validators.filter((one) => one.connected).length;
-  const needed = faultyMax(validators.length) + 1;
+  const needed = quorumOf(validators.length);
   return {
     name: "validators",
     ok: connected >= needed,

@@ -3,6 +3,7 @@
 import type { Prover } from "../client/receipts/with-receipt.ts";
 import type { ClientConfig } from "../cluster/client-config.ts";
 import { because } from "../cluster/files/because.ts";
+import type { GatewayConfig } from "../cluster/gateway-config.ts";
 import { readClientIdentity } from "../cluster/identity.ts";
 import { nextKeySigner } from "../cluster/node/own-key.ts";
 import { readTls } from "../cluster/settings/tls-setting.ts";
@@ -24,10 +25,10 @@ import { stateRoutes } from "./state-routes.ts";
 
 export type StartedReplica = Replica & Freshness & { readonly changes: Changes };
 
-/** Keeps its files in `folder`. */
+/** Keeps its files in the folder `data`. */
 export async function startReplica(
   config: ClientConfig,
-  folder: string,
+  { data: folder, keepEntries = 0 }: Pick<GatewayConfig["gateway"], "data" | "keepEntries">,
   onNote: (level: "info" | "warn", text: string) => void,
 ): Promise<Checked<StartedReplica>> {
   const identity = readClientIdentity(config);
@@ -46,7 +47,7 @@ export async function startReplica(
       urls: new Map(config.nodes.map(({ id, url }) => [id as NodeId, url])),
       ...(tls === undefined ? {} : { tls: tls.value }),
     };
-    const replica = openReplica({ ...asker, folder, onNote });
+    const replica = openReplica({ ...asker, folder, keepEntries, onNote });
     const changes = openChanges(asker, replica.newest);
     const close = async (): Promise<void> => void (await Promise.all([changes.close(), replica.close()]));
     return { ok: true, value: { ...replica, changes, written: { index: 0 }, close } };

@@ -1,6 +1,6 @@
 /** Makes a new node's data folder from a backup. The node begins without a vote, so its key must never have signed. */
 
-import { constants, copyFileSync, existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
+import { chmodSync, constants, copyFileSync, existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { sha256 } from "../pools/sha256.ts";
 import type { InForce } from "../wire/configuration.ts";
@@ -62,6 +62,8 @@ export function restoreBackup({ file: backup, owner }: Backup, dataFolder: strin
   rmSync(part, { force: true });
   try {
     copyFileSync(backup, part, constants.COPYFILE_FICLONE);
+    // The copy has the backup's mode, which may be read-only.
+    chmodSync(part, 0o600);
     for (const file of become(part, owner, node, dataFolder)) syncFile(file);
     syncFile(part);
     // The store comes last: a folder without one is restored again.

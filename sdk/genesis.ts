@@ -18,6 +18,7 @@ export type GenesisFile = {
   readonly admins: readonly Member[];
   readonly threshold?: number;
   readonly origin?: Origin;
+  readonly rules?: number;
 };
 
 /** Where a recovered cluster continues the one before. */
@@ -49,13 +50,14 @@ export function readGenesis(file: GenesisFile): Checked<Founding> {
   }
 }
 
-function genesisOf({ name, validators, clients, admins, threshold, origin }: GenesisFile): Genesis {
+function genesisOf({ name, validators, clients, admins, threshold, origin, rules }: GenesisFile): Genesis {
   return {
     name,
     validators: validators.map(memberOf),
     clients: clients.map(memberOf),
     admins: admins.map(memberOf),
     ...(threshold === undefined ? {} : { threshold }),
+    ...(rules === undefined ? {} : { rules }),
     ...(origin === undefined ? {} : { origin: originOf(origin) }),
   };
 }

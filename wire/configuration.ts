@@ -24,7 +24,7 @@ export function inForceAtFirst(genesis: Genesis, cluster: Digest): InForce {
 }
 
 /** The configuration that a cluster starts with. */
-export function configurationOf({ validators, clients, admins, threshold, origin }: Genesis): Configuration {
+export function configurationOf({ validators, clients, admins, threshold, origin, rules }: Genesis): Configuration {
   return {
     index: 0,
     validators: validators.map((member) => ({ ...member, peers: "", clients: "" })),
@@ -33,7 +33,7 @@ export function configurationOf({ validators, clients, admins, threshold, origin
     admins,
     threshold: threshold ?? 0,
     readOnly: "",
-    rules: origin?.rules ?? 1,
+    rules: rules ?? origin?.rules ?? 1,
     joining: undefined,
     retired: origin?.retired ?? [],
   };

@@ -49,7 +49,10 @@ export function flawOfGenesis(genesis: Genesis): string | undefined {
   }
   const reserved = genesis.clients.find(({ id }) => id >= validatorClientsFrom);
   if (reserved !== undefined) return `the id of client "${reserved.name}" is not below ${validatorClientsFrom}`;
-  const { threshold } = genesis;
+  const { threshold, rules } = genesis;
+  if (rules === 0) return "there are no rules 0";
+  if (rules !== undefined && genesis.origin !== undefined)
+    return "a cluster with an origin has the rules of that origin";
   if (threshold !== undefined && (threshold < 1 || threshold > genesis.admins.length))
     return `${threshold} of ${genesis.admins.length} admins cannot approve a change`;
   const keys = [...genesis.validators, ...genesis.clients, ...genesis.admins].map((member) => member.publicKey.join());

@@ -5,9 +5,11 @@
 import { writeFileSync } from "node:fs";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { unreadable } from "../../cluster/files/because.ts";
+import { type Field, flawOfFields, hexField } from "../../cluster/files/json-fields.ts";
 import { readTextFile } from "../../cluster/files/text-file.ts";
 import { juno } from "../../cluster/juno-command.ts";
 import { isTable } from "../../cluster/settings/layers.ts";
+import { idMax } from "../../cluster/settings/node-keys.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
 import type { KeyPair } from "../../pools/public-key.ts";
 import { consentInput, type Put, possessionInput, type Role } from "../../wire/change.ts";
@@ -64,28 +66,45 @@ export function readCard(file: string, cluster: Digest): Checked<Put> {
   } catch (error) {
     return { ok: false, reason: unreadable(error, file, `correct the path, or make a card with ${juno} member card`) };
   }
-  if (card === undefined)
+  if (typeof card === "string")
     return {
       ok: false,
-      reason: `${file}: is not a card; make one with ${juno} member card, client card or admin card`,
+      reason: `${file}: is not a card: ${card}; make one with ${juno} member card, client card or admin card`,
     };
   if (!sameBytes(card.cluster, cluster))
     return { ok: false, reason: `${file}: is for another cluster; make it again with this cluster's genesis.json` };
   return { ok: true, value: card.put };
 }
 
-function parseCard(card: unknown): { readonly cluster: Uint8Array; readonly put: Put } | undefined {
-  if (!isTable(card)) return undefined;
-  const texts = ["role", "name", "peers", "clients", "publicKey", "possession", "consent", "clusterId"] as const;
-  const [role, name, peers, clients, ...hex] = texts.map((key) => card[key]);
-  const [publicKey, possession, consent, cluster] = hex.map((text) =>
-    typeof text === "string" && /^([0-9a-f]{2})*$/.test(text) ? hexToBytes(text) : undefined,
-  );
-  const { id } = card;
-  if (typeof id !== "number" || !Number.isInteger(id) || id < 0 || id > 0xffff_ffff) return undefined;
-  if (typeof role !== "string" || typeof name !== "string") return undefined;
-  if (typeof peers !== "string" || typeof clients !== "string") return undefined;
-  if (publicKey === undefined || possession === undefined || consent === undefined || cluster === undefined)
-    return undefined;
-  return { cluster, put: { role, member: { id, name, publicKey, peers, clients }, possession, consent } };
+const text: Field = { schema: { type: "string" }, expects: "a text" };
+const hex: Field = {
+  schema: { type: "string", pattern: "^([0-9a-f]{2})*$" },
+  expects: "pairs of hex digits in lower case",
+};
+const cardFields = {
+  role: text,
+  id: { schema: { type: "integer", minimum: 0, maximum: idMax }, expects: `a whole number from 0 to ${idMax}` },
+  name: text,
+  peers: text,
+  clients: text,
+  publicKey: hexField(32),
+  possession: hexField(64),
+  consent: hex,
+  clusterId: hexField(32),
+} as const;
+type CardFile = { readonly id: number } & Readonly<Record<Exclude<keyof typeof cardFields, "id">, string>>;
+
+/** Returns the flaw if it is no card. Further fields are ignored. */
+function parseCard(file: unknown): { readonly cluster: Uint8Array; readonly put: Put } | string {
+  const card = isTable(file)
+    ? Object.fromEntries(Object.entries(file).filter(([key]) => Object.hasOwn(cardFields, key)))
+    : file;
+  const flaw = flawOfFields("", cardFields, card);
+  if (flaw !== undefined) return flaw;
+  const { role, id, name, peers, clients, publicKey, possession, consent, clusterId } = card as CardFile;
+  const member = { id, name, publicKey: hexToBytes(publicKey), peers, clients };
+  return {
+    cluster: hexToBytes(clusterId),
+    put: { role, member, possession: hexToBytes(possession), consent: hexToBytes(consent) },
+  };
 }

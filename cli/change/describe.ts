@@ -3,6 +3,7 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import type { Change, Put, Step } from "../../wire/change.ts";
 import { approversOf, thresholdOf } from "../../wire/configuration.ts";
 import { type Configuration, sameBytes } from "../../wire/types.ts";
+import { visible } from "../print-data.ts";
 import { type Kind, membersOf, type Node } from "./steps.ts";
 
 /** A line for each step. `current` is the configuration that the change is for. */
@@ -12,7 +13,7 @@ export function describeChange(current: Configuration, { steps }: Change): strin
   for (const { step } of steps)
     if (step?.$case === "put" && step.value.role === "standby" && step.value.member !== undefined)
       nodes.set(step.value.member.id, step.value.member.name);
-  return steps.flatMap(({ step }) => (step === undefined ? [] : describeStep(current, nodes, step)));
+  return steps.flatMap(({ step }) => (step === undefined ? [] : visible(describeStep(current, nodes, step))));
 }
 
 /** A log index as people read it: `#184,101`. */

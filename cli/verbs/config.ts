@@ -1,7 +1,7 @@
 /** `juno config`: checks or prints a configuration. */
-import { readFileSync } from "node:fs";
 import { readAdminConfig } from "../../cluster/admin-config.ts";
 import { readClientConfig } from "../../cluster/client-config.ts";
+import { readTextFile } from "../../cluster/files/text-file.ts";
 import { readGatewayConfig } from "../../cluster/gateway-config.ts";
 import { readAdminIdentity, readClientIdentity, readNodeIdentity } from "../../cluster/identity.ts";
 import { explainNodeConfig, readNodeConfig } from "../../cluster/node-config.ts";
@@ -55,7 +55,7 @@ function checkMember<Config extends { readonly tls?: TlsPaths }>(
  */
 function hasSection(file: string, name: "client" | "gateway" | "admin"): boolean {
   try {
-    return new RegExp(`^\\s*\\[${name}\\]`, "m").test(readFileSync(file, "utf8"));
+    return new RegExp(`^\\s*\\[${name}\\]`, "m").test(readTextFile(file));
   } catch {
     return false;
   }

@@ -1,17 +1,21 @@
 /** `juno export`: writes files with which other programs run or monitor a cluster. Starts nothing. */
 import { existsSync } from "node:fs";
-import { dirname, extname, join, relative } from "node:path";
+import { basename, dirname, extname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { composeFile } from "../../cluster/export/compose.ts";
+import { readClientConfig } from "../../cluster/client-config.ts";
+import { composeFile, outermost } from "../../cluster/export/compose.ts";
 import { composeServices } from "../../cluster/export/compose-services.ts";
 import { dockerfile, dockerIgnore, isLocalImage } from "../../cluster/export/container.ts";
 import { type Manifests, manifestFiles, manifests } from "../../cluster/export/kubernetes.ts";
 import { type PodFiles, podFiles } from "../../cluster/export/pod-files.ts";
+import { presentMembers } from "../../cluster/export/present-members.ts";
 import { gatewayUnit, gatewayUnitName, systemdUnit, unitName } from "../../cluster/export/systemd.ts";
 import { type ExportedFile, writeFiles } from "../../cluster/export/write-files.ts";
+import { foldersOfGateway, foldersOfNode } from "../../cluster/export/written-folders.ts";
 import { type ClusterLayout, findCluster } from "../../cluster/files/cluster-layout.ts";
 import { readGatewayConfig } from "../../cluster/gateway-config.ts";
 import { shellWord } from "../../cluster/juno-command.ts";
+import { readNodeConfig } from "../../cluster/node-config.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -54,9 +58,15 @@ export async function exportKubernetes(this: Context, flags: ImageFlags): Promis
 
 function write(context: Context, { dir, out }: Folders, make: (layout: ClusterLayout) => Checked<Exported>): void {
   const layout = findCluster(dir);
-  const exported = layout.ok ? make(layout.value) : layout;
+  const present = layout.ok ? withoutRemoved(layout.value) : layout;
+  const exported = present.ok ? make(present.value) : present;
   if (exported.ok) finish(context, out, exported.value, true);
   else fail(context, exitCodes.usage, exported.reason);
+}
+
+function withoutRemoved(layout: ClusterLayout): Checked<ClusterLayout> {
+  const present = presentMembers(layout);
+  return present.ok ? { ok: true, value: { ...layout, nodes: present.value.nodes } } : present;
 }
 
 function finish(context: Context, out: string, { files, next }: Exported, withOps: boolean): void {
@@ -72,20 +82,31 @@ function finish(context: Context, out: string, { files, next }: Exported, withOp
 function systemdFiles({ dir, nodes, gateway }: ClusterLayout, flags: SystemdFlags): Checked<Exported> {
   const entry = fileURLToPath(new URL(`../juno${extname(import.meta.filename)}`, import.meta.url));
   const program = { dir, node: process.execPath, entry };
-  const files: ExportedFile[] = [{ name: unitName, text: systemdUnit({ ...program, user: flags.user }) }];
-  const services = nodes.map(({ name }) => `juno@${name}`);
-  const owners = [`chown -R ${flags.user} ${shellWord(dir)}`];
+  const folders = [dir];
+  for (const { config } of nodes) {
+    const read = readNodeConfig(config, {}, {});
+    if (!read.ok) return read;
+    folders.push(...foldersOfNode(read.value));
+  }
+  const ofNodes = outermost(folders);
+  const files: ExportedFile[] = [
+    { name: unitName, text: systemdUnit({ ...program, user: flags.user, writable: ofNodes }) },
+  ];
+  const services = nodes.map((node) => `juno@${basename(node.dir)}`);
+  const owners = [ownerStep(flags.user, ofNodes)];
   if (existsSync(gateway)) {
     const read = readGatewayConfig(gateway, {}, {});
     if (!read.ok) return read;
-    const { data, client } = read.value.gateway;
+    const clientFile = read.value.gateway.client;
+    const client = readClientConfig(clientFile, {}, {});
+    if (!client.ok) return client;
+    const writable = outermost([dirname(gateway), dirname(clientFile), ...foldersOfGateway(read.value, client.value)]);
     files.push({
       name: gatewayUnitName,
-      text: gatewayUnit({ ...program, user: flags.gatewayUser, config: gateway, data }),
+      text: gatewayUnit({ ...program, user: flags.gatewayUser, config: gateway, writable }),
     });
     services.push(gatewayUnitName);
-    const own = [dirname(gateway), dirname(client)].map(shellWord).join(" ");
-    owners.push(`chown -R ${flags.gatewayUser} ${own}`);
+    owners.push(ownerStep(flags.gatewayUser, writable));
   }
   const units = files.map(({ name }) => shellWord(join(flags.out, name))).join(" ");
   const next = [
@@ -94,6 +115,11 @@ function systemdFiles({ dir, nodes, gateway }: ClusterLayout, flags: SystemdFlag
     `systemctl enable --now ${services.join(" ")}`,
   ];
   return { ok: true, value: { files, next } };
+}
+
+function ownerStep(user: string, folders: readonly string[]): string {
+  const words = folders.map(shellWord).join(" ");
+  return `${folders.every((folder) => existsSync(folder)) ? "" : `mkdir -p ${words} && `}chown -R ${user} ${words}`;
 }
 
 const imageFiles: readonly ExportedFile[] = [

@@ -1,7 +1,7 @@
 /** `juno hopper repl`: opens a prompt for the language of contracts. */
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { type Context, fail, hasColors } from "../context.ts";
+import { type Context, failInColor, hasColors } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { runPrompt } from "../hopper/prompt.ts";
 
@@ -19,6 +19,6 @@ export async function hopperRepl(this: Context, flags: HopperReplFlags, file?: s
     ...(terminal ? { historyFile: flags.history ?? join(homedir(), ".juno_hopper_history") } : {}),
     ...(file === undefined ? {} : { file }),
   });
-  if (typeof ended === "string") fail(this, exitCodes.usage, ended);
+  if (typeof ended === "string") failInColor(this, exitCodes.usage, ended);
   else if (ended > 0 && !terminal) this.process.exitCode = exitCodes.failed;
 }

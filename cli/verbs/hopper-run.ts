@@ -6,7 +6,7 @@ import { startSession } from "../../hopper/tools/session.ts";
 import { showCalled } from "../../hopper/tools/show-called.ts";
 import { namesIn } from "../../hopper/tools/show-effects.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { type Context, fail, hasColors } from "../context.ts";
+import { type Context, failInColor, hasColors } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { principalOf } from "../hopper/signers.ts";
 
@@ -28,19 +28,19 @@ export function hopperRun(
   const { stdout, stderr } = this.process;
   const source = readSource(file);
   if (!source.ok) {
-    fail(this, exitCodes.usage, source.reason);
+    failInColor(this, exitCodes.usage, source.reason);
     return;
   }
   const session = startSession({ sha256, find: sourceFinder(), color: hasColors(this, stderr) }, source.value);
   if ("refused" in session) {
-    fail(this, exitCodes.failed, session.refused);
+    failInColor(this, exitCodes.failed, session.refused);
     return;
   }
   for (const line of first) {
     const ran = runLine(session, line);
     const why = "refused" in ran ? ran.refused : "called" in ran ? ran.called.outcome.failure?.name : undefined;
     if (why === undefined) continue;
-    fail(this, "refused" in ran ? exitCodes.usage : exitCodes.failed, `${line}\n${why}`);
+    failInColor(this, "refused" in ran ? exitCodes.usage : exitCodes.failed, `${line}\n${why}`);
     return;
   }
   session.signers = signers.map(principalOf);
@@ -48,11 +48,11 @@ export function hopperRun(
   const line = command.includes("(") && args.length === 0 ? command : `${command}(${args.join(", ")})`;
   const ran = runLine(session, line);
   if ("refused" in ran) {
-    fail(this, exitCodes.usage, ran.refused);
+    failInColor(this, exitCodes.usage, ran.refused);
     return;
   }
   if ("defined" in ran) {
-    fail(this, exitCodes.usage, `${line} is a definition; give a command of the module`);
+    failInColor(this, exitCodes.usage, `${line} is a definition; give a command of the module`);
     return;
   }
   const names = namesIn([source.value.text, line, ...first, ...session.signers].join("\n"), sha256);

@@ -7,7 +7,7 @@ import { type Opened, type OperatorFlags, withOperator } from "../change/open-op
 import type { Node } from "../change/steps.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { type OutputForm, renderItems } from "../print-data.ts";
+import { type OutputForm, renderItems, visible } from "../print-data.ts";
 import { createProgress } from "../progress.ts";
 
 export type MemberListFlags = OperatorFlags & { readonly output: OutputForm; readonly wait: boolean };
@@ -42,7 +42,7 @@ export async function memberList(this: Context, flags: MemberListFlags): Promise
   const { configuration } = shown.value.inForce;
   const rows = rowsOf(shown.value);
   if (flags.output === "table") this.process.stdout.write(`${headline(shown.value)}\n`);
-  else if (configuration.readOnly !== "") this.process.stderr.write(`read-only: ${configuration.readOnly}\n`);
+  else if (configuration.readOnly !== "") this.process.stderr.write(`read-only: ${visible(configuration.readOnly)}\n`);
   this.process.stdout.write(renderItems(flags.output, rows, () => [table(rows), ...waitingLines(rows)].join("\n")));
 }
 
@@ -72,7 +72,7 @@ async function untilJoined({ process: { stderr, env } }: Context, { operator, su
 function headline({ inForce: { configuration } }: Survey): string {
   const kind = configuration.admins.length > 0 ? "admins" : "validators";
   const approval = `${thresholdOf(configuration)} of ${approversOf(configuration).length} ${kind} approve changes`;
-  const readOnly = configuration.readOnly === "" ? "" : `\nREAD-ONLY: ${configuration.readOnly}`;
+  const readOnly = configuration.readOnly === "" ? "" : `\nREAD-ONLY: ${visible(configuration.readOnly)}`;
   return `configuration ${showIndex(configuration.index)}, ${approval}${readOnly}`;
 }
 

@@ -12,7 +12,7 @@ import { saveReceipt } from "../contract/save-receipt.ts";
 import { sendWhole } from "../contract/send-whole.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { plainReason } from "../plain-reason.ts";
-import { type OutputForm, renderItems } from "../print-data.ts";
+import { type OutputForm, renderItems, visible } from "../print-data.ts";
 import { type ClientFlags, withClient } from "../with-client.ts";
 
 export type SendFlags = ClientFlags & { readonly output: OutputForm };
@@ -87,7 +87,8 @@ function report(context: Context, items: readonly Sent[], count: number): void {
   const last = items.at(-1);
   if (last !== undefined && "pending" in last) {
     const what = last.request === null ? "was not sent" : `(request ${last.request}) may still take effect`;
-    const why = last.readOnly === undefined ? "no result in time" : `the cluster is read-only: ${last.readOnly}`;
+    const why =
+      last.readOnly === undefined ? "no result in time" : `the cluster is read-only: ${visible(last.readOnly)}`;
     const rest = count > items.length ? `; ${count - items.length} more were not sent` : "";
     fail(context, exitCodes.pending, `${why}: command ${items.length} ${what}${rest}. Next: ${juno} status`);
   } else if (items.some((item) => !("pending" in item) && !item.ok)) {

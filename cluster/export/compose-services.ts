@@ -7,6 +7,7 @@ import type { ClusterLayout } from "../files/cluster-layout.ts";
 import { readGatewayConfig } from "../gateway-config.ts";
 import { readNodeConfig } from "../node-config.ts";
 import type { ComposeService } from "./compose.ts";
+import { foldersOfGateway, foldersOfNode } from "./written-folders.ts";
 
 /** The nodes, and the gateway if there is one. */
 export function composeServices({ nodes, gateway }: ClusterLayout): Checked<readonly ComposeService[]> {
@@ -28,8 +29,7 @@ function nodeService(name: string, config: string): Checked<ComposeService> {
   if ([listen.peers, listen.clients].some((url) => url.startsWith("ipc:"))) {
     return { ok: false, reason: `${config}: the nodes connect by files (ipc); containers need a cluster with tcp` };
   }
-  // Next to its key, a node keeps notes of its own.
-  const writes = [dirname(config), dirname(node.key), node.data];
+  const writes = [dirname(config), ...foldersOfNode(read.value)];
   const reads = [node.genesis, ...Object.values(tls ?? {}), ...existing(listen.httpTokenFile)];
   return { ok: true, value: { name, verb: "start", config, writes, reads, user: ownerOf(config) } };
 }
@@ -44,7 +44,7 @@ function gatewayService(config: string): Checked<ComposeService> {
   const tokens = [gateway.tokenFile, ...node.map(({ tokenFile }) => tokenFile)].flatMap(existing);
   const certificates = [...Object.values(tls ?? {}), ...Object.values(client.value.tls ?? {})];
   const reads = [gateway.client, genesis, key, ...tokens, ...certificates];
-  const writes = [dirname(config), gateway.data];
+  const writes = [dirname(config), ...foldersOfGateway(read.value, client.value)];
   return { ok: true, value: { name: "gateway", verb: "gateway", config, writes, reads, user: ownerOf(config) } };
 }
 

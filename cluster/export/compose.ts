@@ -56,7 +56,7 @@ function mountOf(path: string, isReadOnly: boolean): object {
 }
 
 /** The paths that lie in no other of them, each once. */
-function outermost(paths: readonly string[]): readonly string[] {
+export function outermost(paths: readonly string[]): readonly string[] {
   const all = [...new Set(paths)];
   return all.filter((path) => !all.some((other) => other !== path && isWithin(path, other)));
 }

@@ -26,12 +26,15 @@ export const manifestFiles = {
   kustomization: "kustomization.yaml",
 } as const;
 
+/** The gateway keeps the log like a node, and also all results and its idempotency keys. */
+const volumeSizes = { node: "10Gi", gateway: "30Gi" } as const;
+
 const app = { "app.kubernetes.io/name": "juno" } as const;
 
-export function manifests({ genesis, nodes, gateway }: PodFiles, image: string): Manifests {
+export function manifests({ validatorCount, nodes, gateway }: PodFiles, image: string): Manifests {
   const cluster = [
     headlessService(),
-    ...disruptionBudget(genesis.validators.length),
+    ...disruptionBudget(validatorCount),
     ...nodes.map((node) => nodeSet(node, image)),
     ...(gateway === undefined ? [] : gatewayResources(image)),
   ];
@@ -131,7 +134,7 @@ function nodeSet({ id, name }: NodeFiles, image: string): Resource {
       metadata: { labels: { ...matchLabels, ...validator }, annotations: { "juno-bft/name": name } },
       spec: { affinity, ...podSpec(pod) },
     },
-    volumeClaimTemplates: [{ metadata: { name: volumeName }, spec: claimOf("10Gi") }],
+    volumeClaimTemplates: [{ metadata: { name: volumeName }, spec: claimOf(volumeSizes.node) }],
   };
   return resource("apps/v1", "StatefulSet", nameOf(id), { spec });
 }
@@ -160,7 +163,7 @@ function gatewayResources(image: string): Resource[] {
     resource("v1", "Service", gatewayHost, {
       spec: { selector: matchLabels, ports: [{ name: "http", port: ports.gateway }] },
     }),
-    resource("v1", "PersistentVolumeClaim", gatewayHost, { spec: claimOf("1Gi") }),
+    resource("v1", "PersistentVolumeClaim", gatewayHost, { spec: claimOf(volumeSizes.gateway) }),
     resource("apps/v1", "Deployment", gatewayHost, { spec: deployment }),
   ];
 }

@@ -3,24 +3,24 @@
  * folder there, so paths in its configuration are plain names.
  */
 import { createHmac } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
-import type { Checked, Genesis } from "../../wire/types.ts";
+import { existsSync } from "node:fs";
+import type { Checked } from "../../wire/types.ts";
 import { readClientConfig, renderClientConfig } from "../client-config.ts";
 import type { ClusterLayout } from "../files/cluster-layout.ts";
 import { mayStartEmpty, permitOf } from "../files/first-start.ts";
-import { readGenesisFile } from "../files/genesis-file.ts";
 import { readKeyFile } from "../files/key-file.ts";
 import { readPrivateFile } from "../files/private-file.ts";
+import { readTextFile } from "../files/text-file.ts";
 import { readGatewayConfig, renderGatewayConfig } from "../gateway-config.ts";
 import { readNodeConfig, renderNodeConfig } from "../node-config.ts";
 import type { PeerAddresses } from "../settings/node-keys.ts";
+import { presentMembers } from "./present-members.ts";
 
 /** Texts by file name. */
 export type Files = Readonly<Record<string, string>>;
 
 export type NodeFiles = {
   readonly id: number;
-  /** As in the genesis. */
   readonly name: string;
   readonly files: Files;
   /** The permit for the first start; undefined if the node has run, so that it needs its data folder. */
@@ -28,7 +28,7 @@ export type NodeFiles = {
 };
 
 export type PodFiles = {
-  readonly genesis: Genesis;
+  readonly validatorCount: number;
   readonly nodes: readonly NodeFiles[];
   /** Undefined if the cluster has no gateway. */
   readonly gateway: Files | undefined;
@@ -48,31 +48,41 @@ function addressesOf(id: number): PeerAddresses {
   return { id, url: `tcp://${host}:${ports.peers}`, clients: `tcp://${host}:${ports.clients}` };
 }
 
+/** The names of the gateway's Service. Its namespace is chosen after the export. */
+const serviceHosts = ["", ".*", ".*.svc", ".*.svc.cluster.local"].map((end) => gatewayHost + end);
+
 const everywhere = "0.0.0.0";
 
 export function podFiles(layout: ClusterLayout): Checked<PodFiles> {
-  const founding = readGenesisFile(layout.genesis);
-  if (!founding.ok) return founding;
-  const { genesis } = founding.value;
-  const missing = genesis.validators.find(({ id }) => !layout.nodes.some((node) => node.id === id));
+  const present = presentMembers(layout);
+  if (!present.ok) return present;
+  const { genesis, configuration, file } = present.value;
+  const { validators } = configuration;
+  const shared = {
+    "genesis.json": readTextFile(layout.genesis),
+    ...(file === undefined ? {} : { "configuration.json": readTextFile(file) }),
+  };
+  const missing = validators.find(({ id }) => !layout.nodes.some((node) => node.id === id));
   if (missing !== undefined) {
     return { ok: false, reason: `${layout.dir}: the folder of ${missing.name} is not here; all nodes are needed` };
   }
+  // A node wants an address for each validator of the genesis, also for removed ones.
+  const peerIds = [...new Set([...genesis.validators, ...present.value.nodes].map(({ id }) => id))];
   const nodes: NodeFiles[] = [];
-  for (const { id, name, config } of layout.nodes) {
-    const files = filesOfNode(config, genesis, readFileSync(layout.genesis, "utf8"));
+  for (const { id, name, config } of present.value.nodes) {
+    const files = filesOfNode(config, peerIds, shared);
     if (!files.ok) return files;
     nodes.push({ id, name, ...files.value });
   }
-  if (!existsSync(layout.gateway)) return { ok: true, value: { genesis, nodes, gateway: undefined } };
-  const gateway = filesOfGateway(layout.gateway, nodes);
-  return gateway.ok ? { ok: true, value: { genesis, nodes, gateway: gateway.value } } : gateway;
+  const gateway = existsSync(layout.gateway) ? filesOfGateway(layout.gateway, nodes, shared) : undefined;
+  if (gateway?.ok === false) return gateway;
+  return { ok: true, value: { validatorCount: validators.length, nodes, gateway: gateway?.value } };
 }
 
 function filesOfNode(
   file: string,
-  { validators }: Genesis,
-  genesis: string,
+  peerIds: readonly number[],
+  shared: Files,
 ): Checked<Pick<NodeFiles, "files" | "permit">> {
   const read = readNodeConfig(file, {}, {});
   if (!read.ok) return read;
@@ -84,6 +94,7 @@ function filesOfNode(
   if (!token.ok) return token;
   const config = renderNodeConfig({
     ...rest,
+    log: { ...rest.log, ...(rest.log.archiveFolder === undefined ? {} : { archiveFolder: "archives" }) },
     node: { ...node, data: "data", genesis: "genesis.json", key: "key.pem" },
     listen: {
       peers: `tcp://${everywhere}:${ports.peers}`,
@@ -91,16 +102,16 @@ function filesOfNode(
       http: `http://${everywhere}:${ports.http}`,
       httpTokenFile: "http-token",
     },
-    peers: validators.filter(({ id }) => id !== node.id).map(({ id }) => addressesOf(id)),
+    peers: peerIds.filter((id) => id !== node.id).map(addressesOf),
     // Half of the processors that the pod may use.
     verifier: { ...rest.verifier, threads: 0 },
   });
-  const files = { "config.toml": config, "genesis.json": genesis, "key.pem": key.value, "http-token": token.value };
-  const permit = mayStartEmpty(node.key) ? readFileSync(permitOf(node.key), "utf8") : undefined;
+  const files = { "config.toml": config, ...shared, "key.pem": key.value, "http-token": token.value };
+  const permit = mayStartEmpty(node.key) ? readTextFile(permitOf(node.key)) : undefined;
   return { ok: true, value: { files, permit } };
 }
 
-function filesOfGateway(file: string, nodes: readonly NodeFiles[]): Checked<Files> {
+function filesOfGateway(file: string, nodes: readonly NodeFiles[], shared: Files): Checked<Files> {
   const read = readGatewayConfig(file, {}, {});
   if (!read.ok) return read;
   const { gateway } = read.value;
@@ -120,7 +131,7 @@ function filesOfGateway(file: string, nodes: readonly NodeFiles[]): Checked<File
       data: "data",
       flood: false,
       tokenFile: "token",
-      hosts: [...new Set([...gateway.hosts, gatewayHost])],
+      hosts: [...new Set([...gateway.hosts, ...serviceHosts])],
     },
     node: nodes.map(({ id }) => ({ id, http: `http://${hostOf(id)}:${ports.http}`, tokenFile: `node${id}-token` })),
   });
@@ -130,7 +141,7 @@ function filesOfGateway(file: string, nodes: readonly NodeFiles[]): Checked<File
       client: { ...member, genesis: "genesis.json", key: "key.pem" },
       nodes: nodes.map(({ id }) => ({ id, url: `tcp://${hostOf(id)}:${ports.clients}` })),
     }),
-    "genesis.json": readFileSync(member.genesis, "utf8"),
+    ...shared,
     "key.pem": key.value,
     token: token.value,
   };

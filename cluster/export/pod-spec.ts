@@ -20,12 +20,25 @@ const folder = "/juno";
 /**
  * A node refuses a key that others can read, and Kubernetes mounts Secrets readable for the pod's group, so the files are copied with their
  * own rights. The permit counts for an empty volume only. Paths are relative to the working folder.
+ *
+ * The key may have been rotated in the volume. So it and the known members are replaced only by a key that no Secret had before.
  */
 export const copyScript: string = `set -e
 if [ ! -e ${volumeName}/key.pem ] && [ -e first-start/key.pem.unused ]; then
   install -m 600 first-start/key.pem.unused ${volumeName}/
 fi
-install -m 600 secret/* ${volumeName}/
+seen=${volumeName}/copied-keys
+sum=$(sha256sum < secret/key.pem)
+is_new_key=false
+if [ -e $seen ] && ! grep -qxF "$sum" $seen; then is_new_key=true; fi
+for file in secret/*; do
+  name=$(basename "$file")
+  case $name in key.pem | configuration.json)
+    if [ -e "${volumeName}/$name" ] && ! $is_new_key; then continue; fi
+  esac
+  install -m 600 "$file" ${volumeName}/
+done
+grep -qsxF "$sum" $seen || echo "$sum" >> $seen
 `;
 
 export function podSpec({ image, verb, secretName, httpPort, firstStart, claimName }: Pod): object {

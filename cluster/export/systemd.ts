@@ -1,5 +1,4 @@
 /** The systemd units that run a cluster's nodes and its gateway as services. */
-import { dirname } from "node:path";
 
 type Program = {
   /** The cluster's folder, absolute: it has genesis.json, and a folder for each node of this machine. */
@@ -9,6 +8,8 @@ type Program = {
   /** The absolute path of the `juno` command's file. */
   readonly entry: string;
   readonly user: string;
+  /** The only folders into which it may write. They must exist. */
+  readonly writable: readonly string[];
 };
 
 export const unitName = "juno@.service";
@@ -26,7 +27,7 @@ Description=Juno validator %i
 Wants=network-online.target
 After=network-online.target
 
-${serviceSection(program, `start --config ${quoted(`${dir}/`, "%i/config.toml")}`, dir)}
+${serviceSection(program, `start --config ${argument(`${dir}/`, "%i/config.toml")}`)}
 LimitNOFILE=16384
 
 [Install]
@@ -37,21 +38,17 @@ WantedBy=multi-user.target
 type Gateway = Program & {
   /** Its config.toml, absolute. */
   readonly config: string;
-  readonly data: string;
 };
 
 /** The gateway has a user of its own: it answers strangers, and must not be able to read a validator's key. */
-export function gatewayUnit({ config, data, ...program }: Gateway): string {
-  // The data folder is mostly in the folder of the configuration, and is made at the first start.
-  const folder = dirname(config);
-  const writable = data.startsWith(`${folder}/`) ? [folder] : [folder, data];
+export function gatewayUnit({ config, ...program }: Gateway): string {
   return `# Juno's HTTP gateway, which may run on another machine than the nodes.
 [Unit]
 Description=Juno gateway
 Wants=network-online.target
 After=network-online.target
 
-${serviceSection(program, `gateway --config ${quoted(config)}`, ...writable)}
+${serviceSection(program, `gateway --config ${argument(config)}`)}
 Nice=10
 
 [Install]
@@ -63,11 +60,11 @@ WantedBy=multi-user.target
  * After exit code 2, a wrong configuration, the program is not restarted. `MemoryDenyWriteExecute` is left out, since V8 compiles at run
  * time, and so is a watchdog, since a program that fails ends by itself.
  */
-function serviceSection({ dir, node, entry, user }: Program, args: string, ...writable: readonly string[]): string {
+function serviceSection({ dir, node, entry, user, writable }: Program, args: string): string {
   return `[Service]
 User=${user}
 WorkingDirectory=${specifierless(dir)}
-ExecStart=${quoted(node)} ${quoted(entry)} ${args}
+ExecStart=${quoted(node)} ${argument(entry)} ${args}
 Restart=on-failure
 RestartSec=2
 RestartPreventExitStatus=2
@@ -75,21 +72,26 @@ TimeoutStopSec=10
 Environment=MALLOC_ARENA_MAX=2
 NoNewPrivileges=yes
 ProtectSystem=strict
-ProtectHome=${isBelowHome(dir) || isBelowHome(dirname(entry)) || isBelowHome(node) ? "no" : "yes"}
+ProtectHome=${[dir, entry, node, ...writable].some(isBelowHome) ? "no" : "yes"}
 PrivateTmp=yes
 ReadWritePaths=${writable.map((path) => quoted(path)).join(" ")}`;
 }
 
 function isBelowHome(path: string): boolean {
-  return /^\/(home|root|run\/user)\//.test(path);
+  return /^\/(home|root|run\/user)(\/|$)/.test(path);
 }
 
-/** In a unit `%` begins a specifier; in a command line `$` begins a variable. */
+/** In a unit `%` begins a specifier. */
 function specifierless(path: string): string {
   return path.replaceAll("%", "%%");
 }
 
 function quoted(path: string, behind = ""): string {
-  const escaped = specifierless(path).replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("$", "$$$$");
+  const escaped = specifierless(path).replaceAll("\\", "\\\\").replaceAll('"', '\\"');
   return `"${escaped}${behind}"`;
+}
+
+/** Only in the arguments of a command does `$` begin a variable. */
+function argument(path: string, behind = ""): string {
+  return quoted(path, behind).replaceAll("$", "$$$$");
 }

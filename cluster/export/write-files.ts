@@ -1,5 +1,5 @@
 /** Writes exported files into a folder. */
-import { copyFileSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Checked } from "../../wire/types.ts";
@@ -34,7 +34,7 @@ export function writeFiles(
     }
     for (const name of withOps ? readdirSync(ops) : []) {
       path = join(folder, name);
-      copyFileSync(join(ops, name), path);
+      writeFileSync(path, readFileSync(join(ops, name)));
       written.push(path);
     }
     return { ok: true, value: written };

@@ -1,14 +1,16 @@
 /** `genesis.json`, the genesis in readable form. wire/genesis.ts defines the bytes that the cluster's id is computed from. */
+
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { checkPublicKey } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { clusterIdOf, flawOfGenesis } from "../../wire/genesis.ts";
 import type { Checked, Digest, Genesis, Member, Origin } from "../../wire/types.ts";
 import { isTable } from "../settings/layers.ts";
-import { matchesSchema, type Schema } from "../settings/matches-schema.ts";
 import { idMax } from "../settings/node-keys.ts";
 import { namePattern } from "../settings/setting.ts";
 import { because, unreadable } from "./because.ts";
+import { type Field, flawOfFields, hexField } from "./json-fields.ts";
 import { readTextFile } from "./text-file.ts";
 
 /** A checked genesis and the cluster it founds. */
@@ -16,9 +18,9 @@ export type Founding = { readonly genesis: Genesis; readonly clusterId: Digest }
 
 /**
  * Versions of the file format, not of the protocol. Files with a threshold or an origin have the second one, which Juno 0.1 refuses as
- * such.
+ * such. Files with rules have the third one.
  */
-const [version, versionWithMore] = [1, 2];
+const [version, versionWithMore, versionWithRules] = [1, 2, 3];
 const groups = ["validators", "clients", "admins"] as const;
 
 /** Reads and checks the file; a reason says where the mistake is and how to correct it. */
@@ -46,13 +48,14 @@ export function parseGenesis(text: string): Checked<Founding> {
   }
   const malformed = flawOfFile(file);
   if (malformed !== undefined) return refuse(malformed);
-  const { name, clusterId: claimed, validators, clients, admins, threshold, origin } = file as GenesisFile;
+  const { name, clusterId: claimed, validators, clients, admins, threshold, origin, rules } = file as GenesisFile;
   const genesis = {
     name,
     validators: validators.map(memberOf),
     clients: clients.map(memberOf),
     admins: admins.map(memberOf),
     ...(threshold === undefined ? {} : { threshold }),
+    ...(rules === undefined ? {} : { rules }),
     ...(origin === undefined ? {} : { origin: readOrigin(origin) }),
   };
   const flaw = flawOfFounding(genesis);
@@ -71,15 +74,17 @@ export function parseGenesis(text: string): Checked<Founding> {
 export function renderGenesis(genesis: Genesis): string {
   const flaw = flawOfFounding(genesis);
   if (flaw !== undefined) throw new Error(`not a genesis: ${flaw}`);
-  const { threshold, origin } = genesis;
+  const { threshold, origin, rules } = genesis;
+  const withoutRules = threshold === undefined && origin === undefined ? version : versionWithMore;
   const file: GenesisFile = {
-    version: threshold === undefined && origin === undefined ? version : versionWithMore,
+    version: rules === undefined ? withoutRules : versionWithRules,
     name: genesis.name,
     clusterId: toHex(clusterIdOf(sha256, genesis)),
     validators: genesis.validators.map(listed),
     clients: genesis.clients.map(listed),
     admins: genesis.admins.map(listed),
     ...(threshold === undefined ? {} : { threshold }),
+    ...(rules === undefined ? {} : { rules }),
     ...(origin === undefined ? {} : { origin: listedOrigin(origin) }),
   };
   return `${JSON.stringify(file, undefined, 2)}\n`;
@@ -110,6 +115,7 @@ type GenesisFile = {
   /** How many admins must approve a change; without it, more than half. */
   readonly threshold?: number;
   readonly origin?: ListedOrigin;
+  readonly rules?: number;
 };
 
 function listed({ id, name, publicKey }: Member): ListedMember {
@@ -143,13 +149,11 @@ function toHex(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("hex");
 }
 
-/** A key of the file; `expects` completes "must be ...". */
-type Field = { readonly schema: Schema; readonly expects: string };
 const name: Field = {
   schema: { type: "string", pattern: namePattern },
   expects: "1 to 63 letters, digits, dots, dashes or underscores",
 };
-const digest: Field = { schema: { type: "string", pattern: "^[0-9a-f]{64}$" }, expects: "64 hex digits in lower case" };
+const digest = hexField(32);
 const id: Field = {
   schema: { type: "integer", minimum: 0, maximum: idMax },
   expects: `a whole number from 0 to ${idMax}`,
@@ -158,8 +162,8 @@ const list: Field = { schema: { type: "array" }, expects: "a list" };
 
 const fileFields = {
   version: {
-    schema: { enum: [version, versionWithMore] },
-    expects: `${version} or ${versionWithMore}, the versions that this Juno reads`,
+    schema: { enum: [version, versionWithMore, versionWithRules] },
+    expects: `${version}, ${versionWithMore} or ${versionWithRules}, the versions that this Juno reads`,
   },
   name,
   clusterId: digest,
@@ -169,7 +173,11 @@ const fileFields = {
 };
 const positive: Field = { schema: { type: "integer", minimum: 1 }, expects: "a whole number from 1 on" };
 const role: Field = { schema: { enum: ["node", "client", "admin"] }, expects: "node, client or admin" };
-/** Only in files of the second version, and not in all of them. */
+const knownRules: Field = {
+  schema: { type: "integer", minimum: 1, maximum: newestRules },
+  expects: `1 to ${newestRules}, the rules that this Juno knows`,
+};
+/** Optional, from the second version on. */
 const furtherFields = { threshold: positive, origin: { schema: { type: "object" }, expects: "an object" } } as const;
 const originFields = { cluster: digest, index: positive, hash: digest, root: digest, rules: positive, retired: list };
 const retiredFields = {
@@ -180,13 +188,12 @@ const retiredFields = {
 } as const;
 const memberFields = { id, name, publicKey: digest };
 
-type Fields = Readonly<Record<string, Field>>;
-
 function flawOfFile(file: unknown): string | undefined {
   const further = Object.entries(furtherFields).filter(
-    ([key]) => isTable(file) && file.version === versionWithMore && Object.hasOwn(file, key),
+    ([key]) => isTable(file) && file.version !== version && Object.hasOwn(file, key),
   );
-  const flaw = flawOfFields("", { ...fileFields, ...Object.fromEntries(further) }, file);
+  const rules = isTable(file) && file.version === versionWithRules ? { rules: knownRules } : {};
+  const flaw = flawOfFields("", { ...fileFields, ...Object.fromEntries(further), ...rules }, file);
   if (flaw !== undefined || !isTable(file)) return flaw;
   const inOrigin = Object.hasOwn(file, "origin") ? flawOfListedOrigin(file.origin) : undefined;
   if (inOrigin !== undefined) return inOrigin;
@@ -211,23 +218,12 @@ function flawOfListedOrigin(origin: unknown): string | undefined {
   return undefined;
 }
 
-function flawOfFields(where: string, fields: Fields, value: unknown): string | undefined {
-  if (!isTable(value)) return `${where || "the file"} must be an object with ${Object.keys(fields).join(", ")}`;
-  const at = (key: string) => (where === "" ? key : `${where}.${key}`);
-  for (const [key, { schema, expects }] of Object.entries(fields)) {
-    if (!Object.hasOwn(value, key)) return `${at(key)} is missing; must be ${expects}`;
-    if (!matchesSchema(schema, value[key])) return `${at(key)} must be ${expects}; is ${JSON.stringify(value[key])}`;
-  }
-  const unknown = Object.keys(value).find((key) => !Object.hasOwn(fields, key));
-  return unknown === undefined ? undefined : `${at(unknown)} is unknown; known are ${Object.keys(fields).join(", ")}`;
-}
-
 /** Validators' commands stand in the log under client ids from `validatorClientsFrom` on, which end at 2^32 - 1. */
 const validatorIdMax = 0xffff_ffff - validatorClientsFrom;
 
-/** Checks the members, beyond the form of the file: weak keys, ids that are too high, and names that two members share. */
-function flawOfFounding(genesis: Genesis): string | undefined {
-  const flaw = flawOfGenesis(genesis);
+/** Checks the cluster's name, and the members: weak keys, ids that are too high, and names that two members share. */
+export function flawOfFounding(genesis: Genesis): string | undefined {
+  const flaw = flawOfFields("", { name }, { name: genesis.name }) ?? flawOfGenesis(genesis);
   if (flaw !== undefined) return flaw;
   const above = genesis.validators.find(({ id }) => id > validatorIdMax);
   if (above !== undefined) {

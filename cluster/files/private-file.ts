@@ -9,7 +9,7 @@ import { readTextFile } from "./text-file.ts";
 const bytesMax = 64 * 1024;
 
 /** Reads a file; refuses it if other users can read it, since its secret may be known then. */
-export function readPrivateFile(path: string): Checked<string> {
+export function readPrivateFile(path: string, platform: NodeJS.Platform = process.platform): Checked<string> {
   let file: number | undefined;
   try {
     // Without NONBLOCK a pipe would hang here.
@@ -17,7 +17,8 @@ export function readPrivateFile(path: string): Checked<string> {
     // Of the open file: the path may name another file by now.
     const { mode, size } = fstatSync(file);
     if ((mode & constants.S_IFMT) !== constants.S_IFREG) return refuse(`${path}: is not a file; correct the path`);
-    if ((mode & 0o077) !== 0) {
+    // Windows protects files by access lists, and reports the same mode for the owner and for others.
+    if (platform !== "win32" && (mode & 0o077) !== 0) {
       const shown = (mode & 0o777).toString(8);
       return refuse(`${path}: other users can read this secret (mode ${shown}); run: chmod 600 ${shellWord(path)}`);
     }

@@ -1,9 +1,9 @@
 /** A node's status in Prometheus' text format. A pure function, so that `/metrics` and `juno status` agree. */
 
-import { quorumOf } from "../../wire/quorum.ts";
 import type { NodeStatus } from "../status/node-status.ts";
 import { catchUpGauges } from "./catch-up-gauges.ts";
 import { histogram, type Labels, metric, type Sample } from "./metrics-text.ts";
+import { connectedValidators, isValidator } from "./readiness.ts";
 
 /** Facts that do not change while a node runs. */
 export type NodeFacts = {
@@ -21,21 +21,22 @@ const named: readonly (readonly [string, string, string, string])[] = [
 export function metricsText(status: NodeStatus, facts: NodeFacts): string {
   const { counters, rejects, peers, mailboxes, starting, left } = status;
   const store = counters.store ?? {};
-  const validators = peers.length + 1;
+  const { validators, quorum } = connectedValidators(status);
   const one = (value: number): Sample[] => [[{}, value]];
   const text = [
     metric("juno_build_info", "gauge", "Version and identity.", [
       [{ version: facts.version, node: status.name, cluster: facts.cluster }, 1],
     ]),
     metric("juno_validators", "gauge", "Validators of the cluster.", one(validators)),
-    metric("juno_quorum", "gauge", "Validators that must agree.", one(quorumOf(validators))),
+    metric("juno_quorum", "gauge", "Validators that must agree.", one(quorum)),
     metric("juno_ready", "gauge", "1 once the log is replayed.", one(starting === undefined ? 1 : 0)),
     metric("juno_left", "gauge", "1 once this node has left the others, since its state differed twice.", [
       left === undefined ? [{}, 0] : [labelsOf(left), 1],
     ]),
     metric("juno_term", "gauge", "The term that this node is in.", one(status.term)),
     metric("juno_is_leader", "gauge", "1 while this node leads.", one(status.role === "leader" ? 1 : 0)),
-    metric("juno_has_leader", "gauge", "1 while this node knows a leader.", one(status.leader === null ? 0 : 1)),
+    ...quorumMetrics(status),
+    ...diskMetrics(status),
     metric("juno_commit_index", "gauge", "The last committed log entry.", one(status.commitIndex)),
     metric("juno_applied_index", "gauge", "The last log entry that took effect.", one(status.appliedIndex)),
     metric("juno_last_index", "gauge", "The last log entry.", one(status.lastIndex)),
@@ -126,4 +127,38 @@ function tlsMetric({ tlsExpiresMs }: NodeStatus): string {
     "When its certificate or the authority's expires.",
     samples,
   );
+}
+
+/** A node keeps its leader until a quorum elects another one, so without a quorum that leader means nothing. */
+function quorumMetrics(status: NodeStatus): string[] {
+  const { connected: linked, quorum } = connectedValidators(status);
+  // A node that takes no part would otherwise count as a cluster of one.
+  const connected = status.starting === undefined && status.left === undefined ? linked : 0;
+  const hasQuorum = connected >= quorum;
+  return [
+    gauge("juno_is_validator", "1 unless this node is a standby, or no member.", Number(isValidator(status))),
+    gauge("juno_validators_connected", "Validators that this node reaches, itself included.", connected),
+    gauge("juno_has_quorum", "1 while this node reaches a quorum.", Number(hasQuorum)),
+    gauge(
+      "juno_has_leader",
+      "1 while this node knows a leader and reaches a quorum.",
+      Number(hasQuorum && status.leader !== null),
+    ),
+  ];
+}
+
+function diskMetrics({ counters: { store = {} } }: NodeStatus): string[] {
+  return [
+    gauge(
+      "juno_kept_results_bytes",
+      "Room of the results kept for repeats, in memory and on the disk.",
+      store.keptResultsBytes ?? 0,
+    ),
+    gauge("juno_checkpoint_bytes", "Size of the last agreed checkpoint.", store.checkpointBytes ?? 0),
+    gauge("juno_next_checkpoint_index", "The log entry of the next checkpoint.", store.nextCheckpointIndex ?? 0),
+  ];
+}
+
+function gauge(name: string, help: string, value: number): string {
+  return metric(name, "gauge", help, [[{}, value]]);
 }

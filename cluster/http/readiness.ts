@@ -4,10 +4,26 @@ import type { NodeStatus } from "../status/node-status.ts";
 
 export type ReadyCheck = { readonly name: string; readonly ok: boolean; readonly detail: string };
 
-export function readyChecks({ starting, leader, peers, left, catchUp, commitIndex }: NodeStatus): ReadyCheck[] {
-  const validators = peers.length + 1;
-  const quorum = quorumOf(validators);
-  const connected = 1 + peers.filter((peer) => peer.connected).length;
+export function isValidator({ membership = "validator" }: NodeStatus): boolean {
+  return membership === "validator";
+}
+
+/** How many validators there are, how many must agree, and how many this node reaches. */
+export function connectedValidators(
+  status: NodeStatus,
+): Readonly<Record<"validators" | "quorum" | "connected", number>> {
+  const own = isValidator(status) ? 1 : 0;
+  const validators = Math.max(1, own + status.peers.length);
+  return {
+    validators,
+    quorum: quorumOf(validators),
+    connected: own + status.peers.filter((peer) => peer.connected).length,
+  };
+}
+
+export function readyChecks(status: NodeStatus): ReadyCheck[] {
+  const { starting, leader, left, catchUp, commitIndex } = status;
+  const { validators, quorum, connected } = connectedValidators(status);
   return [
     ...(left === undefined ? [] : [{ name: "state", ok: false, detail: `differed at index ${left.index}` }]),
     {

@@ -25,7 +25,7 @@ export async function gatewayUrl(basePort: number): Promise<string> {
 export function writeNewGateway(layout: ClusterLayout, listen: string, http: readonly string[]): void {
   const own = layout.clients.at(-1);
   if (own === undefined) throw new Error("assert: init makes a client for the gateway");
-  write(layout, own.config, { listen, unsigned: true, flood: true }, http.entries());
+  writeGateway(layout, own.config, { listen, unsigned: true, flood: true }, http.entries());
 }
 
 /**
@@ -39,24 +39,26 @@ export async function addGateway(layout: ClusterLayout, configs: readonly NodeCo
   const basePort = peers.ok && peers.address.scheme !== "ipc" ? peers.address.port : 0;
   const http = configs.map(({ node, listen }) => [node.id, listen.http ?? httpOff] as const);
   try {
-    write(layout, client.config, { listen: await gatewayUrl(basePort), unsigned: false, flood: false }, http);
+    writeGateway(layout, client.config, { listen: await gatewayUrl(basePort), unsigned: false, flood: false }, http);
     return { ok: true, value: layout.gateway };
   } catch (error) {
     return { ok: false, reason: because(error) };
   }
 }
 
-function write(
+/** With the flag "wx" it refuses to overwrite a file. */
+export function writeGateway(
   { gateway: file }: ClusterLayout,
   client: string,
   more: Pick<GatewayConfig["gateway"], "listen" | "unsigned" | "flood">,
   http: Iterable<readonly [number, string]>,
+  flag: "w" | "wx" = "wx",
 ): void {
   const folder = dirname(file);
   const config: GatewayConfig = {
     gateway: { client: relative(folder, client), data: "data", hosts: [], origins: [], ...more },
     node: [...http].flatMap(([id, url]) => (parseHttpAddress(url).ok ? [{ id, http: url }] : [])),
   };
-  mkdirSync(folder, { mode: 0o700 });
-  writeFileSync(join(folder, "config.toml"), renderGatewayConfig(config), { flag: "wx" });
+  mkdirSync(folder, { mode: 0o700, recursive: flag === "w" });
+  writeFileSync(join(folder, "config.toml"), renderGatewayConfig(config), { flag });
 }

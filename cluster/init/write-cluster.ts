@@ -9,7 +9,7 @@ import { type ClientConfig, renderClientConfig } from "../client-config.ts";
 import { because } from "../files/because.ts";
 import { type ClusterLayout, layoutOf } from "../files/cluster-layout.ts";
 import { permitFirstStart } from "../files/first-start.ts";
-import { renderGenesis } from "../files/genesis-file.ts";
+import { flawOfFounding, renderGenesis } from "../files/genesis-file.ts";
 import { writeKeyFile } from "../files/key-file.ts";
 import { httpOff } from "../http/address.ts";
 import { type NodeConfig, nodeDefaults, renderNodeConfig } from "../node-config.ts";
@@ -38,6 +38,8 @@ export async function writeCluster(
   genesis: Genesis,
   keys: readonly KeyPair[],
 ): Promise<Checked<ClusterLayout>> {
+  const flaw = flawOfFounding(genesis);
+  if (flaw !== undefined) return { ok: false, reason: flaw };
   const dir = resolve(options.dir);
   const { tls, hosts, basePort = basePortDefault, host = "127.0.0.1" } = options;
   if (tls !== undefined && options.transport === "ipc")
@@ -131,7 +133,7 @@ function threadsOf({ nodes, hosts }: Options): number {
   return nodes === 1 || hosts !== undefined ? 0 : Math.max(1, Math.floor(availableParallelism() / 2 / nodes));
 }
 
-function nodeConfig(
+export function nodeConfig(
   options: Options,
   addresses: readonly Addresses[],
   http: string | undefined,
@@ -157,14 +159,14 @@ function nodeConfig(
   };
 }
 
-function clientConfig(addresses: readonly Addresses[], { id, name }: Member): ClientConfig {
+export function clientConfig(addresses: readonly Addresses[], { id, name }: Member): ClientConfig {
   return {
     client: { id, name, genesis: "../genesis.json", key: "key.pem" },
     nodes: addresses.map(({ id: node, clients }) => ({ id: node, url: clients })),
   };
 }
 
-function adminConfig(addresses: readonly Addresses[], { id, name }: Member): AdminConfig {
+export function adminConfig(addresses: readonly Addresses[], { id, name }: Member): AdminConfig {
   return {
     admin: { id, name, genesis: "../genesis.json", key: "key.pem" },
     node: addresses.map(({ id: node, clients, peers }) => ({ id: node, url: clients, peers })),

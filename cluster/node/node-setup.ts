@@ -53,6 +53,7 @@ export function setUpNode(config: NodeConfig): Checked<NodeSetup> {
       secretSeed,
       ...consensus,
       keepEntries: log.keepEntries,
+      archiveFolder: log.archiveFolder,
       mailboxMax: limits.mailboxMax,
       commandsWaitingMax: limits.commandsWaitingMax,
       queueBytesMax: limits.queueBytesMax,

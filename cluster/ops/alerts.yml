@@ -1,4 +1,4 @@
-# Alerts for Prometheus. They expect a scrape job with the name juno that has every validator:
+# Alerts for Prometheus. They expect a scrape job with the name juno with the nodes of one cluster, all or only your own:
 #
 #   scrape_configs:
 #     - job_name: juno
@@ -11,13 +11,20 @@ groups:
         for: 1m
         annotations:
           summary: "{{ $labels.instance }} does not answer"
+      - alert: JunoClusterStopped
+        expr: max(juno_has_quorum) == 0 or max(up{job="juno"}) == 0
+        for: 30s
+        labels:
+          severity: page
+        annotations:
+          summary: "the cluster has stopped: no monitored node reaches a quorum of validators"
       - alert: JunoNoLeader
         expr: max(juno_has_leader) == 0
         for: 30s
         annotations:
           summary: "no node knows a leader: commands are not answered"
       - alert: JunoNoMoreFaults
-        expr: count(up{job="juno"} == 1) - sum(juno_left) <= max(juno_quorum)
+        expr: max(juno_validators_connected - juno_quorum and juno_is_validator == 1) == 0
         for: 5m
         annotations:
           summary: "the next node that fails stops the cluster"
@@ -48,7 +55,11 @@ groups:
         annotations:
           summary: "leaders change again and again"
       - alert: JunoBehind
-        expr: scalar(max(juno_commit_index)) - juno_commit_index > 10000
+        expr: juno_behind == 1 or scalar(max(juno_commit_index)) - juno_commit_index > 10000
         for: 5m
         annotations:
           summary: "{{ $labels.instance }} does not keep up with the others"
+      - alert: JunoCertificateExpires
+        expr: juno_tls_expiry_timestamp_seconds - time() < 30 * 86400
+        annotations:
+          summary: "a TLS certificate of {{ $labels.instance }} expires within 30 days"

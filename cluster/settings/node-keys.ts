@@ -59,6 +59,7 @@ export type NodeConfigFile = {
     readonly level: LogLevel;
     readonly pretty: "auto" | "always" | "never";
     readonly keepEntries: number;
+    readonly archiveFolder?: string;
   };
 };
 
@@ -242,10 +243,15 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         "info",
       ),
       pretty: choice("Readable lines instead of JSON; auto: only on a terminal.", ["auto", "always", "never"], "auto"),
-      keepEntries: wholeNumber(
-        "Ledger entries that stay in the store; older ones go to archives next to it. 0: all stay.",
-        { min: 0, max: 2 ** 40, fallback: 0 },
-      ),
+      keepEntries: wholeNumber("Ledger entries that stay in the store; older ones go to archives. 0: all stay.", {
+        min: 0,
+        max: 2 ** 40,
+        fallback: 0,
+      }),
+      archiveFolder: path("The folder for archives, best on another disk; without it, the data folder.", {
+        sample: "/mnt/archives",
+        isOptional: true,
+      }),
     },
   },
 };

@@ -59,7 +59,7 @@ function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy }
     counters: {
       ...Object.fromEntries(actorNames.map((name) => [name, actors[name].counters])),
       verifier: numbersOf(verifier),
-      store: numbersOf(actors.log.facts),
+      store: numbersOf({ ...actors.log.facts, ...Object(facts.storage) }),
     },
     rejects: numbersOf(Object(Object(actors.receiver.facts).rejects)),
     peers,

@@ -1,6 +1,7 @@
 /** The status of a cluster's nodes as a table for people. */
 
 import { stripVTControlCharacters } from "node:util";
+import { resultsMemoryMax } from "../../actors/results-memory.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { juno } from "../juno-command.ts";
 import { expiryWarning } from "../tls/expiry.ts";
@@ -97,6 +98,7 @@ export function renderStatusTable(rows: readonly StatusRow[], options: TableOpti
   const body = rows.map((row, i) => paint(line(cells[i] ?? []), colourOf(row)));
   const further = [
     ...configurations(rows),
+    ...keptResults(rows),
     ...certificates(rows).map((text) => paint(text, "yellow")),
     ...[...silences(rows), ...prunings(rows)].map((text) => paint(text, "yellow")),
     ...[...contradictions(rows), ...departures(rows), ...laggards(rows)].map((text) => paint(text, "red")),
@@ -207,6 +209,16 @@ function certificates(rows: readonly StatusRow[]): string[] {
     const warning = expiryWarning(status?.tlsExpiresMs ?? Number.POSITIVE_INFINITY);
     return warning === undefined ? [] : [`WARNING: ${printable(name)}: ${warning}`];
   });
+}
+
+/** Shown from the size on at which results go to a file that no listing of the data folder has. */
+function keptResults(rows: readonly StatusRow[]): string[] {
+  const most = (name: string): number => Math.max(0, ...rows.map(({ status }) => status?.counters.store?.[name] ?? 0));
+  const bytes = most("keptResultsBytes");
+  if (bytes < resultsMemoryMax) return [];
+  return [
+    `results kept for repeats take ${Math.round(bytes / 2 ** 20)} MiB; the next checkpoint is at index ${most("nextCheckpointIndex")}`,
+  ];
 }
 
 /** Nodes that lack entries which were committed seconds ago. */

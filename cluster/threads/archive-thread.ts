@@ -10,14 +10,15 @@ import type { NodeSetup } from "./boot.ts";
 
 export type ArchiveBoot = Pick<NodeSetup, "name" | "cluster" | "dataFolder" | "storeFile"> & {
   readonly upTo: LogIndex;
+  readonly folder: string;
 };
 
 /** What the thread sends before it ends; undefined if there was nothing to archive. */
 export type FromArchive = Copy | undefined;
 
-const { name, cluster, dataFolder, storeFile, upTo }: ArchiveBoot = workerData;
+const { name, cluster, dataFolder, storeFile, upTo, folder }: ArchiveBoot = workerData;
 nameThread(`${name}/archive`);
 lowerPriority();
 // A start needs the checkpoint once the entries before it are gone, so its name must be on the disk.
 syncFolder(dataFolder);
-parentPort?.postMessage(archiveLog(storeFile, cluster, upTo));
+parentPort?.postMessage(archiveLog(storeFile, cluster, upTo, { folder }));

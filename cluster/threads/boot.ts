@@ -50,6 +50,8 @@ export type NodeSetup = {
   readonly checkpointEntries: number;
   /** How many of the last entries the log keeps; 0 for all. */
   readonly keepEntries: number;
+  /** The folder of archives, which other nodes may share. */
+  readonly archiveFolder?: string | undefined;
   readonly mailboxMax: number;
   readonly commandsWaitingMax: number;
   readonly queueBytesMax: number;

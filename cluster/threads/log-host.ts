@@ -15,7 +15,7 @@ import type { LogIndex } from "../../wire/types.ts";
 import type { Reached } from "../files/reached.ts";
 import type { Boot, LogControl } from "./boot.ts";
 import { createHistogram, durationsOf, type Histogram, observe } from "./histogram.ts";
-import { startPruning } from "./pruning.ts";
+import { archiveFolderOf, startPruning } from "./pruning.ts";
 
 /**
  * Entries in one answer to a node that catches up. Each answer waits for its turn on every thread between two nodes; with fewer entries,
@@ -105,7 +105,7 @@ export function host({ setup, ports, notes }: Boot): LogControl {
       if (store === undefined) throw new Error("a new base before the store is open");
       const before = store.load();
       if (!before.ok) return before;
-      archiveAll(store, setup.storeFile, setup.cluster);
+      archiveAll(store, setup.storeFile, setup.cluster, archiveFolderOf(setup));
       store.write([writeOfSnapshot(before.value, point, proofs)]);
       return loadStore(store);
     },

@@ -1,9 +1,9 @@
 /**
- * Prunes a node's log: after each agreed checkpoint, entries before it go to an archive, except for the last `keepEntries`, and
+ * Prunes a node's log: after each agreed checkpoint, entries before it go to archives, except for the last `keepEntries`, and
  * then leave the store a few at a time.
  */
 
-import { extname } from "node:path";
+import { extname, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { prunePoint } from "../../consensus/catch-up/log-base.ts";
@@ -15,12 +15,20 @@ import { keptCheckpoints } from "../replica/checkpoint-files.ts";
 import type { ArchiveBoot, FromArchive } from "./archive-thread.ts";
 import type { NodeSetup, Note } from "./boot.ts";
 
-type Setup = Pick<NodeSetup, "name" | "cluster" | "dataFolder" | "storeFile" | "keepEntries">;
+type Setup = Pick<NodeSetup, "name" | "cluster" | "dataFolder" | "storeFile" | "keepEntries" | "archiveFolder">;
 
 /** How often the node looks for a new checkpoint. */
 const lookEveryMs = 2_000;
 /** Pause between two deletions, in which the log's writes go on. */
 const pauseMs = 10;
+/** Pause after a failure, such as a full disk. */
+const retryMs = 60_000;
+
+/** Each node of each cluster has a subfolder, since their archives have equal names. */
+export function archiveFolderOf({ archiveFolder, dataFolder, name, cluster }: Setup): string {
+  if (archiveFolder === undefined) return dataFolder;
+  return join(archiveFolder, `${name}-${Buffer.from(cluster).toString("hex", 0, 4)}`);
+}
 
 /** Returns a function that stops it; to be called before the store is closed. */
 export function startPruning(
@@ -31,24 +39,31 @@ export function startPruning(
   if (setup.keepEntries === 0) return async () => undefined;
   const stopping = new AbortController();
   let doneFor = 0;
+  let retryAt = 0;
   let round: Promise<void> | undefined;
   const prune = async (): Promise<void> => {
     const kept = keptCheckpoints(setup.dataFolder);
     const [checkpoint = 0] = kept;
-    if (checkpoint <= doneFor || checkpoint > store.commitIndex) return;
-    // After a failure, such as on a full disk, the next checkpoint is the next attempt.
-    doneFor = checkpoint;
+    if (checkpoint <= doneFor || checkpoint > store.commitIndex || performance.now() < retryAt) return;
     const upTo = prunePoint(kept, store.commitIndex, setup.keepEntries);
-    const archive = upTo <= 0 ? undefined : await archiveOnThread({ ...setup, upTo }, stopping.signal);
-    if (archive === undefined) return;
-    const { last, file } = archive;
-    while (!stopping.signal.aborted && pruneSome(store, last) < last) await setTimeout(pauseMs);
-    onNote({ level: "info", text: "old entries are in an archive, no longer in the log", facts: { file, upTo: last } });
+    while (upTo > 0 && !stopping.signal.aborted) {
+      const archive = await archiveOnThread({ ...setup, upTo, folder: archiveFolderOf(setup) }, stopping.signal);
+      if (archive === undefined) break;
+      const { last, file } = archive;
+      while (!stopping.signal.aborted && pruneSome(store, last) < last) await setTimeout(pauseMs);
+      onNote({
+        level: "info",
+        text: "old entries are in an archive, no longer in the log",
+        facts: { file, upTo: last },
+      });
+    }
+    doneFor = checkpoint;
   };
   const look = (): void => {
     round ??= prune()
       .catch((error) => {
         if (stopping.signal.aborted) return;
+        retryAt = performance.now() + retryMs;
         onNote({ level: "warn", text: `old entries stay in the log for now: ${because(error)}`, facts: {} });
       })
       .finally(() => {
@@ -76,8 +91,8 @@ function pruneSome(store: Pick<Store, "prune">, limit: LogIndex): LogIndex {
 }
 
 function archiveOnThread(boot: ArchiveBoot, stop: AbortSignal): Promise<FromArchive> {
-  const { name, cluster, dataFolder, storeFile, upTo } = boot;
-  const workerData: ArchiveBoot = { name, cluster, dataFolder, storeFile, upTo };
+  const { name, cluster, dataFolder, storeFile, upTo, folder } = boot;
+  const workerData: ArchiveBoot = { name, cluster, dataFolder, storeFile, upTo, folder };
   const worker = new Worker(new URL(`./archive-thread${extname(import.meta.filename)}`, import.meta.url), {
     name: `${name}/archive`,
     workerData,

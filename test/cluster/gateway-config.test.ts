@@ -19,6 +19,7 @@ test("a gateway's configuration reads back; one that would let strangers in is r
     unsigned: true,
     data: join(file, "..", "data"),
     keyHours: 24,
+    keepEntries: 0,
     keyBytesMax: 8 * 2 ** 30,
     flood: false,
     hosts: [],

@@ -161,7 +161,7 @@ test("every key has a comment, a variable of its own, and a fallback unless only
       t.true(setting.about.length > 10 && /[.]$/.test(setting.about), `${section}.${key}`);
       t.false(variables.has(variableOf(section, key)), `${section}.${key}`);
       variables.add(variableOf(section, key));
-      if (kind === "table" && setting.fallback === undefined) needed.push(`${section}.${key}`);
+      if (kind === "table" && setting.fallback === undefined && !setting.isOptional) needed.push(`${section}.${key}`);
     }
   }
   t.deepEqual(needed, ["node.id", "node.name"]);

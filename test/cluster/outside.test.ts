@@ -41,7 +41,10 @@ const facts = { version: "1", cluster: "a", validators: 4, quorum: 3 };
 const gateway = createMetrics();
 countRequest(gateway, "/", 200, 1);
 const shown =
-  metricsText(sampleStatus({ durations }), facts) + gatewayMetricsText(gateway, { version: "1", cluster: "a" }, {});
+  metricsText(
+    sampleStatus({ durations, tlsExpiresMs: 1, catchUp: { stage: "learning", isBehind: false, knownIndex: 1 } }),
+    facts,
+  ) + gatewayMetricsText(gateway, { version: "1", cluster: "a" }, {});
 const known = new Set(shown.match(/^[a-z_]+/gm));
 
 for (const name of ["grafana.json", "alerts.yml"]) {

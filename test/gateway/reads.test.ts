@@ -167,7 +167,7 @@ test.serial("one lying node of four changes no answer: the state is that of the 
   const folder = join(cluster.layout.dir, "replica");
   mkdirSync(folder);
   const warnings: string[] = [];
-  const replica = await startReplica({ ...config.value, nodes }, folder, (_, text) => warnings.push(text));
+  const replica = await startReplica({ ...config.value, nodes }, { data: folder }, (_, text) => warnings.push(text));
   if (!replica.ok) return t.fail(replica.reason);
   try {
     const agreed = await cluster.agreement();

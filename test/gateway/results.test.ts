@@ -1,6 +1,7 @@
 /** The gateway's copy of the log on disk: chunks of any size, and outcomes that are too long. */
 
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import test from "ava";
 import type { Chunk } from "../../gateway/chunk.ts";
 import { logRoutes } from "../../gateway/log-routes.ts";
@@ -96,4 +97,17 @@ test("entries before the first stored one are gone, and the answer names the fir
     t.deepEqual([status, body.code, body.first], [410, "gone", 5], path);
     t.is((await ask(path, 5)).status, 200, path);
   }
+
+  for (const first of [10, 15, 20, 25]) results.write(chunkOf(first, 5));
+  const call = { params: {}, headers: {}, bytes: new Uint8Array(0), search: new URLSearchParams({ from: "5" }) };
+  const stream = (await routes[0]?.handle({ ...call, signal: AbortSignal.timeout(10_000) }))?.content;
+  const page = ask("/v1/entries", 5);
+  await setImmediate();
+  while (results.prune(22 as LogIndex));
+  t.like(await page, { status: 410, body: { first: 20 } }, "pruning overtakes a page");
+  let streamed = "";
+  for await (const text of stream ?? []) streamed += text;
+  t.regex(streamed, /^event: problem\ndata: .*"code":"gone","first":20\}\n\n$/);
+  t.like(results.beginning(), { index: 19 });
+  t.deepEqual([results.lastCommandBefore(20), results.lastCommandBefore(21)], [0, 20]);
 });

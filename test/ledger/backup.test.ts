@@ -1,5 +1,5 @@
 /** Backups of a store, and new nodes made from them. */
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { audit } from "../../ledger/audit.ts";
@@ -60,7 +60,9 @@ test("a backup has committed entries and the state, but no promises; a new node 
   if (!backup.ok) return t.fail(backup.reason);
   t.deepEqual(encodeGenesis(backup.value.genesis), encodeGenesis(genesis));
   const data = join(folder, "new", "data");
+  chmodSync(target, 0o444);
   restoreBackup(backup.value, data, 9 as NodeId);
+  t.is(statSync(join(data, "ledger.sqlite")).mode & 0o777, 0o600, "also from a read-only backup");
   t.deepEqual(readFileSync(join(data, "checkpoint")), readFileSync(checkpoint));
   const restored = opened(join(data, "ledger.sqlite"), { node: 9 as NodeId });
   const durable = loaded(restored);

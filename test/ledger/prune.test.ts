@@ -1,11 +1,13 @@
 /** Old entries go to archives, and then leave the store. */
-import { readdirSync, renameSync } from "node:fs";
+import { readdirSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { archiveLog } from "../../ledger/archive.ts";
+import { endOfPiece } from "../../ledger/archive-piece.ts";
 import { audit } from "../../ledger/audit.ts";
 import { auditFiles } from "../../ledger/audit-files.ts";
 import { auditText } from "../../ledger/audit-text.ts";
+import { openDatabase } from "../../ledger/sqlite.ts";
 import { openStore, type Store } from "../../ledger/store.ts";
 import type { Segment } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";
@@ -110,4 +112,32 @@ test("an archive is audited like a store, but no node starts from it", (t) => {
   renameSync(archive.file, file);
   const outcome = openStore(optionsFor(file));
   t.regex(outcome.ok ? "" : outcome.reason, /is an archive, not a node's store/);
+});
+
+test("archives come in bounded pieces, in another folder, and pass the audit with the store", (t) => {
+  const { store, file } = storeIn(t);
+  const options = { folder: join(folderFor(t), "new", "node0"), bytesMax: 1 };
+  const next = () => archiveLog(file, cluster, at(4700), options);
+  const files: string[] = [];
+  for (let piece = next(); piece !== undefined; piece = next()) {
+    t.true(piece.last - piece.first < entriesMax);
+    t.deepEqual(next(), piece, "it is found again after a stop");
+    while (store.prune(piece.last) < piece.last);
+    files.push(piece.file);
+  }
+  store.close();
+  t.true(files.length >= 4);
+  t.is(readdirSync(options.folder).length, files.length);
+  t.true(auditOf(...files, file).ok);
+});
+
+test("an archive shrinks to the room on its disk, and none is begun without room", (t) => {
+  const { store, file } = storeIn(t);
+  store.close();
+  using db = openDatabase(file, "read");
+  const endWith = (roomBytes: number) => endOfPiece(db, { base: 0, upTo: at(4790) }, { bytesMax: 2 ** 30, roomBytes });
+  t.deepEqual([endWith(100), endWith(2 ** 30)], ["no room", at(4790)]);
+  const room = statSync(file).size;
+  const piece = archiveLog(file, cluster, at(Number(endWith(room))));
+  t.true(piece !== undefined && piece.last < 4790 && statSync(piece.file).size < room);
 });

@@ -294,7 +294,11 @@ export interface Genesis {
     | number
     | undefined;
   /** of a cluster that continues another one */
-  readonly origin?: Origin | undefined;
+  readonly origin?:
+    | Origin
+    | undefined;
+  /** in force from the first entry on; none: those of the origin, or 1 */
+  readonly rules?: number | undefined;
 }
 
 /** Where a recovered cluster continues the log of the one before: its own log begins with the next index. */
@@ -2796,7 +2800,15 @@ export const Endorsement: MessageFns<Endorsement> = {
 };
 
 function createBaseGenesis(): Genesis {
-  return { name: "", validators: [], clients: [], admins: [], threshold: undefined, origin: undefined };
+  return {
+    name: "",
+    validators: [],
+    clients: [],
+    admins: [],
+    threshold: undefined,
+    origin: undefined,
+    rules: undefined,
+  };
 }
 
 export const Genesis: MessageFns<Genesis> = {
@@ -2818,6 +2830,9 @@ export const Genesis: MessageFns<Genesis> = {
     }
     if (message.origin !== undefined) {
       Origin.encode(message.origin, writer.uint32(50).fork()).join();
+    }
+    if (message.rules !== undefined) {
+      writer.uint32(56).uint32(message.rules);
     }
     return writer;
   },
@@ -2881,6 +2896,14 @@ export const Genesis: MessageFns<Genesis> = {
             }
 
             message.origin = Origin.decode(reader, reader.uint32());
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.rules = reader.uint32();
             continue;
           }
         }

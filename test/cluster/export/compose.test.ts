@@ -23,9 +23,8 @@ test("each container sees its member's files alone", async (t) => {
   ]);
   t.deepEqual(mountsOf("gateway"), [
     [join(layout.dir, "gateway"), false],
-    [join(layout.dir, "client1", "config.toml"), true],
+    [join(layout.dir, "client1"), false],
     [layout.genesis, true],
-    [join(layout.dir, "client1", "key.pem"), true],
   ]);
 });
 

@@ -1,13 +1,22 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { readClientConfig } from "../../../cluster/client-config.ts";
 import { manifestFiles, manifests } from "../../../cluster/export/kubernetes.ts";
 import { podFiles } from "../../../cluster/export/pod-files.ts";
 import { copyScript } from "../../../cluster/export/pod-spec.ts";
+import { findCluster } from "../../../cluster/files/cluster-layout.ts";
+import { readGenesisFile } from "../../../cluster/files/genesis-file.ts";
+import { generateKeyFile } from "../../../cluster/files/key-file.ts";
+import { configurationIn, writeKnownConfiguration } from "../../../cluster/files/known-configuration.ts";
 import { readGatewayConfig } from "../../../cluster/gateway-config.ts";
+import { readNodeIdentity } from "../../../cluster/identity.ts";
 import { readNodeConfig } from "../../../cluster/node-config.ts";
+import { flawOfOrigin } from "../../../gateway/guards.ts";
+import { inForceAtFirst } from "../../../wire/configuration.ts";
+import type { LogIndex } from "../../../wire/types.ts";
+import { makeLaterNode } from "../../e2e/member-changes.ts";
 import { accepted, reasonOf } from "../reason-of.ts";
 import { temporaryFolder } from "../temporary-folder.ts";
 import { isInPath, newCluster, run } from "./exported-cluster.ts";
@@ -58,8 +67,58 @@ test("a pod copies its files with their rights, and may start empty once", async
 
   write(join(pod, "gateway"), gateway);
   const { client, hosts } = accepted(readGatewayConfig(join(pod, "gateway", "config.toml"), {}, {})).gateway;
-  t.deepEqual(hosts, ["juno-gateway"]);
+  const guards = { host: "0.0.0.0", scheme: "http", hosts, origins: [], token: undefined } as const;
+  for (const end of ["", ".bank", ".bank.svc", ".bank.svc.cluster.local."])
+    t.is(flawOfOrigin(guards, { host: `juno-gateway${end}:10300` }), undefined);
+  t.truthy(flawOfOrigin(guards, { host: "juno-gateway.bank.example" }));
   t.is(accepted(readClientConfig(client, {}, {})).nodes[3]?.url, "tcp://juno-node3-0.juno:10100");
+});
+
+test("a key that was rotated in the volume stays, until a Secret brings a new one", (t) => {
+  const pod = temporaryFolder(t);
+  const filesOf = (text: string): Files => ({ "key.pem": text, "configuration.json": text, "config.toml": text });
+  const startWith = (secret: string): string[] => {
+    write(join(pod, "secret"), filesOf(secret));
+    execFileSync("sh", ["-c", copyScript], { cwd: pod });
+    return Object.keys(filesOf("")).map((name) => readFileSync(join(pod, "files", name), "utf8"));
+  };
+  write(join(pod, "files"), filesOf("rotated"));
+  for (const _ of [1, 2]) t.deepEqual(startWith("first"), ["rotated", "rotated", "first"]);
+  t.deepEqual(startWith("third"), ["third", "third", "third"]);
+  t.deepEqual(startWith("first"), ["third", "third", "first"]);
+});
+
+test("the pods are those of the present members, and each passes the checks of a start", async (t) => {
+  const layout = await newCluster(t);
+  const { genesis, clusterId } = accepted(readGenesisFile(layout.genesis));
+  const { member } = (await makeLaterNode(layout, 4)).card;
+  const { configuration: first, origin } = inForceAtFirst(genesis, clusterId);
+  const [removed, rotated, ...others] = first.validators;
+  if (removed === undefined || rotated === undefined || member === undefined) throw new Error("no members");
+  rmSync(join(layout.dir, "node1/key.pem"));
+  const { publicKey } = accepted(generateKeyFile(join(layout.dir, "node1/key.pem"), "node1"));
+  const index = 9 as LogIndex;
+  const validators = [{ ...rotated, publicKey }, ...others, member];
+  const configuration = { ...first, index, validators, retired: [{ ...removed, role: "node", lastIndex: index }] };
+  writeKnownConfiguration(configurationIn(layout.dir), clusterId, { configuration, origin: { ...origin, index } });
+  writeFileSync(layout.genesis, `\ufeff${readFileSync(layout.genesis, "utf8")}`, "utf16le");
+
+  const { nodes } = accepted(podFiles(accepted(findCluster(layout.dir))));
+  t.deepEqual(
+    nodes.map(({ id }) => id),
+    [1, 2, 3, 4],
+  );
+  for (const { id, files } of nodes) {
+    const pod = temporaryFolder(t);
+    write(pod, files);
+    const config = accepted(readNodeConfig(join(pod, "config.toml"), {}, {}));
+    chmodSync(config.node.key, 0o600);
+    t.deepEqual(accepted(readNodeIdentity(config)).clusterId, clusterId);
+    t.is(
+      config.peers.some(({ url }) => url === "tcp://juno-node4-0.juno:10000"),
+      id !== 4,
+    );
+  }
 });
 
 test("a cluster without the folders of all nodes is refused", async (t) => {

@@ -84,9 +84,9 @@ const flaws: readonly (readonly [string, string, RegExp])[] = [
   [
     "another version",
     changed((it) => {
-      it.version = 3;
+      it.version = 4;
     }),
-    /^version must be 1 or 2, the versions that this Juno reads; is 3$/,
+    /^version must be 1, 2 or 3, the versions that this Juno reads; is 4$/,
   ],
   [
     "a threshold in a file of the first version",
@@ -264,7 +264,7 @@ test("a file that is missing, a folder, or wrong is named with its path", (t) =>
   writeFileSync(path, "{}");
   t.is(
     reasonOf(readGenesisFile(path)),
-    `${path}: version is missing; must be 1 or 2, the versions that this Juno reads`,
+    `${path}: version is missing; must be 1, 2 or 3, the versions that this Juno reads`,
   );
   writeFileSync(path, text);
   t.true(readGenesisFile(path).ok);

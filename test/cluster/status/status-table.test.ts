@@ -201,3 +201,12 @@ test("a warning if no node has the whole log", (t) => {
     /no node has the whole log: entries up to 300 are only in archives, so keep these$/,
   );
 });
+
+test("kept results show once they take room on the disk", (t) => {
+  const tableWith = (mebibytes: number): string => {
+    const store = { keptResultsBytes: mebibytes * 2 ** 20, nextCheckpointIndex: 9 };
+    return renderStatusTable([{ name: "node0", status: sampleStatus({ counters: { store } }) }]);
+  };
+  t.notRegex(tableWith(31), /repeats/);
+  t.regex(tableWith(80), /take 80 MiB; the next checkpoint is at index 9/);
+});

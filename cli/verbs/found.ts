@@ -1,0 +1,41 @@
+/** `juno found`: several organisations start a cluster, and each makes its own keys. */
+import { join } from "node:path";
+import { bytesToHex } from "@noble/hashes/utils.js";
+import { type FounderCard, readFounderCard } from "../../cluster/found/founder-card.ts";
+import { type JoinOptions, joinFounders } from "../../cluster/found/join-founders.ts";
+import { type FounderOptions, newFounder } from "../../cluster/found/new-founder.ts";
+import { commandLine } from "../../cluster/juno-command.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import { configurationOf, thresholdOf } from "../../wire/configuration.ts";
+import { clusterIdOf } from "../../wire/genesis.ts";
+import { faultyMax } from "../../wire/quorum.ts";
+import { type Context, fail } from "../context.ts";
+import { exitCodes } from "../exit-codes.ts";
+
+export async function foundCard(this: Context, flags: FounderOptions): Promise<void> {
+  const card = await newFounder(flags);
+  if (!card.ok) return fail(this, exitCodes.usage, card.reason);
+  this.process.stdout.write(`${card.value}\n`);
+  const next = commandLine("found", "join", "--dir", flags.dir, card.value);
+  this.process.stderr.write(`Send this card to the other founders; it has no secret.\nNext: ${next} THEIR_CARDS...\n`);
+}
+
+export async function foundJoin(this: Context, flags: JoinOptions, ...files: string[]): Promise<void> {
+  const cards: FounderCard[] = [];
+  for (const file of files) {
+    const card = readFounderCard(file);
+    if (!card.ok) return fail(this, exitCodes.usage, card.reason);
+    cards.push(card.value);
+  }
+  const joined = await joinFounders(flags, cards);
+  if (!joined.ok) return fail(this, exitCodes.usage, joined.reason);
+  const { genesis, own } = joined.value;
+  this.process.stdout.write(`${bytesToHex(clusterIdOf(sha256, genesis))}\n`);
+  const lines = [
+    `Cluster ${genesis.name} under rules ${genesis.rules}: ${genesis.validators.map(({ name }) => name).join(", ")}.`,
+    `${faultyMax(cards.length)} of ${cards.length} nodes may fail; a change needs ${thresholdOf(configurationOf(genesis))} of the admins.`,
+    "Compare this cluster id with every founder, by another channel than the cards took.",
+    `If all are equal: ${commandLine("start", "--config", join(flags.dir, own, "config.toml"))}`,
+  ];
+  this.process.stderr.write(`${lines.join("\n")}\n`);
+}
