@@ -7,7 +7,8 @@ import type { Value } from "../run/value.ts";
 /** A value that a type names. Names are numbered as in types: parameters in braces or of the type first, then arguments, fields or columns. */
 export type TypeValue =
   | { readonly op: "const"; readonly value: Value }
-  | { readonly op: "name"; readonly index: number }
+  /** `isNat` marks a Nat parameter that may get its value from a label, which may be an Int. */
+  | { readonly op: "name"; readonly index: number; readonly isNat: boolean }
   | { readonly op: "field"; readonly of: TypeValue; readonly index: number }
   | { readonly op: "construct"; readonly tag: number; readonly args: readonly TypeValue[] }
   | { readonly op: "list"; readonly args: readonly TypeValue[] }

@@ -155,7 +155,7 @@ function continueLowering({ core }: CheckedModule, ir: IrModule, { number, costs
 function withGuards({ core, migrations, rules }: CheckedModule, module: IrModule): IrModule {
   const declarations: Declarations = new Map();
   const rowGuard = (table: number, type: Type | undefined): RowGuard | undefined => {
-    const value = type === undefined ? null : guardOf(declarations, true, type);
+    const value = type === undefined ? null : guardOf(declarations, [], type);
     const columns = core.tables[table]?.keyNames.length ?? 1;
     return value === null ? undefined : { columns, value, isReliable: rules >= 3 };
   };

@@ -98,9 +98,10 @@ function isPlain(guard: Guard, erased: number): boolean {
   return fields.every((field) => field === null) && guard.values.every((one) => one === null || isPath(one, erased));
 }
 
-/** True for a name, and for a field of a name that is never unknown. */
+/** True for a name that accepts any label, and for a field of a name that is never unknown. */
 function isPath(named: TypeValue, erased: number): boolean {
-  return named.op === "name" || (named.op === "field" && named.of.op === "name" && named.of.index >= erased);
+  if (named.op === "name") return !named.isNat;
+  return named.op === "field" && named.of.op === "name" && named.of.index >= erased;
 }
 
 function guardPlain(body: Body, names: Names, guard: Guard, value: string): void {

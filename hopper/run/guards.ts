@@ -14,9 +14,10 @@ import {
 import { unknown, visitGas } from "./assets.ts";
 import type { Execution, Linked } from "./execution.ts";
 import { fault } from "./fault.ts";
+import { isNegative } from "./integer.ts";
 import { primitives } from "./primitives.ts";
 import { moduleOf } from "./steps.ts";
-import type { Data, List, Value } from "./value.ts";
+import type { Data, Int, List, Value } from "./value.ts";
 
 /** Where guards run. `interpret` runs the functions that types call. */
 export type Guarding = {
@@ -129,7 +130,11 @@ function guardFields(scope: GuardScope, guards: readonly Guard[], parts: Parts, 
 
 /** Gives unknown names the value found in their place, such as `code` in `Coin(Unit(bank, code))`. */
 function bindNames(scope: GuardScope, named: TypeValue, found: Value): void {
-  if (named.op === "name" && scope.names[named.index] === unknown) scope.names[named.index] = found;
+  if (named.op === "name" && scope.names[named.index] === unknown) {
+    // Functions rely on their types: `range` of a negative number would give gas back.
+    if (named.isNat && found !== unknown && isNegative(found as Int)) fault("Negative");
+    scope.names[named.index] = found;
+  }
   if (named.op !== "construct" || !Array.isArray(found) || found[0] !== named.tag) return;
   for (const [i, arg] of named.args.entries()) bindNames(scope, arg, found[i + 1] ?? unknown);
 }

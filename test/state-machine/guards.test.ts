@@ -3,6 +3,7 @@ import test from "ava";
 import { rules3 } from "../../hopper/ir/rules.ts";
 import { oneColumn, pairsSource, sourceOf, twoColumns } from "../hopper/soundness/cases.ts";
 import { call, keyedLedger, publish, standard } from "./keyed-ledger.ts";
+import * as hosts from "./total/host.ts";
 
 const money = standard("std/money");
 const [own, usd] = ['Unit(@eve, "EVE")', 'Unit(@bank, "USD")'];
@@ -30,3 +31,25 @@ test("a theft that was prepared under rules 2 fails under rules 3, and balances 
   });
   t.deepEqual(restored, running);
 });
+
+const labelled = `asset Label (A : Data, x : A) = Label { y : Nat }
+fn make {A : Data} (x : A) -> Label(A, x) = Label(1)
+fn burn {A : Data, x : A} (l : Label(A, x)) -> Nat = match l { Label(y) => y }
+fn count {n : Nat} (l : Label(Nat, n)) -> Label(List(Nat), range(n)) = Label(burn(l))`;
+
+for (const [type, value] of [
+  ["Int", "n"],
+  ["Maybe(Int)", "Just(n)"],
+]) {
+  test(`a negative label in ${value} never becomes a Nat, whose range would give gas back`, (t) => {
+    const source = `${labelled}
+fn narrow {n : Nat} (l : Label(${type}, ${value})) -> Label(Nat, n) = Label(burn(l))
+command go (n : Int) = burn(count(narrow(make(${value}))))`;
+    for (const evaluator of ["compiled", "reference"] as const) {
+      const host = hosts.startHost({ rules: 3, validators: 1, evaluator });
+      t.regex(hosts.apply(host, hosts.publish("m", source)).text, /^Published/);
+      t.regex(hosts.apply(host, hosts.call("m", "go", 0)).text, /^1 for \d/);
+      for (const n of [-1, -5e9]) t.regex(hosts.apply(host, hosts.call("m", "go", n)).text, /^Fault Negative/);
+    }
+  });
+}
