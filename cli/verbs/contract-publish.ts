@@ -1,5 +1,6 @@
 /** `juno contract publish`: sends modules, writes one for several keys to sign, or only checks them against the cluster's versions. */
 
+import { withImports } from "../../client/contracts/written-call.ts";
 import { readSource, sourceFinder } from "../../client/find-source.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
 import { checkModule } from "../../hopper/check/module.ts";
@@ -76,7 +77,7 @@ function checkNext(known: Recheck, { file, path, text }: ModuleFile): Checked<st
   const { hash } = result.module;
   if (known.checked.has(hash)) return { ok: true, value: `this version of ${path} is published already` };
   const before = imports(path, null);
-  if (before?.core.authority === null && !known.stopped.has(before.hash))
+  if (before?.core.authority === null && ![...withImports(before)].some((one) => known.stopped.has(one.hash)))
     return { ok: false, reason: `${file}: the published ${path} has no \`upgrade by\`, so nothing can follow it` };
   const flaws = before === undefined ? [] : checkUpgrade(before, result.module);
   if (flaws.length > 0) return { ok: false, reason: showDiagnostics(file, text, flaws) };

@@ -14,7 +14,7 @@ import type { Context } from "../context.ts";
 export type RulesFlags = ChangeFlags & { readonly check: boolean };
 
 const adminsNotice =
-  'Under rules 3 the admins sign for key("consortium"): they can upgrade std/coin, std/money, and stopped modules without `upgrade by`.';
+  'Under rules 3 the admins sign for key("consortium"): they can upgrade std/coin, std/money, and stopped modules or their importers without `upgrade by`.';
 
 export async function rules(this: Context, flags: RulesFlags, wanted?: number): Promise<void> {
   const { stdout, stderr } = this.process;

@@ -15,6 +15,12 @@ export function clusterRole(sha256: Machine["sha256"], role: ClusterRole): Data 
   return [principal.role, consortium(sha256), role];
 }
 
+/** Whether the admins have signed, or a publisher that they have named. */
+export function hasNamedPublisher(execution: Execution): boolean {
+  const { sha256 } = execution.ground;
+  return execution.hasSigned(clusterRole(sha256, "publisher")) || execution.hasSigned(consortium(sha256));
+}
+
 /** Whether the command's signers have the role. Everybody has it until the admins give it a policy. */
 export function hasClusterRole(execution: Execution, name: ClusterRole): boolean {
   const { rules, sha256, policies } = execution.ground;

@@ -118,10 +118,7 @@ export function execute(
 ): Outcome {
   return attempt(machine, circumstances, true, (execution) => {
     const linked = findModule(machine, module);
-    if (isSuperseded(machine, linked)) fault("Expired", "Superseded");
-    const found = commandOf(linked, command);
-    if (found === undefined) return fault("BadArgument", "NoSuchCommand");
-    if (args.length !== found.params.length) fault("BadArgument", "WrongNumberOfArguments");
+    const found = findCommand(machine, linked, command, args.length);
     let frame = args;
     if (found.signer !== null) {
       const who = run(machine, linked, found.signer, args, execution) as Data;
@@ -136,6 +133,13 @@ export function execute(
     refuseUnstorable(value, size, found.withFunctions, found.result, linked.ir.shapes);
     return value;
   });
+}
+
+function findCommand(machine: Machine, linked: Linked, name: string, argumentCount: number): IrCommand {
+  if (isSuperseded(machine, linked)) fault("Expired", "Superseded");
+  const found = commandOf(linked, name) ?? fault("BadArgument", "NoSuchCommand");
+  if (argumentCount !== found.params.length) fault("BadArgument", "WrongNumberOfArguments");
+  return found;
 }
 
 /** From rules 3 on, an upgrade ends the commands of older versions: callers could avoid its checks by naming their hashes. */
@@ -166,7 +170,11 @@ export function executeBytes(
 ): Outcome {
   const values = decodeArguments(machine, module, command, args);
   if (values === undefined) {
-    return attempt(machine, circumstances, true, () => fault("BadArgument"));
+    return attempt(machine, circumstances, true, () => {
+      // Older rules do not name the cause.
+      if (machine.rules.number >= 3) findCommand(machine, findModule(machine, module), command, args.length);
+      return fault("BadArgument");
+    });
   }
   return execute(machine, module, command, values, circumstances);
 }
@@ -279,7 +287,8 @@ export function link(machine: Machine, ir: IrModule, lineage: string, imports: r
     modules.set(hash, imported);
     for (const [further, one] of imported.modules) modules.set(further, one);
   }
-  const previous = moduleNamed(machine, ir.path);
+  // Not `moduleNamed`: a path may look like the hash of another module.
+  const previous = machine.modules.get(machine.names.get(ir.path)?.current ?? "")?.linked;
   const tables = ir.tables.map((shape, index): LinkedTable => {
     const id = `${lineage}/${shape.name}`;
     const before = machine.tables.get(id);

@@ -1,7 +1,8 @@
 /** Adds modules to a machine. A publisher (consortium.ts) signs the first version of a path; its `authority` has to sign later ones. */
 
 import type { IrModule } from "../ir/ir.ts";
-import { consortium, hasClusterRole } from "./consortium.ts";
+import { imitatesStandard } from "../ir/standard-versions.ts";
+import { consortium, hasClusterRole, hasNamedPublisher } from "./consortium.ts";
 import type { Circumstances, Execution, Linked } from "./execution.ts";
 import { fault } from "./fault.ts";
 import { attempt, link, type Machine, type Outcome, run } from "./machine.ts";
@@ -80,18 +81,25 @@ function settle(machine: Machine, upgrade: Upgrade, more: readonly MigratedRow[]
 /** A first version founds a lineage, named by its hash. A later version needs the signature of the current version's authority. */
 function lineageOf(machine: Machine, ir: IrModule, execution: Execution): string {
   const before = machine.names.get(ir.path);
-  if (before === undefined)
-    return hasClusterRole(execution, "publisher") ? ir.hash : fault("NotSigned", "NotPublisher");
+  if (before === undefined) {
+    if (!hasClusterRole(execution, "publisher")) fault("NotSigned", "NotPublisher");
+    if (machine.rules.number >= 3 && imitatesStandard(ir) && !hasNamedPublisher(execution))
+      fault("NotSigned", "PathOfStandardModule");
+    return ir.hash;
+  }
   const old = machine.modules.get(before.current)?.linked;
   if (old === undefined) throw new Error("assert: a name points to a module");
   if (!execution.hasSigned(authorityOf(machine, old, execution))) fault("NotSigned");
   return before.lineage;
 }
 
-/** The admins may repair a stopped module that nobody else can upgrade: its rows would be locked forever. */
+/** The admins may repair a module that nobody else can upgrade, if it or an import is stopped: its rows would be locked forever. */
 function authorityOf(machine: Machine, module: Linked, execution: Execution): Data {
   const { authority } = module.ir;
-  if (authority === null) return module.isStopped ? consortium(machine.sha256) : fault("NotSigned", "Frozen");
+  if (authority === null) {
+    const needsRepair = [module, ...module.modules.values()].some(({ isStopped }) => isStopped);
+    return needsRepair ? consortium(machine.sha256) : fault("NotSigned", "Frozen");
+  }
   // Stopped code runs only where it cannot write.
   execution.mayWrite = false;
   const who = run(machine, module, authority, [], execution) as Data;

@@ -1,6 +1,8 @@
 /** Whose authority a command has under rules 3, next to what rules 2 keep doing. */
+import { readdirSync } from "node:fs";
 import test from "ava";
 import fc from "fast-check";
+import { standardSource } from "../../client/find-source.ts";
 import { rules3 } from "../../hopper/ir/rules.ts";
 import { type ClusterRole, clusterRole, consortium } from "../../hopper/run/consortium.ts";
 import type { Data } from "../../hopper/run/value.ts";
@@ -51,6 +53,17 @@ for (const rules of [2, 3]) {
     t.true(send("bank", publish(door("require signer(@bank) else Locked"))).ok);
     t.regex(send("eve", first).text, isOld ? /^\(\)/ : /^Fault Superseded/);
     t.regex(send("eve", byHash()).text, /^Fault Locked/);
+  });
+
+  test(`rules ${rules}: a call of something unknown ${isOld ? "does not name" : "names"} the cause`, (t) => {
+    const { send } = withMoney(rules);
+    const faults = {
+      NoSuchModule: { module: "none" },
+      NoSuchCommand: { command: "none" },
+      WrongNumberOfArguments: { args: [] },
+    };
+    for (const [name, change] of Object.entries(faults))
+      t.is(send("bank", { ...issue("eve"), ...change }).text, `Fault ${isOld ? "BadArgument" : name}, for 0 gas`);
   });
 
   test(`rules ${rules}: a validator's key ${isOld ? "can" : "cannot"} use the demo`, (t) => {
@@ -126,4 +139,28 @@ test("the demo follows each change of a policy at once", (t) => {
   send("bank", { kind: "policy", who: keyOf("bank"), policy: keyOf("eve") });
   t.deepEqual(allowed(), ["eve"]);
   t.deepEqual(allowed(restored().send), ["eve"]);
+});
+
+test("any client publishes each standard module, but no other code under its path", (t) => {
+  const { send } = keyedLedger(3);
+  const names = readdirSync(new URL("../../hopper/std", import.meta.url)).map((file) => file.replace(".hop", ""));
+  const paths = new Set(["std/coin", "std/money", ...names.flatMap((name) => [`std/${name}`, `std/money/${name}`])]);
+  for (const path of [...paths].filter((one) => standardSource(one) !== undefined)) {
+    t.regex(send("eve", publish(`module ${path}\n`)).text, /^Fault PathOfStandardModule/, path);
+    t.regex(send("eve", publish(standard(path))).text, /^Published/, `standard-versions.ts needs the hash of ${path}`);
+  }
+  t.true(keyedLedger(3).send("eve", signedBy(admins, publish("module std/money\n"))).ok);
+  t.true(keyedLedger(2).send("eve", publish("module std/money\n")).ok);
+});
+
+test("a module mints its own units, and never those of an issuer that signs its command", (t) => {
+  const { send } = withMoney(3);
+  const shop = `module shop
+use std/money (Unit, main, mint)
+command own () = mint(Unit(self, "USD"), main(@eve), 9, selfAuth)
+command other (issuer : Principal) signed by issuer = mint(Unit(issuer, "USD"), main(@eve), 9, auth)`;
+  send("eve", publish(shop));
+  t.true(send("bank", call(shop, "own()")).ok);
+  for (const issuer of ["@bank", "atLeast(1, [@bank])"])
+    t.regex(send("bank", call(shop, `other(${issuer})`)).text, /^Fault NotAModule/);
 });

@@ -65,3 +65,13 @@ test("modules are listed in pages: all of them, or one with its imports", async 
   t.deepEqual(await paths({ path: "user" }), ["box", "user"]);
   t.deepEqual(await paths({ path: "none" }), []);
 });
+
+test("the admins repair a module that nobody may upgrade and that imports a stopped one", (t) => {
+  const { send, machine } = keyedLedger(2);
+  for (const source of [box("upgrade by owner()", false), user]) send("bank", publish(source));
+  machine.changeRules(rules3);
+  send("bank", publish(box("upgrade by owner()", true)));
+  t.regex(send("bank", publish(user)).text, /^Fault NotSigned/);
+  t.regex(send("bank", signedBy(["ada", "cy"], publish(user))).text, /^Published/);
+  t.regex(send("eve", callUser("through")).text, /^4 for/);
+});

@@ -1,0 +1,70 @@
+/**
+ * The versions of the standard modules that any client may publish under rules 3. Callers trust these paths, and a module can spend all that
+ * its callers own. The list decides outcomes, so it changes only with the number of the rules.
+ */
+import type { IrModule } from "./ir.ts";
+
+/** The first hash is that of version 0.3. A second is that of 0.2, or for `std/money/…` that on top of the `std/money` of 0.2. */
+const versions: ReadonlyMap<string, readonly string[]> = new Map(
+  Object.entries({
+    "std/coin": ["e91d6a1b54ff02495dd2d2db21e10a17a0541705f29537e4fc0e301fe33b0f12"],
+    "std/money": [
+      "3cd4cc0375c9fec5db6e3331828b61aabbc291e819dfbed3eb85df6c2eb077ad",
+      "74c8241efb8083ff5abfaeba4f1715695cb2d8ed3edfe65a39eb4e768c069b89",
+    ],
+    "std/account": ["f94487cc955f436a3a40724e3506a4790376e79bae62b236fca9dac5272ee30e"],
+    "std/auction": [
+      "120176da3faf699310c9b5020da3e2b27cb02bac01c32a800eb38c205b06c8c8",
+      "c6798981157f33b249856c892343582529930625fee5d274c6b7069e33bcbe0c",
+    ],
+    "std/escrow": [
+      "68e25f878d67ce0da717f6d8689a7b0fff39bd394ed54db8cf1663702d9365aa",
+      "28326cea1c8d6ba6795aca9b74124560038fafe30b41c6d8d4fe36b4651e1489",
+    ],
+    "std/lease": [
+      "4754e46b5494e894dc2156424029fe8a3eeb43249ec19aa96a07d9bcb0c762c4",
+      "e5a174d965d4d39172079917ba2ebac474d5653b915f7348528db818f8b9d8be",
+    ],
+    "std/mandate": ["e7f0a8cb20930fa2f64d9947e83903e166b317670c16ee913a60789f6c1333da"],
+    "std/multisig": [
+      "feafa21f2fcc7dbed00a24688b00bc4abde86bedb17a767cc60539423564cd5e",
+      "4909f4844ee1216bfcd0fc03581fc4b9dc511a1843acf32382d251eece7ef1c9",
+    ],
+    "std/note": [
+      "b2b0f1617fdaf209b114abc3b0149a1c58e27cb747fb10240b8c398dd19a3a1b",
+      "101836b17d023c592ba43b6fddf9fc04b72731b9cc448f30290a6c63b24d4c89",
+    ],
+    "std/object": ["d98dd7cd8979912162bf1fff4bb0c1fae03983a0c91bbb1878dafa4b7beb46bd"],
+    "std/roles": ["59a7867c645a43d3a7636478a8591fc551295e66529643fb45a4d72a5cff9868"],
+    "std/route": ["aa19bc5bbc821d007b245fc267e640ccfd645a9a9b44b232e6644317f4062a1f"],
+    "std/money/auction": [
+      "6aa489fa9627bb72d26bb6abb7f594f8cd786fae215187ceb0030bfb3fe463ef",
+      "2c8577de95e79edcc69f38c1091de53ede3e1abe104f85eda2ab45604b5c2d60",
+    ],
+    "std/money/escrow": [
+      "e11a03bea63c44e1eb1edafd735312648cfa9a2ab44d1309945d9b6cbba929f4",
+      "65f443234c266397873979bec39afb3730f73cf9d4ec4c7dd3474217af0b1eea",
+    ],
+    "std/money/mandate": [
+      "cdb6a03f52decca90d6a8e5ef8cf222d71dadb4df8d08fbd56b663df74f10649",
+      "febe3665948b939883c0c25cf30660c13c9f74670cf6fbb50d8a936e7ff521b6",
+    ],
+    "std/money/multisig": [
+      "b7605a34983c742f14f248f5f7ba4c8977002bbea82bea08411b2416621bf844",
+      "f9221eb62f864b020f5726791742c424fdac94eb5d7a427b6ea31f93cc45c36e",
+    ],
+    "std/money/note": [
+      "c8728cf1a337c632161483eb11310166b44f5a2a2e863b49131c37ea6784a9f3",
+      "fb6cab0b3044fdeff27d5e20c21628339148d0801e4391d098f027e05a0c8293",
+    ],
+    "std/money/route": [
+      "a184fc7277c9817b22507106ad20c4fbd4323f4439a9a8ca5a4871061282f737",
+      "32bd95770f9f37163038faa1058746de4f063a1c2d20fa958f5aae52935e77ac",
+    ],
+  }),
+);
+
+/** True for other code under the path of a standard module. */
+export function imitatesStandard({ path, hash }: IrModule): boolean {
+  return versions.get(path)?.includes(hash) === false;
+}
