@@ -12,6 +12,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  statSync,
   truncateSync,
   writeFileSync,
 } from "node:fs";
@@ -19,10 +20,21 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import test, { type ExecutionContext } from "ava";
+import { archiveLog } from "../../../ledger/archive.ts";
 import { openStore } from "../../../ledger/store.ts";
 import type { LogIndex } from "../../../wire/types.ts";
 import { history } from "../history.ts";
-import { folderFor, loaded, opened, optionsFor, plain } from "../signed-cluster.ts";
+import {
+  certificate,
+  cluster,
+  folderFor,
+  headOf,
+  loaded,
+  opened,
+  optionsFor,
+  plain,
+  segment,
+} from "../signed-cluster.ts";
 import { builtShim, type Fault, faultyEnvironment, writeFault } from "./shim.ts";
 
 const writer = fileURLToPath(new URL("../crashing-writer.ts", import.meta.url));
@@ -241,3 +253,20 @@ onTmpfs(
     store.close();
   },
 );
+
+onTmpfs("archives do not fill a disk that is 60 % full (skipped where no tmpfs can be mounted)", (t) => {
+  const folder = join(folderFor(t), "small");
+  mkdirSync(folder);
+  t.true(mount(folder));
+  t.teardown(() => void spawnSync("umount", [folder]));
+  const [roomy, file] = [join(folderFor(t), "ledger.sqlite"), join(folder, "ledger.sqlite")];
+  const store = opened(roomy, { create: true });
+  const append = segment(1, cluster, 1000);
+  store.write([{ append, commit: certificate("commit", 1, 1000, headOf(append)) }]);
+  const { commitIndex } = store;
+  store.close();
+  copyFileSync(roomy, file);
+  writeFileSync(join(folder, "other"), new Uint8Array(630_000 - statSync(file).size));
+  t.throws(() => archiveLog(file, cluster, commitIndex), { message: /no room for another archive.*archiveFolder/ });
+  t.is(archiveLog(file, cluster, commitIndex, { folder: folderFor(t) })?.last, commitIndex);
+});
