@@ -5,7 +5,7 @@ import type { NodeStatus } from "../status/node-status.ts";
 import type { Closable } from "../status/serve-control.ts";
 import type { NodeSetup } from "../threads/boot.ts";
 import { junoVersion } from "../version.ts";
-import { formatHttpAddress, httpOff, parseHttpAddress } from "./address.ts";
+import { formatHttpAddress, httpOff, isLoopback, parseHttpAddress } from "./address.ts";
 import { readTokenFile } from "./guards.ts";
 
 /** The node works without HTTP, so a failure such as a port in use is only logged. */
@@ -20,7 +20,8 @@ export async function openHttp(
   // Loaded on demand: Node's HTTP server adds some milliseconds to each start.
   const { serveHttp } = await import("./node-routes.ts");
   const read = listen.httpTokenFile === undefined ? undefined : readTokenFile(listen.httpTokenFile);
-  if (read?.ok === false) logger.warn(`[listen] httpTokenFile: ${read.reason}`);
+  // Only other machines need the token, and a new cluster has none.
+  if (read?.ok === false && !isLoopback(parsed.address.host)) logger.warn(`[listen] httpTokenFile: ${read.reason}`);
   const token = read?.ok ? read.value : undefined;
   const facts = {
     version: junoVersion(),
