@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { openClientOf } from "../../client/open-client.ts";
 import { eventually } from "../e2e/cluster-processes.ts";
 import {
   change,
@@ -101,8 +102,11 @@ async function prune(machines: Machines, node: string): Promise<void> {
   await stop(machines, node);
   writeSetting(machines, node, "keepEntries", 10);
   const { commitIndex } = await untilVoting(machines, node);
+  const opened = await openClientOf(fileOf(machines, "client0"), {});
+  assert(opened.ok);
+  await using client = opened.value.client;
   await eventually(`${node} to prune`, async () => {
-    await juno(dirOf(machines, "client0"), ["send", ...Array<string>(60).fill("ObserveAccount a")]);
+    await Promise.all(client.sendBatch(Array<string>(20).fill("ObserveAccount a")));
     return ((await untilVoting(machines, node)).logFrom ?? 0) > commitIndex || undefined;
   });
 }
