@@ -278,9 +278,11 @@ export function removeAnswers(kept: ResultsKept): Uint8Array[] {
   return messages;
 }
 
-/** Uses memory that threads share, so that posting the message copies nothing. */
+/** Memory that threads share is posted without a copy, but below this size it costs more than the copy. */
+const sharedBytesMin: number = 16 * 1024;
+
 function joined(runs: readonly Run[], bytes: number): Uint8Array {
-  const message = new Uint8Array(new SharedArrayBuffer(bytes));
+  const message = bytes < sharedBytesMin ? new Uint8Array(bytes) : new Uint8Array(new SharedArrayBuffer(bytes));
   let at = 0;
   for (const { chunk, start, end } of runs) {
     message.set(chunk.subarray(start, end), at);

@@ -23,7 +23,7 @@
  */
 
 import type { TlsOptions } from "../cluster/nng/credentials.ts";
-import { type EngineName, loadEngine } from "../pools/engine.ts";
+import { type Engine, type EngineName, loadEngine } from "../pools/engine.ts";
 import { sha256 } from "../pools/sha256.ts";
 import type { Receipt as ProvingReceipt } from "../sdk/check-receipt.ts";
 import { type InForce, inForceAtFirst } from "../wire/configuration.ts";
@@ -137,10 +137,18 @@ export const limitsDefault: SessionLimits = {
   chunkBytesMax: 1024 * 1024,
 };
 
+/** The clients of a process share an engine, and so its tables of the validators' keys. */
+const engines: Partial<Record<EngineName, Promise<Engine>>> = {};
+
+function engineNamed(name: EngineName): Promise<Engine> {
+  engines[name] ??= loadEngine(name);
+  return engines[name];
+}
+
 /** Starts to dial all validators, and does not wait for them. Rejects with one line if a URL or the engine cannot be used. */
 export async function connect(options: ConnectOptions): Promise<JunoClient> {
   const { genesis, secretSeed, tls, urls } = options;
-  const engine = await loadEngine(options.engine ?? "simd");
+  const engine = await engineNamed(options.engine ?? "simd");
   const cluster = clusterIdOf(sha256, genesis);
   // The one place where a member's id becomes a client's or a node's.
   const client = options.client as ClientId;

@@ -176,7 +176,7 @@ function prepareAddend(i: i32): void {
 
 /** True if all sound checks from `start` to `end` are valid, except for a chance of 2^-128. */
 export function sum(start: i32, end: i32): bool {
-  memory.fill(layout.SUMS, 0, layout.SUM_STRIDE * (layout.SLOTS + 1));
+  clearSums(start, end);
   clearEntries();
   const base = sumOf(layout.SLOTS);
   const size = end - start;
@@ -213,6 +213,15 @@ export function sum(start: i32, end: i32): bool {
   addBaseDigits();
   addLevels(LEVELS, width, listed);
   return isSmallOrder(TOTAL);
+}
+
+function clearSums(start: i32, end: i32): void {
+  memory.fill(sumOf(layout.SLOTS), 0, layout.SUM_STRIDE);
+  for (let i = start; i < end; i++) {
+    if (load<u8>(layout.SOUND + i) == 0) continue;
+    const own = sumOf(load<i32>(layout.CHECKS + 16 * i, 12));
+    for (let at: usize = 0; at < layout.SUM_STRIDE; at += 16) v128.store(own + at, i64x2(0, 0));
+  }
 }
 
 /** Bits of the windows for so many points; 0 means tables. */

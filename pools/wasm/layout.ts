@@ -6,9 +6,9 @@ export const CHECKS_MAX: i32 = 1024;
 /** Most bytes of messages and signatures in one batch. */
 export const DATA_MAX: usize = 1 << 20;
 /** Number of keys whose tables are cached. The memory of each is touched when it is first used. */
-export const KEYS_MAX: i32 = 256;
+export const KEYS_MAX: i32 = 1280;
 /** An extra slot for keys that are used once. */
-export const SLOTS: i32 = 257;
+export const SLOTS: i32 = 1281;
 
 /**
  * A key's tables hold the odd multiples up to 31 of 2^(32 i) A for i from 0 to 7, so that 32 doublings suffice for any

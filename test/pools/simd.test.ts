@@ -200,6 +200,19 @@ test("a key never gives way to another one of the same batch", (t) => {
   );
 });
 
+test("agrees with libsodium around each limit of keys and checks", (t) => {
+  const own = createSimdEngine(sodiumEngine, nobleEngine);
+  const { keysMax, checksMax } = createBatchEquation();
+  const crowd = Array.from({ length: keysMax + 1 }, newSigner);
+  const checks = crowd.map((signer, number) => honest(number, signer));
+  for (const count of [255, 256, 257, checksMax - 1, checksMax, checksMax + 1, keysMax - 1, keysMax, keysMax + 1]) {
+    // The last key claims the first one's signature.
+    const batch = [...checks.slice(0, count), { ...honest(0, crowd[0]), key: honest(0, crowd[count - 1]).key }];
+    const expected = batch.map(({ signature, message, key }) => sodiumEngine.accepts(signature, message, key));
+    t.deepEqual(together(own, batch), expected, `${count} keys`);
+  }
+});
+
 test("long messages, of any length about the limit and over it", (t) => {
   const { dataBytesMax } = createBatchEquation();
   const lengths = [dataBytesMax - 65, dataBytesMax - 64, dataBytesMax - 63, 3 * dataBytesMax];
