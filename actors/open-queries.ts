@@ -6,7 +6,7 @@ import type { ClientId } from "../wire/types.ts";
 
 export type OpenQueries = { total: number; readonly ofClient: Map<ClientId, number> };
 
-const totalMax = 64;
+const totalMax = 512;
 const ofClientMax = 16;
 
 export function createOpenQueries(): OpenQueries {

@@ -2,6 +2,7 @@
  * The applier's queue of queries. Each is answered once, when the log has reached its index. Queries must not delay
  * commands, so those above the limits are dropped, and clients repeat them.
  */
+import { queryWindow } from "../wire/limits.ts";
 import type { ClientId, LogIndex, Query, RequestId } from "../wire/types.ts";
 
 type Waiting = { readonly query: Query; readonly until: number };
@@ -22,8 +23,8 @@ export type Queries = {
  * The most waiting queries of all clients, and of one. All that wait for one index are answered when it is applied,
  * so `later` may hold only a few.
  */
-const readyMax = [64, 8] as const;
-const laterMax = [16, 2] as const;
+const readyMax = [512, queryWindow] as const;
+const laterMax = [64, queryWindow] as const;
 /** Milliseconds after which a query is answered even if its index is not applied. */
 export const waitMs = 400;
 /** After a query that took longer than `shortMs`, none is started for this many times its duration. */

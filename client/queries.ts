@@ -5,7 +5,9 @@
  *
  * Rule  docs/internals/consensus.md, Queries
  */
+
 import { open } from "../wire/envelope.ts";
+import { queryWindow } from "../wire/limits.ts";
 import { faultyMax } from "../wire/quorum.ts";
 import { signatureInput } from "../wire/signature-input.ts";
 import { beginsWith, signedPrefix } from "../wire/signed-prefix.ts";
@@ -71,6 +73,8 @@ export type Queries = QueryParts & {
   /** The first bytes of an answer's frame. */
   readonly prefix: Uint8Array;
   readonly rounds: Map<RequestId, Round>;
+  /** Queries beyond the window, the oldest first. */
+  readonly waiting: Set<Round>;
   stopReason: Error | undefined;
 };
 
@@ -81,7 +85,7 @@ const stragglerMs = 20;
 
 export function createQueries(parts: QueryParts): Queries {
   const prefix = signedPrefix("queryResponse", parts.config.cluster);
-  return { ...parts, prefix, rounds: new Map(), stopReason: undefined };
+  return { ...parts, prefix, rounds: new Map(), waiting: new Set(), stopReason: undefined };
 }
 
 /** Resolves once f+1 validators agree on an answer; rejects with the signal's reason. */
@@ -105,16 +109,15 @@ export function ask(
     resolve,
     reject,
   };
-  let isAborted = false;
   const onAbort = () => {
-    isAborted = true;
+    queries.waiting.delete(round);
     endRound(queries, round);
+    fillWindow(queries);
     reject(signal?.reason);
   };
   signal?.addEventListener("abort", onAbort, { once: true });
-  queries.numbers.whenReady(() => {
-    if (!isAborted && queries.stopReason === undefined) beginRound(queries, round, atLeast);
-  });
+  queries.waiting.add(round);
+  fillWindow(queries);
   return promise.finally(() => signal?.removeEventListener("abort", onAbort));
 }
 
@@ -154,11 +157,25 @@ export function askAgain(queries: Queries): void {
 /** Rejects all queries under way, and accepts no more. */
 export function stopQueries(queries: Queries, reason: Error = new Error("the client is closed")): void {
   queries.stopReason ??= reason;
-  for (const round of queries.rounds.values()) {
+  for (const round of [...queries.rounds.values(), ...queries.waiting]) {
     clearTimeout(round.timer);
     round.reject(reason);
   }
   queries.rounds.clear();
+  queries.waiting.clear();
+}
+
+/** Validators drop the queries of a client beyond its window. */
+function fillWindow(queries: Queries): void {
+  const { waiting, rounds, numbers } = queries;
+  if (waiting.size === 0) return;
+  numbers.whenReady(() => {
+    for (const round of waiting) {
+      if (rounds.size >= queryWindow) return;
+      waiting.delete(round);
+      beginRound(queries, round, round.atLeast);
+    }
+  });
 }
 
 function beginRound(queries: Queries, round: Round, index: number): void {
@@ -176,6 +193,13 @@ function beginRound(queries: Queries, round: Round, index: number): void {
 function beginNextRound(queries: Queries, round: Round): void {
   const reachedBy = [...round.said.values()].map(({ index }) => index).sort((a, b) => b - a);
   const reached = reachedBy[Math.min(faultyOf(queries), reachedBy.length - 1)] ?? 0;
+  if (reached < round.atLeast && queries.waiting.size > 0) {
+    // Its index may never come, so it gives its place to the others.
+    endRound(queries, round);
+    queries.waiting.add(round);
+    fillWindow(queries);
+    return;
+  }
   const spread = reached - (reachedBy.at(-1) ?? reached);
   // Too far ahead, validators give up waiting; too near, it takes another round.
   round.margin = Math.max(2 * round.margin, 2 * spread, 1);
@@ -199,6 +223,7 @@ function settleRound(queries: Queries, round: Round, newest: Said): void {
     endRound(queries, round);
     const frames = round.withFrames ? { frames: equal.flatMap(([, { frame }]) => frame ?? []) } : {};
     round.resolve({ index: newest.index, outcome: newest.outcome, nodes: equal.map(([node]) => node), ...frames });
+    fillWindow(queries);
     return;
   }
   if (round.said.size < validators - faulty) return;

@@ -69,3 +69,6 @@ requireThat(
   snapshotChunksMax * 32 + validatorsMax * 512 <= frameBytesMax - 1024,
   "a snapshot's head fits into one frame",
 );
+
+/** The queries of one client that a node lets wait. */
+export const queryWindow = 8;

@@ -118,13 +118,13 @@ test("waiting queries are limited for each client and in total", (t) => {
   ask(state, 8, 1, 0);
   t.is(answers(state).length, 8 + 1);
   apply(state, 1, 60);
-  t.is(answers(state).length, 2);
-  t.is(state.counters["queries dropped"], 12 + 8);
-  for (let client = 100; client < 300; client++) ask(state, client, 1, 0);
-  for (let client = 300; client < 400; client++) ask(state, client, 1, 70);
-  t.is(answers(state).length, 64);
+  t.is(answers(state).length, 8);
+  t.is(state.counters["queries dropped"], 12 + 2);
+  for (let client = 100; client < 700; client++) ask(state, client, 1, 0);
+  for (let client = 700; client < 800; client++) ask(state, client, 1, 70);
+  t.is(answers(state).length, 512);
   apply(state, 61, 20);
-  t.is(answers(state).length, 16);
+  t.is(answers(state).length, 64);
 });
 
 test("a slow query is followed by a pause for commands", (t) => {

@@ -157,3 +157,21 @@ test("frames that are no query answers are ignored", (t) => {
   t.false(receiveAnswer(queries, 0 as NodeId, encodeEnvelope(signed, new Uint8Array(64))));
   t.false(receiveAnswer(queries, 0 as NodeId, new Uint8Array(0)));
 });
+
+test("keeps eight queries open, and lets none wait for an index that never comes", async (t) => {
+  const { queries, asked } = setUp(
+    t,
+    ids.map(() => honest(() => 5)),
+  );
+  const stop = new AbortController();
+  const never = Array.from({ length: 8 }, () => ask(queries, question, { atLeast: 99, signal: stop.signal }));
+  const others = Array.from({ length: 50 }, () => ask(queries, question, {}));
+  t.is(asked[0]?.length, 8);
+  t.deepEqual(
+    (await Promise.all(others)).map(({ index }) => index),
+    Array(50).fill(5),
+  );
+  stop.abort();
+  await t.throwsAsync(Promise.any(never));
+  t.is(queries.rounds.size + queries.waiting.size, 0);
+});
