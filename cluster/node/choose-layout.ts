@@ -18,7 +18,7 @@ export type Place = {
   readonly longCommands: () => boolean;
 };
 
-/** From this number of processors on, a node's six actors and its verifiers can run at the same time. A guess. */
+/** From this number of processors for each node on, a node's six actors and its verifiers can run at the same time. A guess. */
 const processorsForSpread = 8;
 /**
  * With fewer processors for each node, one thread for its actors and those of the verifier keep them busy. With more, a flood gains from
@@ -29,7 +29,7 @@ const processorsForPacked = 3;
 const quickSyncMs = 2;
 
 export function chooseLayout({ processors, nodes, syncMs, longCommands }: Place): Layout {
-  if (processors >= processorsForSpread) return "spread";
+  if (processors / nodes >= processorsForSpread) return "spread";
   if (processors / nodes >= processorsForPacked || longCommands()) return "packed";
   return syncMs() > quickSyncMs ? "packed" : "single";
 }

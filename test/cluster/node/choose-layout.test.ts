@@ -21,7 +21,8 @@ const cases: readonly (readonly [string, Partial<Place>, ReturnType<typeof choos
   ["a slow disk", { syncMs: () => 2.1 }, "packed"],
   ["a disk that refuses writes", { syncMs: () => Number.POSITIVE_INFINITY }, "packed"],
   ["commands that take long", { longCommands: () => true }, "packed"],
-  ["four nodes on eight processors", { processors: 8 }, "spread"],
+  ["four nodes on eight processors", { processors: 8 }, "single"],
+  ["four nodes on 32 processors", { processors: 32 }, "spread"],
 ];
 
 for (const [title, changes, layout] of cases) {
