@@ -100,15 +100,17 @@ function createPeer({ accounts }: Peers, node: NodeId, greeted: boolean): Peer {
   };
 }
 
-/** The connection has ended. */
-export function leave(peers: Peers, connection: number): void {
+/** The connection has ended. Returns its node if that has no other connection with a greeting. */
+export function leave(peers: Peers, connection: number): NodeId | undefined {
   const peer = peers.byConnection.get(connection);
   peers.byConnection.delete(connection);
-  if (peer === undefined) return;
+  if (peer === undefined) return undefined;
   peer.connections.delete(connection);
   peers.isReachChanged = true;
+  if (!peer.greeted || peer.connections.size > 0) return undefined;
   // It may come back as an older version, which refuses frames with hints and does not greet.
-  if (peer.greeted && peer.connections.size === 0) setHints(peers, peer.node, false);
+  setHints(peers, peer.node, false);
+  return peer.node;
 }
 
 function setHints({ wantHints, hintsChanged }: Peers, node: NodeId, wanted: boolean): void {

@@ -113,10 +113,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       if (state.lanes.commands.waiting.size === 0) return [];
       break;
     case "closed":
-      forgetConnection(state.clients, mail.connection);
-      state.lanes.commands.held.delete(mail.connection);
-      leave(state.peers, mail.connection);
-      break;
+      return [...onClosed(state, mail.connection), ...hintsNews(state), ...startBatches(state)];
     case "verdict":
       return afterVerdict(state, releaseVerified(state, mail.task, mail.verdict));
     case "credit":
@@ -157,6 +154,13 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       return unreachable(mail);
   }
   return [...hintsNews(state), ...aheadNews(state), ...reachNews(state), ...startBatches(state)];
+}
+
+function onClosed({ clients, lanes, peers }: State, connection: number): readonly Post[] {
+  forgetConnection(clients, connection);
+  lanes.commands.held.delete(connection);
+  const node = leave(peers, connection);
+  return node === undefined ? [] : [{ to: "consensus", mail: { kind: "disconnected", node } }];
 }
 
 /** From now on, frames count as messages of the new configuration. Those in the lanes are judged once they are verified. */

@@ -29,6 +29,8 @@ export type Retry = {
   frontier: number;
   /** Requests that are still to be repeated in this round. */
   round: RequestId[];
+  /** The next round begins without a silence. */
+  isRoundDue: boolean;
   /** The newest request that was shown to all validators because it was late. */
   lateRequest: RequestId;
   lateAt: number;
@@ -49,6 +51,7 @@ export function createRetry(limits: RetryLimits): Retry {
     silentRounds: 0,
     frontier: never,
     round: [],
+    isRoundDue: false,
     lateRequest: 0 as RequestId,
     lateAt: never,
     shown: new Set(),
@@ -61,7 +64,13 @@ export function startSilence(retry: Retry, now: number): void {
   retry.quietSince = now;
   retry.silentRounds = 0;
   retry.round = [];
+  retry.isRoundDue = false;
   retry.shown.clear();
+}
+
+/** The connection that carried the requests has closed. */
+export function repeatAll(retry: Retry): void {
+  retry.isRoundDue = true;
 }
 
 /**
@@ -130,10 +139,9 @@ export function isChosenLate(
 export function dueRequests(retry: Retry, pending: Pending, now: number): Due {
   if (pending.requests.size === 0) return { requests: [], silent: false };
   const silent = retry.round.length === 0 && now - retry.quietSince >= delayMs(retry.limits, retry.silentRounds);
-  if (silent) {
-    retry.round = [...pending.requests.keys()];
-    retry.silentRounds++;
-  }
+  if (silent || retry.isRoundDue) retry.round = [...pending.requests.keys()];
+  if (silent) retry.silentRounds++;
+  retry.isRoundDue = false;
   if (retry.round.length > 0) {
     const requests = nextChunk(retry, pending, retry.round, now);
     retry.round = retry.round.slice(requests.seen);

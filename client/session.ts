@@ -59,6 +59,7 @@ import {
   lateRequest,
   type Retry,
   type RetryLimits,
+  repeatAll,
 } from "./retry.ts";
 
 export type SessionLimits = PendingLimits & RetryLimits;
@@ -134,6 +135,7 @@ export function openSession(config: SessionConfig): Session {
     hello: identity.hello,
     onOpen: (node) => onOpen(session, node),
     onClose: (node) => {
+      if (node === preference.chosen) repeatAll(retry);
       removeConnected(preference, node);
       removeNumberSource(numbering, node);
       removeNode(follower, node, performance.now());

@@ -10,6 +10,8 @@ export type Flood = {
   batchCommands: number;
   cutTick: number;
   commitTicks: number;
+  /** Bytes that this leader committed lately (pacing/link-window.ts). */
+  carriedBytes: number;
 };
 
 type Batching = { readonly batchCommandsMax: number; readonly batchDelayTicks: number };
@@ -21,7 +23,7 @@ const floodPart = 1 / 8;
 const floodMin = 8;
 
 export function createFlood(): Flood {
-  return { arrived: 0, batchCommands: 0, cutTick: 0, commitTicks: 0 };
+  return { arrived: 0, batchCommands: 0, cutTick: 0, commitTicks: 0, carriedBytes: 0 };
 }
 
 /** To be called at each tick. */

@@ -53,6 +53,7 @@ export function onAppendEntries(state: State, header: AppendHeader, entries: Ent
   }
   const { role } = state;
   if (role.kind !== "follower" || role.leader !== leader) return effects;
+  if (role.closed !== undefined) role.closed.heardTick = state.tick;
   return [...effects, ...followLeader(state, role, header, entries, frame)];
 }
 

@@ -2,6 +2,7 @@
  * The leader's part: it opens its term, cuts batches from the waiting commands, keeps a window of them in flight, and
  * helps followers that lack entries. Source: docs/internals/consensus.md, Batching and pipelining.
  */
+
 import { isConfigurationCommand } from "../wire/configuration.ts";
 import { gather, gatherHints, lastOf, type Segment } from "../wire/entries.ts";
 import {
@@ -23,6 +24,7 @@ import { shouldGrow } from "./flood.ts";
 import { behind, inStep, recordComplaint, recordFarBehind } from "./followers.ts";
 import { adopt, chainEntries, displaceFrom, endHashOf } from "./log.ts";
 import { batchWorkMax, openWorkMax, uncommittedWorkMax } from "./pacing/limits.ts";
+import { windowBytes } from "./pacing/link-window.ts";
 import { endWithinWork, expectedWorkIn } from "./pacing/log-work.ts";
 import type { AppendHeader, Effect, Recipients } from "./protocol.ts";
 import { commitIndexOf, type State } from "./state.ts";
@@ -41,6 +43,7 @@ export function becomeLeader(state: State, proof: ElectionProof): Effect[] {
     remindedTick: state.tick,
   };
   state.backlog.proposed = [];
+  state.flood.carriedBytes = 0;
   const index = lastIndex(state.tail);
   state.acknowledged = index;
   const effects: Effect[] = [
@@ -65,7 +68,7 @@ export function becomeLeader(state: State, proof: ElectionProof): Effect[] {
 function isDue(state: State, inFlight: number): boolean {
   const { pool, tick, config, backlog, flood } = state;
   if (pool.waitingCount === 0 || inFlight >= config.windowBatches || !hasRoom(state) || mustWait(backlog)) return false;
-  if (endsInChange(state)) return false;
+  if (endsInChange(state) || (inFlight > 0 && state.tail.bytes >= windowBytes(state))) return false;
   if (pool.waitingCount * 2 >= config.batchCommandsMax) return true;
   if (tick - (oldestSince(pool) ?? tick) < inFlight * config.batchDelayTicks) return false;
   return !shouldGrow(flood, config, { commands: pool.waitingCount, inFlight });
@@ -97,7 +100,8 @@ export function propose(state: State): Effect[] {
   if (role.kind !== "leader") return [];
   const effects: Effect[] = [];
   while (isDue(state, role.inFlight.length)) {
-    const { batchCommandsMax: countMax, batchBytesMax: bytesMax } = config;
+    const countMax = config.batchCommandsMax;
+    const bytesMax = Math.min(config.batchBytesMax, windowBytes(state) / 2);
     const isLast = (client: ClientId): boolean => isConfigurationCommand(state.configuration, client);
     const { rows, work } = removeBatch(state.pool, { countMax, bytesMax, workMax: batchWorkMax, isLast });
     const entries = gather(rows, config.allocate);

@@ -2,6 +2,7 @@
  * All changes of the core's log: entries are chained, appended, displaced and committed only here.
  * Source: docs/internals/consensus.md, Append, Displaced suffix and Commit.
  */
+
 import type { Write } from "../wire/durable.ts";
 import { compactSegment, digestAt, type Entries, type Segment, sliceSegment } from "../wire/entries.ts";
 import type { Certificate, Digest, LogIndex, Point } from "../wire/types.ts";
@@ -10,6 +11,7 @@ import { addCommitted } from "./backlog.ts";
 import { markDisplaced, markLogged } from "./command-pool.ts";
 import { configuredBy } from "./committed-change.ts";
 import { usableDisplaced } from "./displaced.ts";
+import { addCarried } from "./pacing/link-window.ts";
 import type { Effect } from "./protocol.ts";
 import { commitIndexOf, commitTermOf, endOfSegments, followerOf, type State } from "./state.ts";
 import { advance, append, bytesOf, hashAt, lastIndex, slice, truncateAfter } from "./tail.ts";
@@ -126,6 +128,7 @@ export function commitTo(state: State, certificate: Certificate): Effect[] {
   const { role } = state;
   if (role.kind === "leader") {
     role.inFlight = role.inFlight.filter((end) => end > certificate.index);
+    addCarried(state, bytesOf(segments));
     if (role.inFlight.length === 0) state.flood.commitTicks = state.tick - state.flood.cutTick;
   }
   if (role.kind === "follower") role.accepted = role.accepted.filter((ae) => ae.endIndex > certificate.index);

@@ -57,6 +57,8 @@ export type Event =
   | { readonly kind: "answerArriving"; readonly node: NodeId; readonly index: LogIndex }
   /** This node has sent a valid message of a later configuration: this one has missed a change. */
   | { readonly kind: "laterConfiguration"; readonly node: NodeId }
+  /** The last connection from this node has closed. */
+  | { readonly kind: "disconnected"; readonly node: NodeId }
   /** The commit tracker formed a replication certificate. */
   | { readonly kind: "replicated"; readonly certificate: Certificate }
   /** The commit tracker formed a commit certificate. */

@@ -76,6 +76,8 @@ export type Follower = {
   /** The end of the last AE whose AER waits for the state machine. */
   deferred: Point | undefined;
   readonly conduct: Conduct;
+  /** When the leader's connection closed, and when the last AE came since. */
+  closed?: { readonly tick: number; heardTick: number };
 };
 
 export type Candidate = {

@@ -24,6 +24,7 @@
  *
  * docs/internals/consensus.md has the rules, each in a file of its own in this folder; test/consensus/example-loop.ts is a loop.
  */
+
 import type { Entries } from "../wire/entries.ts";
 import { applierIsBehind, removeApplied } from "./backlog.ts";
 import { answerHeld, onSyncRequest } from "./catch-up/serve.ts";
@@ -38,11 +39,12 @@ import { acknowledgeDeferred, onAppendEntries, onInvalidAppend } from "./follow.
 import { heartbeatIfDue, onNack, propose } from "./lead.ts";
 import { stepPassively } from "./next-core.ts";
 import { watchConduct } from "./pacing/conduct.ts";
+import { fadeCarried } from "./pacing/link-window.ts";
 import type { Effect, Event } from "./protocol.ts";
 import { relayAgain, relayWaiting } from "./relay.ts";
 import { watchLeader } from "./slow-leader.ts";
 import { hasUncommittedWork, type State } from "./state.ts";
-import { joinOthers, onTimeout, onTimerFired } from "./timeouts.ts";
+import { isLeaderGone, joinOthers, onDisconnected, onTimeout, onTimerFired } from "./timeouts.ts";
 import { pauseTimer, restartTimer } from "./timers.ts";
 
 /** Changes `state` by one event and returns the effects to carry out, in order. It throws only on a bug. */
@@ -87,6 +89,8 @@ function react(state: State, event: Event): Effect[] {
       return onAnswerArriving(state, event.node, event.index);
     case "laterConfiguration":
       return askAhead(state, event.node);
+    case "disconnected":
+      return onDisconnected(state, event.node);
     case "learned":
       return onLearned(state, event.segments, event.certificate);
     case "replicated":
@@ -102,6 +106,7 @@ function react(state: State, event: Event): Effect[] {
 function onTick(state: State, missed: number): Effect[] {
   state.tick++;
   fadeArrivals(state.flood);
+  fadeCarried(state);
   updateOldest(state);
   const effects = [...decideHeldVotes(state), ...candidacyIfDue(state), ...repeatCandidacy(state)];
   const heartbeat = heartbeatIfDue(state);
@@ -121,7 +126,7 @@ function onTick(state: State, missed: number): Effect[] {
   );
   // A leader waits for its state machine before it orders more, and it may be as busy as this node's.
   if (applierIsBehind(state.backlog)) pauseTimer(state);
-  if (state.tick >= state.deadlineTick) effects.push(...onTimerFired(state));
+  if (state.tick >= state.deadlineTick || isLeaderGone(state)) effects.push(...onTimerFired(state));
   effects.push(...watchLeader(state, missed), ...watchConduct(state, missed), ...joinOthers(state));
   return [...effects, ...watchFairness(state)];
 }

@@ -21,6 +21,21 @@ export function giveUpTerm(state: State): Effect[] {
   return askFor(state, (state.term + 1) as Term);
 }
 
+export function onDisconnected({ role, tick }: State, node: NodeId): Effect[] {
+  if (role.kind === "follower" && role.leader === node) role.closed = { tick, heardTick: tick };
+  return [];
+}
+
+/**
+ * True at the tick at which a heartbeat is overdue, soon after the leader's connection has closed. One that is alive dials again at
+ * once. A single AE does not show that: it may have waited at the verifier.
+ */
+export function isLeaderGone({ role, tick, config }: State): boolean {
+  const closed = role.kind === "follower" ? role.closed : undefined;
+  if (closed === undefined || tick - closed.tick >= config.electionTimeoutTicksMin) return false;
+  return tick === closed.heardTick + Math.ceil(1.5 * config.heartbeatTicks);
+}
+
 /**
  * The election timer fired. A node never returns to a term that it gave up, so it repeats its request at the shortest
  * interval. Then the others hear it soon after an outage of any length.

@@ -1,0 +1,23 @@
+/**
+ * Limits a leader's uncommitted bytes to what its links have lately carried in half an election timeout. On a narrow link, a full
+ * window would take longer than the followers wait. Source: docs/internals/consensus.md, Batching and pipelining.
+ */
+import type { State } from "../state.ts";
+
+/** Three copies take 0.15 s at 10 Mbit/s. */
+const windowBytesMin: number = 64 * 1024;
+
+export function windowBytes({ flood }: State): number {
+  return Math.max(windowBytesMin, flood.carriedBytes);
+}
+
+/** To be called at each tick. Time with little under way says nothing about the links. */
+export function fadeCarried({ flood, tail, config }: State): void {
+  if (tail.bytes >= windowBytesMin / 4) flood.carriedBytes *= Math.max(0, 1 - 2 / config.electionTimeoutTicksMin);
+}
+
+/** `bytes` have just left the uncommitted log. */
+export function addCarried({ flood, tail, config }: State, bytes: number): void {
+  if (tail.bytes + bytes < windowBytesMin / 4) return;
+  flood.carriedBytes = Math.min(flood.carriedBytes + bytes, 2 * config.windowBatches * config.batchBytesMax);
+}

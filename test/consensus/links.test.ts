@@ -1,0 +1,77 @@
+/** What consensus does about a leader's connection that closes, and about narrow links. */
+
+import test from "ava";
+import { wireBounds } from "../../consensus/bounds.ts";
+import { step } from "../../consensus/step.ts";
+import { hashAt } from "../../consensus/tail.ts";
+import type { LogIndex, NodeId, Term } from "../../wire/types.ts";
+import { append, certificate, commands, following, genesis, leading, messages, signature, ticks } from "./bench.ts";
+
+const disconnected = (node: number) => ({ kind: "disconnected", node: node as NodeId }) as const;
+
+test("a follower asks for a term when a heartbeat is overdue after its leader's connection closed", (t) => {
+  const state = following(1, 1);
+  step(state, disconnected(1));
+  ticks(state, 2);
+  // This one was at the verifier.
+  step(state, append(state, 1, 1, []));
+  t.deepEqual(messages(ticks(state, 7)), []);
+  t.deepEqual(messages(ticks(state, 1)), ["TO(2) to everyone"]);
+});
+
+test("a leader that dials again keeps its term, and later has the whole timeout again", (t) => {
+  const state = following(1, 1);
+  step(state, disconnected(1));
+  for (let beat = 0; beat < 10; beat++) {
+    t.deepEqual(messages(ticks(state, 5)), []);
+    step(state, append(state, 1, 1, []));
+  }
+  t.deepEqual(messages(ticks(state, 49)), []);
+});
+
+test("another follower's broken links depose nobody", (t) => {
+  const state = following(1, 1);
+  step(state, disconnected(2));
+  step(state, { kind: "timeout", value: { term: 2 as Term, node: 2 as NodeId }, signature });
+  t.deepEqual(messages(ticks(state, 49)), []);
+});
+
+/** A flood of 1 MB in commands of 10 bytes, over a link that carries so many in a tick. */
+function flood(perTick: number) {
+  const state = leading({
+    electionTimeoutTicksMin: 100,
+    electionTimeoutTicksMax: 200,
+    windowBatches: 4,
+    batchCommandsMax: 20_000,
+    batchBytesMax: 1 << 20,
+    workOf: () => 0,
+    bounds: { ...wireBounds, uncommitted: { entries: 1e6, bytes: 1e7 } },
+  });
+  const [total, requests] = [100_000, Array.from({ length: 1000 }, (_, i) => i + 1)];
+  for (let client = 0; client < 100; client++)
+    step(state, { kind: "commands", entries: commands(requests, 0, client) });
+  let [carried, longestTicks] = [0, 0];
+  while (state.role.kind === "leader" && state.tail.base < total) {
+    const { inFlight } = state.role;
+    const end = inFlight.at(-1) ?? carried;
+    longestTicks = Math.max(longestTicks, (end - carried) / perTick);
+    carried = Math.min(end, carried + perTick);
+    const index = inFlight.findLast((one) => one <= carried);
+    if (index !== undefined) {
+      step(state, { kind: "committed", certificate: certificate(4, index, hashAt(state.tail, index) ?? genesis) });
+      step(state, { kind: "applied", index: index as LogIndex, spent: [] });
+    }
+    ticks(state, 1);
+  }
+  return { longestTicks, ticks: state.tick };
+}
+
+test("a leader fills a narrow link, with less than an election timeout's bytes under way", (t) => {
+  const narrow = flood(400);
+  t.true(narrow.longestTicks < 100, `${narrow.longestTicks} ticks under way`);
+  t.true(narrow.ticks <= 275, `${narrow.ticks} ticks`);
+});
+
+test("the window grows on a wide link", (t) => {
+  t.true(flood(1e6).ticks <= 8);
+});
