@@ -113,7 +113,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       if (state.lanes.commands.waiting.size === 0) return [];
       break;
     case "closed":
-      return [...onClosed(state, mail.connection), ...hintsNews(state), ...startBatches(state)];
+      return [...onClosed(state, mail.connection), ...hintsNews(state), ...reachNews(state), ...startBatches(state)];
     case "verdict":
       return afterVerdict(state, releaseVerified(state, mail.task, mail.verdict));
     case "credit":
