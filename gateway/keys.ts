@@ -19,7 +19,7 @@ import {
   textOf,
 } from "../ledger/sqlite.ts";
 import type { LogIndex, NodeId, RequestId } from "../wire/types.ts";
-import { applyMs, expireMs } from "./limits.ts";
+import { applyMs, expireMs, keyGraceMs } from "./limits.ts";
 
 export type KeyedCommand = {
   readonly key: string;
@@ -48,6 +48,8 @@ export type Keys = KeyLimits & {
   /** Writes the queue with a sync, or throws and writes nothing. Always the same function: see `SendOptions.onSigned`. */
   readonly makeDurable: () => void;
   readonly ticker: NodeJS.Timeout;
+  /** By `performance.now`. Until then, keys expire only to make room. */
+  readonly graceEnd: number;
   nextSync: Promise<void> | undefined;
   /** Of the file, without its free pages. */
   bytes: number;
@@ -101,7 +103,7 @@ const queries = {
   removeCommands: "DELETE FROM command WHERE key = ?",
   removeNotes: "DELETE FROM note WHERE key = ?",
   removeAge: "DELETE FROM age WHERE key = ?",
-  isUnderWay: "SELECT 1 FROM command WHERE key = ? AND outcome IS NULL AND failure IS NULL",
+  hasEnvelope: "SELECT 1 FROM command WHERE key = ? AND length(envelope) > 0",
   bytes:
     "SELECT (page_count - freelist_count) * page_size AS bytes FROM pragma_page_count, pragma_freelist_count, pragma_page_size",
 } as const;
@@ -124,8 +126,10 @@ export function openKeys(folder: string, limits: KeyLimits): Keys {
     makeDurable: () => writeQueue(keys, "FULL"),
     ticker: setInterval(() => removeExpired(keys), expireMs),
     nextSync: undefined,
+    graceEnd: performance.now() + Math.min(keyGraceMs, limits.keyHours * 3_600_000),
     bytes: 0,
   };
+  keys.bytes = numberOf(keys.statements.bytes.get()?.bytes);
   removeExpired(keys);
   return keys;
 }
@@ -250,6 +254,7 @@ function inWrite(keys: Keys, synchronous: "FULL" | "NORMAL", write: () => void):
 
 /** Works for a few milliseconds, and goes on after other work has had its turn. */
 function removeExpired(keys: Keys): void {
+  if (performance.now() < keys.graceEnd && hasRoom(keys)) return;
   const until = performance.now() + applyMs;
   let isMore = true;
   try {
@@ -264,10 +269,10 @@ function removeExpired(keys: Keys): void {
 }
 
 function removeOldest({ statements, keyHours }: Keys): boolean {
-  const { expired, isUnderWay, touch, removeCommands, removeNotes, removeAge } = statements;
+  const { expired, hasEnvelope, touch, removeCommands, removeNotes, removeAge } = statements;
   const key = textOf(expired.get(Date.now() - keyHours * 3_600_000)?.key);
   if (key === undefined) return false;
-  if (isUnderWay.get(key) !== undefined) touch.run(key, Date.now());
+  if (hasEnvelope.get(key) !== undefined) touch.run(key, Date.now());
   else for (const remove of [removeCommands, removeNotes, removeAge]) remove.run(key);
   return true;
 }

@@ -47,6 +47,8 @@ export const changesMaxAgeMs = 1_000;
 
 /** How often keys whose time is over are removed. */
 export const expireMs = 1_000;
+/** Keys stay this long after a start: a caller whose answer was lost could not ask again while the gateway was down. */
+export const keyGraceMs = 3_600_000;
 export const keyCharactersMax = 255;
 /** How long a start waits for the results of commands that an earlier process sent. */
 export const recoverMs = 60_000;

@@ -117,6 +117,8 @@ async function passOnce(parts: Parts, key: string, given: SignedCommand): Promis
       effect: stored === undefined ? "unknown" : "done",
     };
   }
+  // Renews the key: it must not expire while its caller still asks for the result.
+  if (first !== undefined && stored === undefined) writeNote(keys, key, "signed", first);
   const end: Result | Failure | undefined =
     stored === undefined ? await pass(parts, key, { ...given, ...command }) : JSON.parse(stored);
   if (end === undefined) return undefined;

@@ -46,6 +46,22 @@ test("without room, new commands are refused and no key is forgotten; a batch ex
   t.like(await send("a"), { results: Array.from({ length: 300 }, (_, i) => ({ index: 301 + i })) });
 });
 
+test("a key outlasts a long outage, and does not expire while its command may still take effect", async (t) => {
+  const { post, restart, data } = await gatewayTo(t, ["honest"]);
+  const first = await post("/v1/commands", "CreateAccount Ann", keyed("done"));
+  await post("/v1/commands", "CreateAccount Bob", keyed("open"));
+  change(data, "UPDATE age SET written_ms = written_ms - 72 * 3600000");
+  await restart();
+  t.is((await post("/v1/commands", "CreateAccount Ann", keyed("done"))).text, first.text);
+  change(data, "UPDATE command SET outcome = NULL, envelope = x'00', failure = 'read-only' WHERE key = 'open'");
+  await restart({ keyBytesMax: 1 });
+  using file = new DatabaseSync(join(data, "keys.sqlite"), { timeout: 10_000 });
+  const expired = file.prepare("SELECT 1 FROM age WHERE written_ms < unixepoch('now', '-1 day') * 1000");
+  await waitUntil("the expiry", () => expired.get() === undefined, 60_000);
+  t.like(jsonIn(await post("/v1/commands", "{", keyed("done"))), { effect: "never" });
+  t.like(jsonIn(await post("/v1/commands", "{", keyed("open"))), { effect: "unknown" });
+});
+
 test("keys of version 0.2 hold: with quotes, by their bodies' bytes, and with the beginning of a batch forgotten", async (t) => {
   const { post, restart, data } = await gatewayTo(t, ["honest"]);
   const first = await post("/v1/batch", batchOf(2), keyed("a"));
