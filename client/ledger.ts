@@ -11,6 +11,7 @@
 
 import { addAbortListener } from "node:events";
 import { toJson } from "../sdk/native-values.ts";
+import { refuseStrays } from "../sdk/stray-names.ts";
 import { encodeContractCommand, type SignedCommand } from "../state-machine/contract-command.ts";
 import { demoPath } from "../state-machine/demo/front.ts";
 import type { Change } from "../state-machine/outcome.ts";
@@ -103,9 +104,12 @@ async function clientOf(file: string): Promise<JunoClient> {
   return opened.value.client;
 }
 
+const sendOptions: readonly string[] = ["signal", "onSigned", "receipt"];
+
 function ledgerOf(client: JunoClient): Ledger {
   const known = createKnownModules((path) => publishedModules(client, { path }));
   const send = async (command: Command, options?: SendOptions & ReceiptOption): Promise<Result> => {
+    refuseStrays(options ?? {}, sendOptions);
     const payload = isPayload(command) ? command : await untilAborted(payloadOf(known, command), options?.signal);
     const result = options?.receipt
       ? await sendWithReceipt(client, payload, options)
@@ -116,14 +120,15 @@ function ledgerOf(client: JunoClient): Ledger {
   return {
     send,
     sendAll: async (commands, options) => {
+      refuseStrays(options ?? {}, sendOptions);
       const payloads = commands.every(isPayload)
         ? commands
         : await untilAborted(Promise.all(commands.map((one) => payloadOf(known, one))), options?.signal);
       return (await Promise.all(client.sendBatch(payloads, options))).map(resultOf);
     },
-    call: (module, command, options = {}) => {
-      const { signal: _signal, onSigned: _onSigned, receipt: _receipt, ...members } = options;
-      return send({ ...members, module, command }, options);
+    call: (module, command, { args, gas, expect, ...options } = {}) => {
+      const limits = { ...(gas !== undefined && { gas }), ...(expect !== undefined && { expect }) };
+      return send({ module, command, ...(args !== undefined && { args }), ...limits }, options);
     },
     query: async (module, expression, options) => {
       const question = `${module}\n${expression}`;
@@ -160,6 +165,7 @@ function isPayload(command: Command): command is string | Uint8Array {
 
 async function payloadOf(known: KnownModules, command: Command): Promise<string | Uint8Array> {
   if (isPayload(command)) return command;
+  if ("signed" in command) refuseStrays(command, ["signed"]);
   const call = "signed" in command ? await relayed(known, command.signed) : await resolveCall(known, toJson(command));
   if (!call.ok) throw new Error(call.reason);
   return encodeContractCommand(call.value);

@@ -3,8 +3,8 @@
  * misspelt or misplaced `expect` would drop a payment's limit unnoticed, so names that resemble a known one are refused.
  */
 import { z } from "zod";
-import { editDistance } from "../cluster/settings/closest-word.ts";
 import { isTable } from "../cluster/settings/layers.ts";
+import { conditions, resembles } from "../sdk/stray-names.ts";
 import { bodyValuesMax, strayNamesMax } from "./limits.ts";
 
 type Stray = { readonly path: readonly PropertyKey[]; readonly flaw: string };
@@ -15,9 +15,6 @@ type Walk = {
   readonly harmless: Map<object, Set<string>>;
   values: number;
 };
-
-/** A request without one of these is valid, but does something else. */
-const conditions: readonly string[] = ["expect", "gas", "args", "atLeast"];
 
 /**
  * Returns the first member that must not be ignored. Removes members that are null, as generated clients write absent ones, and the items
@@ -82,21 +79,6 @@ export function flawOfStray(name: string, known: readonly string[], body: z.ZodT
   if (place !== undefined) return `is in the wrong place; write it in the body as ${place[1]}`;
   const isKey = places.some(([one]) => one === "command") && resembles(name, "idempotencyKey");
   return isKey ? "is in the wrong place; send the header Idempotency-Key" : undefined;
-}
-
-function resembles(name: string, known: string): boolean {
-  const [given, wanted] = [name.toLowerCase().replace(/[-_\s]/g, ""), known.toLowerCase()];
-  const isCondition = conditions.includes(known);
-  if (
-    isCondition &&
-    /^(max)?(s|ed|ing|ations?|limit|max|index)?$/.test(given.replace(wanted, "")) &&
-    given.includes(wanted)
-  )
-    return true;
-  if (Math.abs(given.length - wanted.length) > 2) return false;
-  const sorted = (text: string): string => [...text].sort().join("");
-  const typosMax = isCondition && wanted.length > 4 ? 2 : 1;
-  return sorted(given) === sorted(wanted) || editDistance(given, wanted) <= typosMax;
 }
 
 type Place = readonly [name: string, path: string];

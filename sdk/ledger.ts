@@ -1,7 +1,7 @@
 /** A cluster's ledger over HTTP. */
 import type { JsonRow } from "../hopper/json/columns.ts";
 import type { SignedFile } from "../state-machine/proposal.ts";
-import type { TypedExpectation } from "../state-machine/typed-call.ts";
+import { callMembers, type TypedExpectation } from "../state-machine/typed-call.ts";
 import type { Proof } from "./check-proof.ts";
 import { type Contract, type ContractTypes, type TypedContract, typedContract } from "./contract.ts";
 import { Refused, StillPending } from "./errors.ts";
@@ -13,6 +13,7 @@ import { type RowOptions, rowsOf } from "./rows.ts";
 import { beginSending, refusedResult, type SendOptions, sendOnce } from "./send.ts";
 import type { Signer } from "./sign.ts";
 import { createSignedSender, sendSigned } from "./signed-sender.ts";
+import { refuseStrays } from "./stray-names.ts";
 import type { Account, CommandBody, Entry, Call as JsonCall, Pending, QueryResult, Result } from "./types.ts";
 
 export type LedgerOptions = {
@@ -130,5 +131,6 @@ export function openLedger(
 
 function bodyOf(command: Command): CommandBody {
   if (typeof command === "string") return { command };
+  refuseStrays(command, "signed" in command ? ["signed"] : callMembers);
   return "signed" in command ? command : { call: toJson(command) as JsonCall };
 }

@@ -8,6 +8,7 @@ import type { ModuleInterface } from "../hopper/json/interface.ts";
 import { GatewayError, StillPending } from "./errors.ts";
 import type { Gateway } from "./http.ts";
 import { pause } from "./pause.ts";
+import { refuseStrays } from "./stray-names.ts";
 import type { Pending, Result } from "./types.ts";
 
 export type SendOptions = {
@@ -40,8 +41,7 @@ const pauseMs = 500;
 
 export function beginSending(options: SendOptions = {}): Sending {
   const { signal = AbortSignal.timeout(patienceMs), key, receipt = false } = options;
-  const misplaced = ["expect", "gas", "args"].find((name) => name in options);
-  if (misplaced !== undefined) throw new TypeError(`${misplaced} is in the wrong place; write it in the call`);
+  refuseStrays(options, ["signal", "key", "receipt", "interface"]);
   if (key !== undefined && /[^\t -~\x80-\xff]/.test(key))
     throw new TypeError("key: a header cannot carry these characters; use ASCII");
   return { key: key ?? randomKey(), isNew: key === undefined, signal, receipt, isInDoubt: false, address: {} };

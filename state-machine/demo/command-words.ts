@@ -44,7 +44,7 @@ function lowerAscii(text: string): string {
 }
 
 /** Levenshtein's distance, row by row. Both words are short: the caller has compared their lengths. */
-function editDistance(a: string, b: string): number {
+export function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, j) => j);
   for (let i = 1; i <= a.length; i++) {
     const next = [i];
