@@ -8,7 +8,7 @@ import { type ContractCommand, decodeContractCommand, isValidatorCommand } from 
 import type { Contracts } from "../state-machine/contracts.ts";
 import type { Outcome } from "../state-machine/outcome.ts";
 import { type ShownCall, showTypedCall } from "../state-machine/typed-call.ts";
-import { type TypedOutcome, typedOutcome } from "../state-machine/typed-outcome.ts";
+import { lacksEvents, type TypedOutcome, typedOutcome } from "../state-machine/typed-outcome.ts";
 import type { CommandReader } from "../wire/command-reader.ts";
 import { validatorClientsFrom } from "../wire/commanders.ts";
 import type { Configuration } from "../wire/types.ts";
@@ -114,7 +114,7 @@ function passesTyped(sources: EntrySources, entry: Read, { module, event, table 
     (module === undefined ||
       published === module ||
       [call, ...events, ...rows].some((one) => one?.module === module)) &&
-    (event === undefined || events.some(isWanted)) &&
+    (event === undefined || events.some(isWanted) || lacksEvents(entry.outcome?.text ?? "")) &&
     (table === undefined || rows.some((one) => `${one.module}.${one.table}` === table))
   );
 }

@@ -118,7 +118,7 @@ function contentOf(
   called: ModuleInterface | undefined,
 ): Pick<Proven, "command" | "call" | "signedBy"> {
   const decoded = decodeContractCommand(payload);
-  if (decoded === undefined) return { command: new TextDecoder().decode(payload) };
+  if (decoded === undefined) return { command: new TextDecoder("utf-8", { ignoreBOM: true }).decode(payload) };
   const inner = decoded.kind === "signed" ? decoded.inner : decoded;
   const content =
     inner.kind === "call"

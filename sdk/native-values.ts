@@ -31,19 +31,24 @@ export function fromJson(json: JsonValue | undefined, shape: Shape, shapes: Name
       return fromJson(json, { of: "list", item: { of: "tuple", items: [shape.key, shape.value] } }, shapes);
     case "named": {
       const made = shapes[shape.index]?.constructors.find(({ name }) => name === memberOf(json, "$"));
-      return made === undefined ? json : { $: made.name, ...fieldsFromJson(json, fieldsOf(made), shapes) };
+      return made === undefined ? json : fieldsFromJson(json, fieldsOf(made), shapes);
     }
     default:
       return json;
   }
 }
 
+/** Members that are not among the fields stay as they are. */
 export function fieldsFromJson(
   json: JsonValue | undefined,
   fields: readonly Field[],
   shapes: NamedShapes,
 ): Record<string, unknown> {
-  return Object.fromEntries(fields.map(({ name, shape }) => [name, fromJson(memberOf(json, name), shape, shapes)]));
+  const members = Object.entries(json ?? {}).map(([name, member]) => {
+    const shape = fields.find((field) => field.name === name)?.shape;
+    return [name, shape === undefined ? member : fromJson(member, shape, shapes)];
+  });
+  return Object.fromEntries(members);
 }
 
 function isWhole(json: JsonValue | undefined): json is string {

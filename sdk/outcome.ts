@@ -21,7 +21,7 @@ export function readOutcome(bytes: Uint8Array): Outcome {
     if (end > bytes.length) throw new Error("the outcome is cut off");
     const content = bytes.subarray(at, end);
     at = end;
-    return new TextDecoder("utf-8", { fatal: true }).decode(content);
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(content);
   };
   const side = (): string | null => (count() === 0 ? null : text());
   const ok = count() === 1;

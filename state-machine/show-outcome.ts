@@ -49,27 +49,54 @@ function shown(
   showing = showUpTo,
 ): string {
   const { text, whole } = showing(most, value, shape, shapes);
-  if (whole) return text;
+  return whole ? text : `${text}#${shortHash(machine, value, shape, shapes)}`;
+}
+
+function shortHash(machine: Machine, value: Value, shape: Shape, shapes: readonly NamedShape[]): string {
   const hash = machine.sha256(bytesOfText(encode(value, shape, shapes)));
-  return `${text}#${hexOf({ bytes: textOfBytes(hash.subarray(0, 8)) })}`;
+  return hexOf({ bytes: textOfBytes(hash.subarray(0, 8)) });
+}
+
+/** Letters of fields that were printed and then left out. They count against the limit, which also bounds the work. */
+type Omitted = { letters: number };
+
+/**
+ * From rules 3 on, no text can make the other fields of its event unreadable (typed-outcome.ts). A long field is left out as a whole, so
+ * no quote stays open, and a text that looks like the older mark of a cut is escaped.
+ */
+function shownField(
+  machine: Machine,
+  omitted: Omitted,
+  most: number,
+  value: Value,
+  shape: Shape,
+  shapes: readonly NamedShape[],
+): string {
+  if (machine.rules.number < 3) return shown(machine, most, value, shape, shapes);
+  const { text, whole } = showUpTo(most, value, shape, shapes);
+  if (!whole) omitted.letters += most;
+  return whole ? text.replace(/…(?=#[\da-f]{16})/g, "\\u2026") : `<cut #${shortHash(machine, value, shape, shapes)}>`;
 }
 
 export function shownEvents(machine: Machine, events: readonly Emitted[]): string {
   let text = "";
+  const omitted: Omitted = { letters: 0 };
   for (const [i, event] of events.entries()) {
-    if (text.length > textLettersMax) return `${text}\nand ${events.length - i} more`;
-    text += `\n${shownEvent(machine, event)}`;
+    if (text.length + omitted.letters > textLettersMax) return `${text}\nand ${events.length - i} more`;
+    text += `\n${shownEvent(machine, omitted, event)}`;
   }
   return text;
 }
 
-function shownEvent(machine: Machine, { module, event, fields }: Emitted): string {
+function shownEvent(machine: Machine, omitted: Omitted, { module, event, fields }: Emitted): string {
   const shape = module.ir.events[event];
   if (shape === undefined) throw new Error("assert: a module has the events that it tells");
   const most = Math.floor(textLettersMax / (fields.length + 1));
   const parts = fields.map((field, i) => {
     const one = shape.fields[i];
-    return one === undefined ? "" : `${one.name} = ${shown(machine, most, field, one.shape, module.ir.shapes)}`;
+    return one === undefined
+      ? ""
+      : `${one.name} = ${shownField(machine, omitted, most, field, one.shape, module.ir.shapes)}`;
   });
   // Name the module too: events of two modules may have the same name, and recipients of payments rely on this text.
   return `${module.ir.path}.${shape.name} { ${parts.join(", ")} }`;

@@ -4,7 +4,7 @@
  *     const { value, events, rows } = typedOutcome(result);
  */
 
-import type { JsonFields, JsonValue } from "../hopper/json/interface.ts";
+import { type JsonFields, type JsonValue, memberOf } from "../hopper/json/interface.ts";
 import { readColumns, readFields, readValue } from "../hopper/json/read-value.ts";
 import { isGivenUp } from "./long-upgrade.ts";
 import type { Change } from "./outcome.ts";
@@ -63,6 +63,11 @@ export function typedAnswer(answer: Shown): Omit<TypedOutcome, "events" | "rows"
   return rest;
 }
 
+/** Whether the nodes left out the last events of an outcome. */
+export function lacksEvents(text: string): boolean {
+  return /\nand \d+ more$/.test(text.slice(-30));
+}
+
 function faultOf(text: string): TypedOutcome {
   const [, name, where, gas] = /^Fault ([^ ,]+)(?: in (.*))?, for (\d+) gas$/.exec(text) ?? [];
   return name === undefined ? {} : { gas: Number(gas), fault: { name, ...(where === undefined ? {} : { where }) } };
@@ -86,12 +91,13 @@ function eventIn(reading: Reading, line: string): readonly ContractEvent[] {
   }
   const text = line.slice(start.length);
   const fields = mayBeShortened(text) ? undefined : readFields(text);
+  reading.isCut ||= Object.values(fields ?? {}).some((field) => memberOf(field, "$cut") !== undefined);
   return [{ module, name, fields: fields ?? cut(reading, text) }];
 }
 
 /**
- * A field that is cut inside a text leaves its quotes open, and the next text would be read as fields. So such an event is not read at all.
- * The mark of a cut stands after a field's share of `textLettersMax`; an earlier one is part of a user's text.
+ * Before rules 3, a field that is cut inside a text leaves its quotes open, and the next text would be read as fields. So such an event is
+ * not read at all. The mark of a cut stands after a field's share of `textLettersMax`; an earlier one is part of a user's text.
  */
 function mayBeShortened(fields: string): boolean {
   if (!fields.includes("…#")) return false;

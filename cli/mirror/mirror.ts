@@ -92,7 +92,7 @@ async function applyPage(round: Round): Promise<number> {
 }
 
 async function applyEntry(round: Round, { index, published, cut, events = [], rows = [] }: Entry): Promise<void> {
-  const isNews = (path: string): boolean => index > (round.readAt.get(path) ?? 0);
+  const isNews = (path: string): boolean => path !== demoPath && index > (round.readAt.get(path) ?? 0);
   if (published !== undefined) {
     if (isNews(published)) await readTables(round, published);
   } else if (cut) {

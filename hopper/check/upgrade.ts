@@ -75,14 +75,7 @@ function compareVersions(old: CheckedModule, next: CheckedModule): readonly Diag
     const more = now.effects.writes.some((r) => r.hash === null && !writes.has(String(r.index)));
     if (more) report("upgrade-effects", `\`${name}\` writes tables that it did not write`, undefined, now.span);
   }
-  for (const command of old.core.commands) {
-    const now = next.core.commands.find((c) => c.name === command.name);
-    if (now === undefined) {
-      report("upgrade-export", `the command \`${command.name}\` is gone`);
-    } else if (!sameAll(command.params, now.params, same) || !same(asSent(command.result), asSent(now.result))) {
-      report("upgrade-signature", `the command \`${command.name}\` has another signature`, undefined, now.span);
-    }
-  }
+  checkCommands(report, old, next, same);
   for (const type of old.core.types) {
     const now = next.core.types.find((t) => t.name === type.name);
     if (now === undefined) continue;
@@ -94,6 +87,32 @@ function compareVersions(old: CheckedModule, next: CheckedModule): readonly Diag
     }
   }
   return found;
+}
+
+type Report = (code: string, message: string, hint?: string, span?: Span) => void;
+
+function checkCommands(
+  report: Report,
+  old: CheckedModule,
+  next: CheckedModule,
+  same: (a: Type, b: Type) => boolean,
+): void {
+  for (const command of old.core.commands) {
+    const now = next.core.commands.find((c) => c.name === command.name);
+    if (now === undefined) {
+      report("upgrade-export", `the command \`${command.name}\` is gone`);
+    } else if (!sameAll(command.params, now.params, same) || !same(asSent(command.result), asSent(now.result))) {
+      report("upgrade-signature", `the command \`${command.name}\` has another signature`, undefined, now.span);
+    } else if (next.rules >= 3 && namesOf(command.params) !== namesOf(now.params)) {
+      const message = `the command \`${command.name}\` has to keep the parameters (${namesOf(command.params)})`;
+      report("upgrade-signature", message, "callers name its arguments; add a new command instead", now.span);
+    }
+  }
+}
+
+/** Signed calls and the log have arguments by position: two swapped names would turn a payer into the payee. */
+function namesOf(params: readonly Named[]): string {
+  return params.map(({ name }) => name).join(", ");
 }
 
 /** The values in a command's inferred result type are its own locals, and callers never see them. */
@@ -112,13 +131,7 @@ function isRegrouped(table: Table, now: Table): boolean {
   return table.keyNames.length !== now.keyNames.length && (namesFrom(table.key, 0) || namesFrom(table.value, 0));
 }
 
-function checkRow(
-  report: (code: string, message: string, hint?: string, span?: Span) => void,
-  old: CheckedModule,
-  next: CheckedModule,
-  table: Table,
-  now: Table,
-): void {
+function checkRow(report: Report, old: CheckedModule, next: CheckedModule, table: Table, now: Table): void {
   const migration = next.migrations.find((m) => m.table === table.name);
   const isSame = comparer(old.core, next.core, true)(table.value, now.value);
   if (migration === undefined) {

@@ -91,7 +91,7 @@ function read(cursor: Cursor): JsonValue {
     case "{":
       return sequence(cursor, "{", "}", readPair);
     case "<":
-      return readFunction(cursor);
+      return accept(cursor, "<cut #") ? { $cut: `#${token(cursor, forms.hex, ">")}` } : readFunction(cursor);
   }
   if (accept(cursor, '0x"')) return `0x${token(cursor, forms.hex, '"')}`;
   if (accept(cursor, 'key("')) return `key:${token(cursor, forms.hex, '")')}`;

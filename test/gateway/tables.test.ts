@@ -191,6 +191,33 @@ test.serial("after random commands, a migration and kill -9, the mirror equals t
   );
 });
 
+test.serial("both clients refuse a misplaced limit or key, and ignore a program's own options", async (t) => {
+  const call = { module: "a/books", command: "note", args: { book: "a", n: 1, memo: "", amount: 1 } };
+  const ledger = openLedger(running.url);
+  for (const name of ["expects", "Expect", "maxGas", "idempotencyKey", "idempotency_key", "Key"]) {
+    const stray = { [name]: "1" };
+    const attempts = [
+      () => ledger.send(call, stray),
+      () => ledger.batch([{ ...call, ...stray }]),
+      () => client.send(call, stray),
+      () => client.sendAll([call], stray),
+      () => client.call(call.module, call.command, { args: call.args, ...stray }),
+    ];
+    for (const attempt of attempts)
+      await t.throwsAsync(attempt, { instanceOf: TypeError, message: new RegExp(`^${name} `) });
+  }
+  const own = { gas: 100_000, note: "as in a program of version 0.2" };
+  t.true((await client.call("a/books", 'note("a", 1, "", 1)', own)).ok);
+});
+
+test.serial("the filter for an event passes an entry whose last events are left out", async (t) => {
+  const more =
+    "event Ended { n : Nat }\ncommand many (memo : Text) =\n  for n in range(9), _ = () { emit Noted { n, memo } }\n  emit Ended { n = 1 }";
+  await publish(source("_index : Bool", "true", more));
+  const index = await send("many", { memo: "m".repeat(40_000) });
+  t.like(await entries({ event: "Ended" }), [{ index, cut: true }]);
+});
+
 test.serial("outcomes that version 0.2 cut are computed again from the stored commands", async (t) => {
   const history = { table, key: [long, 5] };
   const before = await entries(history);

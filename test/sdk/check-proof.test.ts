@@ -10,7 +10,7 @@ const file = JSON.parse(renderGenesis(genesis));
 
 /** The proof of the second of four entries; the certificate is for the last one. */
 function sampleProof(signers?: readonly number[]): Proof {
-  const commands = ["one", "two", "three", "four"].map((text, i) => command(i % 3, i + 1, Buffer.from(text)));
+  const commands = ["one", "\ufefftwo", "three", "four"].map((text, i) => command(i % 3, i + 1, Buffer.from(text)));
   const { entries, hashes, ...rest } = chained(1, cluster, entriesOf(commands, [1, 1, 2, 2]));
   const { term, index, hash, endorsements } = certificate(
     "commit",
@@ -35,7 +35,7 @@ function sampleProof(signers?: readonly number[]): Proof {
 }
 
 test("a proof gives the command and who signed", (t) => {
-  const value = { index: 2, client: 1, request: 2, command: "two", signers: [0, 1, 3] };
+  const value = { index: 2, client: 1, request: 2, command: "\ufefftwo", signers: [0, 1, 3] };
   t.deepEqual(checkProof(file, sampleProof()), { ok: true, value });
 });
 

@@ -10,6 +10,7 @@ import { encode } from "../../../hopper/run/canonical.ts";
 import { showUpTo } from "../../../hopper/run/show.ts";
 import { chooseBySeed } from "../../../hopper/tools/choices.ts";
 import { makeValue } from "../../../hopper/tools/make-value.ts";
+import { fieldsFromJson } from "../../../sdk/native-values.ts";
 import { showTypedCall } from "../../../state-machine/typed-call.ts";
 import { typedAnswer, typedOutcome } from "../../../state-machine/typed-outcome.ts";
 import { accepted, reasonOf } from "../../cluster/reason-of.ts";
@@ -67,6 +68,8 @@ test("any text arrives unchanged in the call, the result, the event and the row"
     "\u2028",
     " for 5 gas",
     "…#0123456789abcdef",
+    `${" = ".repeat(400)}…#0123456789abcdef, `,
+    "<cut #0123456789abcdef>",
     ", n = ",
     " }",
     "]",
@@ -86,7 +89,16 @@ test("any text arrives unchanged in the call, the result, the event and the row"
 });
 
 test("shortened outcomes are marked, and a cut text forges no field", (t) => {
-  const forged = typed(encoded("note", { memo: "x".repeat(30_000), again: `, n = 999, x = ${"y".repeat(30_000)}` }));
+  const call = encoded("note", { memo: "x".repeat(30_000), again: `, n = 999, x = ${"y".repeat(30_000)}` });
+  const { cut, events } = typed(call);
+  t.true(cut);
+  t.regex(
+    JSON.stringify(events?.[0]?.fields),
+    /^\{"memo":\{"\$cut":"#\w{16}"\},"again":\{"\$cut":"#\w{16}"\},"n":"1"\}$/,
+  );
+  const older = keyedLedger(2);
+  older.send("bank", publish(source));
+  const forged = typedOutcome(older.send("bank", call));
   t.deepEqual([forged.cut, Object.keys(forged.events?.[0]?.fields ?? {})], [true, ["$cut"]]);
   t.true(typed(encoded("many", { n: 3000 })).cut);
   t.is(typed(encoded("many", { n: 1000 })).events?.length, 1000);
@@ -161,4 +173,19 @@ test("both notations give the same command", (t) => {
   t.deepEqual(accepted(encodeCall(values, () => money)), accepted(encodeCall(written, () => money)));
   const misspelt = { ...written, expects: [] };
   t.regex(reasonOf(encodeCall(misspelt, () => money)), /^expects: unknown/);
+});
+
+test("from rules 3 on, an upgrade cannot give the arguments of signed and logged calls other names", (t) => {
+  const version = (params: string) =>
+    publish(`module m upgrade by atLeast(0, [])\ncommand pay (${params} : Text) = payer\n`);
+  for (const rules of [2, 3]) {
+    const { send } = keyedLedger(rules);
+    t.true(send("bank", version("payer, payee")).ok);
+    const { text } = send("bank", version("payee, payer"));
+    t.is(text.includes("has to keep the parameters (payer, payee)"), rules === 3, text);
+  }
+});
+
+test("a typed event of another version keeps its fields", (t) => {
+  t.deepEqual(fieldsFromJson({ n: "1", former: "2" }, shown.events[0].fields, shown.shapes), { n: 1n, former: "2" });
 });
