@@ -167,6 +167,8 @@ test.serial("one lying node of four changes no answer: the state is that of the 
   const folder = join(cluster.layout.dir, "replica");
   mkdirSync(folder);
   const warnings: string[] = [];
+  // On a busy machine, the replica also reports that it is behind.
+  const accusations = () => warnings.filter((text) => /^node \d+ sent /.test(text));
   const replica = await startReplica({ ...config.value, nodes }, { data: folder }, (_, text) => warnings.push(text));
   if (!replica.ok) return t.fail(replica.reason);
   try {
@@ -177,7 +179,9 @@ test.serial("one lying node of four changes no answer: the state is that of the 
       hash: agreed.stateHash,
     });
     t.true(replica.value.progress().isReady);
-    t.deepEqual([...new Set(warnings)], ["node 1 sent a certificate that does not hold: 0 of 3 signatures"]);
+    // Honest nodes may deliver the whole log before the liar's first answer is checked. The replica goes on asking each node in turn.
+    await eventually("the warning", async () => accusations()[0]);
+    t.deepEqual([...new Set(accusations())], ["node 1 sent a certificate that does not hold: 0 of 3 signatures"]);
   } finally {
     await replica.value.close();
     await liar.close();
