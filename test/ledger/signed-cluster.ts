@@ -49,7 +49,7 @@ const members = (keys: readonly KeyObject[], name: string): Genesis["validators"
   keys.map((key, i) => ({ id: i, name: `${name}${i}`, publicKey: rawPublicKey(key) }));
 
 export const genesis: Genesis = {
-  name: "ledger tests",
+  name: "ledger-tests",
   validators: members(validatorKeys, "node"),
   clients: members(clientKeys, "client"),
   admins: [],
