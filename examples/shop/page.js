@@ -41,7 +41,8 @@ let shown = await show();
 
 async function show() {
   const visit = await post("visit", { buyer });
-  const lineOf = ({ item, state, memo }) => Object.assign(document.createElement("li"), { textContent: `${item}, ${state}. ${memo}` });
+  const lineOf = ({ item, state, memo }) =>
+    Object.assign(document.createElement("li"), { textContent: `${item}, ${state}. ${memo}` });
   find("#balance").textContent = visit.balance;
   find("select").replaceChildren(...visit.prices.map(({ key, value }, i) => new Option(`${key[1]}: ${value} EUR`, i)));
   find("ul").replaceChildren(...visit.orders.map(({ value }) => lineOf(value)));
@@ -62,7 +63,8 @@ async function buy({ item, memo, address }) {
   if (error !== undefined) return error;
   if (receipt === null) return `Paid, without a receipt: ${noReceipt}`;
   const checked = checkReceipt(genesis, receipt, shop);
-  if (!checked.ok || !checked.value.ok || checked.value.call?.args.order !== args.order) return "The shop has sent a false receipt.";
+  if (!checked.ok || !checked.value.ok || checked.value.call?.args.order !== args.order)
+    return "The shop has sent a false receipt.";
   Object.assign(find("#receipt"), { href: URL.createObjectURL(new Blob([JSON.stringify(receipt)])), hidden: false });
   return `Paid at index ${checked.value.index}, say validators ${checked.value.nodes.join(" and ")}.`;
 }

@@ -280,6 +280,9 @@ function carryOut(run: Run, host: Host, effect: NodeEffect): void {
       return;
     case "halt":
       broken("NoThrow", `node ${node.id} halts: ${effect.reason}`);
+      return;
+    default:
+      effect satisfies never;
   }
 }
 
