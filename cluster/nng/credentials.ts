@@ -1,6 +1,6 @@
 /** TLS for links: both sides present a certificate of the same authority, so only members of the cluster can connect. */
+import { readFileSync } from "node:fs";
 import { createSecureContext, type SecureContext, type Server } from "node:tls";
-import { readTextFile } from "../files/text-file.ts";
 import type { Address } from "./address.ts";
 import { formatAddress } from "./address.ts";
 
@@ -57,7 +57,7 @@ function reload(options: TlsOptions): Loaded {
   if (files === undefined || at - before.at < reloadMs) return before;
   let next: Loaded = { ...before, at };
   try {
-    const credentials = { cert: readTextFile(files.cert), key: readTextFile(files.key), ca: readTextFile(files.ca) };
+    const credentials = { cert: readPem(files.cert), key: readPem(files.key), ca: readPem(files.ca) };
     const parts = ["cert", "key", "ca"] as const;
     const isWhole = parts.every((part) => credentials[part].includes("-----END "));
     if (isWhole && parts.some((part) => credentials[part] !== before.credentials[part]))
@@ -77,4 +77,9 @@ export function followRenewals<S extends Server>(server: S, options: TlsOptions)
     if (current !== used) server.setSecureContext({ ...current, minVersion });
     used = current;
   });
+}
+
+/** PEM is ASCII: without all other bytes, a file with a byte-order mark or in UTF-16 reads the same. */
+function readPem(file: string): string {
+  return readFileSync(file, "latin1").replace(/[^\t\n\r -~]/g, "");
 }
