@@ -11,20 +11,20 @@
 import type { RepeatedCommand } from "../consensus/protocol.ts";
 import type { Segment } from "../wire/entries.ts";
 import type { LogIndex, Query } from "../wire/types.ts";
-import { addOrDropQuery, answerQueries } from "./answer-queries.ts";
+import { addOrDropQuery, answerQueries } from "./applier/answer-queries.ts";
 import { answerRepeats } from "./applier/answer-repeats.ts";
-import type { Config, Io, State } from "./applier-state.ts";
-import { applySegment } from "./apply-segment.ts";
-import { addOwnHash, createCheckpoints } from "./checkpoints.ts";
-import { compare, createPace, encode, encodeWait } from "./encode-state.ts";
+import type { Config, Io, State } from "./applier/applier-state.ts";
+import { applySegment } from "./applier/apply-segment.ts";
+import { addOwnHash, createCheckpoints } from "./applier/checkpoints.ts";
+import { compare, createPace, encode, encodeWait } from "./applier/encode-state.ts";
 import { type Post, tally, unreachable } from "./mailbox.ts";
-import { createQueries, msUntilDue } from "./queries.ts";
-import { dropAnswers, removeAnswers } from "./results-kept.ts";
-import { createResultsMemory } from "./results-memory.ts";
-import { createStateHashes, wantHash } from "./state-hash.ts";
-import { createTimeSpent, removeSpent, spendOn } from "./time-spent.ts";
+import { createQueries, msUntilDue } from "./applier/queries.ts";
+import { dropAnswers, removeAnswers } from "./applier/results-kept.ts";
+import { createResultsMemory } from "./applier/results-memory.ts";
+import { createStateHashes, wantHash } from "./applier/state-hash.ts";
+import { createTimeSpent, removeSpent, spendOn } from "./applier/time-spent.ts";
 
-export type { Config, Io, State, StateMachine } from "./applier-state.ts";
+export type { Config, Io, State, StateMachine } from "./applier/applier-state.ts";
 
 export type Mail =
   /** With `tell`, consensus gets `applied` when this is done, with the time that it took. */

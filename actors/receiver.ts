@@ -16,19 +16,19 @@
 import type { VoteKind } from "../consensus/evidence-book.ts";
 import type { BatchVerdict } from "../pools/signature-batch.ts";
 import { type ClientId, type LogIndex, type NodeId, sameBytes, type Term, textOfBytes } from "../wire/types.ts";
-import type { Entrance } from "./admission.ts";
-import { addConnection, connectionsOf, createClientConnections, forgetConnection } from "./client-connections.ts";
-import { createCommandLane, dropCommandsFrom, onIncome, returnRoom, returnRoomOfRefused } from "./command-lane.ts";
+import type { Entrance } from "./receiver/admission.ts";
+import { addConnection, connectionsOf, createClientConnections, forgetConnection } from "./receiver/client-connections.ts";
+import { createCommandLane, dropCommandsFrom, onIncome, returnRoom, returnRoomOfRefused } from "./receiver/command-lane.ts";
 import type { Configured } from "./configured.ts";
-import { receiveFrame, refuse } from "./frames.ts";
-import { recordVerdict, type Verified } from "./lanes.ts";
+import { receiveFrame, refuse } from "./receiver/frames.ts";
+import { recordVerdict, type Verified } from "./receiver/lanes.ts";
 import { type Post, tally, unreachable } from "./mailbox.ts";
-import { membersOf } from "./members.ts";
-import { createKnownVotes, forgetCommitted } from "./needless-votes.ts";
-import { addOpen, createOpenQueries, hasRoomFor, removeOpen } from "./open-queries.ts";
-import { onCertified, onInterval, regulate } from "./peer-entrance.ts";
-import { createPeerLane } from "./peer-lane.ts";
-import { createPeers, leave } from "./peers.ts";
+import { membersOf } from "./receiver/members.ts";
+import { createKnownVotes, forgetCommitted } from "./receiver/needless-votes.ts";
+import { addOpen, createOpenQueries, hasRoomFor, removeOpen } from "./receiver/open-queries.ts";
+import { onCertified, onInterval, regulate } from "./receiver/peer-entrance.ts";
+import { createPeerLane } from "./receiver/peer-lane.ts";
+import { createPeers, leave } from "./receiver/peers.ts";
 import type { Question } from "./reader.ts";
 import {
   accountOf,
@@ -41,11 +41,11 @@ import {
   payForCommit,
   payForTime,
 } from "./receiver/accounts.ts";
-import type { Config, Io, State } from "./receiver-state.ts";
-import { startBatches } from "./start-batches.ts";
-import { chargeFailures, forged, unpack } from "./verification.ts";
+import type { Config, Io, State } from "./receiver/receiver-state.ts";
+import { startBatches } from "./receiver/start-batches.ts";
+import { chargeFailures, forged, unpack } from "./receiver/verification.ts";
 
-export type { Config, Io, State } from "./receiver-state.ts";
+export type { Config, Io, State } from "./receiver/receiver-state.ts";
 
 export type Mail =
   | {

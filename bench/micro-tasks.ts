@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { MessageChannel, Worker } from "node:worker_threads";
-import { threadPort } from "../actors/port.ts";
+import { threadPort } from "../actors/runtime/port.ts";
 import { openStore } from "../ledger/store.ts";
 import { type Engine, type EngineName, loadEngine } from "../pools/engine.ts";
 import { generateKeyPair } from "../pools/public-key.ts";

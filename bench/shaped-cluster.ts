@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import type { JunoClient } from "../client/client.ts";
 import { initCluster } from "../cluster/init/init-cluster.ts";
 import { type Supervisor, supervise } from "../cluster/launch/supervisor.ts";
-import { parseAddress } from "../cluster/nng/address.ts";
+import { parseAddress } from "../transport/address.ts";
 import { type NodeConfig, readNodeConfig, renderNodeConfig } from "../cluster/node-config.ts";
 import type { NodeStatus } from "../cluster/status/node-status.ts";
 import { readStatus } from "../cluster/status/read-status.ts";

@@ -8,7 +8,7 @@
  */
 
 import { openLinks } from "../cluster/links.ts";
-import type { TlsOptions } from "../cluster/nng/credentials.ts";
+import type { TlsOptions } from "../transport/credentials.ts";
 import { checksFor } from "../pools/change-checks.ts";
 import { opensslEngine } from "../pools/openssl.ts";
 import { sha256 } from "../pools/sha256.ts";

@@ -8,7 +8,7 @@
  */
 
 import { type Links, openLinks } from "../cluster/links.ts";
-import type { TlsOptions } from "../cluster/nng/credentials.ts";
+import type { TlsOptions } from "../transport/credentials.ts";
 import { checksFor } from "../pools/change-checks.ts";
 import { clientsUrlOf, type InForce } from "../wire/configuration.ts";
 import {

@@ -6,9 +6,9 @@
 import { frameBytesMax } from "../wire/limits.ts";
 import type { NodeId } from "../wire/types.ts";
 import { because } from "./files/because.ts";
-import { addressAt, parseAddress } from "./nng/address.ts";
-import type { TlsOptions } from "./nng/credentials.ts";
-import { type Dialer, type DialerStats, dial } from "./nng/dialer.ts";
+import { addressAt, parseAddress } from "../transport/address.ts";
+import type { TlsOptions } from "../transport/credentials.ts";
+import { type Dialer, type DialerStats, dial } from "../transport/dialer.ts";
 
 type LinksConfig = {
   /** Where each validator listens for clients, as URLs. */

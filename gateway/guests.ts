@@ -15,7 +15,7 @@ import { createPending, type Request } from "../client/pending.ts";
 import { createRetry, dueRequests, endSilence, type Retry, startSilence } from "../client/retry.ts";
 import type { ClientConfig } from "../cluster/client-config.ts";
 import { type Links, openLinks } from "../cluster/links.ts";
-import type { TlsOptions } from "../cluster/nng/credentials.ts";
+import type { TlsOptions } from "../transport/credentials.ts";
 import { readTls } from "../cluster/settings/tls-setting.ts";
 import { loadEngine } from "../pools/engine.ts";
 import { sha256 } from "../pools/sha256.ts";

@@ -1,7 +1,7 @@
 /** Answers commands that were sent again, at the cost of the member that delivered them: a result may be far larger. */
 import type { RepeatedCommand } from "../../consensus/protocol.ts";
-import type { State } from "../applier-state.ts";
-import { repeatAnswer, unaskedBytesMax } from "../apply-segment.ts";
+import type { State } from "./applier-state.ts";
+import { repeatAnswer, unaskedBytesMax } from "./apply-segment.ts";
 import { type Post, tally } from "../mailbox.ts";
 import { costs, isPeerAccount } from "../receiver/accounts.ts";
 

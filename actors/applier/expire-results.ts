@@ -6,7 +6,7 @@
  */
 import { requestWindowWidth } from "../../consensus/request-window.ts";
 import { indexOfResult } from "../../wire/results.ts";
-import { holdForSnapshot, type ResultsKept } from "../results-kept.ts";
+import { holdForSnapshot, type ResultsKept } from "./results-kept.ts";
 import {
   bytesOf,
   headNumbers,
@@ -16,8 +16,8 @@ import {
   type ResultsMemory,
   replacePart,
   spillOver,
-} from "../results-memory.ts";
-import type { Client } from "../snapshot.ts";
+} from "./results-memory.ts";
+import type { Client } from "./snapshot.ts";
 
 /** Results expire at the multiples of this log index, and only if they are at least this many entries old. */
 export const expiryEntries = 65_536;

@@ -16,7 +16,7 @@ import {
   readMemberFolders,
 } from "../../cluster/files/member-folders.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
-import type { TlsOptions } from "../../cluster/nng/credentials.ts";
+import type { TlsOptions } from "../../transport/credentials.ts";
 import { nextKeyFile } from "../../cluster/node/own-key.ts";
 import { readTls } from "../../cluster/settings/tls-setting.ts";
 import { expiryOf, expiryWarning } from "../../cluster/tls/expiry.ts";

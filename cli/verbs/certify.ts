@@ -3,7 +3,7 @@ import { renameSync, writeFileSync } from "node:fs";
 import { unreadable } from "../../cluster/files/because.ts";
 import { readMemberFolders } from "../../cluster/files/member-folders.ts";
 import { readTextFile } from "../../cluster/files/text-file.ts";
-import { formatAddress, parseAddress } from "../../cluster/nng/address.ts";
+import { formatAddress, parseAddress } from "../../transport/address.ts";
 import { certificatesIn } from "../../cluster/tls/expiry.ts";
 import { type Authority, issueCertificate, subjectOf } from "../../cluster/tls/issue-certificate.ts";
 import { certificateDays } from "../../cluster/tls/limits.ts";

@@ -3,7 +3,7 @@ import { configurationIn, writeKnownConfiguration } from "../../cluster/files/kn
 import { readMemberFolders } from "../../cluster/files/member-folders.ts";
 import { type NewMember, removeFolder } from "../../cluster/init/new-member.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
-import { parseAddress } from "../../cluster/nng/address.ts";
+import { parseAddress } from "../../transport/address.ts";
 import type { Put, Step } from "../../wire/change.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import type { Checked } from "../../wire/types.ts";

@@ -8,7 +8,7 @@ import { unreadable } from "../files/because.ts";
 import { type Field, flawOfFields, hexField } from "../files/json-fields.ts";
 import { readTextFile } from "../files/text-file.ts";
 import { juno } from "../juno-command.ts";
-import { parseAddress } from "../nng/address.ts";
+import { parseAddress } from "../../transport/address.ts";
 
 export const founderRoles = ["node", "admin", "client", "gateway"] as const;
 export type FounderRole = (typeof founderRoles)[number];

@@ -16,7 +16,7 @@ import { gatewayUrl, writeGateway } from "../init/gateway-files.ts";
 import { httpUrls } from "../init/urls-of-nodes.ts";
 import { adminConfig, clientConfig, nodeConfig } from "../init/write-cluster.ts";
 import { juno } from "../juno-command.ts";
-import { formatAddress, parseAddress } from "../nng/address.ts";
+import { formatAddress, parseAddress } from "../../transport/address.ts";
 import { renderNodeConfig } from "../node-config.ts";
 import { type FounderCard, type FounderRole, founderRoles, memberName } from "./founder-card.ts";
 

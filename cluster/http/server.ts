@@ -16,7 +16,7 @@ import {
   type ServerResponse,
 } from "node:http";
 import { readTextFile } from "../files/text-file.ts";
-import { followRenewals } from "../nng/credentials.ts";
+import { followRenewals } from "../../transport/credentials.ts";
 import type { HttpAddress } from "./address.ts";
 
 export type HttpRequest = {

@@ -6,7 +6,7 @@ import { because } from "../files/because.ts";
 import type { ClusterLayout } from "../files/cluster-layout.ts";
 import { type GatewayConfig, renderGatewayConfig } from "../gateway-config.ts";
 import { formatHttpAddress, httpOff, parseHttpAddress } from "../http/address.ts";
-import { parseAddress } from "../nng/address.ts";
+import { parseAddress } from "../../transport/address.ts";
 import type { NodeConfig } from "../node-config.ts";
 import { freePorts } from "./free-ports.ts";
 

@@ -4,8 +4,8 @@ import type { Checked } from "../../wire/types.ts";
 import { because } from "../files/because.ts";
 import { nodeName } from "../files/cluster-layout.ts";
 import { formatHttpAddress, httpOff } from "../http/address.ts";
-import { formatAddress, parseAddress } from "../nng/address.ts";
-import { socketPath } from "../nng/socket-path.ts";
+import { formatAddress, parseAddress } from "../../transport/address.ts";
+import { socketPath } from "../../transport/socket-path.ts";
 import { type ClusterTls, urlWith } from "../tls/member-tls.ts";
 import { freePorts } from "./free-ports.ts";
 

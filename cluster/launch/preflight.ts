@@ -4,8 +4,8 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { lockFile } from "../../ledger/lock.ts";
 import { juno } from "../juno-command.ts";
-import { parseAddress } from "../nng/address.ts";
-import { bind } from "../nng/bind.ts";
+import { parseAddress } from "../../transport/address.ts";
+import { bind } from "../../transport/bind.ts";
 import type { NodeConfig } from "../node-config.ts";
 
 export type Obstacle =

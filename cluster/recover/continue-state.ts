@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import type { State } from "../../actors/applier.ts";
-import { freezeSnapshot, placeOf, snapshotFormat } from "../../actors/snapshot.ts";
+import { freezeSnapshot, placeOf, snapshotFormat } from "../../actors/applier/snapshot.ts";
 import { createCheckpointWriter } from "../../ledger/checkpoint-file.ts";
 import { type History, historyUpTo, readHistory } from "../../ledger/history-to-continue.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";

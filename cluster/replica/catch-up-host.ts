@@ -5,7 +5,7 @@
  * wait behind entries.
  */
 import { join } from "node:path";
-import { reportPayload, snapshotFormat } from "../../actors/snapshot.ts";
+import { reportPayload, snapshotFormat } from "../../actors/applier/snapshot.ts";
 import type { Config, DownloadEffect, Effect, Event, Install } from "../../consensus/catch-up/protocol.ts";
 import { type Download, openDownload, unfinishedDownload } from "../../ledger/snapshot-download.ts";
 import { keepSnapshot } from "../../ledger/snapshot-files.ts";
@@ -19,7 +19,7 @@ import { seal } from "../../wire/signature-input.ts";
 import type { ClientId, Configuration, Digest, NodeId } from "../../wire/types.ts";
 import { because } from "../files/because.ts";
 import { type Links, openLinks } from "../links.ts";
-import type { TlsOptions } from "../nng/credentials.ts";
+import type { TlsOptions } from "../../transport/credentials.ts";
 import type { Trust } from "./known-log.ts";
 
 /** A client that reads from nodes. */

@@ -1,8 +1,8 @@
 /** The files of a node's checkpoints: `checkpoint` is the last agreed one, next to the newest one until validators agree on that. */
 import { existsSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { Sink } from "../../actors/checkpoints.ts";
-import { placeOf, snapshotFormat } from "../../actors/snapshot.ts";
+import type { Sink } from "../../actors/applier/checkpoints.ts";
+import { placeOf, snapshotFormat } from "../../actors/applier/snapshot.ts";
 import {
   type CheckpointWriter,
   createCheckpointWriter,

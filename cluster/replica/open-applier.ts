@@ -1,8 +1,8 @@
 /** Starts an applier from a certified state from which its log continues: for nodes, gateways, recovery and offline queries. */
 import { join } from "node:path";
 import { type Config, type Io, receive, type State, start } from "../../actors/applier.ts";
-import { createResultsMemory } from "../../actors/results-memory.ts";
-import { decodeSnapshot, type ReadSnapshot } from "../../actors/snapshot.ts";
+import { createResultsMemory } from "../../actors/applier/results-memory.ts";
+import { decodeSnapshot, type ReadSnapshot } from "../../actors/applier/snapshot.ts";
 import { inForceAt } from "../../ledger/configuration-rows.ts";
 import { snapshotFile, snapshotsIn } from "../../ledger/snapshot-files.ts";
 import { sha256 } from "../../pools/sha256.ts";

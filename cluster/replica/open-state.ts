@@ -5,7 +5,7 @@
  * Rule  docs/internals/catching-up.md, Opening a state
  */
 import { dirname } from "node:path";
-import { placeOf, reportFormat, reportPayload, snapshotFormat } from "../../actors/snapshot.ts";
+import { placeOf, reportFormat, reportPayload, snapshotFormat } from "../../actors/applier/snapshot.ts";
 import { type Content, readCheckpoint, type Source } from "../../ledger/checkpoint-file.ts";
 import { inForceAt } from "../../ledger/configuration-rows.ts";
 import { readSnapshotPart } from "../../ledger/snapshot-files.ts";

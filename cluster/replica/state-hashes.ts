@@ -1,6 +1,6 @@
 /** Requests for the hash of the state: requests at the same time share one computation. */
 import { createHash } from "node:crypto";
-import type { Sink } from "../../actors/checkpoints.ts";
+import type { Sink } from "../../actors/applier/checkpoints.ts";
 import type { LogIndex } from "../../wire/types.ts";
 
 type StateHash = { readonly index: LogIndex; readonly hash: string };

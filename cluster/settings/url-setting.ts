@@ -1,5 +1,5 @@
 /** Settings that are addresses of the transport. */
-import { parseAddress } from "../nng/address.ts";
+import { parseAddress } from "../../transport/address.ts";
 import type { Contradiction } from "./read-settings.ts";
 import type { Setting } from "./setting.ts";
 

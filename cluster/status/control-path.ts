@@ -1,7 +1,7 @@
 /** Where a node's control socket is, and the request that a reader may send to it. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { socketPath } from "../nng/socket-path.ts";
+import { socketPath } from "../../transport/socket-path.ts";
 
 /** A reader that does not want the hash of the state sends this at once; other readers send nothing. */
 export const briefRequest = "brief\n";

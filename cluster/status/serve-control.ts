@@ -1,8 +1,8 @@
 /** The control socket of a node: each reader gets one JSON document, the node's status, and is disconnected. */
 import { chmod, rm, writeFile } from "node:fs/promises";
 import { createServer, type Socket } from "node:net";
-import { bind } from "../nng/bind.ts";
-import { socketPath } from "../nng/socket-path.ts";
+import { bind } from "../../transport/bind.ts";
+import { socketPath } from "../../transport/socket-path.ts";
 import { briefRequest, standInFile } from "./control-path.ts";
 import type { Wanted } from "./node-status.ts";
 

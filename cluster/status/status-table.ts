@@ -1,7 +1,7 @@
 /** The status of a cluster's nodes as a table for people. */
 
 import { stripVTControlCharacters } from "node:util";
-import { resultsMemoryMax } from "../../actors/results-memory.ts";
+import { resultsMemoryMax } from "../../actors/applier/results-memory.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { juno } from "../juno-command.ts";
 import { expiryWarning } from "../tls/expiry.ts";

@@ -1,8 +1,8 @@
 /** The entry point of every thread: runs its actors with their real I/O, and loads nothing else. */
 import { workerData } from "node:worker_threads";
 import type { ActorName } from "../../actors/mailbox.ts";
-import { localPorts, type Port, threadPort } from "../../actors/port.ts";
-import { runSlow, runSoon } from "../../actors/turn.ts";
+import { localPorts, type Port, threadPort } from "../../actors/runtime/port.ts";
+import { runSlow, runSoon } from "../../transport/turn.ts";
 import { nameThread } from "../../pools/name-thread.ts";
 import type { Boot, Control, ThreadBoot } from "./boot.ts";
 import { exposeActor } from "./expose-actor.ts";

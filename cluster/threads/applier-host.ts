@@ -2,10 +2,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type Io, receive } from "../../actors/applier.ts";
-import type { Hashes } from "../../actors/checkpoints.ts";
+import type { Hashes } from "../../actors/applier/checkpoints.ts";
 import type { Mailbox, Post } from "../../actors/mailbox.ts";
-import { runShell, type Shell } from "../../actors/shell.ts";
-import { createStatements, tickStatements } from "../../actors/statements.ts";
+import { runShell, type Shell } from "../../actors/runtime/shell.ts";
+import { createStatements, tickStatements } from "../../actors/receiver/statements.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
 import { keepSnapshot, snapshotFile } from "../../ledger/snapshot-files.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";

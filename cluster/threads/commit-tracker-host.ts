@@ -1,7 +1,7 @@
 /** Runs the commit tracker, which has no I/O of its own. */
 import { receive, type State, start } from "../../actors/commit-tracker.ts";
 import type { Mailbox } from "../../actors/mailbox.ts";
-import { runShell } from "../../actors/shell.ts";
+import { runShell } from "../../actors/runtime/shell.ts";
 import type { Boot, TrackerControl } from "./boot.ts";
 
 export function host({ setup, ports }: Boot): TrackerControl {

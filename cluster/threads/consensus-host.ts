@@ -1,7 +1,7 @@
 /** Runs consensus, with a clock. */
 import { describe, receive, releaseHeld, type State, start } from "../../actors/consensus.ts";
 import type { Mailbox } from "../../actors/mailbox.ts";
-import { runShell } from "../../actors/shell.ts";
+import { runShell } from "../../actors/runtime/shell.ts";
 import type { Config as CoreConfig } from "../../consensus/state.ts";
 import { createEntryChain } from "../../pools/entry-chain.ts";
 import { publicKeyOf } from "../../pools/public-key.ts";

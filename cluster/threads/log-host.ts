@@ -2,7 +2,7 @@
 
 import { receive, type State, start } from "../../actors/log.ts";
 import type { Mailbox } from "../../actors/mailbox.ts";
-import { runShell } from "../../actors/shell.ts";
+import { runShell } from "../../actors/runtime/shell.ts";
 import { writeOfSnapshot } from "../../consensus/catch-up/log-base.ts";
 import { archiveAll } from "../../ledger/archive.ts";
 import { openStore, type Store } from "../../ledger/store.ts";

@@ -6,8 +6,8 @@ import { removedNodes } from "../../wire/configuration.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import type { Configuration, NodeId } from "../../wire/types.ts";
 import { because } from "../files/because.ts";
-import { type Address, addressAt, parseAddress } from "../nng/address.ts";
-import { type Dialer, dial } from "../nng/dialer.ts";
+import { type Address, addressAt, parseAddress } from "../../transport/address.ts";
+import { type Dialer, dial } from "../../transport/dialer.ts";
 import type { NodeSetup } from "./boot.ts";
 
 type Link = { readonly url: string; readonly dialer: Dialer };

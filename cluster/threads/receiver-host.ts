@@ -1,11 +1,11 @@
 /** Runs the receiver, with both listeners and the verifier pool. */
 
-import type { LaneName } from "../../actors/admission.ts";
+import type { LaneName } from "../../actors/receiver/admission.ts";
 import type { Mailbox, Post } from "../../actors/mailbox.ts";
-import { membersOf } from "../../actors/members.ts";
+import { membersOf } from "../../actors/receiver/members.ts";
 import { describe, type Io, receive, type State, start } from "../../actors/receiver.ts";
-import { runShell } from "../../actors/shell.ts";
-import { runSoon } from "../../actors/turn.ts";
+import { runShell } from "../../actors/runtime/shell.ts";
+import { runSoon } from "../../transport/turn.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { type Engine, loadEngine } from "../../pools/engine.ts";
 import { startPiscinaVerifier } from "../../pools/piscina-verifier.ts";
@@ -16,8 +16,8 @@ import { verifyBatch } from "../../pools/verify-batch.ts";
 import { expectedWork } from "../../state-machine/expected-work.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import type { LogIndex } from "../../wire/types.ts";
-import { formatAddress } from "../nng/address.ts";
-import type { Listener } from "../nng/listener.ts";
+import { formatAddress } from "../../transport/address.ts";
+import type { Listener } from "../../transport/listener.ts";
 import type { Boot, NodeSetup, ReceiverControl } from "./boot.ts";
 import { createReaderLink, type ReaderLink } from "./reader-link.ts";
 import {

@@ -2,7 +2,7 @@
 
 import type { Mailbox } from "../../actors/mailbox.ts";
 import { receive, type State, start } from "../../actors/sender.ts";
-import { runShell } from "../../actors/shell.ts";
+import { runShell } from "../../actors/runtime/shell.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeSigned } from "../../wire/envelope.ts";

@@ -3,7 +3,7 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { Checked } from "../../wire/types.ts";
 import { because } from "../files/because.ts";
 import { juno } from "../juno-command.ts";
-import { currentTls, type TlsOptions } from "../nng/credentials.ts";
+import { currentTls, type TlsOptions } from "../../transport/credentials.ts";
 import { dayMs, warningDays } from "./limits.ts";
 
 export function certificatesIn(pem: string): X509Certificate[] {

@@ -7,7 +7,7 @@ import { unreadable } from "../files/because.ts";
 import type { MemberFolders } from "../files/member-folders.ts";
 import { readPrivateFile, writePrivateFile } from "../files/private-file.ts";
 import { readTextFile } from "../files/text-file.ts";
-import { addressAt } from "../nng/address.ts";
+import { addressAt } from "../../transport/address.ts";
 import type { TlsPaths } from "../settings/tls-setting.ts";
 import { certificatesIn } from "./expiry.ts";
 import type { Authority } from "./issue-certificate.ts";

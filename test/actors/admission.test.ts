@@ -1,5 +1,5 @@
 import test from "ava";
-import { type Admitted, admit, type Entrance, type LaneName } from "../../actors/admission.ts";
+import { type Admitted, admit, type Entrance, type LaneName } from "../../actors/receiver/admission.ts";
 import {
   type CommandRows,
   column,
@@ -7,7 +7,7 @@ import {
   rowCount,
   signatureBytes,
   signatureFieldBytes,
-} from "../../actors/command-rows.ts";
+} from "../../actors/receiver/command-rows.ts";
 import { commandBytesMax } from "../../wire/limits.ts";
 import type { Body, BodyCase, ClientId, NodeId, RequestId, Term } from "../../wire/types.ts";
 import { bodies, bodyOf } from "../wire/bodies.ts";

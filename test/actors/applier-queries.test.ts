@@ -2,7 +2,7 @@
 import test from "ava";
 import { receive, type State, start } from "../../actors/applier.ts";
 import type { Post } from "../../actors/mailbox.ts";
-import { waitMs } from "../../actors/queries.ts";
+import { waitMs } from "../../actors/applier/queries.ts";
 import { emptyColumns, type Segment } from "../../wire/entries.ts";
 import type { ClientId, LogIndex, RequestId } from "../../wire/types.ts";
 import { decodeUsedNumbers, numbersQuestion } from "../../wire/used-numbers.ts";

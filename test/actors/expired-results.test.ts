@@ -2,9 +2,9 @@
 import test from "ava";
 import { expiryEntries } from "../../actors/applier/expire-results.ts";
 import { receive, type State, start } from "../../actors/applier.ts";
-import { createCheckpoints } from "../../actors/checkpoints.ts";
-import { createResultsMemory } from "../../actors/results-memory.ts";
-import { decodeSnapshot, freezeSnapshot } from "../../actors/snapshot.ts";
+import { createCheckpoints } from "../../actors/applier/checkpoints.ts";
+import { createResultsMemory } from "../../actors/applier/results-memory.ts";
+import { decodeSnapshot, freezeSnapshot } from "../../actors/applier/snapshot.ts";
 import { emptyColumns } from "../../wire/entries.ts";
 import { CommandResponse } from "../../wire/gen/juno.ts";
 import { decodeRefusal } from "../../wire/refusal.ts";

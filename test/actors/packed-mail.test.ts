@@ -1,7 +1,7 @@
 import test from "ava";
 import fc, { type Arbitrary } from "fast-check";
 import type { ActorName, Mailbox } from "../../actors/mailbox.ts";
-import { packMails, unpackMails } from "../../actors/packed-mail.ts";
+import { packMails, unpackMails } from "../../actors/runtime/packed-mail.ts";
 import type { Outgoing } from "../../consensus/protocol.ts";
 import type { Write } from "../../wire/durable.ts";
 import { type Entries, emptyColumns, type Segment, sliceSegment } from "../../wire/entries.ts";

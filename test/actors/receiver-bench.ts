@@ -1,5 +1,5 @@
 /** A receiver with a real verifier, whose verdicts arrive when the test asks for them. */
-import type { Entrance, LaneName } from "../../actors/admission.ts";
+import type { Entrance, LaneName } from "../../actors/receiver/admission.ts";
 import type { Post } from "../../actors/mailbox.ts";
 import type { Question } from "../../actors/reader.ts";
 import { type Config, type Mail, receive, type State, start } from "../../actors/receiver.ts";

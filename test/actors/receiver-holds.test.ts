@@ -10,7 +10,7 @@ function voteAt(index: number, node = 2): Uint8Array {
   return frameOf({ $case: "commitVote", value });
 }
 
-/** Numbers of waiting frames at which a peer is paused and resumed: actors/peer-entrance.ts. */
+/** Numbers of waiting frames at which a peer is paused and resumed: actors/receiver/peer-entrance.ts. */
 const queuedMax = 4096;
 const queuedLow = 1024;
 
@@ -61,7 +61,7 @@ test("one validator's votes do not hold back those of others", (t) => {
   t.is(bench.state.spare.length, 0);
 });
 
-/** A command of the largest size. A client alone may have 16 MiB of them waiting (actors/command-lane.ts). */
+/** A command of the largest size. A client alone may have 16 MiB of them waiting (actors/receiver/command-lane.ts). */
 const large = (client: number, request: number): Uint8Array => commandOf(client, request, new Uint8Array(64 * 1024));
 
 test("a client whose commands find no room fills its share of memory, and only its connection is paused", (t) => {

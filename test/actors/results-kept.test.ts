@@ -7,9 +7,9 @@ import {
   queueResultAgain,
   type ResultsKept,
   removeAnswers,
-} from "../../actors/results-kept.ts";
-import { createResultsMemory, type ResultsMemory } from "../../actors/results-memory.ts";
-import { type Client, decodeSnapshot, freezeSnapshot } from "../../actors/snapshot.ts";
+} from "../../actors/applier/results-kept.ts";
+import { createResultsMemory, type ResultsMemory } from "../../actors/applier/results-memory.ts";
+import { type Client, decodeSnapshot, freezeSnapshot } from "../../actors/applier/snapshot.ts";
 import { createRequestWindow, mark, requestWindowWidth, standingOf } from "../../consensus/request-window.ts";
 import type { Digest, LogIndex, RequestId } from "../../wire/types.ts";
 import { seeded } from "../chaos/seeded.ts";

@@ -1,9 +1,9 @@
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 import test, { type ExecutionContext } from "ava";
 import type { ActorName, Mailbox, Post } from "../../actors/mailbox.ts";
-import { localPorts, type Port, threadPort } from "../../actors/port.ts";
-import { runShell, type Shell } from "../../actors/shell.ts";
-import { runSlow, runSoon } from "../../actors/turn.ts";
+import { localPorts, type Port, threadPort } from "../../actors/runtime/port.ts";
+import { runShell, type Shell } from "../../actors/runtime/shell.ts";
+import { runSlow, runSoon } from "../../transport/turn.ts";
 import type { ClientId, Digest, LogIndex, RequestId } from "../../wire/types.ts";
 
 const leaf = new Uint8Array(32) as Digest;

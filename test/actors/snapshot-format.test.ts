@@ -5,7 +5,7 @@
  */
 import test from "ava";
 import { receive, start } from "../../actors/applier.ts";
-import { snapshotFormat } from "../../actors/snapshot.ts";
+import { snapshotFormat } from "../../actors/applier/snapshot.ts";
 import { createNodeStateMachine } from "../../cluster/node/node-state-machine.ts";
 import { encodeInt } from "../../hopper/run/canonical.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";

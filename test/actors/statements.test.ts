@@ -1,9 +1,9 @@
 /** Whatever a validator's clock shows, its own commands have numbers that the log still takes. */
 import test from "ava";
-import { addOwnHash, createCheckpoints } from "../../actors/checkpoints.ts";
-import { createResultsKept } from "../../actors/results-kept.ts";
-import { createResultsMemory } from "../../actors/results-memory.ts";
-import { createStatements, tickStatements } from "../../actors/statements.ts";
+import { addOwnHash, createCheckpoints } from "../../actors/applier/checkpoints.ts";
+import { createResultsKept } from "../../actors/applier/results-kept.ts";
+import { createResultsMemory } from "../../actors/applier/results-memory.ts";
+import { createStatements, tickStatements } from "../../actors/receiver/statements.ts";
 import { createRequestWindow, mark } from "../../consensus/request-window.ts";
 import { clientIdOf } from "../../wire/commanders.ts";
 import { configurationOf } from "../../wire/configuration.ts";

@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import test from "ava";
-import { runAtEnd, runSlow, runSoon } from "../../actors/turn.ts";
+import { runAtEnd, runSlow, runSoon } from "../../transport/turn.ts";
 
 const oneTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -39,7 +39,7 @@ test("slow jobs run after all others, one in each turn", async (t) => {
 
 test("a job that throws does not stop the others", (t) => {
   // In a separate process, since the test runner would report the error as a failure.
-  const turn = new URL("../../actors/turn.ts", import.meta.url);
+  const turn = new URL("../../transport/turn.ts", import.meta.url);
   const script = `
     import { runAtEnd, runSlow, runSoon } from ${JSON.stringify(turn.href)};
     process.on("uncaughtException", ({ message }) => console.log(message));

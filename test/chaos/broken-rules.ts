@@ -19,7 +19,7 @@ const rules: readonly Mutant[] = [
   {
     name: "repeats-applied",
     breaks: "a command that is in the log twice takes effect twice",
-    file: "actors/apply-segment.ts",
+    file: "actors/applier/apply-segment.ts",
     find: '      case "repeat":\n        tally(state.counters, "repeats");\n        queueResultAgain(client.results, request, digestAt(entries.leaves, row), unaskedBytesMax);\n        break;',
     replace:
       '      case "repeat":\n        state.io.machine.apply(payloadAt(entries, row), id, index);\n        queueResultAgain(client.results, request, digestAt(entries.leaves, row));\n        break;',

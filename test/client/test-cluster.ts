@@ -3,9 +3,9 @@
  * one list of commands in the order of their arrival at any of them. Each answers in the given manner, honestly or not.
  * Changes of the configuration take effect at once.
  */
-import { formatAddress } from "../../cluster/nng/address.ts";
-import type { Connection } from "../../cluster/nng/connection.ts";
-import { type Listener, listen } from "../../cluster/nng/listener.ts";
+import { formatAddress } from "../../transport/address.ts";
+import type { Connection } from "../../transport/connection.ts";
+import { type Listener, listen } from "../../transport/listener.ts";
 import { type Engine, loadEngine } from "../../pools/engine.ts";
 import { generateKeyPair, type KeyPair } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";

@@ -12,7 +12,7 @@ import { audit } from "../../ledger/audit.ts";
 import { nobleEngine } from "../../pools/noble.ts";
 import { decodeGenesis } from "../../wire/genesis.ts";
 import { junoEntry } from "../e2e/cluster-processes.ts";
-import { waitUntil } from "./nng/wait-until.ts";
+import { waitUntil } from "../transport/wait-until.ts";
 import { temporaryFolder } from "./temporary-folder.ts";
 
 /** A node that never ran, in a cluster of its own. */

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { reportPayload } from "../../actors/snapshot.ts";
+import { reportPayload } from "../../actors/applier/snapshot.ts";
 import type { JunoClient } from "../../client/client.ts";
 import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";

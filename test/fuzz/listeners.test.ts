@@ -1,11 +1,11 @@
 /** Real listeners keep working on connections with random input, and an honest peer loses no frame meanwhile. */
 import { connect as dialTcp } from "node:net";
 import test from "ava";
-import { dial } from "../../cluster/nng/dialer.ts";
-import { encodeFrames } from "../../cluster/nng/frame.ts";
-import { encodeHello, type Protocol } from "../../cluster/nng/hello.ts";
-import { listen } from "../../cluster/nng/listener.ts";
-import { limits } from "../cluster/nng/setting.ts";
+import { dial } from "../../transport/dialer.ts";
+import { encodeFrames } from "../../transport/frame.ts";
+import { encodeHello, type Protocol } from "../../transport/hello.ts";
+import { listen } from "../../transport/listener.ts";
+import { limits } from "../transport/setting.ts";
 import { seededTape } from "../sim/tape.ts";
 import { bodies } from "../wire/bodies.ts";
 import { frameOf } from "../wire/cluster.ts";

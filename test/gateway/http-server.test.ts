@@ -5,7 +5,7 @@ import test, { type ExecutionContext } from "ava";
 import { type HttpServer, serve } from "../../gateway/http-server.ts";
 import { streamsMax } from "../../gateway/limits.ts";
 import { plainText, type Route } from "../../gateway/route.ts";
-import { waitUntil } from "../cluster/nng/wait-until.ts";
+import { waitUntil } from "../transport/wait-until.ts";
 
 async function served(
   t: ExecutionContext,

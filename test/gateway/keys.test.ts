@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import test from "ava";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { waitUntil } from "../cluster/nng/wait-until.ts";
+import { waitUntil } from "../transport/wait-until.ts";
 import { gatewayTo, jsonIn } from "./running-gateway.ts";
 
 const keyed = (key: string) => ({ "Idempotency-Key": key });

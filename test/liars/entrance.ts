@@ -2,13 +2,13 @@
 import { connect, type Socket } from "node:net";
 import type { Post } from "../../actors/mailbox.ts";
 import * as receiver from "../../actors/receiver.ts";
-import { parseAddress } from "../../cluster/nng/address.ts";
-import type { Connection } from "../../cluster/nng/connection.ts";
-import { encodeHello, helloBytes } from "../../cluster/nng/hello.ts";
-import { type Listener, type ListenerStats, listen } from "../../cluster/nng/listener.ts";
+import { parseAddress } from "../../transport/address.ts";
+import type { Connection } from "../../transport/connection.ts";
+import { encodeHello, helloBytes } from "../../transport/hello.ts";
+import { type Listener, type ListenerStats, listen } from "../../transport/listener.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";
 import type { LogIndex } from "../../wire/types.ts";
-import { waitUntil } from "../cluster/nng/wait-until.ts";
+import { waitUntil } from "../transport/wait-until.ts";
 import { engine, members, nodes } from "../wire/cluster.ts";
 import type { Limits } from "./behaviour.ts";
 

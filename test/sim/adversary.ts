@@ -4,7 +4,7 @@
  * one key (Twins). It draws its choices from its own stream of the tape, so a failing run can be replayed and shrunk. Invariants cover
  * honest nodes only, and the heal phase has to finish in spite of the liars.
  */
-import type { Members } from "../../actors/members.ts";
+import type { Members } from "../../actors/receiver/members.ts";
 import type { Durable } from "../../wire/durable.ts";
 import type { Body, BodyCase, ClientId, NodeId, Signature } from "../../wire/types.ts";
 import type { Random } from "./random.ts";

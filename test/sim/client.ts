@@ -4,7 +4,7 @@
  * sends a batch in which one command is forged (C05).
  */
 
-import type { Members } from "../../actors/members.ts";
+import type { Members } from "../../actors/receiver/members.ts";
 import { createIdentity } from "../../client/identity.ts";
 import { createMatching, matchFrame } from "../../client/matching.ts";
 import { addRequest, createPending } from "../../client/pending.ts";

@@ -1,5 +1,5 @@
 /** Who is in a simulated cluster: ids, keys and the genesis that lists them. */
-import { type Members, membersOf } from "../../actors/members.ts";
+import { type Members, membersOf } from "../../actors/receiver/members.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { inForceAtFirst } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";

@@ -2,7 +2,7 @@
  * A cluster without faults whose threads take virtual time, to measure how long a client waits while others flood. Clients use the real
  * client's code.
  */
-import type { Members } from "../../actors/members.ts";
+import type { Members } from "../../actors/receiver/members.ts";
 import { createIdentity, type Identity } from "../../client/identity.ts";
 import { createMatching, type Matching, matchFrame } from "../../client/matching.ts";
 import { addRequest, createPending, type Pending } from "../../client/pending.ts";

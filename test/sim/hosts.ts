@@ -3,10 +3,10 @@
  * requests are signed frames, which pass the source's receiver and reader.
  */
 
-import type { Members } from "../../actors/members.ts";
+import type { Members } from "../../actors/receiver/members.ts";
 import type { Question } from "../../actors/reader.ts";
-import { reportPayload, snapshotFormat } from "../../actors/snapshot.ts";
-import { createStatements, ownCommand, type Statements, tickStatements } from "../../actors/statements.ts";
+import { reportPayload, snapshotFormat } from "../../actors/applier/snapshot.ts";
+import { createStatements, ownCommand, type Statements, tickStatements } from "../../actors/receiver/statements.ts";
 import { sessionOf } from "../../consensus/catch-up/catch-up.ts";
 import { prunePoint } from "../../consensus/catch-up/log-base.ts";
 import {

@@ -1,5 +1,5 @@
 /** The simulator's interface for an adversary: keys, network, tape (see adversary.ts). */
-import type { Members } from "../../actors/members.ts";
+import type { Members } from "../../actors/receiver/members.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { changersFrom } from "../../wire/commanders.ts";
 import { isOfConfiguration, signedByClient } from "../../wire/domain.ts";

@@ -1,5 +1,5 @@
 /** The configurations of a run, in the order in which honest nodes enter them. */
-import { type Members, membersOf } from "../../actors/members.ts";
+import { type Members, membersOf } from "../../actors/receiver/members.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import { sameBytes } from "../../wire/types.ts";
 

@@ -5,7 +5,7 @@ import type * as commitTracker from "../../actors/commit-tracker.ts";
 import type * as consensus from "../../actors/consensus.ts";
 import type * as log from "../../actors/log.ts";
 import type { ActorName, Mailbox, Post } from "../../actors/mailbox.ts";
-import type { Members } from "../../actors/members.ts";
+import type { Members } from "../../actors/receiver/members.ts";
 import type { Question } from "../../actors/reader.ts";
 import type * as receiver from "../../actors/receiver.ts";
 import type * as sender from "../../actors/sender.ts";

@@ -1,6 +1,6 @@
 /** How nodes, clients, network and liars of a run meet: each frame, start and crash passes here. */
 
-import type { Members } from "../../actors/members.ts";
+import type { Members } from "../../actors/receiver/members.ts";
 import * as proto from "../../wire/gen/juno.ts";
 import type { Body, ClientId, NodeId } from "../../wire/types.ts";
 import type { Cast, Envelope, Tricks } from "./adversary.ts";

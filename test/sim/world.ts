@@ -1,7 +1,7 @@
 /** Everything that an invariant can see. */
 
 import type { ActorName, Mailbox } from "../../actors/mailbox.ts";
-import type { Members } from "../../actors/members.ts";
+import type { Members } from "../../actors/receiver/members.ts";
 import type { Body, ClientId, NodeId, RequestId } from "../../wire/types.ts";
 import type { SimCrypto } from "./crypto.ts";
 import type { Membership } from "./membership.ts";

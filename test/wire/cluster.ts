@@ -1,5 +1,5 @@
 /** Four validators and two clients with fixed keys, and messages, certificates and frames signed with them. */
-import { type Members, membersOf } from "../../actors/members.ts";
+import { type Members, membersOf } from "../../actors/receiver/members.ts";
 import { type Engine, loadEngine } from "../../pools/engine.ts";
 import { flawOfPublicKey, publicKeyOf } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import test from "ava";
 import { freePorts } from "../../../cluster/init/free-ports.ts";
 import { urlsOfHosts, urlsOfNodes } from "../../../cluster/init/urls-of-nodes.ts";
-import { parseAddress } from "../../../cluster/nng/address.ts";
-import { pathTooLong } from "../../../cluster/nng/ipc-path.ts";
+import { parseAddress } from "../../../transport/address.ts";
+import { pathTooLong } from "../../../transport/ipc-path.ts";
 import { accepted, reasonOf } from "../reason-of.ts";
 
 test("as many different ports as asked for, which can be listened on at once", async (t) => {

@@ -5,7 +5,7 @@ import { stripVTControlCharacters } from "node:util";
 import test, { type ExecutionContext } from "ava";
 import { initCluster } from "../../../cluster/init/init-cluster.ts";
 import { type UpOptions, type UpReport, up } from "../../../cluster/launch/launcher.ts";
-import { waitUntil } from "../nng/wait-until.ts";
+import { waitUntil } from "../../transport/wait-until.ts";
 import { accepted } from "../reason-of.ts";
 import { temporaryFolder } from "../temporary-folder.ts";
 import { capturedOutput } from "./captured-output.ts";

@@ -5,7 +5,7 @@ import { supervise } from "../../../cluster/launch/supervisor.ts";
 import { controlPath } from "../../../cluster/status/control-path.ts";
 import type { Wanted } from "../../../cluster/status/node-status.ts";
 import { type Closable, serveControl } from "../../../cluster/status/serve-control.ts";
-import { waitUntil } from "../nng/wait-until.ts";
+import { waitUntil } from "../../transport/wait-until.ts";
 import { sampleStatus } from "../sample-status.ts";
 import { temporaryFolder } from "../temporary-folder.ts";
 

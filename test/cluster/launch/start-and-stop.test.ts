@@ -9,7 +9,7 @@ import { obstacleFor } from "../../../cluster/launch/preflight.ts";
 import { launchedMark } from "../../../cluster/launch/stop-signals.ts";
 import { nodeDefaults } from "../../../cluster/node-config.ts";
 import { lockFolder } from "../../../ledger/lock.ts";
-import { waitUntil } from "../nng/wait-until.ts";
+import { waitUntil } from "../../transport/wait-until.ts";
 import { accepted } from "../reason-of.ts";
 import { temporaryFolder } from "../temporary-folder.ts";
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
 import { type Command, type End, type Supervisor, supervise } from "../../../cluster/launch/supervisor.ts";
-import { waitUntil } from "../nng/wait-until.ts";
+import { waitUntil } from "../../transport/wait-until.ts";
 
 type Watch = {
   readonly supervisor: Supervisor;

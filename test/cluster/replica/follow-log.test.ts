@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { reportFormat } from "../../../actors/snapshot.ts";
-import { formatAddress, parseAddress } from "../../../cluster/nng/address.ts";
-import { type Listener, listen } from "../../../cluster/nng/listener.ts";
+import { reportFormat } from "../../../actors/applier/snapshot.ts";
+import { formatAddress, parseAddress } from "../../../transport/address.ts";
+import { type Listener, listen } from "../../../transport/listener.ts";
 import { followLog } from "../../../cluster/replica/follow-log.ts";
 import { headBytes, readCheckpoint } from "../../../ledger/checkpoint-file.ts";
 import { sha256 } from "../../../pools/sha256.ts";

@@ -3,7 +3,7 @@
  * on inside a node happens at once, in order. Every invariant of the simulator that bears liars is checked at each step.
  */
 import { hash } from "node:crypto";
-import { type Members, membersOf } from "../../../actors/members.ts";
+import { type Members, membersOf } from "../../../actors/receiver/members.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { inForceAtFirst } from "../../../wire/configuration.ts";
 import { encodeSigned } from "../../../wire/envelope.ts";

@@ -1,11 +1,11 @@
 /** Everything that comes off the wire: frames, envelopes, each kind of message, commands, certificates, answers to a client. */
 import { isDeepStrictEqual } from "node:util";
-import { type Admitted, admit } from "../../../actors/admission.ts";
-import { pack } from "../../../actors/verification.ts";
+import { type Admitted, admit } from "../../../actors/receiver/admission.ts";
+import { pack } from "../../../actors/receiver/verification.ts";
 import { createMatching, matchFrame } from "../../../client/matching.ts";
 import { addRequest, createPending } from "../../../client/pending.ts";
-import { createFrameReader, encodeFrames, type Framing } from "../../../cluster/nng/frame.ts";
-import { encodeHello, parseHello } from "../../../cluster/nng/hello.ts";
+import { createFrameReader, encodeFrames, type Framing } from "../../../transport/frame.ts";
+import { encodeHello, parseHello } from "../../../transport/hello.ts";
 import { certificateOf } from "../../../ledger/state-row.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { checkCount } from "../../../pools/signature-batch.ts";

@@ -7,7 +7,7 @@ import { complete } from "../../../cli/repl-words.ts";
 import { readClientConfig, renderClientConfig } from "../../../cluster/client-config.ts";
 import { parseGenesis, renderGenesis } from "../../../cluster/files/genesis-file.ts";
 import { readKeyFile, writeKeyFile } from "../../../cluster/files/key-file.ts";
-import { formatAddress, parseAddress } from "../../../cluster/nng/address.ts";
+import { formatAddress, parseAddress } from "../../../transport/address.ts";
 import { nodeDefaults, readNodeConfig, renderNodeConfig } from "../../../cluster/node-config.ts";
 import { checkStatus } from "../../../cluster/status/read-status.ts";
 import { decodeUtf8 } from "../../../hopper/run/utf8.ts";

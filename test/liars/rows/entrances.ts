@@ -1,11 +1,11 @@
 /** Attacks on a node's sockets and disk: B33, B43-B49, on a real listener, receiver and store. */
 import { randomBytes } from "node:crypto";
-import { encodeHello } from "../../../cluster/nng/hello.ts";
+import { encodeHello } from "../../../transport/hello.ts";
 import { evidenceMax } from "../../../ledger/evidence-rows.ts";
 import type { Evidence } from "../../../wire/durable.ts";
 import { greetingOf } from "../../../wire/greeting.ts";
 import type { Body, Digest, LogIndex, NodeId, Term } from "../../../wire/types.ts";
-import { waitUntil } from "../../cluster/nng/wait-until.ts";
+import { waitUntil } from "../../transport/wait-until.ts";
 import { folderFor, opened } from "../../ledger/signed-cluster.ts";
 import { bodyOf } from "../../wire/bodies.ts";
 import { certificateOf, cluster, digest, frameOf, nodes, pointOf } from "../../wire/cluster.ts";

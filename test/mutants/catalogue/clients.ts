@@ -26,7 +26,7 @@ export const clientMutants: readonly Mutant[] = [
   {
     name: "known-by-signature",
     breaks: "a command that comes again is known by its signature, which has two valid forms here (S-08, B25)",
-    file: "actors/apply-segment.ts",
+    file: "actors/applier/apply-segment.ts",
     find: "    const standing = standingOf(client.window, request);",
     replace:
       '    const signature = Buffer.from(entries.data.subarray((entries.ends[row] ?? 0) - 64, entries.ends[row])).toString("latin1");\n    const known = (client.signatures ??= new Set());\n    const before = known.has(signature);\n    known.add(signature);\n    const standing = before ? "repeat" : "fresh";',

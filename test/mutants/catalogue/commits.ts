@@ -5,7 +5,7 @@ export const commitMutants: readonly Mutant[] = [
   {
     name: "answers-itself",
     breaks: "a node's own message played back to it is taken (S-12)",
-    file: "actors/frames.ts",
+    file: "actors/receiver/frames.ts",
     find: 'if (entrance === "peer" && admitted.opened?.signer === state.config.self) {',
     replace: 'if (entrance === "peer" && frame.length === 0) {',
   },
@@ -108,7 +108,7 @@ export const commitMutants: readonly Mutant[] = [
   {
     name: "applied-twice",
     breaks: "a command that is in the log twice takes effect twice (I40, B24)",
-    file: "actors/apply-segment.ts",
+    file: "actors/applier/apply-segment.ts",
     find: '      case "repeat":\n        tally(state.counters, "repeats");\n        queueResultAgain(client.results, request, digestAt(entries.leaves, row), unaskedBytesMax);\n        break;',
     replace:
       '      case "repeat":\n        addResult(client.results, request, markAt(entries.leaves, row), index, state.io.machine.apply(payloadAt(entries, row), id, index));\n        break;',

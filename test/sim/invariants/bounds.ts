@@ -1,5 +1,5 @@
 /** Invariants of sizes. */
-import { noCommands, rowCount } from "../../../actors/command-rows.ts";
+import { noCommands, rowCount } from "../../../actors/receiver/command-rows.ts";
 import { pointsPerNodeMax } from "../../../consensus/evidence-book.ts";
 import { lastIndex } from "../../../consensus/tail.ts";
 import { simBounds } from "../disk.ts";

@@ -1,5 +1,5 @@
 /** Invariants of certificates, signatures and evidence. */
-import type { Members } from "../../../actors/members.ts";
+import type { Members } from "../../../actors/receiver/members.ts";
 import { isActive } from "../../../consensus/change.ts";
 import { type Proof, statementBytes } from "../../../wire/certificate.ts";
 import type { Body, Certificate, NodeId } from "../../../wire/types.ts";

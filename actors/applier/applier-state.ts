@@ -1,0 +1,92 @@
+/** The applier's state, configuration and I/O, for the files that it is divided into. */
+import type { ClientId, LogIndex } from "../../wire/types.ts";
+import type { Checkpoint, Checkpoints, Hashes, Sink } from "./checkpoints.ts";
+import type { Pace } from "./encode-state.ts";
+import type { Counters, Post } from "../mailbox.ts";
+import type { Queries } from "./queries.ts";
+import type { ReportedStates } from "./reported-states.ts";
+import type { ResultsKept } from "./results-kept.ts";
+import type { ResultsMemory, SpillFile } from "./results-memory.ts";
+import type { Client, FrozenStateMachine, ReadSnapshot } from "./snapshot.ts";
+import type { StateHashes } from "./state-hash.ts";
+import type { TimeSpent } from "./time-spent.ts";
+
+/** A deterministic state machine: equal commands in equal order give equal outcomes and hashes on every node. */
+export type StateMachine = {
+  /**
+   * Applies a client's command at log index `index`, and returns the canonical bytes of its outcome, valid until the
+   * next call. A command that fails changes nothing. Never throws.
+   */
+  readonly apply: (payload: Uint8Array, client: ClientId, index: LogIndex) => Uint8Array;
+  /**
+   * True if this client's commands change the configuration. Such a command names the configuration that it changes, so
+   * it takes effect whatever its request number. Default: there are none.
+   */
+  readonly isChange?: (client: ClientId) => boolean;
+  /** The clients whose request numbers begin again after the change that was applied last (wire/stolen-keys.ts). */
+  readonly renumbered?: () => readonly ClientId[];
+  /** True under rules that bound the kept results and the distance of checkpoints. Default: false. */
+  readonly boundsStorage?: () => boolean;
+  /** Why commands of clients are refused now; "" if they are not, as by default. */
+  readonly readOnly?: () => string;
+  /**
+   * Answers a question about the state with the canonical bytes of an outcome, valid until the next call. Changes
+   * nothing and never throws. Equal questions after equal commands have equal answers on every node.
+   */
+  readonly query: (question: Uint8Array) => Uint8Array;
+  /** 32 bytes; takes time in proportion to the size of the state. */
+  readonly stateHash: () => Uint8Array;
+  /**
+   * Freezes the current state for reading, and ends the reading of an earlier one. The bytes are equal after equal
+   * commands on every node.
+   */
+  readonly freeze: () => FrozenStateMachine;
+  /** The latest checkpoint that validators agree on, by the commands applied so far. */
+  readonly agreed: () => Checkpoint | undefined;
+};
+
+export type Config = {
+  /** The snapshot that the state machine starts from, with its clients. Default: no commands were applied. */
+  readonly restored?: Omit<ReadSnapshot, "logHash" | "machine">;
+  /** The least number of entries between two checkpoints; the same on every node. */
+  readonly checkpointEvery: number;
+};
+
+export type Io = {
+  readonly machine: StateMachine;
+  /** The file for results that do not fit into memory. */
+  readonly spill: SpillFile;
+  /** Opens the destination for the state at a checkpoint, which replaces an earlier one. */
+  readonly checkpoint: (index: LogIndex) => Sink;
+  /** Opens the destination for a state whose hash was requested. */
+  readonly hashState: (index: LogIndex) => Sink;
+  /** Called when validators agree on this node's newest checkpoint, with the signed commands in which they report it. */
+  readonly agreed: (index: number, reports: readonly Uint8Array[]) => void;
+  /**
+   * Called when this node's state differs from the agreed one: nothing more may be applied. `isNewest` is false if a
+   * newer checkpoint has replaced it. Throws.
+   */
+  readonly diverged: (index: number, isNewest: boolean, hashes: Hashes) => never;
+  /** A monotonic clock, in milliseconds. */
+  readonly now: () => number;
+  /** Delivers `later` mail after `ms` milliseconds. */
+  readonly later: (ms: number) => void;
+};
+
+export type State = {
+  readonly io: Io;
+  readonly counters: Counters;
+  readonly clients: Map<number, Client>;
+  /** The clients that may have queued answers. */
+  readonly owed: Map<ClientId, ResultsKept>;
+  readonly queries: Queries;
+  readonly checkpoints: Checkpoints;
+  readonly hashes: StateHashes;
+  readonly pace: Pace;
+  readonly reports: ReportedStates;
+  readonly results: ResultsMemory;
+  spent: TimeSpent;
+  /** Mail for answered queries that is not posted yet. */
+  answered: Post[];
+  appliedIndex: LogIndex;
+};

@@ -1,0 +1,102 @@
+/** Runs committed entries on the state machine, each request at most once, and queues the answers. */
+import type { RepeatedCommand } from "../../consensus/protocol.ts";
+import { createRequestWindow, mark, standingOf, tookNoEffect } from "../../consensus/request-window.ts";
+import { validatorClientsFrom } from "../../wire/commanders.ts";
+import { digestAt, payloadAt, type Segment } from "../../wire/entries.ts";
+import type { ClientId, Digest, LogIndex, RequestId } from "../../wire/types.ts";
+import { answerDue } from "./answer-queries.ts";
+import { expireResults, expiryEntries } from "./expire-results.ts";
+import type { State } from "./applier-state.ts";
+import { keepPace } from "./checkpoints.ts";
+import { startCheckpoint, startHash } from "./encode-state.ts";
+import { tally } from "../mailbox.ts";
+import { keepReport } from "./reported-states.ts";
+import { addResult, createResultsKept, dropResults, markAt, queueRefusal, queueResultAgain } from "./results-kept.ts";
+import type { Client } from "./snapshot.ts";
+import { spendOn } from "./time-spent.ts";
+
+/** A larger result is sent again only if a client asks: a peer or leader could flood the client with it. */
+export const unaskedBytesMax = 1024;
+
+/** Runs the next entries of the log. */
+export function applySegment(state: State, { first, entries, hashes }: Segment): void {
+  if (first !== state.appliedIndex + 1) throw new Error(`entry ${first} does not follow on ${state.appliedIndex}`);
+  for (let row = 0; row < entries.count; row++) {
+    const index = (first + row) as LogIndex;
+    const request = (entries.requests[row] ?? 0) as RequestId;
+    const id = (entries.clients[row] ?? 0) as ClientId;
+    const client = clientOf(state, id);
+    if (id !== state.spent.client) spendOn(state.spent, id, state.io.now());
+    const standing = standingOf(client.window, request);
+    // Its answer is that of a repeat; the change itself must not be lost.
+    if (standing !== "fresh" && state.io.machine.isChange?.(id))
+      state.io.machine.apply(payloadAt(entries, row), id, index);
+    switch (standing) {
+      case "fresh": {
+        mark(client.window, request);
+        const outcome = state.io.machine.apply(payloadAt(entries, row), id, index);
+        addResult(client.results, request, markAt(entries.leaves, row), index, outcome);
+        tally(state.counters, "applied");
+        if (id >= validatorClientsFrom) keepReport(state.reports, id, entries, row);
+        break;
+      }
+      case "repeat":
+        tally(state.counters, "repeats");
+        queueResultAgain(client.results, request, digestAt(entries.leaves, row), unaskedBytesMax);
+        break;
+      case "stale":
+        tally(state.counters, "stale");
+        refuseStale(client, request, digestAt(entries.leaves, row));
+        break;
+    }
+    if (state.io.machine.isChange?.(id)) renumber(state);
+    if (index % expiryEntries === 0 && state.io.machine.boundsStorage?.()) expireResults(state.clients, index);
+    state.appliedIndex = index;
+    if (index === state.queries.next) answerDue(state, index);
+    if (state.checkpoints.underWay !== undefined) keepPace(state.checkpoints, index);
+    if (index === state.checkpoints.next) startCheckpoint(state, index, digestAt(hashes, row));
+    if (index === state.hashes.next) startHash(state);
+  }
+}
+
+/** Forgets the numbers and results of the clients whose stolen keys a change has replaced. */
+function renumber(state: State): void {
+  for (const id of state.io.machine.renumbered?.() ?? []) {
+    state.queries.lastOf.delete(id);
+    const before = state.clients.get(id);
+    if (before === undefined) continue;
+    dropResults(before.results);
+    state.clients.delete(id);
+    // The change's own answer may be among them.
+    clientOf(state, id).results.answers = before.results.answers;
+  }
+}
+
+/** A request that consensus saw as a repeat has taken effect here or is stale. In read-only mode, it sends all requests. */
+export function repeatAnswer(state: State, { client: id, request, leaf }: RepeatedCommand, bytesMax?: number): void {
+  const client = clientOf(state, id);
+  const standing = standingOf(client.window, request);
+  if (standing === "repeat") queueResultAgain(client.results, request, leaf, bytesMax);
+  if (standing === "stale") refuseStale(client, request, leaf);
+  const reason = state.io.machine.readOnly?.() ?? "";
+  if (standing === "fresh" && reason !== "") queueRefusal(client.results, request, leaf, "readOnly", reason);
+}
+
+/**
+ * The refusal says whether the client may sign the command again under a new number, or whether it may have taken
+ * effect long ago.
+ */
+function refuseStale({ window, results }: Client, request: RequestId, leaf: Digest): void {
+  queueRefusal(results, request, leaf, tookNoEffect(window, request) ? "void" : "old");
+}
+
+/** Returns the client's state, and marks the client for answers. */
+function clientOf(state: State, id: ClientId): Client {
+  let client = state.clients.get(id);
+  if (client === undefined) {
+    client = { window: createRequestWindow(), results: createResultsKept(state.results) };
+    state.clients.set(id, client);
+  }
+  state.owed.set(id, client.results);
+  return client;
+}

@@ -1,0 +1,100 @@
+/**
+ * The applier's queue of queries. Each is answered once, when the log has reached its index. Queries must not delay
+ * commands, so those above the limits are dropped, and clients repeat them.
+ */
+import { queryWindow } from "../../wire/limits.ts";
+import type { ClientId, LogIndex, Query, RequestId } from "../../wire/types.ts";
+
+type Waiting = { readonly query: Query; readonly until: number };
+
+export type Queries = {
+  /** Queries that may be answered now, in the order of arrival. */
+  ready: Query[];
+  /** Queries for an index that is not applied yet; `until` is in milliseconds on the applier's clock. */
+  later: Waiting[];
+  /** The lowest index that one of them waits for; 0 if there is none. */
+  next: LogIndex;
+  /** No query is started before this time. */
+  freeAt: number;
+  readonly lastOf: Map<ClientId, RequestId>;
+};
+
+/**
+ * The most waiting queries of all clients, and of one. All that wait for one index are answered when it is applied,
+ * so `later` may hold only a few.
+ */
+const readyMax = [512, queryWindow] as const;
+const laterMax = [64, queryWindow] as const;
+/** Milliseconds after which a query is answered even if its index is not applied. */
+export const waitMs = 400;
+/** After a query that took longer than `shortMs`, none is started for this many times its duration. */
+const pauseFactor = 3;
+const shortMs = 1;
+
+export function createQueries(): Queries {
+  return { ready: [], later: [], next: 0 as LogIndex, freeAt: 0, lastOf: new Map() };
+}
+
+/** Queues a query with a valid signature; returns a word for the reason if it was not queued. */
+export function addQuery(queries: Queries, query: Query, applied: LogIndex, now: number): string | undefined {
+  const { client, request, index } = query;
+  // It is a replay.
+  if (request <= (queries.lastOf.get(client) ?? 0)) return "repeated";
+  queries.lastOf.set(client, request);
+  const isReady = index <= applied;
+  const room = isReady
+    ? hasRoom(queries.ready, client, readyMax)
+    : hasRoom(
+        queries.later.map((one) => one.query),
+        client,
+        laterMax,
+      );
+  if (!room) return "dropped";
+  if (isReady) queries.ready.push(query);
+  else {
+    queries.later.push({ query, until: now + waitMs });
+    setNext(queries);
+  }
+  return undefined;
+}
+
+function hasRoom(all: readonly Query[], client: ClientId, [most, ofOne]: readonly [number, number]): boolean {
+  return all.length < most && all.filter((one) => one.client === client).length < ofOne;
+}
+
+/** Removes and returns the queries for the index that was just applied. */
+export function removeDue(queries: Queries, applied: LogIndex): readonly Query[] {
+  const due = queries.later.filter(({ query }) => query.index <= applied).map(({ query }) => query);
+  queries.later = queries.later.filter(({ query }) => query.index > applied);
+  setNext(queries);
+  return due;
+}
+
+/** Removes and returns the next query to answer now. */
+export function removeReady(queries: Queries, now: number): Query | undefined {
+  const late = queries.later.filter(({ until }) => until <= now);
+  if (late.length > 0) {
+    queries.ready.push(...late.map(({ query }) => query));
+    queries.later = queries.later.filter(({ until }) => until > now);
+    setNext(queries);
+  }
+  return now < queries.freeAt ? undefined : queries.ready.shift();
+}
+
+/** Starts a pause if the last query took long. */
+export function pauseAfter(queries: Queries, startedAt: number, endedAt: number): void {
+  const took = endedAt - startedAt;
+  if (took > shortMs) queries.freeAt = endedAt + pauseFactor * took;
+}
+
+/** Milliseconds until a query is due; undefined if none waits. */
+export function msUntilDue(queries: Queries, now: number): number | undefined {
+  const times = queries.later.map(({ until }) => until);
+  if (queries.ready.length > 0) times.push(queries.freeAt);
+  return times.length === 0 ? undefined : Math.max(0, Math.min(...times) - now);
+}
+
+function setNext(queries: Queries): void {
+  const places = queries.later.map(({ query }) => query.index);
+  queries.next = (places.length === 0 ? 0 : Math.min(...places)) as LogIndex;
+}

@@ -1,0 +1,292 @@
+/**
+ * One client's results, kept in their wire form for as long as a request may be repeated, and the answers that it
+ * gets next. Results are encoded once, one after the other, so that none is an object for the garbage collector.
+ */
+import { requestWindowWidth } from "../../consensus/request-window.ts";
+import { commandsPerMessageMax } from "../../wire/limits.ts";
+import { encodeRefusal, type Refusal } from "../../wire/refusal.ts";
+import { putResult, resultBytesOver } from "../../wire/results.ts";
+import type { Digest, LogIndex, RequestId } from "../../wire/types.ts";
+import {
+  bytesOf,
+  createPart,
+  dropPart,
+  headNumbers,
+  headsOf,
+  type Part,
+  partWidth,
+  type ResultsMemory,
+  reserve,
+  spillOver,
+} from "./results-memory.ts";
+
+/** A run of neighbouring results that the client gets. */
+type Run = { readonly chunk: Uint8Array; readonly start: number; end: number; count: number };
+
+/** The results kept at one moment, for a snapshot. */
+export type Held = {
+  readonly highest: number;
+  readonly parts: readonly Part[];
+  /** Number of results that each part had then. */
+  readonly counts: readonly number[];
+};
+
+export type ResultsKept = {
+  /** Shared by all clients. */
+  readonly memory: ResultsMemory;
+  /** The highest request with a result. */
+  highest: number;
+  /** By ascending requests; parts for the same requests are in the order of their results. */
+  parts: Part[];
+  /** The results when snapshot `heldFor` began; undefined after they were read. */
+  held: Held | undefined;
+  heldFor: number;
+  /** The answers that the client gets next, in order. */
+  answers: Run[];
+};
+
+/** The index of a command that has no place in the log. */
+const nowhere: LogIndex = 0 as LogIndex;
+/** A part above this size takes no more results, so that writing it to the file does not take long. */
+const partBytesMax: number = 256 * 1024;
+/** The most bytes of results in one message, which must fit into a frame. */
+const messageBytesMax: number = 256 * 1024;
+/**
+ * The most bytes of answers to all clients together. Further ones are dropped: a client without an answer asks again.
+ */
+const owedBytesMax: number = 32 * 1024 * 1024;
+
+export function createResultsKept(memory: ResultsMemory): ResultsKept {
+  return { memory, highest: 0, parts: [], held: undefined, heldFor: 0, answers: [] };
+}
+
+/** Keeps the result of the command with this mark, and queues it as an answer. */
+export function addResult(
+  kept: ResultsKept,
+  request: RequestId,
+  mark: number,
+  index: LogIndex,
+  outcome: Uint8Array,
+): void {
+  const part = partFor(kept, request, outcome.length + resultBytesOver);
+  const start = part.used;
+  const end = putResult(part.bytes, start, request, index, outcome);
+  endResult(kept, part, request, mark, end);
+  queueAnswer(kept, part.bytes, start, end);
+}
+
+/** Keeps a result from a snapshot, without an answer. */
+export function addEncodedResult(kept: ResultsKept, request: RequestId, mark: number, written: Uint8Array): void {
+  const part = partFor(kept, request, written.length);
+  part.bytes.set(written, part.used);
+  endResult(kept, part, request, mark, part.used + written.length);
+}
+
+/** Returns a part in memory for this request's result, with room for it. */
+function partFor(kept: ResultsKept, request: RequestId, room: number): Part {
+  const { memory, parts } = kept;
+  holdForSnapshot(kept);
+  const of = Math.floor(request / partWidth);
+  let after = parts.length;
+  while (after > 0 && (parts[after - 1]?.of ?? 0) > of) after--;
+  const last = parts[after - 1];
+  if (last?.of === of && last.at === undefined && last.used < partBytesMax) {
+    reserve(memory, last, room);
+    return last;
+  }
+  // Start an eighth above the previous part's final size, since growing means copying.
+  const likely = Math.ceil(((last?.used ?? 0) * 9) / 8);
+  const part = createPart(memory, of, Math.max(room, Math.min(likely, partBytesMax)));
+  parts.splice(after, 0, part);
+  return part;
+}
+
+function endResult(kept: ResultsKept, part: Part, request: RequestId, mark: number, end: number): void {
+  const head = part.count * headNumbers;
+  part.heads[head] = request % partWidth;
+  part.heads[head + 1] = mark;
+  part.heads[head + 2] = end;
+  part.count++;
+  part.used = end;
+  kept.memory.results++;
+  if (request > kept.highest) {
+    kept.highest = request;
+    forgetOld(kept);
+  }
+  spillOver(kept.memory);
+}
+
+/** Drops parts whose requests have all left the window. */
+function forgetOld({ memory, parts, highest }: ResultsKept): void {
+  const stale = highest - requestWindowWidth;
+  for (let first = parts[0]; first !== undefined && (first.of + 1) * partWidth - 1 <= stale; first = parts[0]) {
+    dropPart(memory, first);
+    parts.shift();
+  }
+}
+
+/** Frees all results. `kept` takes no more, but a snapshot in progress can still read it. */
+export function dropResults({ memory, parts }: ResultsKept): void {
+  for (const part of parts) dropPart(memory, part);
+}
+
+/** To be called before a client's results change. */
+export function holdForSnapshot(kept: ResultsKept): void {
+  const { memory } = kept;
+  if (memory.frozen !== kept.heldFor && memory.frozen > 0) holdNow(kept);
+}
+
+/** Saves the current results for the snapshot in progress, before they change. */
+function holdNow(kept: ResultsKept): void {
+  const { highest, parts } = kept;
+  kept.held = { highest, parts: [...parts], counts: parts.map(({ count }) => count) };
+  kept.heldFor = kept.memory.frozen;
+}
+
+/** The results when the snapshot in progress began; may be called once for each snapshot. */
+export function readHeld(kept: ResultsKept): Held {
+  if (kept.memory.frozen !== kept.heldFor) holdNow(kept);
+  const { held } = kept;
+  if (held === undefined) throw new Error("assert: a snapshot reads each client once");
+  kept.held = undefined;
+  return held;
+}
+
+export type Place = {
+  readonly request: number;
+  readonly mark: number;
+  readonly part: Part;
+  readonly start: number;
+  readonly end: number;
+};
+
+/** The first `count` results of a part. */
+export function placesIn(memory: ResultsMemory, part: Part, count: number): Place[] {
+  const heads = headsOf(memory, part);
+  const places: Place[] = [];
+  let start = 0;
+  for (let at = 0; at < count * headNumbers; at += headNumbers) {
+    const end = heads[at + 2] ?? 0;
+    places.push({ request: part.of * partWidth + (heads[at] ?? 0), mark: heads[at + 1] ?? 0, part, start, end });
+    start = end;
+  }
+  return places;
+}
+
+function findResult({ memory, parts }: ResultsKept, request: RequestId): Place | undefined {
+  const of = Math.floor(request / partWidth);
+  for (let i = parts.length - 1; i >= 0; i--) {
+    const part = parts[i];
+    if (part === undefined || part.of < of) return undefined;
+    if (part.of > of) continue;
+    const heads = headsOf(memory, part);
+    for (let at = 0; at < heads.length; at += headNumbers) {
+      if (heads[at] !== request % partWidth) continue;
+      const start = at === 0 ? 0 : (heads[at - 1] ?? 0);
+      return { request, mark: heads[at + 1] ?? 0, part, start, end: heads[at + 2] ?? 0 };
+    }
+  }
+  return undefined;
+}
+
+/** The result of a request in its wire form; undefined if it has none, or has left the window; empty if it has expired. */
+export function keptResult(kept: ResultsKept, request: RequestId): Uint8Array | undefined {
+  const found = findResult(kept, request);
+  return found && bytesOf(kept.memory, found.part, found.start, found.end);
+}
+
+/**
+ * Queues the result of a request again that is in the window and has taken effect. If another command than the one
+ * with this leaf used the request's number, queues a refusal. A result of more than `bytesMax` is left out.
+ */
+export function queueResultAgain(
+  kept: ResultsKept,
+  request: RequestId,
+  leaf: Digest,
+  bytesMax: number = Number.POSITIVE_INFINITY,
+): void {
+  const found = findResult(kept, request);
+  if (found === undefined) return;
+  const { mark, part, start, end } = found;
+  if (mark !== markAt(leaf, 0)) queueRefusal(kept, request, leaf, "void");
+  else if (end === start) queueRefusal(kept, request, leaf, "old");
+  else if (end - start > bytesMax) return;
+  else if (part.at === undefined) queueAnswer(kept, part.bytes, start, end);
+  else queueAnswer(kept, bytesOf(kept.memory, part, start, end), 0, end - start);
+}
+
+/** Queues the answer that the command with this leaf cannot take effect any more. */
+export function queueRefusal(
+  kept: ResultsKept,
+  request: RequestId,
+  leaf: Digest,
+  refusal: Refusal,
+  reason?: string,
+): void {
+  const outcome = encodeRefusal(leaf, refusal, reason);
+  const written = new Uint8Array(outcome.length + resultBytesOver);
+  queueAnswer(kept, written, 0, putResult(written, 0, request, nowhere, outcome));
+}
+
+/** The mark of the command with this row's leaf: enough of the leaf to tell two commands of one request apart. */
+export function markAt(leaves: Uint8Array, row: number): number {
+  const at = row * leafBytes;
+  const [a, b, c, d] = [leaves[at] ?? 0, leaves[at + 1] ?? 0, leaves[at + 2] ?? 0, leaves[at + 3] ?? 0];
+  return ((a << 24) | (b << 16) | (c << 8) | d) >>> 0;
+}
+
+const leafBytes = 32;
+
+function queueAnswer({ memory, answers }: ResultsKept, chunk: Uint8Array, start: number, end: number): void {
+  if (memory.owed + end - start > owedBytesMax) return;
+  memory.owed += end - start;
+  const last = answers.at(-1);
+  const fits = last !== undefined && last.count < commandsPerMessageMax && end - last.start <= messageBytesMax;
+  if (fits && last.chunk === chunk && last.end === start) {
+    last.end = end;
+    last.count++;
+  } else answers.push({ chunk, start, end, count: 1 });
+}
+
+export function dropAnswers(kept: ResultsKept): void {
+  for (const { start, end } of kept.answers) kept.memory.owed -= end - start;
+  kept.answers = [];
+}
+
+/** Removes the queued answers, and returns them as messages that fit into a frame. */
+export function removeAnswers(kept: ResultsKept): Uint8Array[] {
+  const { answers } = kept;
+  dropAnswers(kept);
+  const messages: Uint8Array[] = [];
+  let runs: Run[] = [];
+  let bytes = 0;
+  let count = 0;
+  const flush = (): void => {
+    if (runs.length > 0) messages.push(joined(runs, bytes));
+    runs = [];
+    bytes = 0;
+    count = 0;
+  };
+  for (const run of answers) {
+    const length = run.end - run.start;
+    if (bytes + length > messageBytesMax || count + run.count > commandsPerMessageMax) flush();
+    runs.push(run);
+    bytes += length;
+    count += run.count;
+  }
+  flush();
+  return messages;
+}
+
+/** Memory that threads share is posted without a copy, but below this size it costs more than the copy. */
+const sharedBytesMin: number = 16 * 1024;
+
+function joined(runs: readonly Run[], bytes: number): Uint8Array {
+  const message = bytes < sharedBytesMin ? new Uint8Array(bytes) : new Uint8Array(new SharedArrayBuffer(bytes));
+  let at = 0;
+  for (const { chunk, start, end } of runs) {
+    message.set(chunk.subarray(start, end), at);
+    at += end - start;
+  }
+  return message;
+}

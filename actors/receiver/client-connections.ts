@@ -1,0 +1,40 @@
+/** The connections of each client. Its answers go to those on which it sent a HELLO. */
+import type { ClientId } from "../../wire/types.ts";
+import type { Account } from "./accounts.ts";
+
+/** The client that a connection belongs to, and the account that pays for its frames. */
+export type Owner = { readonly client: ClientId; readonly account: Account };
+
+export type ClientConnections = {
+  /** The client of each connection that delivered a valid message: the signer of the first one. */
+  readonly known: Map<number, Owner>;
+  readonly ofClient: Map<ClientId, readonly number[]>;
+};
+
+/** The most connections on which one client gets its answers: the newest ones. */
+const connectionsPerClientMax = 8;
+
+export function createClientConnections(): ClientConnections {
+  return { known: new Map(), ofClient: new Map() };
+}
+
+export function addConnection({ ofClient }: ClientConnections, client: ClientId, connection: number): void {
+  const others = (ofClient.get(client) ?? []).filter((one) => one !== connection);
+  ofClient.set(client, [...others, connection].slice(-connectionsPerClientMax));
+}
+
+export function connectionsOf({ ofClient }: ClientConnections, client: ClientId): readonly number[] {
+  return ofClient.get(client) ?? [];
+}
+
+/** Forgets a connection that has ended, for every client on it. */
+export function forgetConnection({ known, ofClient }: ClientConnections, connection: number): void {
+  known.delete(connection);
+  for (const [client, connections] of ofClient) {
+    if (!connections.includes(connection)) continue;
+    ofClient.set(
+      client,
+      connections.filter((one) => one !== connection),
+    );
+  }
+}
