@@ -12,7 +12,7 @@
 
 import { knownIndex } from "../consensus/catch-up/sync.ts";
 import { isActive } from "../consensus/change.ts";
-import { restoreCommitted } from "../consensus/command-pool.ts";
+import { restoreCommitted } from "../consensus/pacing/command-pool.ts";
 import { enterNext } from "../consensus/next-core.ts";
 import type { Effect, Event } from "../consensus/protocol.ts";
 import type { RequestWindow } from "../consensus/request-window.ts";

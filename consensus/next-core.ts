@@ -4,11 +4,11 @@
  */
 import { isConfigurationCommand, signersOf } from "../wire/configuration.ts";
 import { sameBytes } from "../wire/types.ts";
-import { removeApplied } from "./backlog.ts";
+import { removeApplied } from "./pacing/backlog.ts";
 import { answerHeld, onSyncRequest } from "./catch-up/serve.ts";
 import { onLearned } from "./catch-up/sync.ts";
 import { mayCommand } from "./change.ts";
-import { addCommands, dropWaiting } from "./command-pool.ts";
+import { addCommands, dropWaiting } from "./pacing/command-pool.ts";
 import type { Effect, Event } from "./protocol.ts";
 import { relayToAny } from "./relay.ts";
 import { createState, type State } from "./state.ts";

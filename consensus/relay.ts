@@ -1,7 +1,7 @@
 /** Relays clients' commands to the leader. Source: docs/internals/consensus.md, Clients. */
 import { gather, type Row } from "../wire/entries.ts";
 import type { NodeId } from "../wire/types.ts";
-import { bytesOf, oldestWaiting } from "./command-pool.ts";
+import { bytesOf, oldestWaiting } from "./pacing/command-pool.ts";
 import type { Effect } from "./protocol.ts";
 import type { State } from "./state.ts";
 

@@ -2,7 +2,7 @@
 import { payloadAt, type Segment, sliceEntries } from "../wire/entries.ts";
 import { renumberedBy, rulesAfter } from "../wire/stolen-keys.ts";
 import type { ClientId, Configuration, LogIndex } from "../wire/types.ts";
-import { type CommandPool, markCommitted, restoreCommitted } from "./command-pool.ts";
+import { type CommandPool, markCommitted, restoreCommitted } from "./pacing/command-pool.ts";
 import { isChange } from "./committed-change.ts";
 import { createRequestWindow } from "./request-window.ts";
 

@@ -1,10 +1,10 @@
 /**
  * The receiver's lane of commands, from clients and relayed by peers. Those who delivered them take turns
- * (consensus/turns.ts) and share the memory for messages that wait here. Clients also share room at consensus, which
+ * (consensus/pacing/turns.ts) and share the memory for messages that wait here. Clients also share room at consensus, which
  * becomes free when a command gets its place in the log. So a member that floods the node fills only its own share, in
  * whatever name it does so, and only its own connections are not read.
  */
-import type { ExpectedWork } from "../../consensus/command-cost.ts";
+import type { ExpectedWork } from "../../consensus/pacing/command-cost.ts";
 import {
   addItem,
   createTurns,
@@ -15,7 +15,7 @@ import {
   removeItem,
   restoreLine,
   type Turns,
-} from "../../consensus/turns.ts";
+} from "../../consensus/pacing/turns.ts";
 import type { BatchVerdict } from "../../pools/signature-batch.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import type { ClientId } from "../../wire/types.ts";
@@ -42,7 +42,7 @@ export type CommandLane = {
   readonly relays: Map<Account, Relays>;
   /** Lines of relayed commands are numbered downwards from -1. */
   lastRelayLine: number;
-  /** Room at consensus, counted in small and cheap commands (consensus/command-cost.ts). */
+  /** Room at consensus, counted in small and cheap commands (consensus/pacing/command-cost.ts). */
   readonly room: Shares;
   readonly workOf: ExpectedWork;
   /** Connections that are not read because their owner is in debt, or its share of the memory is full. */

@@ -2,7 +2,7 @@
  * Cuts a message with commands into parts of bounded size, each with commands of one client, so that clients can take
  * turns. A client's message may hold thousands of commands, and a relayed one commands of many clients.
  */
-import { type ExpectedWork, roomOf } from "../../consensus/command-cost.ts";
+import { type ExpectedWork, roomOf } from "../../consensus/pacing/command-cost.ts";
 import type { ClientId, Signature } from "../../wire/types.ts";
 import type { Admitted } from "./admission.ts";
 import { column, noCommands, numberAt, rowCount, sliceRows } from "./command-rows.ts";
@@ -11,7 +11,7 @@ export type CommandPart = {
   readonly admitted: Admitted;
   /** The client whose commands it holds; undefined if it holds none. */
   readonly client: ClientId | undefined;
-  /** The room that the commands take until they are in the log; see consensus/command-cost.ts. */
+  /** The room that the commands take until they are in the log; see consensus/pacing/command-cost.ts. */
   readonly room: number;
 };
 

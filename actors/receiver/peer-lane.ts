@@ -2,7 +2,7 @@
  * A lane in which peers take turns: a message waits for at most one turn of each other peer, however many messages
  * that peer sent.
  */
-import { addItem, createTurns, keepItems, nextItem, removeItem, type Turns } from "../../consensus/turns.ts";
+import { addItem, createTurns, keepItems, nextItem, removeItem, type Turns } from "../../consensus/pacing/turns.ts";
 import type { Admitted } from "./admission.ts";
 import { rowCount } from "./command-rows.ts";
 import { type Running, tasksPerLaneMax } from "./lanes.ts";

@@ -1,5 +1,5 @@
 /** The receiver's state, configuration and I/O, for the files that it is divided into. */
-import type { ExpectedWork } from "../../consensus/command-cost.ts";
+import type { ExpectedWork } from "../../consensus/pacing/command-cost.ts";
 import type { SignatureBatch } from "../../pools/signature-batch.ts";
 import type { LogIndex, NodeId } from "../../wire/types.ts";
 import type { CheckItem, LaneName } from "./admission.ts";
@@ -22,7 +22,7 @@ export type Config = {
   readonly commitIndex: LogIndex;
   /**
    * The most commands between the receiver and the log; large and expensive ones count several times
-   * (consensus/command-cost.ts).
+   * (consensus/pacing/command-cost.ts).
    */
   readonly commandsWaitingMax: number;
   readonly workOf: ExpectedWork;

@@ -1,7 +1,7 @@
 /** The work that log entries mean for the state machine, in microseconds. limits.ts explains expected and paced work. */
 import { type Entries, lastOf, type Segment } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";
-import { type CommandPool, clientOf } from "../command-pool.ts";
+import { type CommandPool, clientOf } from "./command-pool.ts";
 
 export type Work = {
   readonly total: number;

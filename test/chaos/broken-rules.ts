@@ -12,7 +12,7 @@ const rules: readonly Mutant[] = [
   {
     name: "repeats-taken",
     breaks: "leaders take a command again that is committed",
-    file: "consensus/command-pool.ts",
+    file: "consensus/pacing/command-pool.ts",
     find: 'if (standingOf(client.committed, request) !== "fresh" || !mayEnter(id)) {',
     replace: "if (request < 0) {",
   },

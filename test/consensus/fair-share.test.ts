@@ -1,6 +1,6 @@
 /** One client's flood costs only itself: in the leader's batches, while the state machine is behind, and in who is blamed for it. */
 import test from "ava";
-import { applierIsBehind } from "../../consensus/backlog.ts";
+import { applierIsBehind } from "../../consensus/pacing/backlog.ts";
 import type { Effect } from "../../consensus/protocol.ts";
 import type { State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";

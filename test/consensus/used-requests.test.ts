@@ -1,6 +1,6 @@
 /** Which changes make a client's request numbers begin again, also when a node replays several of them. */
 import test from "ava";
-import { clientOf, createCommandPool } from "../../consensus/command-pool.ts";
+import { clientOf, createCommandPool } from "../../consensus/pacing/command-pool.ts";
 import { markUsed } from "../../consensus/used-requests.ts";
 import { encodeChange, type Step } from "../../wire/change.ts";
 import { changerIdOf } from "../../wire/configuration.ts";

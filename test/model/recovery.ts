@@ -3,7 +3,7 @@
  * arrive. Each of the three honest cores must commit a new command.
  */
 import { count, createEvidenceBook, type EvidenceBook } from "../../consensus/evidence-book.ts";
-import { createLeaderWatch } from "../../consensus/leader-watch.ts";
+import { createLeaderWatch } from "../../consensus/pacing/leader-watch.ts";
 import type { Effect, Event, Outgoing } from "../../consensus/protocol.ts";
 import type { State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";

@@ -3,11 +3,11 @@
  * A message, once sent, may arrive at any time, any number of times, or never, so what was sent is a set that only grows; and a
  * certificate exists as soon as enough honest nodes have signed for it, since the liar signs whatever is missing.
  */
-import { createBacklog } from "../../consensus/backlog.ts";
-import { createLeaderWatch } from "../../consensus/leader-watch.ts";
+import { createBacklog } from "../../consensus/pacing/backlog.ts";
+import { createLeaderWatch } from "../../consensus/pacing/leader-watch.ts";
 import type { AppendHeader, Effect, Outgoing } from "../../consensus/protocol.ts";
 import { type Config, createState, followerOf, nothingMore, type State } from "../../consensus/state.ts";
-import type { Turns } from "../../consensus/turns.ts";
+import type { Turns } from "../../consensus/pacing/turns.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { chainer, leafHash } from "../../wire/chain.ts";
 import { inForceAtFirst } from "../../wire/configuration.ts";

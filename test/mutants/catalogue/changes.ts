@@ -18,7 +18,7 @@ export const changeMutants: readonly Mutant[] = [
     ...changing,
     name: "change-amid-a-batch",
     breaks: "a change is not the last entry of its batch",
-    file: "consensus/command-pool.ts",
+    file: "consensus/pacing/command-pool.ts",
     find: "    if (isLast((entries.clients[row] ?? 0) as ClientId)) break;\n",
     replace: "",
   },

@@ -116,7 +116,7 @@ export const commitMutants: readonly Mutant[] = [
   {
     name: "rolled-back-remembered",
     breaks: "a command that lost its place in the log is never taken again (S-09)",
-    file: "consensus/command-pool.ts",
+    file: "consensus/pacing/command-pool.ts",
     find: 'if (client.requests.get(request) === "logged") client.requests.delete(request);',
     replace: "",
   },

@@ -4,14 +4,14 @@
  * distances. A leader that makes work wait many times longer, most of the time, is given up.
  * Source: docs/internals/consensus.md, Slow leaders.
  */
-import { gather, type Row } from "../wire/entries.ts";
-import type { LogIndex } from "../wire/types.ts";
+import { gather, type Row } from "../../wire/entries.ts";
+import type { LogIndex } from "../../wire/types.ts";
 import { applierIsBehind } from "./backlog.ts";
 import { beginStretch } from "./leader-watch.ts";
-import type { Effect } from "./protocol.ts";
-import { commitIndexOf, hasUncommittedWork, type State } from "./state.ts";
-import { lastIndex, slice } from "./tail.ts";
-import { giveUpTerm } from "./timeouts.ts";
+import type { Effect } from "../protocol.ts";
+import { commitIndexOf, hasUncommittedWork, type State } from "../state.ts";
+import { lastIndex, slice } from "../tail.ts";
+import { giveUpTerm } from "../timeouts.ts";
 
 /**
  * A leader may keep work waiting for this many rounds of votes: hearing of a command and showing it takes two one-way

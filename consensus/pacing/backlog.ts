@@ -6,11 +6,11 @@
  * The applier reports how far it is and how long each client's commands took. These times are measured on this machine:
  * they affect turns and batches, never an outcome.
  */
-import type { Segment } from "../wire/entries.ts";
-import type { ClientId, LogIndex } from "../wire/types.ts";
+import type { Segment } from "../../wire/entries.ts";
+import type { ClientId, LogIndex } from "../../wire/types.ts";
 import { type CommandPool, clientOf } from "./command-pool.ts";
-import { acknowledgedWorkMax, aheadWorkMax, overloadWorkMin, paceMax, paceMin } from "./pacing/limits.ts";
-import { workIn } from "./pacing/log-work.ts";
+import { acknowledgedWorkMax, aheadWorkMax, overloadWorkMin, paceMax, paceMin } from "./limits.ts";
+import { workIn } from "./log-work.ts";
 
 /** Work of the entries from `first` to `end`, in microseconds. */
 type Run = {

@@ -5,10 +5,10 @@
  * Source: docs/internals/consensus.md, Election.
  */
 import { oldestOfEach, type Waiting } from "./command-pool.ts";
-import type { Effect } from "./protocol.ts";
-import type { State } from "./state.ts";
-import { giveUpTerm } from "./timeouts.ts";
-import { scaled } from "./timers.ts";
+import type { Effect } from "../protocol.ts";
+import type { State } from "../state.ts";
+import { giveUpTerm } from "../timeouts.ts";
+import { scaled } from "../timers.ts";
 
 export type Oldest = {
   readonly waiting: Waiting;

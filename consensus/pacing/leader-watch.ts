@@ -1,5 +1,5 @@
 /** A node's measurements of its leader, for slow-leader.ts. */
-import type { LogIndex, Term } from "../wire/types.ts";
+import type { LogIndex, Term } from "../../wire/types.ts";
 
 /** Times are in ticks. A stretch is measured from one judgement to the next, and separately for each leader. */
 export type LeaderWatch = {
