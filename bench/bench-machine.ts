@@ -1,5 +1,5 @@
 /** The state machine of a node with the accounts that floods use. */
-import { createNodeStateMachine } from "../cluster/node/node-state-machine.ts";
+import { createNodeStateMachine } from "../cluster/replica/node-state-machine.ts";
 import { configurationOf } from "../wire/configuration.ts";
 import { benchCluster, benchPayload } from "./signed-commands.ts";
 

@@ -5,7 +5,7 @@ import { type ClientHttp2Session, connect } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePorts } from "../cluster/init/free-ports.ts";
+import { freePorts } from "../cluster/ops/init/free-ports.ts";
 import type { Checked } from "../wire/types.ts";
 import { endChild } from "./bench-cluster.ts";
 import { readEtcdStatus } from "./etcd-calls.ts";

@@ -4,7 +4,7 @@
  */
 import { spawn } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { launchedMark, listenToStopSignals } from "../cluster/launch/stop-signals.ts";
+import { launchedMark, listenToStopSignals } from "../cluster/ops/launch/stop-signals.ts";
 
 /** Ctrl-C may reach one of two processes this much later. */
 const ctrlCMs = 1000;

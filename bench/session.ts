@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { createProgress, type Progress, progressLine } from "../cli/progress.ts";
-import { listenToStopSignals } from "../cluster/launch/stop-signals.ts";
+import { listenToStopSignals } from "../cluster/ops/launch/stop-signals.ts";
 import { nodeDefaults } from "../cluster/node-config.ts";
 import type { EngineName } from "../pools/engine.ts";
 import type { Picture } from "./charts.ts";

@@ -1,7 +1,7 @@
 /** The verbs of `juno found`, with their flags and help texts. */
 import { buildCommand, buildRouteMap, type RouteMap } from "@stricli/core";
-import type { JoinOptions } from "../cluster/found/join-founders.ts";
-import type { FounderOptions } from "../cluster/found/new-founder.ts";
+import type { JoinOptions } from "../cluster/ops/found/join-founders.ts";
+import type { FounderOptions } from "../cluster/ops/found/new-founder.ts";
 import { adminsMax } from "../wire/limits.ts";
 import type { Context } from "./context.ts";
 import { dirFlag, pathOf, textOf, wholeNumberIn } from "./flags.ts";

@@ -1,6 +1,6 @@
 /** The gateway's own metrics, for Prometheus. */
 import { histogram, type Labels, metric, type Sample } from "../cluster/http/metrics-text.ts";
-import { createHistogram, durationsOf, type Histogram, observe } from "../cluster/threads/histogram.ts";
+import { createHistogram, durationsOf, type Histogram, observe } from "../cluster/status/histogram.ts";
 
 type Route = { readonly labels: Labels; requests: number; readonly durations: Histogram };
 

@@ -19,7 +19,7 @@ import { formatHttpAddress, parseHttpAddress } from "../cluster/http/address.ts"
 import type { ReadyCheck } from "../cluster/http/readiness.ts";
 import type { Environment } from "../cluster/settings/layers.ts";
 import { readTls } from "../cluster/settings/tls-setting.ts";
-import { observe } from "../cluster/threads/histogram.ts";
+import { observe } from "../cluster/status/histogram.ts";
 import { watchExpiry } from "../cluster/tls/expiry.ts";
 import { junoVersion } from "../cluster/version.ts";
 import { lockFile } from "../ledger/lock.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { because } from "../../cluster/files/because.ts";
 import { configurationIn, readKnownConfiguration } from "../../cluster/files/known-configuration.ts";
 import { type MemberFolders, readMemberFolders } from "../../cluster/files/member-folders.ts";
-import { type NewMember, newAdmin, newClient, newNode, removeFolder } from "../../cluster/init/new-member.ts";
+import { type NewMember, newAdmin, newClient, newNode, removeFolder } from "../../cluster/ops/init/new-member.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
 import { findClusterTls, tlsPathsIn } from "../../cluster/tls/member-tls.ts";
 import type { Put } from "../../wire/change.ts";

@@ -3,7 +3,7 @@
 import type { Answer } from "../../client/queries.ts";
 import { queryWithReceipt, type WithReceipt } from "../../client/receipts/with-receipt.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
-import { stateAt } from "../../cluster/node/state-at.ts";
+import { stateAt } from "../../cluster/replica/state-at.ts";
 import { typedAnswer } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";
 import { saveReceipt } from "../contract/save-receipt.ts";

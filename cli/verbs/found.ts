@@ -1,9 +1,9 @@
 /** `juno found`: several organisations start a cluster, and each makes its own keys. */
 import { join } from "node:path";
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { type FounderCard, readFounderCard } from "../../cluster/found/founder-card.ts";
-import { type JoinOptions, joinFounders } from "../../cluster/found/join-founders.ts";
-import { type FounderOptions, newFounder } from "../../cluster/found/new-founder.ts";
+import { type FounderCard, readFounderCard } from "../../cluster/ops/found/founder-card.ts";
+import { type JoinOptions, joinFounders } from "../../cluster/ops/found/join-founders.ts";
+import { type FounderOptions, newFounder } from "../../cluster/ops/found/new-founder.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { configurationOf, thresholdOf } from "../../wire/configuration.ts";

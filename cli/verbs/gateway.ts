@@ -2,8 +2,8 @@
 import { constants, setPriority } from "node:os";
 import { pino } from "pino";
 import { readGatewayConfig } from "../../cluster/gateway-config.ts";
-import { endProcess } from "../../cluster/launch/end-process.ts";
-import { listenToStopSignals } from "../../cluster/launch/stop-signals.ts";
+import { endProcess } from "../../cluster/ops/launch/end-process.ts";
+import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";

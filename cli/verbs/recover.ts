@@ -3,9 +3,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { commandLine } from "../../cluster/juno-command.ts";
-import { findOldCluster } from "../../cluster/recover/old-cluster.ts";
-import { type Recovered, recoverCluster } from "../../cluster/recover/recover-cluster.ts";
-import type { MemberChoices } from "../../cluster/recover/successor-members.ts";
+import { findOldCluster } from "../../cluster/ops/recover/old-cluster.ts";
+import { type Recovered, recoverCluster } from "../../cluster/ops/recover/recover-cluster.ts";
+import type { MemberChoices } from "../../cluster/ops/recover/successor-members.ts";
 import { carryKeysOver, keysFileIn } from "../../gateway/keys.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { thresholdOf } from "../../wire/configuration.ts";

@@ -1,7 +1,7 @@
 /** `juno start`: runs one node until a signal stops it. */
 
-import { endProcess } from "../../cluster/launch/end-process.ts";
-import { listenToStopSignals } from "../../cluster/launch/stop-signals.ts";
+import { endProcess } from "../../cluster/ops/launch/end-process.ts";
+import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
 import { runNode } from "../../cluster/run-node.ts";
 import { type Context, fail } from "../context.ts";

@@ -3,8 +3,8 @@ import { existsSync } from "node:fs";
 import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
 import { readGatewayConfig } from "../../cluster/gateway-config.ts";
 import { parseHttpAddress } from "../../cluster/http/address.ts";
-import { addGateway } from "../../cluster/init/gateway-files.ts";
-import { flawOfListening } from "../../cluster/launch/preflight.ts";
+import { addGateway } from "../../cluster/ops/init/gateway-files.ts";
+import { flawOfListening } from "../../cluster/ops/launch/preflight.ts";
 import type { NodeConfig } from "../../cluster/node-config.ts";
 import type { Context } from "../context.ts";
 

@@ -2,11 +2,11 @@
 import { existsSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type ClusterLayout, findCluster } from "../../cluster/files/cluster-layout.ts";
-import { initCluster } from "../../cluster/init/init-cluster.ts";
+import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
-import { up as runCluster } from "../../cluster/launch/launcher.ts";
-import { type Obstacle, obstacleFor } from "../../cluster/launch/preflight.ts";
-import { listenToStopSignals } from "../../cluster/launch/stop-signals.ts";
+import { up as runCluster } from "../../cluster/ops/launch/launcher.ts";
+import { type Obstacle, obstacleFor } from "../../cluster/ops/launch/preflight.ts";
+import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
 import { type NodeConfig, readNodeConfig } from "../../cluster/node-config.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";

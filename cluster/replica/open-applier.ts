@@ -10,7 +10,7 @@ import { lastOf } from "../../wire/entries.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { because } from "../files/because.ts";
-import { createNodeStateMachine, type NodeStateMachine } from "../node/node-state-machine.ts";
+import { createNodeStateMachine, type NodeStateMachine } from "./node-state-machine.ts";
 import { type KnownLog, type StateFolder, segmentsOf } from "./known-log.ts";
 import { type CertifiedState, openState } from "./open-state.ts";
 

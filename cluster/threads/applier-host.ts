@@ -13,7 +13,7 @@ import { commandWriter } from "../../wire/command-writer.ts";
 import { clientIdOf } from "../../wire/commanders.ts";
 import type { ClientId, LogIndex } from "../../wire/types.ts";
 import { noteAgreement, noteDifference } from "../files/left-file.ts";
-import type { NodeStateMachine } from "../node/node-state-machine.ts";
+import type { NodeStateMachine } from "../replica/node-state-machine.ts";
 import { type CheckpointFiles, createCheckpointFiles, forgetCheckpoint } from "../replica/checkpoint-files.ts";
 import { logIn } from "../replica/known-log.ts";
 import { type OpenApplier, openApplier } from "../replica/open-applier.ts";

@@ -10,7 +10,7 @@ import { expectedWork } from "../../state-machine/expected-work.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import type { Boot, ConsensusControl, NodeSetup } from "./boot.ts";
 import { createCommitTimes, watchCommits } from "./commit-times.ts";
-import { durationsOf } from "./histogram.ts";
+import { durationsOf } from "../status/histogram.ts";
 import { type RunningCatchUp, startCatchUp } from "./node-catch-up.ts";
 import { createStandstill } from "./standstill.ts";
 

@@ -6,7 +6,7 @@
 import test from "ava";
 import { receive, start } from "../../actors/applier.ts";
 import { snapshotFormat } from "../../actors/applier/snapshot.ts";
-import { createNodeStateMachine } from "../../cluster/node/node-state-machine.ts";
+import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
 import { encodeInt } from "../../hopper/run/canonical.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { configurationOf } from "../../wire/configuration.ts";

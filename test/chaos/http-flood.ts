@@ -10,7 +10,7 @@ import { fileURLToPath } from "node:url";
 import { readClientConfig } from "../../cluster/client-config.ts";
 import { readGatewayConfig } from "../../cluster/gateway-config.ts";
 import { readClientIdentity } from "../../cluster/identity.ts";
-import { initCluster } from "../../cluster/init/init-cluster.ts";
+import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { followLog } from "../../cluster/replica/follow-log.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";

@@ -11,7 +11,7 @@ import { connect, type JunoClient } from "../../client/client.ts";
 import { readClientConfig } from "../../cluster/client-config.ts";
 import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
 import { type Identity, readClientIdentity } from "../../cluster/identity.ts";
-import { initCluster } from "../../cluster/init/init-cluster.ts";
+import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
 import { audit } from "../../ledger/audit.ts";
 import { loadEngine } from "../../pools/engine.ts";

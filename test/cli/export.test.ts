@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { newCluster } from "../cluster/export/exported-cluster.ts";
+import { newCluster } from "../cluster/ops/export/exported-cluster.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
 import { runJunoHere } from "./juno-here.ts";
 

@@ -13,7 +13,7 @@ import { checkSource } from "../../client/contracts/known-modules.ts";
 import { readWrittenExpectation } from "../../client/contracts/written-call.ts";
 import { readSource, sourceFinder } from "../../client/find-source.ts";
 import { readCall } from "../../client/read-call.ts";
-import { initCluster } from "../../cluster/init/init-cluster.ts";
+import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
 import { encode } from "../../hopper/run/canonical.ts";
 import { accountExists, invalidAccounts, sourceTooSmall } from "../../state-machine/demo/texts.ts";

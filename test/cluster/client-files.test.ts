@@ -11,7 +11,7 @@ import {
   writeKnownConfiguration,
 } from "../../cluster/files/known-configuration.ts";
 import { readClientIdentity, readNodeIdentity } from "../../cluster/identity.ts";
-import { initCluster } from "../../cluster/init/init-cluster.ts";
+import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import type { LogIndex, Term } from "../../wire/types.ts";

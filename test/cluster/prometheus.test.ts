@@ -8,7 +8,7 @@ import { metricsText } from "../../cluster/http/metrics.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { dayMs, warningDays } from "../../cluster/tls/limits.ts";
 import { countRequest, createMetrics, metricsText as gatewayText } from "../../gateway/metrics.ts";
-import { isInPath } from "./export/exported-cluster.ts";
+import { isInPath } from "./ops/export/exported-cluster.ts";
 import { sampleStatus } from "./sample-status.ts";
 import { temporaryFolder } from "./temporary-folder.ts";
 

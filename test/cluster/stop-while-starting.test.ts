@@ -3,7 +3,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync } from "node:fs";
 import test, { type ExecutionContext } from "ava";
-import { initCluster } from "../../cluster/init/init-cluster.ts";
+import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { setUpNode } from "../../cluster/node/node-setup.ts";
 import { startNode } from "../../cluster/node/start-node.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";

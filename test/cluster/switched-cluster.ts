@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { initCluster } from "../../cluster/init/init-cluster.ts";
+import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { eventually, junoEntry } from "../e2e/cluster-processes.ts";

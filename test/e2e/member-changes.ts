@@ -7,7 +7,7 @@ import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
 import { permitFirstStart } from "../../cluster/files/first-start.ts";
 import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
 import { generateKeyFile, readKeyFile } from "../../cluster/files/key-file.ts";
-import { freePorts } from "../../cluster/init/free-ports.ts";
+import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { parseAddress } from "../../transport/address.ts";
 import { dial } from "../../transport/dialer.ts";
 import { nodeDefaults, readNodeConfig, renderNodeConfig } from "../../cluster/node-config.ts";

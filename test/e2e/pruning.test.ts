@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
-import { initCluster } from "../../cluster/init/init-cluster.ts";
+import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { type RunningGateway, startGateway } from "../../gateway/start-gateway.ts";
 import { snapshotsIn } from "../../ledger/snapshot-files.ts";
 import { GatewayError, openLedger } from "../../sdk/index.ts";

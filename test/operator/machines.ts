@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { launchedMark } from "../../cluster/launch/stop-signals.ts";
+import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { runJunoHere } from "../cli/juno-here.ts";

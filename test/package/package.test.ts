@@ -10,7 +10,7 @@ import { promisify } from "node:util";
 import test from "ava";
 import { type Browser, chromium } from "playwright-core";
 import { tooOldNode } from "../../client/node-version.ts";
-import { freePorts } from "../../cluster/init/free-ports.ts";
+import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { openLedger, principalOf } from "../../sdk/index.ts";
 import { eventually } from "../e2e/cluster-processes.ts";
 import { hasNginx, startNginx } from "../gateway/nginx.ts";

@@ -1,0 +1,164 @@
+/**
+ * The files of a cluster's members for Kubernetes, where each has a host name and a volume of its own. All files of a member lie in one
+ * folder there, so paths in its configuration are plain names.
+ */
+import { createHmac } from "node:crypto";
+import { existsSync } from "node:fs";
+import type { Checked } from "../../../wire/types.ts";
+import { readClientConfig, renderClientConfig } from "../../client-config.ts";
+import type { ClusterLayout } from "../../files/cluster-layout.ts";
+import { mayStartEmpty, permitOf } from "../../files/first-start.ts";
+import { readKeyFile } from "../../files/key-file.ts";
+import { readPrivateFile } from "../../files/private-file.ts";
+import { readTextFile } from "../../files/text-file.ts";
+import { readGatewayConfig, renderGatewayConfig } from "../../gateway-config.ts";
+import { readNodeConfig, renderNodeConfig } from "../../node-config.ts";
+import type { PeerAddresses } from "../../settings/node-keys.ts";
+import { presentMembers } from "./present-members.ts";
+
+/** Texts by file name. */
+export type Files = Readonly<Record<string, string>>;
+
+export type NodeFiles = {
+  readonly id: number;
+  readonly name: string;
+  readonly files: Files;
+  /** The permit for the first start; undefined if the node has run, so that it needs its data folder. */
+  readonly permit: string | undefined;
+};
+
+export type PodFiles = {
+  readonly validatorCount: number;
+  readonly nodes: readonly NodeFiles[];
+  /** Undefined if the cluster has no gateway. */
+  readonly gateway: Files | undefined;
+};
+
+export const ports = { peers: 10_000, clients: 10_100, http: 10_200, gateway: 10_300 } as const;
+export const permitFile: string = permitOf("key.pem");
+export const gatewayHost = "juno-gateway";
+
+/** The host name of a node's pod, in the namespace of the cluster. */
+export function hostOf(id: number): string {
+  return `juno-node${id}-0.juno`;
+}
+
+function addressesOf(id: number): PeerAddresses {
+  const host = hostOf(id);
+  return { id, url: `tcp://${host}:${ports.peers}`, clients: `tcp://${host}:${ports.clients}` };
+}
+
+/** The names of the gateway's Service. Its namespace is chosen after the export. */
+const serviceHosts = ["", ".*", ".*.svc", ".*.svc.cluster.local"].map((end) => gatewayHost + end);
+
+const everywhere = "0.0.0.0";
+
+export function podFiles(layout: ClusterLayout): Checked<PodFiles> {
+  const present = presentMembers(layout);
+  if (!present.ok) return present;
+  const { genesis, configuration, file } = present.value;
+  const { validators } = configuration;
+  const shared = {
+    "genesis.json": readTextFile(layout.genesis),
+    ...(file === undefined ? {} : { "configuration.json": readTextFile(file) }),
+  };
+  const missing = validators.find(({ id }) => !layout.nodes.some((node) => node.id === id));
+  if (missing !== undefined) {
+    return { ok: false, reason: `${layout.dir}: the folder of ${missing.name} is not here; all nodes are needed` };
+  }
+  // A node wants an address for each validator of the genesis, also for removed ones.
+  const peerIds = [...new Set([...genesis.validators, ...present.value.nodes].map(({ id }) => id))];
+  const nodes: NodeFiles[] = [];
+  for (const { id, name, config } of present.value.nodes) {
+    const files = filesOfNode(config, peerIds, shared);
+    if (!files.ok) return files;
+    nodes.push({ id, name, ...files.value });
+  }
+  const gateway = existsSync(layout.gateway) ? filesOfGateway(layout.gateway, nodes, shared) : undefined;
+  if (gateway?.ok === false) return gateway;
+  return { ok: true, value: { validatorCount: validators.length, nodes, gateway: gateway?.value } };
+}
+
+function filesOfNode(
+  file: string,
+  peerIds: readonly number[],
+  shared: Files,
+): Checked<Pick<NodeFiles, "files" | "permit">> {
+  const read = readNodeConfig(file, {}, {});
+  if (!read.ok) return read;
+  const { node, tls, ...rest } = read.value;
+  if (tls !== undefined) return refuseTls(file);
+  const key = readPrivateFile(node.key);
+  if (!key.ok) return key;
+  const token = tokenOf(node.key);
+  if (!token.ok) return token;
+  const config = renderNodeConfig({
+    ...rest,
+    log: { ...rest.log, ...(rest.log.archiveFolder === undefined ? {} : { archiveFolder: "archives" }) },
+    node: { ...node, data: "data", genesis: "genesis.json", key: "key.pem" },
+    listen: {
+      peers: `tcp://${everywhere}:${ports.peers}`,
+      clients: `tcp://${everywhere}:${ports.clients}`,
+      http: `http://${everywhere}:${ports.http}`,
+      httpTokenFile: "http-token",
+    },
+    peers: peerIds.filter((id) => id !== node.id).map(addressesOf),
+    // Half of the processors that the pod may use.
+    verifier: { ...rest.verifier, threads: 0 },
+  });
+  const files = { "config.toml": config, ...shared, "key.pem": key.value, "http-token": token.value };
+  const permit = mayStartEmpty(node.key) ? readTextFile(permitOf(node.key)) : undefined;
+  return { ok: true, value: { files, permit } };
+}
+
+function filesOfGateway(file: string, nodes: readonly NodeFiles[], shared: Files): Checked<Files> {
+  const read = readGatewayConfig(file, {}, {});
+  if (!read.ok) return read;
+  const { gateway } = read.value;
+  const client = readClientConfig(gateway.client, {}, {});
+  if (!client.ok) return client;
+  const { client: member, tls } = client.value;
+  if (tls !== undefined || read.value.tls !== undefined) return refuseTls(file);
+  const key = readPrivateFile(member.key);
+  if (!key.ok) return key;
+  const token = tokenOf(member.key);
+  if (!token.ok) return token;
+  const config = renderGatewayConfig({
+    gateway: {
+      ...gateway,
+      listen: `http://${everywhere}:${ports.gateway}`,
+      client: "client.toml",
+      data: "data",
+      flood: false,
+      tokenFile: "token",
+      hosts: [...new Set([...gateway.hosts, ...serviceHosts])],
+    },
+    node: nodes.map(({ id }) => ({ id, http: `http://${hostOf(id)}:${ports.http}`, tokenFile: `node${id}-token` })),
+  });
+  const files = {
+    "config.toml": config,
+    "client.toml": renderClientConfig({
+      client: { ...member, genesis: "genesis.json", key: "key.pem" },
+      nodes: nodes.map(({ id }) => ({ id, url: `tcp://${hostOf(id)}:${ports.clients}` })),
+    }),
+    ...shared,
+    "key.pem": key.value,
+    token: token.value,
+  };
+  const tokens = nodes.map(({ id, files: own }) => [`node${id}-token`, own["http-token"] ?? ""] as const);
+  return { ok: true, value: { ...files, ...Object.fromEntries(tokens) } };
+}
+
+function refuseTls(file: string): Checked<never> {
+  return {
+    ok: false,
+    reason: `${file}: has a section [tls], whose certificate names the member's present host; export a cluster without it`,
+  };
+}
+
+/** The token for a member's HTTP server. It follows from the private key without revealing it, so that each export gives the same. */
+function tokenOf(keyFile: string): Checked<string> {
+  const key = readKeyFile(keyFile);
+  if (!key.ok) return key;
+  return { ok: true, value: `${createHmac("sha256", key.value.secretSeed).update("juno http token").digest("hex")}\n` };
+}

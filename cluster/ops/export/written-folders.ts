@@ -1,0 +1,16 @@
+/** The folders into which a running member writes, for exports that make all others read-only. */
+import { dirname } from "node:path";
+import type { ClientConfig } from "../../client-config.ts";
+import type { GatewayConfig } from "../../gateway-config.ts";
+import type { NodeConfig } from "../../node-config.ts";
+
+/** Next to its key, a node keeps notes of its own. */
+export function foldersOfNode({ node, log }: NodeConfig): string[] {
+  const archives = log.archiveFolder === undefined ? [] : [log.archiveFolder];
+  return [dirname(node.key), node.data, ...archives];
+}
+
+/** Its client keeps `configuration.json` next to its key. */
+export function foldersOfGateway({ gateway }: GatewayConfig, { client }: ClientConfig): string[] {
+  return [gateway.data, dirname(client.key)];
+}

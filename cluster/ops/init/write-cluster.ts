@@ -1,0 +1,174 @@
+/** Writes the files of a cluster whose members are known: the genesis, and a folder with a key and a configuration for each of them. */
+import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import type { KeyPair } from "../../../pools/public-key.ts";
+import { type Checked, type ConfigurationProof, type Genesis, sameBytes } from "../../../wire/types.ts";
+import { type AdminConfig, renderAdminConfig } from "../../admin-config.ts";
+import { type ClientConfig, renderClientConfig } from "../../client-config.ts";
+import { because } from "../../files/because.ts";
+import { type ClusterLayout, layoutOf } from "../../files/cluster-layout.ts";
+import { permitFirstStart } from "../../files/first-start.ts";
+import { flawOfFounding, renderGenesis } from "../../files/genesis-file.ts";
+import { writeKeyFile } from "../../files/key-file.ts";
+import { httpOff } from "../../http/address.ts";
+import { type NodeConfig, nodeDefaults, renderNodeConfig } from "../../node-config.ts";
+import { type ClusterTls, sectionWith, writeMemberTls } from "../../tls/member-tls.ts";
+import { gatewayUrl, writeNewGateway } from "./gateway-files.ts";
+import type { InitOptions } from "./init-cluster.ts";
+import { basePortDefault, httpUrls, type NodeUrls, urlsOfHosts, urlsOfNodes, urlsWith } from "./urls-of-nodes.ts";
+
+type Options = Omit<InitOptions, "clients" | "admins" | "threshold" | "name" | "rules" | "tls"> & {
+  readonly tls?: ClusterTls | undefined;
+  /** A node's settings that replace the defaults. */
+  readonly settingsOf?: (id: number) => Partial<Pick<NodeConfig, "log" | "consensus" | "limits">>;
+  readonly firstChange?: ConfigurationProof | undefined;
+  /** Adds to the nodes' folders before the cluster counts as complete. */
+  readonly complete?: (layout: ClusterLayout) => Promise<void>;
+};
+
+type Member = Genesis["validators"][number];
+
+/**
+ * `keys` are of members that get a folder here; others keep their keys elsewhere. Changes nothing if a file exists; removes what it wrote
+ * if the disk fails.
+ */
+export async function writeCluster(
+  options: Options,
+  genesis: Genesis,
+  keys: readonly KeyPair[],
+): Promise<Checked<ClusterLayout>> {
+  const flaw = flawOfFounding(genesis);
+  if (flaw !== undefined) return { ok: false, reason: flaw };
+  const dir = resolve(options.dir);
+  const { tls, hosts, basePort = basePortDefault, host = "127.0.0.1" } = options;
+  if (tls !== undefined && options.transport === "ipc")
+    return { ok: false, reason: "tls: needs tcp; leave out --transport ipc" };
+  const urls =
+    hosts === undefined ? await urlsOfNodes({ ...options, dir, basePort, host }) : urlsOfHosts(hosts, basePort);
+  if (!urls.ok) return urls;
+  const http = await httpUrls(urls.value, basePort);
+  const gateway = options.gateway ? await gatewayUrl(basePort) : undefined;
+  const text = renderGenesis(genesis);
+  const layout = layoutOf(dir, genesis);
+  const everyone = [...layout.nodes, ...layout.clients, ...layout.admins];
+  const targets = [...everyone.map((member) => member.dir), dirname(layout.gateway)];
+  const taken = [layout.genesis, ...targets].find((path) => existsSync(path));
+  if (taken !== undefined) {
+    return {
+      ok: false,
+      reason: `${taken}: already exists; choose another folder, or remove that cluster with all its data`,
+    };
+  }
+  const { validators, clients, admins } = genesis;
+  const addresses = urls.value.map((one, i): Addresses => ({ id: validators[i]?.id ?? i, ...urlsWith(tls, one) }));
+  const write = (folder: string | undefined, member: Member, config: string): string | undefined =>
+    writeMember(folder, member, keys, config);
+  try {
+    mkdirSync(dir, { recursive: true });
+    for (const [i, member] of validators.entries()) {
+      const config = renderNodeConfig(nodeConfig(options, addresses, http[i], member));
+      const key = write(layout.nodes[i]?.dir, member, config);
+      if (key !== undefined) permitFirstStart(key, options.firstChange);
+    }
+    for (const [i, member] of clients.entries())
+      write(
+        layout.clients[i]?.dir,
+        member,
+        renderClientConfig({ ...clientConfig(addresses, member), ...sectionWith(tls) }),
+      );
+    for (const [i, member] of admins.entries())
+      write(
+        layout.admins[i]?.dir,
+        member,
+        renderAdminConfig({ ...adminConfig(addresses, member), ...sectionWith(tls) }),
+      );
+    if (tls !== undefined) await writeCertificates(layout, tls, addresses);
+    // The nodes of other machines answer HTTP only there.
+    if (gateway !== undefined) writeNewGateway(layout, gateway, hosts === undefined ? http : []);
+    await options.complete?.(layout);
+    // Last, since a folder counts as a cluster once it has a genesis.
+    writeFileSync(layout.genesis, text, { flag: "wx" });
+    return { ok: true, value: layout };
+  } catch (error) {
+    for (const path of [layout.genesis, ...targets]) rmSync(path, { recursive: true, force: true });
+    return { ok: false, reason: `${because(error)}; choose another folder` };
+  }
+}
+
+type Addresses = NodeUrls & { readonly id: number };
+
+/** The admins keep the authority's key; if none has a folder here, the nodes do. */
+async function writeCertificates(
+  { nodes, clients, admins }: ClusterLayout,
+  tls: ClusterTls,
+  addresses: readonly Addresses[],
+): Promise<void> {
+  const keepers = admins.some(({ dir }) => existsSync(dir)) ? admins : nodes;
+  for (const [i, member] of [...nodes, ...clients, ...admins].entries()) {
+    const holder = { name: member.name, url: addresses[i]?.peers, keepsAuthority: keepers.includes(member) };
+    if (existsSync(member.dir)) await writeMemberTls(member.dir, tls, holder);
+  }
+}
+
+/** Returns the path of its key; undefined if that is not here. */
+function writeMember(
+  folder: string | undefined,
+  { name, publicKey }: Member,
+  keys: readonly KeyPair[],
+  config: string,
+): string | undefined {
+  const pair = keys.find((one) => sameBytes(one.publicKey, publicKey));
+  if (pair === undefined || folder === undefined) return undefined;
+  mkdirSync(folder, { mode: 0o700 });
+  const key = join(folder, "key.pem");
+  const written = writeKeyFile(key, pair.secretSeed, name);
+  if (!written.ok) throw new Error(written.reason);
+  writeFileSync(join(folder, "config.toml"), config, { flag: "wx" });
+  return key;
+}
+
+/** The nodes of one machine share half of its processors; a single node, or one on another machine, counts the processors itself (0). */
+function threadsOf({ nodes, hosts }: Options): number {
+  return nodes === 1 || hosts !== undefined ? 0 : Math.max(1, Math.floor(availableParallelism() / 2 / nodes));
+}
+
+export function nodeConfig(
+  options: Options,
+  addresses: readonly Addresses[],
+  http: string | undefined,
+  { id, name }: Member,
+): NodeConfig {
+  const { engine, threads } = options;
+  const defaults = nodeDefaults(id, name);
+  const own = addresses.find((one) => one.id === id);
+  if (own === undefined) throw new Error(`${name} has no address`);
+  return {
+    ...defaults,
+    ...options.settingsOf?.(id),
+    ...sectionWith(options.tls),
+    listen: {
+      ...defaults.listen,
+      ...(own.listen ?? { peers: own.peers, clients: own.clients }),
+      http: http ?? httpOff,
+    },
+    peers: addresses.flatMap((peer) =>
+      peer.id === id ? [] : [{ id: peer.id, url: peer.peers, clients: peer.clients }],
+    ),
+    verifier: { engine: engine ?? defaults.verifier.engine, threads: threads ?? threadsOf(options) },
+  };
+}
+
+export function clientConfig(addresses: readonly Addresses[], { id, name }: Member): ClientConfig {
+  return {
+    client: { id, name, genesis: "../genesis.json", key: "key.pem" },
+    nodes: addresses.map(({ id: node, clients }) => ({ id: node, url: clients })),
+  };
+}
+
+export function adminConfig(addresses: readonly Addresses[], { id, name }: Member): AdminConfig {
+  return {
+    admin: { id, name, genesis: "../genesis.json", key: "key.pem" },
+    node: addresses.map(({ id: node, clients, peers }) => ({ id: node, url: clients, peers })),
+  };
+}

@@ -1,0 +1,174 @@
+/** Runs all nodes of a cluster on this machine: starts them, shows their output and state, and stops them. */
+import { dirname, extname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { because } from "../../files/because.ts";
+import { readNodeConfig } from "../../node-config.ts";
+import type { Environment } from "../../settings/layers.ts";
+import { type BackOff, backOffDefault } from "./back-off.ts";
+import { launcherView, type Output, type View } from "./launcher-view.ts";
+import { openNodeLog } from "./node-log.ts";
+import { poll, type Watched } from "./node-polling.ts";
+import { type End, type Supervisor, supervise } from "./supervisor.ts";
+
+export type UpOptions = {
+  /** The name and the config.toml of each node. */
+  readonly nodes: readonly { readonly name: string; readonly config: string }[];
+  /** The gateway's config.toml, to run it too. The cluster does not depend on it: its end changes no exit code. */
+  readonly gateway?: string;
+  /** The environment of the nodes. */
+  readonly env: Environment;
+  /** Stops the cluster in order. */
+  readonly stop: AbortSignal;
+  /** Kills it. */
+  readonly kill?: AbortSignal;
+  readonly stdout: Output;
+  readonly stderr: Output;
+  /** The program that runs a node when called with `start --config FILE`, and the gateway with `gateway`. Default: the `juno` command. */
+  readonly entry?: string;
+  readonly backOff?: BackOff;
+  /** Milliseconds from SIGTERM to SIGKILL. */
+  readonly stopMs?: number;
+  readonly pollMs?: number;
+  /** How often a line reports the state if there is no terminal. */
+  readonly summaryMs?: number;
+};
+
+export type UpReport = {
+  /** 0: all nodes ended in order; 1: one did not; 2: one has a wrong configuration. */
+  readonly exitCode: 0 | 1 | 2;
+  readonly nodes: readonly { readonly name: string; readonly restarts: number; readonly end: End }[];
+};
+
+/** Runs the cluster until it is stopped or every node is down for good. Starts nothing if a configuration is wrong. */
+export async function up(options: UpOptions): Promise<UpReport> {
+  const folders = options.nodes.map(({ config }) => readNodeConfig(config, options.env, {}));
+  const flaws = folders.flatMap((config) => (config.ok ? [] : [config.reason]));
+  if (flaws.length > 0) {
+    options.stderr.write(`${flaws.join("\n")}\n`);
+    return { exitCode: 2, nodes: [] };
+  }
+  const watched: Watched[] = [];
+  let gateway: Supervisor | undefined;
+  const hold = (held: boolean) => {
+    for (const { supervisor } of watched) supervisor.hold(held);
+    gateway?.hold(held);
+  };
+  const { env, stdout, stderr, summaryMs = 10_000 } = options;
+  const names = [...options.nodes.map(({ name }) => name), ...(options.gateway === undefined ? [] : [gatewayName])];
+  const view = launcherView({ names, env, stdout, stderr, summaryMs, hold });
+  // The terminal was closed, or a reader such as `head` has read enough: stop the cluster.
+  const closed = new AbortController();
+  const onError = () => closed.abort();
+  for (const output of [options.stdout, options.stderr]) output.on("error", onError);
+  for (const [i, config] of folders.entries()) {
+    const { name = "", config: file = "" } = options.nodes[i] ?? {};
+    if (config.ok)
+      watched.push({
+        name,
+        dataFolder: config.value.node.data,
+        supervisor: superviseProcess(options, view, i, { name, verb: "start", config: file }),
+        status: undefined,
+        before: undefined,
+      });
+  }
+  if (options.gateway !== undefined) {
+    const command = { name: gatewayName, verb: "gateway", config: options.gateway } as const;
+    gateway = superviseProcess(options, view, watched.length, command);
+  }
+  await run(options, watched, gateway, view, AbortSignal.any([options.stop, closed.signal]));
+  view.close();
+  for (const output of [options.stdout, options.stderr]) output.removeListener("error", onError);
+  return report(watched);
+}
+
+const gatewayName = "gateway";
+
+type Program = { readonly name: string; readonly verb: "start" | "gateway"; readonly config: string };
+
+/** `index` is its place among the names of the view. */
+function superviseProcess(options: UpOptions, view: View, index: number, { name, verb, config }: Program): Supervisor {
+  // In a checkout the gateway removes the types from its page's modules, which Node.js calls experimental.
+  const flags = verb === "gateway" ? ["--disable-warning=ExperimentalWarning"] : [];
+  const command = {
+    args: [...flags, options.entry ?? junoEntry(), verb, "--config", config],
+    env: options.env,
+    backOff: options.backOff ?? backOffDefault,
+    stopMs: options.stopMs ?? 5_000,
+  };
+  const log = openNodeLog(join(dirname(config), verb === "start" ? "node.log" : "gateway.log"), (error) =>
+    view.log(undefined, `${name}: its log is no longer written to a file: ${because(error)}`),
+  );
+  const supervisor = supervise(command, {
+    onLine: (line) => {
+      log.write(line);
+      view.log(index, line);
+    },
+    onCrash: ({ how }, livedMs, waitMs) =>
+      view.log(undefined, `${name} crashed (${how}) after ${seconds(livedMs)}; restarts in ${seconds(waitMs)}`),
+    onGone: ({ code, how }) => {
+      const next =
+        code === 0 ? "another program or person stopped it" : `correct ${config}, then start the cluster again`;
+      view.log(undefined, `${name} is down for good (${how}): ${next}`);
+    },
+  });
+  void supervisor.down.then(log.close);
+  return supervisor;
+}
+
+/** The `juno` command of the same installation: compiled if this file is. */
+function junoEntry(): string {
+  return fileURLToPath(new URL(`../../cli/juno${extname(import.meta.filename)}`, import.meta.url));
+}
+
+async function run(
+  options: UpOptions,
+  watched: readonly Watched[],
+  gateway: Supervisor | undefined,
+  view: View,
+  stop: AbortSignal,
+): Promise<void> {
+  const nodes = watched.map(({ supervisor }) => supervisor);
+  const supervisors = gateway === undefined ? nodes : [...nodes, gateway];
+  const allDown = Promise.all(nodes.map(({ down }) => down));
+  const onStop = () => {
+    view.log(
+      undefined,
+      `stopping ${watched.length === 1 ? "the node" : `${watched.length} nodes`}; a second Ctrl-C kills`,
+    );
+    for (const supervisor of supervisors) supervisor.stop();
+  };
+  const onKill = () => {
+    for (const supervisor of supervisors) supervisor.kill();
+  };
+  onAbort(stop, onStop);
+  if (options.kill !== undefined) onAbort(options.kill, onKill);
+  const polling = poll(watched, options.pollMs ?? 500, () => view.watch(watched, stop.aborted));
+  await allDown;
+  gateway?.stop();
+  await gateway?.down;
+  await polling.end();
+  stop.removeEventListener("abort", onStop);
+  options.kill?.removeEventListener("abort", onKill);
+}
+
+function onAbort(signal: AbortSignal, act: () => void): void {
+  if (signal.aborted) act();
+  else signal.addEventListener("abort", act, { once: true });
+}
+
+async function report(watched: readonly Watched[]): Promise<UpReport> {
+  const nodes = await Promise.all(
+    watched.map(async ({ name, supervisor }) => ({
+      name,
+      restarts: supervisor.restarts(),
+      end: await supervisor.down,
+    })),
+  );
+  const orderly = ({ end }: { readonly end: End }) => end.code === 0 || end.signal === "SIGTERM";
+  const exitCode = nodes.some(({ end }) => end.code === 2) ? 2 : nodes.every(orderly) ? 0 : 1;
+  return { exitCode, nodes };
+}
+
+function seconds(ms: number): string {
+  return `${(ms / 1000).toFixed(ms < 10_000 ? 1 : 0)} s`;
+}

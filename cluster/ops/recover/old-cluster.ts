@@ -1,0 +1,124 @@
+/** Finds what a recovery needs of the old cluster: ledgers, the genesis, and the keys and settings of its members. */
+import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { readBackup } from "../../../ledger/restore.ts";
+import type { KeyPair } from "../../../pools/public-key.ts";
+import type { Checked, Configuration, Genesis } from "../../../wire/types.ts";
+import { readAdminConfig } from "../../admin-config.ts";
+import { readClientConfig } from "../../client-config.ts";
+import { readGenesisFile } from "../../files/genesis-file.ts";
+import { readKeyFile } from "../../files/key-file.ts";
+import { configurationIn, readKnownConfiguration } from "../../files/known-configuration.ts";
+import { configsIn } from "../../files/member-folders.ts";
+import { type GatewayConfig, readGatewayConfig } from "../../gateway-config.ts";
+import { nextKeyFile } from "../../node/own-key.ts";
+import { type NodeConfig, readNodeConfig } from "../../node-config.ts";
+import type { Environment } from "../../settings/layers.ts";
+import type { TlsPaths } from "../../settings/tls-setting.ts";
+import { tlsPathsIn } from "../../tls/member-tls.ts";
+
+export type OldCluster = {
+  readonly ledgers: readonly string[];
+  readonly genesis: Genesis;
+  /** Keys of clients and admins that get a folder in the new cluster; the others keep theirs elsewhere. */
+  readonly keys: readonly KeyPair[];
+  /** The survivors first. */
+  readonly nodeConfigs: readonly NodeConfig[];
+  readonly tlsPaths: readonly TlsPaths[];
+  /** The newest configuration that the operator's commands have stored next to the genesis. */
+  readonly known: Configuration | undefined;
+  readonly gateway: OldGateway | undefined;
+  /** Why members' files next to the genesis could not be read. */
+  readonly flaws: readonly string[];
+};
+
+/** With the id of its client. */
+export type OldGateway = { readonly config: GatewayConfig; readonly client: number };
+
+type Found = {
+  readonly config?: NodeConfig;
+  readonly ledger: string;
+  readonly genesisFile?: string;
+  readonly genesis?: Genesis;
+};
+
+/** `paths` are folders of nodes, their data folders or ledgers, or backups. `genesisFile` is needed if none of them leads to one. */
+export function findOldCluster(
+  paths: readonly string[],
+  genesisFile: string | undefined,
+  env: Environment,
+): Checked<OldCluster> {
+  const found: Found[] = [];
+  for (const path of paths) {
+    const one = findLedger(resolve(path), env);
+    if (!one.ok) return one;
+    found.push(one.value);
+  }
+  const file = genesisFile ?? found.find((one) => one.genesisFile !== undefined)?.genesisFile;
+  const inBackup = found.find((one) => one.genesis !== undefined)?.genesis;
+  const ledgers = found.map(({ ledger }) => ledger);
+  if (file === undefined && inBackup !== undefined) {
+    return {
+      ok: true,
+      value: {
+        ledgers,
+        genesis: inBackup,
+        keys: [],
+        nodeConfigs: [],
+        tlsPaths: [],
+        known: undefined,
+        gateway: undefined,
+        flaws: [],
+      },
+    };
+  }
+  if (file === undefined) return { ok: false, reason: "name the old cluster's genesis.json with --genesis FILE" };
+  const founding = readGenesisFile(file);
+  if (!founding.ok) return founding;
+  const { genesis, clusterId } = founding.value;
+  const known = readKnownConfiguration(configurationIn(dirname(file)), clusterId)?.configuration;
+  const survivors = found.flatMap(({ config }) => config ?? []);
+  return { ok: true, value: { ledgers, genesis, known, ...membersIn(dirname(file), survivors, env) } };
+}
+
+function findLedger(path: string, env: Environment): Checked<Found> {
+  const config = join(path, "config.toml");
+  if (existsSync(config)) {
+    const read = readNodeConfig(config, env, {});
+    if (!read.ok) return read;
+    const { data, genesis } = read.value.node;
+    return { ok: true, value: { ledger: join(data, "ledger.sqlite"), genesisFile: genesis, config: read.value } };
+  }
+  const inFolder = join(path, "ledger.sqlite");
+  if (existsSync(inFolder)) return { ok: true, value: { ledger: inFolder } };
+  if (!existsSync(path)) return { ok: false, reason: `${path}: there is no such file or folder` };
+  const backup = readBackup(path);
+  return { ok: true, value: backup.ok ? { ledger: path, genesis: backup.value.genesis } : { ledger: path } };
+}
+
+/** A damaged file of one member does not prevent a recovery. */
+function membersIn(
+  dir: string,
+  survivors: readonly NodeConfig[],
+  env: Environment,
+): Omit<OldCluster, "ledgers" | "genesis" | "known"> {
+  const flaws: string[] = [];
+  const usable = <T>(read: Checked<T>): T[] => {
+    if (!read.ok) flaws.push(read.reason);
+    return read.ok ? [read.value] : [];
+  };
+  const configs = configsIn(dir);
+  const filesOf = (kind: string): string[] => configs.filter(({ section }) => section === kind).map(({ file }) => file);
+  const nodes = [...survivors, ...filesOf("node").flatMap((file) => usable(readNodeConfig(file, env, {})))];
+  const clients = filesOf("client").flatMap((file) => usable(readClientConfig(file, env, {})));
+  const admins = filesOf("admin").flatMap((file) => usable(readAdminConfig(file, env, {})));
+  const [gateway] = filesOf("gateway")
+    .flatMap((file) => usable(readGatewayConfig(file, env, {})))
+    .flatMap((config) =>
+      usable(readClientConfig(config.gateway.client, env, {})).map(({ client }) => ({ config, client: client.id })),
+    );
+  const keys = [...clients.map(({ client }) => client.key), ...admins.map(({ admin }) => admin.key)]
+    .flatMap((file) => [file, nextKeyFile(file)].filter(existsSync))
+    .flatMap((file) => usable(readKeyFile(file)));
+  return { keys, nodeConfigs: nodes, tlsPaths: tlsPathsIn({ admins, clients, nodes }), gateway, flaws };
+}

@@ -1,0 +1,175 @@
+/**
+ * Founds a successor of a cluster that has lost its quorum forever: new validators, and the log, state, clients and admins of the
+ * cluster before. Source: docs/operating/recovery.md.
+ */
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { syncFile } from "../../../ledger/copy-log.ts";
+import { type History, historyToContinue } from "../../../ledger/history-to-continue.ts";
+import { openSurvivor, type Survivor } from "../../../ledger/survivor.ts";
+import type { KeyPair } from "../../../pools/public-key.ts";
+import { sha256 } from "../../../pools/sha256.ts";
+import { approversOf, configurationOf } from "../../../wire/configuration.ts";
+import { clusterIdOf, originIndexOf } from "../../../wire/genesis.ts";
+import { quorumOf } from "../../../wire/quorum.ts";
+import { type Checked, type Configuration, type Genesis, sameBytes, type VerifySignature } from "../../../wire/types.ts";
+import { because } from "../../files/because.ts";
+import type { ClusterLayout } from "../../files/cluster-layout.ts";
+import { firstChangeOf } from "../init/first-change.ts";
+import type { InitOptions } from "../init/init-cluster.ts";
+import { writeCluster } from "../init/write-cluster.ts";
+import { juno } from "../../juno-command.ts";
+import { settingsOfNode, tlsOfSuccessor, usedTls, writeOldGateway } from "./carry-over.ts";
+import { continueState } from "./continue-state.ts";
+import type { OldCluster } from "./old-cluster.ts";
+import { type MemberChoices, successorMembers } from "./successor-members.ts";
+
+export type RecoverOptions = Omit<InitOptions, "clients" | "gateway"> &
+  OldCluster &
+  MemberChoices & {
+    /** Ends read-only mode. */
+    readonly writable?: boolean;
+    readonly verify: VerifySignature;
+    /** Copies the idempotency keys from one gateway's data folder to another's, whose log ends at `index`. */
+    readonly copyGatewayKeys: (from: string, to: string, index: number) => void;
+    readonly onProgress: (applied: number, total: number) => void;
+    /** Called for each checkpoint that is refused, and each setting that does not carry over. */
+    readonly onWarning: (text: string) => void;
+  };
+
+export type Recovered = {
+  readonly layout: ClusterLayout;
+  /** The successor's members and mode. */
+  readonly configuration: Configuration;
+  /** The last entry whose effect the successor has. */
+  readonly index: number;
+  /** The last one of them that is known to be committed; those above it may have been. */
+  readonly commitIndex: number;
+  /** The number of validators whose ledgers were given, and how many honest ones show every commit. */
+  readonly validators: number;
+  readonly needed: number;
+};
+
+export async function recoverCluster(options: RecoverOptions): Promise<Checked<Recovered>> {
+  const survivors: Survivor[] = [];
+  const scratch = mkdtempSync(join(tmpdir(), "juno-recover-"));
+  try {
+    for (const file of options.ledgers) {
+      const survivor = openSurvivor(file, options.genesis, options.verify);
+      if (!survivor.ok) return survivor;
+      survivors.push(survivor.value);
+    }
+    const history = historyToContinue(survivors);
+    return history.ok ? await found(options, survivors, history.value, scratch) : history;
+  } catch (error) {
+    return { ok: false, reason: because(error) };
+  } finally {
+    for (const { close } of survivors) close();
+    rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+async function found(
+  options: RecoverOptions,
+  survivors: readonly Survivor[],
+  history: History,
+  scratch: string,
+): Promise<Checked<Recovered>> {
+  const state = continueState({ ...options, history, survivors, scratch });
+  try {
+    const before = state.configuration;
+    const { index, hash } = history.end;
+    const newest = newestMembers(options, before);
+    const { members, retired, keys } = successorMembers(newest, index, options);
+    const checkpoint = join(scratch, "checkpoint");
+    const cluster = clusterIdOf(sha256, options.genesis);
+    const origin = { cluster, index, hash, root: new Uint8Array(32), rules: before.rules, retired };
+    const draft = { ...members, name: options.name ?? options.genesis.name, origin };
+    const readOnly = options.writable ? "" : newest.readOnly;
+    const configuration = { ...configurationOf(draft), readOnly };
+    const genesis = { ...draft, origin: { ...origin, root: await state.write(checkpoint, configuration) } };
+    const withTls = options.tls ?? usedTls(options, newest);
+    const layout = await writeSuccessor(options, {
+      genesis,
+      keys: [...keys, ...options.keys],
+      checkpoint,
+      readOnly,
+      withTls,
+    });
+    if (!layout.ok) return layout;
+    const ids = new Set(before.validators.map(({ id }) => id));
+    const shown = new Set(survivors.flatMap(({ isStore, node }) => (isStore && ids.has(node) ? node : [])));
+    const value: Recovered = {
+      layout: layout.value,
+      configuration,
+      index,
+      commitIndex: history.commitIndex,
+      validators: shown.size,
+      needed: ids.size - quorumOf(ids.size) + 1,
+    };
+    return { ok: true, value };
+  } finally {
+    state.close();
+  }
+}
+
+/** An old backup lists keys that have been revoked since. */
+function newestMembers({ known, onWarning }: RecoverOptions, inLog: Configuration): Configuration {
+  if (known === undefined || known.index <= inLog.index) return inLog;
+  onWarning(`the log ends before change #${known.index}: keys and read-only mode are taken from configuration.json`);
+  if (known.rules > inLog.rules)
+    onWarning(`the log ends under rules ${inLog.rules}: run ${juno} rules ${known.rules} again`);
+  return known;
+}
+
+type Plan = {
+  readonly genesis: Genesis;
+  readonly keys: readonly KeyPair[];
+  /** The file with the state. */
+  readonly checkpoint: string;
+  readonly readOnly: string;
+  readonly withTls: boolean;
+};
+
+async function writeSuccessor(options: RecoverOptions, plan: Plan): Promise<Checked<ClusterLayout>> {
+  const { genesis, keys, readOnly } = plan;
+  const { onWarning, nodeConfigs } = options;
+  const canSign = approversOf(configurationOf(genesis)).some(({ publicKey }) =>
+    keys.some((one) => sameBytes(one.publicKey, publicKey)),
+  );
+  if (readOnly !== "" && !canSign) {
+    const ways = "copy an admin's folder next to genesis.json, or add --admins 1 or --writable";
+    return { ok: false, reason: `the old cluster is read-only, and only an admin's key can keep it so: ${ways}` };
+  }
+  for (const flaw of options.flaws) onWarning(flaw);
+  if (nodeConfigs.length === 0)
+    onWarning("no node's config.toml is here: set keepEntries and other settings again, and add --tls if it was on");
+  const settings = {
+    ...options,
+    gateway: false,
+    tls: plan.withTls ? await tlsOfSuccessor(options, onWarning) : undefined,
+    firstChange: readOnly === "" ? undefined : firstChangeOf(genesis, { $case: "readOnly", value: readOnly }, keys),
+    settingsOf: (id: number) => settingsOfNode(options, id),
+    complete: (layout: ClusterLayout) => writeData(options, plan, layout),
+  };
+  return writeCluster(settings, genesis, keys);
+}
+
+async function writeData(options: RecoverOptions, { genesis, checkpoint }: Plan, layout: ClusterLayout): Promise<void> {
+  const createData = (dir: string): string => {
+    const file = join(dir, "data", "checkpoint");
+    mkdirSync(dirname(file));
+    copyFileSync(checkpoint, file);
+    syncFile(file);
+    return dirname(file);
+  };
+  for (const { dir } of layout.nodes) createData(dir);
+  const { gateway } = options;
+  if (gateway !== undefined && (await writeOldGateway(layout, gateway, options)))
+    options.copyGatewayKeys(gateway.config.gateway.data, createData(dirname(layout.gateway)), originIndexOf(genesis));
+  else
+    options.onWarning(
+      "no gateway and no idempotency keys carry over: that needs its folder, and its client's key, next to genesis.json",
+    );
+}

@@ -1,0 +1,65 @@
+/** Chooses the members of a successor, and retires all other keys of the old cluster. */
+import { generateKeyPair, type KeyPair } from "../../../pools/public-key.ts";
+import { type Configuration, compareBytes, type Genesis, type LogIndex, type Member } from "../../../wire/types.ts";
+import { adminName, nodeName } from "../../files/cluster-layout.ts";
+
+export type MemberChoices = {
+  readonly nodes: number;
+  /** So many new admins replace all old ones. */
+  readonly admins?: number;
+  readonly threshold?: number;
+  /** Names of clients and admins to leave out. */
+  readonly without?: readonly string[];
+};
+
+export type SuccessorMembers = {
+  readonly members: Omit<Genesis, "name" | "origin">;
+  readonly retired: Configuration["retired"];
+  /** Of the new validators and admins. */
+  readonly keys: readonly KeyPair[];
+};
+
+/** `index` is the last entry that the successor takes over. Throws an error of one line. */
+export function successorMembers(old: Configuration, index: LogIndex, choices: MemberChoices): SuccessorMembers {
+  const { without = [] } = choices;
+  const names = [...old.clients, ...old.admins].map(({ name }) => name);
+  const unknown = without.find((name) => !names.includes(name));
+  if (unknown !== undefined)
+    throw new Error(`--without: no client or admin is called "${unknown}"; known are ${names.join(", ")}`);
+  const stays = ({ name }: Member): boolean => !without.includes(name);
+  const keys: KeyPair[] = [];
+  const create = (id: number, name: string): Member => {
+    const pair = generateKeyPair();
+    keys.push(pair);
+    return { id, name, publicKey: pair.publicKey };
+  };
+  const validators = Array.from({ length: choices.nodes }, (_, id) => create(id, nodeName(id)));
+  const clients = old.clients.filter(stays);
+  const admins =
+    choices.admins === undefined
+      ? old.admins.filter(stays)
+      : freeAdminIds(old, choices.admins).map((id) => create(id, adminName(id)));
+  const { threshold = choices.admins === undefined ? old.threshold : 0 } = choices;
+  if (threshold > admins.length)
+    throw new Error(
+      `${threshold} of ${admins.length} admins cannot approve a change: give a lower --threshold, or --admins`,
+    );
+  const staying = new Set([...clients, ...admins]);
+  const retire = (role: string, group: readonly Member[]): Configuration["retired"] =>
+    group.filter((one) => !staying.has(one)).map(({ id, publicKey }) => ({ role, id, publicKey, lastIndex: index }));
+  const retired = [
+    ...old.retired.map((one) => (one.lastIndex > index ? { ...one, lastIndex: index } : one)),
+    ...retire("node", [...old.validators, ...old.standbys]),
+    ...retire("client", old.clients),
+    ...retire("admin", old.admins),
+  ].sort((a, b) => compareBytes(a.publicKey, b.publicKey));
+  return { members: { validators, clients, admins, ...(threshold === 0 ? {} : { threshold }) }, retired, keys };
+}
+
+/** A new admin must not inherit the request numbers of an old one, which a thief may have used up. */
+function freeAdminIds({ admins, retired }: Configuration, count: number): number[] {
+  const used = new Set([...admins, ...retired.filter(({ role }) => role === "admin")].map(({ id }) => id));
+  return Array.from({ length: used.size + count }, (_, id) => id)
+    .filter((id) => !used.has(id))
+    .slice(0, count);
+}

@@ -1,0 +1,23 @@
+/** A new cluster in a folder whose name would break files that do not quote it, and programs that read exported files. */
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { promisify } from "node:util";
+import type { ExecutionContext } from "ava";
+import type { ClusterLayout } from "../../../../cluster/files/cluster-layout.ts";
+import { initCluster } from "../../../../cluster/ops/init/init-cluster.ts";
+import { accepted } from "../../reason-of.ts";
+import { temporaryFolder } from "../../temporary-folder.ts";
+
+export const run: typeof execFile.__promisify__ = promisify(execFile);
+
+/** No program connects to the ports, so they need not be free. */
+export async function newCluster(t: ExecutionContext): Promise<ClusterLayout> {
+  const dir = join(temporaryFolder(t), 'my $HOME: 100% "ledger"');
+  return accepted(await initCluster({ dir, nodes: 4, clients: 1, gateway: true, basePort: 20_000 }));
+}
+
+/** Without a call, since a program may connect to a server at any call. */
+export function isInPath(program: string): boolean {
+  return (process.env.PATH ?? "").split(delimiter).some((folder) => existsSync(join(folder, program)));
+}

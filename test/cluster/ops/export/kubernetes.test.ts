@@ -1,0 +1,148 @@
+import { execFileSync } from "node:child_process";
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test from "ava";
+import { readClientConfig } from "../../../../cluster/client-config.ts";
+import { manifestFiles, manifests } from "../../../../cluster/ops/export/kubernetes.ts";
+import { podFiles } from "../../../../cluster/ops/export/pod-files.ts";
+import { copyScript } from "../../../../cluster/ops/export/pod-spec.ts";
+import { findCluster } from "../../../../cluster/files/cluster-layout.ts";
+import { readGenesisFile } from "../../../../cluster/files/genesis-file.ts";
+import { generateKeyFile } from "../../../../cluster/files/key-file.ts";
+import { configurationIn, writeKnownConfiguration } from "../../../../cluster/files/known-configuration.ts";
+import { readGatewayConfig } from "../../../../cluster/gateway-config.ts";
+import { readNodeIdentity } from "../../../../cluster/identity.ts";
+import { readNodeConfig } from "../../../../cluster/node-config.ts";
+import { flawOfOrigin } from "../../../../gateway/guards.ts";
+import { inForceAtFirst } from "../../../../wire/configuration.ts";
+import type { LogIndex } from "../../../../wire/types.ts";
+import { makeLaterNode } from "../../../e2e/member-changes.ts";
+import { accepted, reasonOf } from "../../reason-of.ts";
+import { temporaryFolder } from "../../temporary-folder.ts";
+import { isInPath, newCluster, run } from "./exported-cluster.ts";
+import { startMockKubernetes } from "./mock-kubernetes.ts";
+
+type Files = Readonly<Record<string, string>>;
+
+function write(folder: string, files: Files): void {
+  mkdirSync(folder, { recursive: true });
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+}
+
+test("no pod gets a key of another member", async (t) => {
+  const layout = await newCluster(t);
+  const { secrets } = manifests(accepted(podFiles(layout)), "juno");
+  const texts = (secrets as { items: { stringData: Files }[] }).items.map((one) => JSON.stringify(one.stringData));
+  const client = layout.clients.at(-1);
+  const members = [...layout.nodes, ...(client === undefined ? [] : [client])];
+  const keys = members.map(({ dir }) => /^MC\w.*$/m.exec(readFileSync(join(dir, "key.pem"), "utf8"))?.[0] ?? "?");
+  t.deepEqual(
+    keys.map((key) => texts.flatMap((text, i) => (text.includes(key) ? [i] : []))),
+    [[0], [1], [2], [3], [4]],
+  );
+});
+
+test("a pod copies its files with their rights, and may start empty once", async (t) => {
+  const { nodes, gateway = {} } = accepted(podFiles(await newCluster(t)));
+  const [node] = nodes;
+  if (node?.permit === undefined) throw new Error("a new node has a permit");
+  const pod = temporaryFolder(t);
+  const own = join(pod, "files");
+  const copy = () => execFileSync("sh", ["-c", copyScript], { cwd: pod });
+  write(join(pod, "secret"), node.files);
+  write(join(pod, "first-start"), { "key.pem.unused": node.permit });
+  mkdirSync(own);
+  copy();
+  const config = accepted(readNodeConfig(join(own, "config.toml"), {}, {}));
+  t.is(config.node.key, join(own, "key.pem"));
+  t.is(statSync(config.node.key).mode & 0o777, 0o600);
+  t.deepEqual(
+    config.peers.map(({ url }) => url),
+    [1, 2, 3].map((id) => `tcp://juno-node${id}-0.juno:10000`),
+  );
+  // The node removes the permit at its first start; it does not come back.
+  rmSync(join(own, "key.pem.unused"));
+  copy();
+  t.false(existsSync(join(own, "key.pem.unused")));
+
+  write(join(pod, "gateway"), gateway);
+  const { client, hosts } = accepted(readGatewayConfig(join(pod, "gateway", "config.toml"), {}, {})).gateway;
+  const guards = { host: "0.0.0.0", scheme: "http", hosts, origins: [], token: undefined } as const;
+  for (const end of ["", ".bank", ".bank.svc", ".bank.svc.cluster.local."])
+    t.is(flawOfOrigin(guards, { host: `juno-gateway${end}:10300` }), undefined);
+  t.truthy(flawOfOrigin(guards, { host: "juno-gateway.bank.example" }));
+  t.is(accepted(readClientConfig(client, {}, {})).nodes[3]?.url, "tcp://juno-node3-0.juno:10100");
+});
+
+test("a key that was rotated in the volume stays, until a Secret brings a new one", (t) => {
+  const pod = temporaryFolder(t);
+  const filesOf = (text: string): Files => ({ "key.pem": text, "configuration.json": text, "config.toml": text });
+  const startWith = (secret: string): string[] => {
+    write(join(pod, "secret"), filesOf(secret));
+    execFileSync("sh", ["-c", copyScript], { cwd: pod });
+    return Object.keys(filesOf("")).map((name) => readFileSync(join(pod, "files", name), "utf8"));
+  };
+  write(join(pod, "files"), filesOf("rotated"));
+  for (const _ of [1, 2]) t.deepEqual(startWith("first"), ["rotated", "rotated", "first"]);
+  t.deepEqual(startWith("third"), ["third", "third", "third"]);
+  t.deepEqual(startWith("first"), ["third", "third", "first"]);
+});
+
+test("the pods are those of the present members, and each passes the checks of a start", async (t) => {
+  const layout = await newCluster(t);
+  const { genesis, clusterId } = accepted(readGenesisFile(layout.genesis));
+  const { member } = (await makeLaterNode(layout, 4)).card;
+  const { configuration: first, origin } = inForceAtFirst(genesis, clusterId);
+  const [removed, rotated, ...others] = first.validators;
+  if (removed === undefined || rotated === undefined || member === undefined) throw new Error("no members");
+  rmSync(join(layout.dir, "node1/key.pem"));
+  const { publicKey } = accepted(generateKeyFile(join(layout.dir, "node1/key.pem"), "node1"));
+  const index = 9 as LogIndex;
+  const validators = [{ ...rotated, publicKey }, ...others, member];
+  const configuration = { ...first, index, validators, retired: [{ ...removed, role: "node", lastIndex: index }] };
+  writeKnownConfiguration(configurationIn(layout.dir), clusterId, { configuration, origin: { ...origin, index } });
+  writeFileSync(layout.genesis, `\ufeff${readFileSync(layout.genesis, "utf8")}`, "utf16le");
+
+  const { nodes } = accepted(podFiles(accepted(findCluster(layout.dir))));
+  t.deepEqual(
+    nodes.map(({ id }) => id),
+    [1, 2, 3, 4],
+  );
+  for (const { id, files } of nodes) {
+    const pod = temporaryFolder(t);
+    write(pod, files);
+    const config = accepted(readNodeConfig(join(pod, "config.toml"), {}, {}));
+    chmodSync(config.node.key, 0o600);
+    t.deepEqual(accepted(readNodeIdentity(config)).clusterId, clusterId);
+    t.is(
+      config.peers.some(({ url }) => url === "tcp://juno-node4-0.juno:10000"),
+      id !== 4,
+    );
+  }
+});
+
+test("a cluster without the folders of all nodes is refused", async (t) => {
+  const layout = await newCluster(t);
+  t.regex(reasonOf(podFiles({ ...layout, nodes: layout.nodes.slice(1) })), /the folder of node0 is not here/);
+});
+
+const hasKubectl = isInPath("kubectl");
+const withKubectl = hasKubectl ? test : test.skip;
+
+withKubectl(`kubectl accepts the manifests${hasKubectl ? "" : " (skipped: there is no kubectl)"}`, async (t) => {
+  const made = manifests(accepted(podFiles(await newCluster(t))), "registry.example/juno:1");
+  const folder = temporaryFolder(t);
+  for (const [part, name] of Object.entries(manifestFiles)) {
+    writeFileSync(join(folder, name), JSON.stringify(made[part as keyof typeof made]));
+  }
+  const kubeconfig = join(folder, "kubeconfig");
+  const mock = await startMockKubernetes(kubeconfig);
+  t.teardown(mock.stop);
+  const env = { PATH: process.env.PATH, HOME: folder, KUBECONFIG: kubeconfig };
+  const { stdout: built } = await run("kubectl", ["kustomize", folder], { env });
+  writeFileSync(join(folder, "built.yaml"), built);
+  const files = ["built.yaml", manifestFiles.firstStart].flatMap((name) => ["-f", join(folder, name)]);
+  const create = ["create", "--dry-run=client", "--validate=false", "-o", "name", ...files];
+  const { stdout } = await run("kubectl", create, { env });
+  t.is(stdout.trim().split("\n").length, 9 + 5 + 4);
+});
