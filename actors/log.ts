@@ -23,7 +23,7 @@ export type Mail =
   /** No more mail waits: writes are synced now. */
   | { readonly kind: "drained" };
 
-/** The part of ledger/store.ts that this actor uses. `write` returns when everything is durable. */
+/** The part of ledger/store/store.ts that this actor uses. `write` returns when everything is durable. */
 export type Store = {
   readonly write: (writes: readonly Write[]) => void;
   readonly committedChunk: (

@@ -9,7 +9,7 @@
  * It keeps the newest request of each client, and answers one at a time. Requests that are dropped are no loss: a client
  * without an answer asks another node.
  */
-import type { CommittedEntries } from "../ledger/log-reader.ts";
+import type { CommittedEntries } from "../ledger/store/log-reader.ts";
 import type { Hash } from "../wire/chain.ts";
 import { encodeSigned } from "../wire/envelope.ts";
 import { seal } from "../wire/signature-input.ts";
@@ -55,7 +55,7 @@ export type Io = {
     readonly proofs: readonly ConfigurationProof[];
   };
   readonly read: (from: LogIndex, entriesMax: number, bytesMax: number) => CommittedEntries | undefined;
-  /** A part of a snapshot, as in ledger/snapshot-files.ts. */
+  /** A part of a snapshot, as in ledger/snapshots/snapshot-files.ts. */
   readonly readSnapshot: (index: LogIndex, chunk: number) => { readonly index: LogIndex; readonly content: Uint8Array };
   readonly sign: (input: Uint8Array) => Uint8Array;
   readonly reply: (connection: number, frame: Uint8Array) => void;

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { MessageChannel, Worker } from "node:worker_threads";
 import { threadPort } from "../actors/runtime/port.ts";
-import { openStore } from "../ledger/store.ts";
+import { openStore } from "../ledger/store/store.ts";
 import { type Engine, type EngineName, loadEngine } from "../pools/engine.ts";
 import { generateKeyPair } from "../pools/public-key.ts";
 import { checkCount, type SignatureBatch } from "../pools/signature-batch.ts";

@@ -12,7 +12,7 @@
  */
 import { setFlagsFromString } from "node:v8";
 import { type Logger, pino } from "pino";
-import { lockFolder } from "../ledger/lock.ts";
+import { lockFolder } from "../ledger/store/lock.ts";
 import type { Checked } from "../wire/types.ts";
 import { endFirstStart } from "./files/first-start.ts";
 import { flawOfOldStore, noteReached } from "./files/reached.ts";

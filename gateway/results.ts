@@ -13,7 +13,7 @@ import {
   pragma,
   type Statement,
 } from "../ledger/sqlite.ts";
-import { certificateOf } from "../ledger/state-row.ts";
+import { certificateOf } from "../ledger/store/state-row.ts";
 import { encodeCertificate } from "../wire/certificate.ts";
 import { decodeConfiguration, encodeConfiguration, type InForce } from "../wire/configuration.ts";
 import type { Digest, LogIndex, Term } from "../wire/types.ts";

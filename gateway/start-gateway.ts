@@ -22,7 +22,7 @@ import { readTls } from "../cluster/settings/tls-setting.ts";
 import { observe } from "../cluster/status/histogram.ts";
 import { watchExpiry } from "../cluster/tls/expiry.ts";
 import { junoVersion } from "../cluster/version.ts";
-import { lockFile } from "../ledger/lock.ts";
+import { lockFile } from "../ledger/store/lock.ts";
 import { explain } from "../ledger/sqlite.ts";
 import { sha256 } from "../pools/sha256.ts";
 import { clusterIdOf } from "../wire/genesis.ts";

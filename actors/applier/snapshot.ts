@@ -14,7 +14,7 @@
  * The bytes are written and read in pieces, since they may not fit into memory.
  */
 import { createRequestWindow, mark, type RequestWindow, requestWindowWidth } from "../../consensus/request-window.ts";
-import type { Source } from "../../ledger/checkpoint-file.ts";
+import type { Source } from "../../ledger/snapshots/checkpoint-file.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { type Digest, type LogIndex, type RequestId, textOfBytes } from "../../wire/types.ts";
 import {

@@ -11,7 +11,7 @@ import { readNodeConfig } from "../../cluster/node-config.ts";
 import { flawOfState } from "../../cluster/replica/check-state.ts";
 import type { Environment } from "../../cluster/settings/layers.ts";
 import { backUpKeys, keysFileIn } from "../../gateway/keys.ts";
-import { backUp } from "../../ledger/backup.ts";
+import { backUp } from "../../ledger/backup/backup.ts";
 import { explain } from "../../ledger/sqlite.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { encodeGenesis } from "../../wire/genesis.ts";

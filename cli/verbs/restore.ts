@@ -10,7 +10,7 @@ import {
   writeKnownConfiguration,
 } from "../../cluster/files/known-configuration.ts";
 import { flawOfState } from "../../cluster/replica/check-state.ts";
-import { type Backup, configurationOfBackup, readBackup, restoreBackup } from "../../ledger/restore.ts";
+import { type Backup, configurationOfBackup, readBackup, restoreBackup } from "../../ledger/backup/restore.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { type Checked, type NodeId, sameBytes, type VerifySignature } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";

@@ -7,9 +7,9 @@
 import { join } from "node:path";
 import { reportPayload, snapshotFormat } from "../../actors/applier/snapshot.ts";
 import type { Config, DownloadEffect, Effect, Event, Install } from "../../consensus/catch-up/protocol.ts";
-import { type Download, openDownload, unfinishedDownload } from "../../ledger/snapshot-download.ts";
-import { keepSnapshot } from "../../ledger/snapshot-files.ts";
-import { writeProofs } from "../../ledger/snapshot-proofs.ts";
+import { type Download, openDownload, unfinishedDownload } from "../../ledger/snapshots/snapshot-download.ts";
+import { keepSnapshot } from "../../ledger/snapshots/snapshot-files.ts";
+import { writeProofs } from "../../ledger/snapshots/snapshot-proofs.ts";
 import { flawOfPublicKey } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { clientsUrlOf } from "../../wire/configuration.ts";

@@ -9,8 +9,8 @@ import {
   fileOfIndex,
   readCheckpointIndex,
   removeUnfinished,
-} from "../../ledger/checkpoint-file.ts";
-import { keepSnapshot, snapshotsIn } from "../../ledger/snapshot-files.ts";
+} from "../../ledger/snapshots/checkpoint-file.ts";
+import { keepSnapshot, snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeManifest, encodeSnapshotHead, rootOf } from "../../wire/snapshot.ts";
 import type { Checked, LogIndex } from "../../wire/types.ts";

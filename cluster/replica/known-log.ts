@@ -1,13 +1,13 @@
 /** A log against which states are checked: a node's store, a copy of one, or the entries that a gateway keeps. */
 import { existsSync, mkdtempSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { openForAudit } from "../../ledger/audit-source.ts";
-import { unpackState } from "../../ledger/backup.ts";
-import { readConfigurations } from "../../ledger/configuration-rows.ts";
-import { logRows } from "../../ledger/log-rows.ts";
-import { kindOf, ownerOf } from "../../ledger/schema.ts";
+import { openForAudit } from "../../ledger/audit/audit-source.ts";
+import { unpackState } from "../../ledger/backup/backup.ts";
+import { readConfigurations } from "../../ledger/store/configuration-rows.ts";
+import { logRows } from "../../ledger/store/log-rows.ts";
+import { kindOf, ownerOf } from "../../ledger/store/schema.ts";
 import type { Database } from "../../ledger/sqlite.ts";
-import { readState } from "../../ledger/state-row.ts";
+import { readState } from "../../ledger/store/state-row.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import type { Segment } from "../../wire/entries.ts";

@@ -2,7 +2,7 @@
 import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { auditFiles, type FilesOptions } from "../../ledger/audit-files.ts";
+import { auditFiles, type FilesOptions } from "../../ledger/audit/audit-files.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
 import type { Segment } from "../../wire/entries.ts";

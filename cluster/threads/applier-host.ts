@@ -7,7 +7,7 @@ import type { Mailbox, Post } from "../../actors/mailbox.ts";
 import { runShell, type Shell } from "../../actors/runtime/shell.ts";
 import { createStatements, tickStatements } from "../../actors/receiver/statements.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
-import { keepSnapshot, snapshotFile } from "../../ledger/snapshot-files.ts";
+import { keepSnapshot, snapshotFile } from "../../ledger/snapshots/snapshot-files.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";
 import { commandWriter } from "../../wire/command-writer.ts";
 import { clientIdOf } from "../../wire/commanders.ts";

@@ -1,7 +1,7 @@
 /** The entry point of a thread that archives old entries once, and ends. */
 import { parentPort, workerData } from "node:worker_threads";
-import { archiveLog } from "../../ledger/archive.ts";
-import type { Copy } from "../../ledger/copy-log.ts";
+import { archiveLog } from "../../ledger/backup/archive.ts";
+import type { Copy } from "../../ledger/backup/copy-log.ts";
 import { syncFolder } from "../../ledger/sync-folder.ts";
 import { lowerPriority } from "../../pools/lower-priority.ts";
 import { nameThread } from "../../pools/name-thread.ts";

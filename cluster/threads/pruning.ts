@@ -7,7 +7,7 @@ import { extname, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { prunePoint } from "../../consensus/catch-up/log-base.ts";
-import type { Store } from "../../ledger/store.ts";
+import type { Store } from "../../ledger/store/store.ts";
 import { threadMemory } from "../../pools/thread-memory.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { because } from "../files/because.ts";

@@ -12,7 +12,7 @@ import { pack, unpack } from "../../actors/receiver/verification.ts";
 import type { Effect, Event } from "../../consensus/protocol.ts";
 import { createState, type State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";
-import type { Store } from "../../ledger/store.ts";
+import type { Store } from "../../ledger/store/store.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { flawOfPublicKey } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";

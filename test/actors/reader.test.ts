@@ -13,10 +13,10 @@ import {
 import { hasBegun, reportedCommitIndex } from "../../consensus/catch-up/node-reports.ts";
 import { readAnswer } from "../../consensus/catch-up/read-answer.ts";
 import { configuredBy } from "../../consensus/committed-change.ts";
-import { createCheckpointWriter } from "../../ledger/checkpoint-file.ts";
-import { openLogReader } from "../../ledger/log-reader.ts";
-import { keepSnapshot, readSnapshotPart } from "../../ledger/snapshot-files.ts";
-import { openStore } from "../../ledger/store.ts";
+import { createCheckpointWriter } from "../../ledger/snapshots/checkpoint-file.ts";
+import { openLogReader } from "../../ledger/store/log-reader.ts";
+import { keepSnapshot, readSnapshotPart } from "../../ledger/snapshots/snapshot-files.ts";
+import { openStore } from "../../ledger/store/store.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { createCommandReader } from "../../wire/command-reader.ts";

@@ -13,7 +13,7 @@ import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
 import { type Identity, readClientIdentity } from "../../cluster/identity.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
-import { audit } from "../../ledger/audit.ts";
+import { audit } from "../../ledger/audit/audit.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { clusterOf, eventually, type TestCluster } from "../e2e/cluster-processes.ts";

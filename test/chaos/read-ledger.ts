@@ -1,6 +1,6 @@
 /** The commands in a node's store, in order, and which of them took effect. */
-import { openForAudit } from "../../ledger/audit-source.ts";
-import { countOf, segmentNames, segmentRowOf, storedCommandAt } from "../../ledger/segment-row.ts";
+import { openForAudit } from "../../ledger/audit/audit-source.ts";
+import { countOf, segmentNames, segmentRowOf, storedCommandAt } from "../../ledger/store/segment-row.ts";
 import { open } from "../../wire/envelope.ts";
 import type { Digest } from "../../wire/types.ts";
 

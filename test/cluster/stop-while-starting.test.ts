@@ -8,7 +8,7 @@ import { setUpNode } from "../../cluster/node/node-setup.ts";
 import { startNode } from "../../cluster/node/start-node.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
-import { audit } from "../../ledger/audit.ts";
+import { audit } from "../../ledger/audit/audit.ts";
 import { nobleEngine } from "../../pools/noble.ts";
 import { decodeGenesis } from "../../wire/genesis.ts";
 import { junoEntry } from "../e2e/cluster-processes.ts";

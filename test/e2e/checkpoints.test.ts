@@ -6,7 +6,7 @@ import { reportPayload } from "../../actors/applier/snapshot.ts";
 import type { JunoClient } from "../../client/client.ts";
 import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
-import { readSnapshotPart } from "../../ledger/snapshot-files.ts";
+import { readSnapshotPart } from "../../ledger/snapshots/snapshot-files.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";

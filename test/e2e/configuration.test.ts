@@ -7,7 +7,7 @@ import { ReadOnly } from "../../client/job.ts";
 import { readAdminConfig } from "../../cluster/admin-config.ts";
 import { generateKeyFile, readKeyFile } from "../../cluster/files/key-file.ts";
 import { readAdminIdentity } from "../../cluster/identity.ts";
-import { audit } from "../../ledger/audit.ts";
+import { audit } from "../../ledger/audit/audit.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { nobleEngine } from "../../pools/noble.ts";
 import { generateKeyPair } from "../../pools/public-key.ts";

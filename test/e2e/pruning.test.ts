@@ -7,7 +7,7 @@ import test, { type ExecutionContext } from "ava";
 import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { type RunningGateway, startGateway } from "../../gateway/start-gateway.ts";
-import { snapshotsIn } from "../../ledger/snapshot-files.ts";
+import { snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
 import { GatewayError, openLedger } from "../../sdk/index.ts";
 import { runJuno } from "../cli/juno-process.ts";
 import { clusterOf, eventually } from "./cluster-processes.ts";

@@ -2,7 +2,7 @@
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { archiveAll, archiveLog } from "../../ledger/archive.ts";
+import { archiveAll, archiveLog } from "../../ledger/backup/archive.ts";
 import { certificate, cluster, folderFor, headOf, opened, segment } from "./signed-cluster.ts";
 
 test("entries after an archive whose pruning was interrupted get an archive too", (t) => {

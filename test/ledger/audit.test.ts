@@ -1,11 +1,11 @@
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { type AuditReport, audit, progressEntries } from "../../ledger/audit.ts";
-import { auditText } from "../../ledger/audit-text.ts";
-import { keyRanges } from "../../ledger/audited-changes.ts";
+import { type AuditReport, audit, progressEntries } from "../../ledger/audit/audit.ts";
+import { auditText } from "../../ledger/audit/audit-text.ts";
+import { keyRanges } from "../../ledger/audit/audited-changes.ts";
 import { type Database, openDatabase } from "../../ledger/sqlite.ts";
-import { openStore } from "../../ledger/store.ts";
+import { openStore } from "../../ledger/store/store.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { leafHash } from "../../wire/chain.ts";
 import { inForceAtFirst } from "../../wire/configuration.ts";

@@ -2,10 +2,10 @@
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { audit } from "../../ledger/audit.ts";
-import { backUp } from "../../ledger/backup.ts";
-import { createCheckpointWriter } from "../../ledger/checkpoint-file.ts";
-import { readBackup, restoreBackup } from "../../ledger/restore.ts";
+import { audit } from "../../ledger/audit/audit.ts";
+import { backUp } from "../../ledger/backup/backup.ts";
+import { createCheckpointWriter } from "../../ledger/snapshots/checkpoint-file.ts";
+import { readBackup, restoreBackup } from "../../ledger/backup/restore.ts";
 import { encodeGenesis } from "../../wire/genesis.ts";
 import type { Digest, LogIndex, NodeId, Term } from "../../wire/types.ts";
 import {

@@ -4,8 +4,8 @@ import { copyFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import test from "ava";
-import { audit } from "../../ledger/audit.ts";
-import { lockFolder } from "../../ledger/lock.ts";
+import { audit } from "../../ledger/audit/audit.ts";
+import { lockFolder } from "../../ledger/store/lock.ts";
 import type { LogIndex, Term } from "../../wire/types.ts";
 import { folderFor, genesis, loaded, opened, plainEntries, verify } from "./signed-cluster.ts";
 

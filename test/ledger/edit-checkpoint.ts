@@ -1,6 +1,6 @@
 /** Changes checkpoints as a faulty disk or a dishonest operator would. */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
-import { headBytes } from "../../ledger/checkpoint-file.ts";
+import { headBytes } from "../../ledger/snapshots/checkpoint-file.ts";
 import { sha256 } from "../../pools/sha256.ts";
 
 /** Flips a bit in four bytes, and computes the file's checksum again if it is `forged`. */

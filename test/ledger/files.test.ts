@@ -12,17 +12,17 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { audit } from "../../ledger/audit.ts";
+import { audit } from "../../ledger/audit/audit.ts";
 import {
   type Content,
   createCheckpointWriter,
   fileOfIndex,
   readCheckpoint,
   removeUnfinished,
-} from "../../ledger/checkpoint-file.ts";
+} from "../../ledger/snapshots/checkpoint-file.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";
-import { openStore } from "../../ledger/store.ts";
-import { checkWal, renewWal } from "../../ledger/wal.ts";
+import { openStore } from "../../ledger/store/store.ts";
+import { checkWal, renewWal } from "../../ledger/store/wal.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { chunkBytesMax } from "../../wire/limits.ts";
 import type { LogIndex, Term } from "../../wire/types.ts";

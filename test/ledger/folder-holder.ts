@@ -2,7 +2,7 @@
  * Child process: locks a folder, forgets the lock, collects its garbage and waits for its end. Argument: the folder.
  * Runs with --expose-gc.
  */
-import { lockFolder } from "../../ledger/lock.ts";
+import { lockFolder } from "../../ledger/store/lock.ts";
 
 function lockAndForget(): string {
   const lock = lockFolder(process.argv[2] ?? "");

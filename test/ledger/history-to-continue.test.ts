@@ -1,8 +1,8 @@
 /** Which history the survivors of a cluster show. */
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { historyToContinue, readHistory } from "../../ledger/history-to-continue.ts";
-import { openSurvivor, type Survivor } from "../../ledger/survivor.ts";
+import { historyToContinue, readHistory } from "../../ledger/backup/history-to-continue.ts";
+import { openSurvivor, type Survivor } from "../../ledger/backup/survivor.ts";
 import type { Write } from "../../wire/durable.ts";
 import type { LogIndex, NodeId, Term } from "../../wire/types.ts";
 import {

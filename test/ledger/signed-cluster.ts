@@ -3,7 +3,7 @@ import { createPrivateKey, createPublicKey, type KeyObject, sign, verify as veri
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openStore, type Store, type StoreOptions } from "../../ledger/store.ts";
+import { openStore, type Store, type StoreOptions } from "../../ledger/store/store.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { endorsementsOf, type Proof, statementBytes } from "../../wire/certificate.ts";
 import { chainer, leafHash } from "../../wire/chain.ts";

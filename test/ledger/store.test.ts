@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import test from "ava";
-import { evidenceMax } from "../../ledger/evidence-rows.ts";
-import { entriesApartMax } from "../../ledger/kept-certificates.ts";
+import { evidenceMax } from "../../ledger/store/evidence-rows.ts";
+import { entriesApartMax } from "../../ledger/store/kept-certificates.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";
-import { openStore, type Store } from "../../ledger/store.ts";
+import { openStore, type Store } from "../../ledger/store/store.ts";
 import { inForceAtFirst } from "../../wire/configuration.ts";
 import type { Evidence } from "../../wire/durable.ts";
 import { commandBytes, type Segment, sliceSegment } from "../../wire/entries.ts";

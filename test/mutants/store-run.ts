@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openLogReader } from "../../ledger/log-reader.ts";
+import { openLogReader } from "../../ledger/store/log-reader.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import { digestAt } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";

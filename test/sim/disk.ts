@@ -128,7 +128,7 @@ function proofAt(disk: State, index: LogIndex): ConfigurationProof {
   return { prevHash, entry, commit: disk.certificates.find((one) => one.index === index) };
 }
 
-/** Like the real store (ledger/kept-certificates.ts): those of changes stay, and others only where the gap would be too wide. */
+/** Like the real store (ledger/store/kept-certificates.ts): those of changes stay, and others only where the gap would be too wide. */
 function keepCertificate({ certificates, changes }: State, commit: Certificate): void {
   const [before, previous] = [certificates.at(-2), certificates.at(-1)];
   const isFree = previous !== undefined && previous.index !== changes.at(-1)?.origin.index;
@@ -160,7 +160,7 @@ function commitIndex({ kept, base }: State): LogIndex {
   return (kept.commit ?? base)?.index ?? (0 as LogIndex);
 }
 
-/** Like the real store (ledger/apply-write.ts): entries above the base stay if they follow it. */
+/** Like the real store (ledger/store/apply-write.ts): entries above the base stay if they follow it. */
 function beginAfter(disk: State, base: ChainPoint): void {
   const own = hashAt(disk, base.index);
   disk.segments = own !== undefined && sameBytes(own, base.hash) ? slice(disk, base.index + 1, lastIndex(disk)) : [];

@@ -10,7 +10,7 @@ import { chunkOf } from "./snapshots.ts";
 type Parts = Pick<reader.Io, "sign" | "reply"> &
   Pick<Schedule, "now" | "after"> & { readonly cluster: Digest; readonly self: NodeId; readonly disk: Disk };
 
-/** As in ledger/snapshot-files.ts. */
+/** As in ledger/snapshots/snapshot-files.ts. */
 const offeredMax = 2;
 
 /** Returns the function by which the receiver passes questions on. */

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { lockFile } from "../../../ledger/lock.ts";
+import { lockFile } from "../../../ledger/store/lock.ts";
 import { juno } from "../../juno-command.ts";
 import { parseAddress } from "../../../transport/address.ts";
 import { bind } from "../../../transport/bind.ts";

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { historyUpTo } from "../../../ledger/history-to-continue.ts";
-import { openSurvivor, type Survivor } from "../../../ledger/survivor.ts";
+import { historyUpTo } from "../../../ledger/backup/history-to-continue.ts";
+import { openSurvivor, type Survivor } from "../../../ledger/backup/survivor.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { configurationOf } from "../../../wire/configuration.ts";
 import { clusterIdOf } from "../../../wire/genesis.ts";

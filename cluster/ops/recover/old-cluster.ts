@@ -1,7 +1,7 @@
 /** Finds what a recovery needs of the old cluster: ledgers, the genesis, and the keys and settings of its members. */
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { readBackup } from "../../../ledger/restore.ts";
+import { readBackup } from "../../../ledger/backup/restore.ts";
 import type { KeyPair } from "../../../pools/public-key.ts";
 import type { Checked, Configuration, Genesis } from "../../../wire/types.ts";
 import { readAdminConfig } from "../../admin-config.ts";

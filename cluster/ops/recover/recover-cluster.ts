@@ -5,9 +5,9 @@
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { syncFile } from "../../../ledger/copy-log.ts";
-import { type History, historyToContinue } from "../../../ledger/history-to-continue.ts";
-import { openSurvivor, type Survivor } from "../../../ledger/survivor.ts";
+import { syncFile } from "../../../ledger/backup/copy-log.ts";
+import { type History, historyToContinue } from "../../../ledger/backup/history-to-continue.ts";
+import { openSurvivor, type Survivor } from "../../../ledger/backup/survivor.ts";
 import type { KeyPair } from "../../../pools/public-key.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { approversOf, configurationOf } from "../../../wire/configuration.ts";

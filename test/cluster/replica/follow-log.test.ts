@@ -6,7 +6,7 @@ import { reportFormat } from "../../../actors/applier/snapshot.ts";
 import { formatAddress, parseAddress } from "../../../transport/address.ts";
 import { type Listener, listen } from "../../../transport/listener.ts";
 import { followLog } from "../../../cluster/replica/follow-log.ts";
-import { headBytes, readCheckpoint } from "../../../ledger/checkpoint-file.ts";
+import { headBytes, readCheckpoint } from "../../../ledger/snapshots/checkpoint-file.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { encodeContractCommand } from "../../../state-machine/contract-command.ts";
 import { commandWriter } from "../../../wire/command-writer.ts";

@@ -6,7 +6,7 @@ import { createMatching, matchFrame } from "../../../client/matching.ts";
 import { addRequest, createPending } from "../../../client/pending.ts";
 import { createFrameReader, encodeFrames, type Framing } from "../../../transport/frame.ts";
 import { encodeHello, parseHello } from "../../../transport/hello.ts";
-import { certificateOf } from "../../../ledger/state-row.ts";
+import { certificateOf } from "../../../ledger/store/state-row.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { checkCount } from "../../../pools/signature-batch.ts";
 import { encodeCertificate } from "../../../wire/certificate.ts";

@@ -20,8 +20,8 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import test, { type ExecutionContext } from "ava";
-import { archiveLog } from "../../../ledger/archive.ts";
-import { openStore } from "../../../ledger/store.ts";
+import { archiveLog } from "../../../ledger/backup/archive.ts";
+import { openStore } from "../../../ledger/store/store.ts";
 import type { LogIndex } from "../../../wire/types.ts";
 import { history } from "../history.ts";
 import {

@@ -1,5 +1,5 @@
 /** The next write for a store that has the history. */
-import type { Store } from "../../../ledger/store.ts";
+import type { Store } from "../../../ledger/store/store.ts";
 import type { Write } from "../../../wire/durable.ts";
 import type { LogIndex, Term } from "../../../wire/types.ts";
 import { certificate, headOf, segment } from "../signed-cluster.ts";

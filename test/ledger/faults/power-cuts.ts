@@ -5,7 +5,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { mayStartEmpty } from "../../../cluster/files/first-start.ts";
-import { openStore } from "../../../ledger/store.ts";
+import { openStore } from "../../../ledger/store/store.ts";
 import type { Random } from "../../sim/random.ts";
 import { optionsFor, plain } from "../signed-cluster.ts";
 import { quickFolder } from "./quick-folder.ts";

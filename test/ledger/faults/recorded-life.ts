@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { endFirstStart, mayStartEmpty } from "../../../cluster/files/first-start.ts";
-import type { Store } from "../../../ledger/store.ts";
+import type { Store } from "../../../ledger/store/store.ts";
 import type { Write } from "../../../wire/durable.ts";
 import { history } from "../history.ts";
 import { loaded, opened, plain } from "../signed-cluster.ts";

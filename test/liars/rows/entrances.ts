@@ -1,7 +1,7 @@
 /** Attacks on a node's sockets and disk: B33, B43-B49, on a real listener, receiver and store. */
 import { randomBytes } from "node:crypto";
 import { encodeHello } from "../../../transport/hello.ts";
-import { evidenceMax } from "../../../ledger/evidence-rows.ts";
+import { evidenceMax } from "../../../ledger/store/evidence-rows.ts";
 import type { Evidence } from "../../../wire/durable.ts";
 import { greetingOf } from "../../../wire/greeting.ts";
 import type { Body, Digest, LogIndex, NodeId, Term } from "../../../wire/types.ts";

@@ -8,7 +8,7 @@ import test, { type ExecutionContext } from "ava";
 import { obstacleFor } from "../../../../cluster/ops/launch/preflight.ts";
 import { launchedMark } from "../../../../cluster/ops/launch/stop-signals.ts";
 import { nodeDefaults } from "../../../../cluster/node-config.ts";
-import { lockFolder } from "../../../../ledger/lock.ts";
+import { lockFolder } from "../../../../ledger/store/lock.ts";
 import { waitUntil } from "../../../transport/wait-until.ts";
 import { accepted } from "../../reason-of.ts";
 import { temporaryFolder } from "../../temporary-folder.ts";
