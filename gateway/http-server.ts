@@ -5,9 +5,9 @@ import { hasToken } from "../cluster/http/guards.ts";
 import { discard, type HttpRequest, type HttpServer, isWhole, listenHttp } from "../cluster/http/server.ts";
 import { corsHeaders, flawOfOrigin, type Guards } from "./guards.ts";
 import { bodyBytesMax, connectionsMax, drainMs, headerBytesMax, requestMs, streamsMax } from "./limits.ts";
-import { createRouter, type Match, matchRoute } from "./match-route.ts";
-import { problem } from "./problems.ts";
-import { type Answer, plainText, type Route } from "./route.ts";
+import { createRouter, type Match, matchRoute } from "./routes/match-route.ts";
+import { problem } from "./routes/problems.ts";
+import { type Answer, plainText, type Route } from "./routes/route.ts";
 
 export type { HttpServer };
 

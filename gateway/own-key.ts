@@ -7,11 +7,11 @@ import { loadEngine } from "../pools/engine.ts";
 import { createCommandReader } from "../wire/command-reader.ts";
 import type { InForce } from "../wire/configuration.ts";
 import { type ClientId, sameBytes } from "../wire/types.ts";
-import { waitForReplica } from "./fresh-reads.ts";
-import { commandsWithEnvelope, type KeyedCommand, type Keys, queueAbandoned, queueResult } from "./keys.ts";
+import { waitForReplica } from "./replica/fresh-reads.ts";
+import { commandsWithEnvelope, type KeyedCommand, type Keys, queueAbandoned, queueResult } from "./commands/keys.ts";
 import { atLeastMs } from "./limits.ts";
-import { type Found, searchBackwards } from "./search-log.ts";
-import type { StartedReplica } from "./start-replica.ts";
+import { type Found, searchBackwards } from "./commands/search-log.ts";
+import type { StartedReplica } from "./replica/start-replica.ts";
 
 const lookMs = 500;
 

@@ -10,7 +10,7 @@ import { commandLine } from "../../cluster/juno-command.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
 import { flawOfState } from "../../cluster/replica/check-state.ts";
 import type { Environment } from "../../cluster/settings/layers.ts";
-import { backUpKeys, keysFileIn } from "../../gateway/keys.ts";
+import { backUpKeys, keysFileIn } from "../../gateway/commands/keys.ts";
 import { backUp } from "../../ledger/backup/backup.ts";
 import { explain } from "../../ledger/sqlite.ts";
 import { loadEngine } from "../../pools/engine.ts";

@@ -6,7 +6,7 @@ import { commandLine } from "../../cluster/juno-command.ts";
 import { findOldCluster } from "../../cluster/ops/recover/old-cluster.ts";
 import { type Recovered, recoverCluster } from "../../cluster/ops/recover/recover-cluster.ts";
 import type { MemberChoices } from "../../cluster/ops/recover/successor-members.ts";
-import { carryKeysOver, keysFileIn } from "../../gateway/keys.ts";
+import { carryKeysOver, keysFileIn } from "../../gateway/commands/keys.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { thresholdOf } from "../../wire/configuration.ts";
 import type { Member } from "../../wire/types.ts";

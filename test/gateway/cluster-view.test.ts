@@ -1,7 +1,7 @@
 /** What the gateway says of the cluster, while one of four nodes lies and another one is down. */
 import test from "ava";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
-import { clusterView } from "../../gateway/cluster-routes.ts";
+import { clusterView } from "../../gateway/routes/cluster-routes.ts";
 import type { Statuses } from "../../gateway/node-status.ts";
 import { sampleStatus } from "../cluster/sample-status.ts";
 

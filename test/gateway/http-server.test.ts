@@ -4,7 +4,7 @@ import { get, type IncomingMessage } from "node:http";
 import test, { type ExecutionContext } from "ava";
 import { type HttpServer, serve } from "../../gateway/http-server.ts";
 import { streamsMax } from "../../gateway/limits.ts";
-import { plainText, type Route } from "../../gateway/route.ts";
+import { plainText, type Route } from "../../gateway/routes/route.ts";
 import { waitUntil } from "../transport/wait-until.ts";
 
 async function served(

@@ -1,5 +1,5 @@
 import test from "ava";
-import { findTable, readPage } from "../../gateway/reading/table-pages.ts";
+import { findTable, readPage } from "../../gateway/replica/table-pages.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { keyedLedger, publish } from "../state-machine/keyed-ledger.ts";
 

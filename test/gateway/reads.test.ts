@@ -7,7 +7,7 @@ import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
 import { formatAddress } from "../../transport/address.ts";
 import { listen } from "../../transport/listener.ts";
 import { type RunningGateway, startGateway } from "../../gateway/start-gateway.ts";
-import { startReplica } from "../../gateway/start-replica.ts";
+import { startReplica } from "../../gateway/replica/start-replica.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { checkProof, type HttpLedger, openLedger } from "../../sdk/index.ts";
 import { encodeSigned, open } from "../../wire/envelope.ts";

@@ -3,9 +3,9 @@
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import test from "ava";
-import type { Chunk } from "../../gateway/chunk.ts";
-import { logRoutes } from "../../gateway/log-routes.ts";
-import { openResults } from "../../gateway/results.ts";
+import type { Chunk } from "../../gateway/replica/chunk.ts";
+import { logRoutes } from "../../gateway/routes/log-routes.ts";
+import { openResults } from "../../gateway/replica/results.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";
 import type { Digest, LogIndex, Term } from "../../wire/types.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";

@@ -1,0 +1,66 @@
+/** The one mapping from the ends of commands to HTTP. Each refusal says in `effect` whether the command took effect. */
+
+import { ReadOnly, type Receipt, RequestTaken, StillPending, TooOldToTell } from "../../client/job.ts";
+import { showOutcome } from "../../client/shown-outcome.ts";
+import { resultCodeOf } from "../../ledger/sqlite.ts";
+import type { Effect, Problem, Result } from "../../sdk/types.ts";
+import { typedOutcome } from "../../state-machine/typed-outcome.ts";
+import { type ProblemCode, problem } from "../routes/problems.ts";
+import { type Answer, json, type Route } from "../routes/route.ts";
+import { pendingSchema, problemAnswer, resultSchema } from "../routes/schemas.ts";
+
+/** Why a request gets no result. */
+export type Failure = Pick<Problem, "code" | "detail"> & Partial<Problem> & { readonly effect: Effect };
+
+export const commandAnswers: Route["answers"] = {
+  200: { about: "Done: the command took effect.", schema: resultSchema },
+  202: { about: "Unknown: there is no agreement yet. Repeat the request with the same key.", schema: pendingSchema },
+  422: problemAnswer("Done: the ledger refused the command, which is in the log and changed nothing. See `result`."),
+};
+
+export function notSent(code: ProblemCode, detail: string): Failure {
+  return { code, detail, effect: "never" };
+}
+
+export function undecided(code: ProblemCode, detail: string): Failure {
+  return { code, detail, effect: "unknown" };
+}
+
+export const noRoom: Failure = notSent(
+  "full",
+  "the gateway has no room for more keys until older ones expire; raise keyBytesMax in [gateway], or free its disk",
+);
+
+/** For a command that validators have: one of them may relay it later. */
+export function failureOf(error: unknown): Failure {
+  if (error instanceof ReadOnly) return undecided("read-only", error.message);
+  if (error instanceof RequestTaken) return undecided("busy", error.message);
+  if (error instanceof TooOldToTell)
+    return undecided("gone", "the validators no longer know this command, and the gateway lacks that part of the log");
+  if (error instanceof StillPending) return undecided("no-quorum", "the gateway stops");
+  if (resultCodeOf(error) !== undefined) return undecided("full", `keys.sqlite cannot be written: ${error}`);
+  return undecided("internal", error instanceof Error ? error.message : String(error));
+}
+
+/** The failure's detail, with the advice that follows from its effect. */
+export function detailOf({ code, detail, effect }: Failure): string {
+  if (effect === "done")
+    return `${detail}; the command of the earlier request is in the log, so do not send it as a new one`;
+  if (effect === "never") return detail;
+  const advice = code === "gone" ? "look at the ledger before you send it as a new one" : "ask again with the same key";
+  return `${detail}; the command may have taken effect, or still may: ${advice}`;
+}
+
+export function failureAnswer(failure: Failure, headers: Answer["headers"] = {}): Answer {
+  const { code, detail: _, ...more } = failure;
+  return problem(code, detailOf(failure), more, headers);
+}
+
+export function resultOf(client: number, { request, index, nodes, outcome }: Omit<Receipt, "latencyMs">): Result {
+  const { ok, text, diff: changes } = showOutcome(outcome);
+  return { client, request, index, ok, text, nodes, changes, ...typedOutcome({ ok, text, changes }) };
+}
+
+export function resultAnswer(result: Result): Answer {
+  return result.ok ? json(result) : problem("refused", result.text, { effect: "done", result });
+}

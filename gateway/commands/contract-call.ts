@@ -1,0 +1,62 @@
+/** Makes the payloads of contracts' commands: calls in either notation, and commands that end users have signed. */
+import { encodeCall, type FindModule, moduleOfExpectation } from "../../client/contracts/encode-call.ts";
+import type { Call } from "../../sdk/types.ts";
+import { encodeContractCommand } from "../../state-machine/contract-command.ts";
+import { messageOf, readSignedFile, type SignedFile, signedCommandOf } from "../../state-machine/proposal.ts";
+import { type Failure, notSent } from "./command-answers.ts";
+import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
+import { inSlices } from "../in-slices.ts";
+import { argumentGasMax, callCharactersMax, lagMs } from "../limits.ts";
+import { detailOfProgress } from "../replica/progress.ts";
+import { publishedSources, standardModule } from "../replica/published-sources.ts";
+import type { Replica } from "../replica/replica.ts";
+
+export type ContractSource = { readonly replica: Freshness & Pick<Replica, "state" | "newest"> };
+
+/** Waits a moment for a module that the replica lacks: it may just have been published. */
+export async function payloadOfCall(
+  { replica }: ContractSource,
+  call: Call,
+  signal: AbortSignal,
+): Promise<Uint8Array | Failure> {
+  const { module, command, expect = [] } = call;
+  const texts = [command, ...expect.filter((one) => typeof one === "string")];
+  if (texts.join("").length > callCharactersMax)
+    return notSent("malformed", `a call has at most ${callCharactersMax} characters`);
+  const published = publishedSources(replica);
+  const find: FindModule = (path) => published(path) ?? standardModule(path);
+  const paths = [module, ...expect.map((one) => moduleOfExpectation(module, one))];
+  const hasAll = await waitForReplica(replica, () => paths.every((path) => find(path) !== undefined), lagMs, signal);
+  if (!hasAll && !replica.progress().isReady) return notSent("behind", detailOfProgress(replica.progress()));
+  const encoded = encodeCall(call, find, Math.floor(argumentGasMax / texts.length));
+  return encoded.ok ? encodeContractCommand(encoded.value) : notSent("malformed", encoded.reason);
+}
+
+/** Before rules 3, the client that relays a command counts as one of its signers: a user could spend the gateway's coins. */
+export async function payloadOfSigned(
+  { replica }: ContractSource,
+  file: SignedFile,
+  signal: AbortSignal,
+): Promise<Uint8Array | Failure> {
+  const proposal = readSignedFile(file);
+  if (!proposal.ok) return notSent("malformed", `signed.${proposal.reason}`);
+  const { command, keys, signatures } = proposal.value;
+  if (command.kind !== "call" && command.kind !== "policy") {
+    return notSent("malformed", "signed.command: the gateway relays calls and policies only; use juno contract submit");
+  }
+  const whole = signedCommandOf(proposal.value);
+  if (whole === undefined)
+    return notSent("malformed", `signed.signatures[${signatures.indexOf(undefined)}]: this key has not signed yet`);
+  const { contracts } = replica.state.machine;
+  const message = messageOf(contracts.signatures.cluster, proposal.value);
+  for await (const [i, key] of inSlices(keys.entries())) {
+    const signature = signatures[i];
+    if (signature?.length === 64 && contracts.signatures.verify(signature, message, key)) continue;
+    return notSent("malformed", `signed.signatures[${i}]: not valid for this command, key and cluster`);
+  }
+  if (await waitForReplica(replica, () => contracts.machine.rules.number >= 3, lagMs, signal))
+    return encodeContractCommand(whole);
+  return replica.progress().isReady
+    ? notSent("off", "signed commands are relayed only under rules 3; an admin turns them on with juno rules 3")
+    : notSent("behind", detailOfProgress(replica.progress()));
+}

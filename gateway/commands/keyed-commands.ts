@@ -1,0 +1,199 @@
+/**
+ * Decides what a request with commands leads to. Each key takes effect once, also if the gateway is killed between sending a command and
+ * answering.
+ *
+ * Rule  a known key is answered before anything else is checked: the gateway's load, mode and modules may have changed since
+ */
+
+import { randomUUID } from "node:crypto";
+import { ReadOnly } from "../../client/job.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import type { Effect } from "../../sdk/types.ts";
+import { sameBytes } from "../../wire/types.ts";
+import { type Failure, noRoom, notSent, undecided } from "./command-answers.ts";
+import {
+  addCommand,
+  type Commands,
+  cancelUnsigned,
+  createSubmission,
+  type Sent,
+  type Submission,
+  sendAgain,
+  sendPayloads,
+} from "./commands.ts";
+import { waitForReplica } from "../replica/fresh-reads.ts";
+import {
+  commandOfRequest,
+  commandsOfKey,
+  hasRoom,
+  type KeyedCommand,
+  queueFailure,
+  queueSigned,
+  unfinishedCommands,
+} from "./keys.ts";
+import { recoverMs, signMs, slowMs, underWayMax } from "../limits.ts";
+import { encodeCommands, type GivenCommand, hashOfCommands, type Reading } from "./read-command.ts";
+import { waitFor } from "../wait-for.ts";
+
+export type Sender = Reading & { readonly commands: Commands };
+
+type Request = {
+  readonly given: readonly GivenCommand[];
+  readonly signal: AbortSignal;
+  /** The Idempotency-Key, with the request's body. */
+  readonly keyed?: { readonly key: string; readonly bytes: Uint8Array } | undefined;
+};
+
+const noBody = new Uint8Array(0);
+
+/** Sends again what an earlier process has sent without getting a result. Nothing else is sent before that has its results. */
+export function recoverCommands(commands: Commands): void {
+  const rows = unfinishedCommands(commands.keys);
+  const submissions = new Map(
+    [...new Set(rows.map(({ key }) => key))].map((key) => [key, submissionOf(commands, key)]),
+  );
+  const unfinished = rows.flatMap(({ key, position }) => submissions.get(key)?.sent[position] ?? []);
+  // After that long, new commands may make these too old for the validators; the log then shows their results.
+  commands.recovered = waitFor(sendAgain(commands, unfinished), recoverMs, commands.stopped);
+}
+
+/** The commands that a key stands for, under way or on disk. */
+export function submissionOf({ active, keys }: Commands, key: string): Submission | undefined {
+  const known = active.get(key);
+  if (known !== undefined) return known;
+  const rows = commandsOfKey(keys, key);
+  return rows[0] === undefined ? undefined : restore(createSubmission(key, rows[0].body, true), rows);
+}
+
+function restore(submission: Submission, rows: readonly KeyedCommand[]): Submission {
+  for (const { position, request, envelope, receipt, failure = "its result is unknown" } of rows) {
+    // Version 0.2 forgot the beginning of a batch before its end.
+    while (submission.sent.length < position)
+      addCommand(submission, { failure: undecided("gone", "its result is forgotten") });
+    if (receipt !== undefined) addCommand(submission, { request, receipt });
+    else
+      addCommand(submission, {
+        request,
+        failure: undecided("gone", failure),
+        envelope: envelope.length > 0 ? envelope : undefined,
+      });
+  }
+  return submission;
+}
+
+export function effectOf(submission: Submission | undefined): Effect {
+  if (submission === undefined || submission.sent.every(({ failure }) => failure?.effect === "never")) return "never";
+  return submission.sent.every(({ receipt }) => receipt !== undefined) ? "done" : "unknown";
+}
+
+/** Sends those of the request's commands that its key does not stand for yet. */
+export async function submit(sender: Sender, { given, signal, keyed }: Request): Promise<Submission | Failure> {
+  const { commands } = sender;
+  const body = keyed === undefined ? noBody : await hashOfCommands(given);
+  const lookUp = (): Submission | undefined => keyed && submissionOf(commands, keyed.key);
+  const isSame = (one: Submission): boolean =>
+    sameBytes(one.body, body) || sameBytes(one.body, sha256(keyed?.bytes ?? noBody));
+  const needsPayloads = (one: Submission | undefined): boolean =>
+    one === undefined || (isSame(one) && isCutShort(commands, one, given.length));
+  let known = lookUp();
+  let payloads: readonly Uint8Array[] | Failure = [];
+  if (needsPayloads(known)) {
+    payloads = await prepare(sender, given, signal);
+    // Another request with this key may have come meanwhile.
+    known = lookUp();
+  }
+  if (known !== undefined && !isSame(known)) {
+    return {
+      code: "key-reused",
+      detail: "this Idempotency-Key was first sent with other commands",
+      effect: effectOf(known),
+    };
+  }
+  if (known !== undefined && !needsPayloads(known)) return resume(commands, known);
+  const effect = known === undefined ? "never" : "unknown";
+  if ("code" in payloads) return { ...payloads, effect };
+  const refusal = lackOfRoom(commands, given.length, signal);
+  if (refusal !== undefined) return { ...refusal, effect };
+  // No header can contain a line feed.
+  const submission = known ?? createSubmission(keyed?.key ?? `\n${randomUUID()}`, body, keyed !== undefined);
+  sendPayloads(commands, submission, payloads.slice(submission.sent.length));
+  return submission;
+}
+
+/** Of a large batch, only the beginning may have been signed when the gateway was killed. If a part is lost, so may the rest be. */
+function isCutShort({ active }: Commands, { key, sent }: Submission, count: number): boolean {
+  return (
+    sent.length < count &&
+    !active.has(key) &&
+    sent.every(({ receipt, envelope }) => (receipt ?? envelope) !== undefined)
+  );
+}
+
+function resume(commands: Commands, submission: Submission): Submission {
+  if (!commands.active.has(submission.key)) void sendAgain(commands, submission.sent);
+  return submission;
+}
+
+/** In read-only mode nothing is signed, so that the caller gets a certain answer. The replica may not have seen the mode's end yet. */
+async function prepare(
+  sender: Sender,
+  given: Request["given"],
+  signal: AbortSignal,
+): Promise<readonly Uint8Array[] | Failure> {
+  const { replica } = sender;
+  const reason = (): string => replica.newest().configuration.readOnly;
+  const isWritable = await waitForReplica(
+    replica,
+    () => reason() === "" || replica.progress().isBehind,
+    signMs,
+    signal,
+  );
+  return isWritable ? encodeCommands(sender, given, signal) : notSent("read-only", new ReadOnly([], reason()).message);
+}
+
+function lackOfRoom({ underWay, keys }: Commands, count: number, signal: AbortSignal): Failure | undefined {
+  if (signal.aborted) return notSent("no-quorum", "the gateway stops");
+  if (underWay + count > underWayMax) return notSent("busy", `${underWayMax} commands are under way`);
+  return hasRoom(keys) ? undefined : noRoom;
+}
+
+/** Waits for the results. Commands that found no connection by then are taken back, and those that go on are written down. */
+export async function waitForResults(
+  commands: Commands,
+  submission: Submission,
+  ms: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const { signed, settled, sent } = submission;
+  const isUnsigned = (): boolean => submission.underWay > 0 && sent.at(-1)?.request === undefined;
+  if (submission.underWay > 0 && ms > 0) await waitFor(settled.promise, ms, signal);
+  if (isUnsigned() && ms < signMs) await waitFor(signed.promise, signMs, signal);
+  // The cluster is connected, and only this process is slow.
+  if (isUnsigned() && commands.client.status().preferred !== undefined) await waitFor(signed.promise, slowMs, signal);
+  cancelUnsigned(commands, submission);
+  if (!submission.isStored) store(commands, submission);
+}
+
+/** A caller without a key asks at the command's address, which then works after a restart too. */
+function store({ keys }: Commands, submission: Submission): void {
+  const { key, body, sent } = submission;
+  for (const { position, request, envelope, failure } of sent) {
+    if (request === undefined || envelope === undefined) continue;
+    submission.isStored = true;
+    queueSigned(keys, key, body, { position, request, envelope });
+    if (failure !== undefined) queueFailure(keys, key, position, failure.detail);
+  }
+}
+
+/** The command at this address, also of an earlier process. If it waits for its caller, it is sent again. */
+export function findCommand(commands: Commands, client: number, request: number): Sent | undefined {
+  if (client !== commands.client.id || !Number.isSafeInteger(request)) return undefined;
+  const known = commands.known.get(request);
+  if (known !== undefined && known.failure === undefined) return known;
+  const row = commandOfRequest(commands.keys, known?.request ?? request);
+  if (row === undefined) return known;
+  const { key, body, position, receipt } = row;
+  if (receipt !== undefined) return addCommand(createSubmission(key, body, true), { request: row.request, receipt });
+  const submission = submissionOf(commands, key);
+  return submission && resume(commands, submission).sent[position];
+}

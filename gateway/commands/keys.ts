@@ -1,0 +1,347 @@
+/**
+ * The commands that were sent with an Idempotency-Key, on disk. A command is written down before it is sent, so a gateway that was killed
+ * knows what to send again, and a repeated request gets the first one's result.
+ *
+ * Rule  a row with an envelope may take effect at any time
+ * Rule  a key is removed as a whole, and only when its time is over
+ */
+import { closeSync, fsyncSync, openSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import type { Receipt, SignedCommand } from "../../client/job.ts";
+import {
+  bytesOf,
+  type Columns,
+  type Database,
+  integerOf,
+  openDatabase,
+  pragma,
+  type Statement,
+  textOf,
+} from "../../ledger/sqlite.ts";
+import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
+import { applyMs, expireMs, keyGraceMs } from "../limits.ts";
+
+export type KeyedCommand = {
+  readonly key: string;
+  /** Its position in the request's batch, from 0. */
+  readonly position: number;
+  /** The hash of the request's commands; version 0.2 hashed the body's bytes. */
+  readonly body: Uint8Array;
+  readonly request: RequestId;
+  /** The bytes that were sent; empty once there is a result, or will be none. */
+  readonly envelope: Uint8Array;
+  readonly receipt: Receipt | undefined;
+  /** Why there will be no result, or, if there is an envelope, why it waits until its caller asks again. */
+  readonly failure: string | undefined;
+};
+
+export type KeyLimits = { readonly keyHours: number; readonly keyBytesMax: number };
+
+/** Texts that are kept with a key: a guest's first envelope and its result, and a receipt. */
+type NoteName = "signed" | "result" | "receipt";
+
+export type Keys = KeyLimits & {
+  readonly db: Database;
+  readonly statements: Readonly<Record<keyof typeof queries, Statement>>;
+  /** Writes that share the next transaction, with their keys. */
+  queue: (readonly [key: string, write: () => void])[];
+  /** Writes the queue with a sync, or throws and writes nothing. Always the same function: see `SendOptions.onSigned`. */
+  readonly makeDurable: () => void;
+  readonly ticker: NodeJS.Timeout;
+  /** By `performance.now`. Until then, keys expire only to make room. */
+  readonly graceEnd: number;
+  nextSync: Promise<void> | undefined;
+  /** Of the file, without its free pages. */
+  bytes: number;
+};
+
+const schema = `
+  CREATE TABLE IF NOT EXISTS command (
+    id INTEGER PRIMARY KEY AUTOINCREMENT,
+    key TEXT NOT NULL,
+    position INTEGER NOT NULL,
+    body BLOB NOT NULL,
+    request INTEGER NOT NULL,
+    envelope BLOB NOT NULL,
+    log_index INTEGER,
+    outcome BLOB,
+    nodes TEXT,
+    failure TEXT,
+    UNIQUE (key, position)
+  ) STRICT;
+  CREATE INDEX IF NOT EXISTS by_request ON command (request);
+  CREATE INDEX IF NOT EXISTS unfinished ON command (request) WHERE outcome IS NULL AND failure IS NULL;
+`;
+
+/** Version 0.2 kept no times, and took the quotes of a key for a part of it. */
+const unquoted = String.raw`replace(replace(substr(key, 2, length(key) - 2), '\"', '"'), '\\', '\')`;
+const migration = `
+  CREATE TABLE age (key TEXT PRIMARY KEY, written_ms INTEGER NOT NULL) STRICT, WITHOUT ROWID;
+  CREATE INDEX by_age ON age (written_ms);
+  CREATE TABLE note (key TEXT NOT NULL, name TEXT NOT NULL, text TEXT NOT NULL, PRIMARY KEY (key, name)) STRICT;
+  UPDATE OR IGNORE command SET key = ${unquoted} WHERE key GLOB '"?*"';
+  INSERT INTO age SELECT DISTINCT key, unixepoch() * 1000 FROM command;
+  PRAGMA user_version = 1;
+`;
+
+const queries = {
+  find: "SELECT * FROM command WHERE key = ? ORDER BY position",
+  withRequest: "SELECT * FROM command WHERE request = ?",
+  unfinished: "SELECT * FROM command WHERE outcome IS NULL AND failure IS NULL ORDER BY request",
+  signed: `INSERT INTO command (key, position, body, request, envelope) VALUES (?, ?, ?, ?, ?)
+    ON CONFLICT (key, position) DO UPDATE SET request = excluded.request, envelope = excluded.envelope, failure = NULL`,
+  result: "UPDATE command SET log_index = ?, outcome = ?, nodes = ?, envelope = x'' WHERE key = ? AND position = ?",
+  failure: "UPDATE command SET failure = ? WHERE key = ? AND position = ?",
+  withEnvelope: "SELECT * FROM command WHERE length(envelope) > 0 ORDER BY request",
+  abandon: "UPDATE command SET failure = ?, envelope = x'' WHERE key = ? AND position = ?",
+  removeLast:
+    "DELETE FROM command WHERE key = $key AND position = $position AND position = (SELECT max(position) FROM command WHERE key = $key)",
+  touch: "INSERT OR REPLACE INTO age VALUES (?, ?)",
+  readNote: "SELECT text FROM note WHERE key = ? AND name = ?",
+  writeNote: "INSERT OR REPLACE INTO note VALUES (?, ?, ?)",
+  expired: "SELECT key FROM age WHERE written_ms < ? ORDER BY written_ms LIMIT 1",
+  removeCommands: "DELETE FROM command WHERE key = ?",
+  removeNotes: "DELETE FROM note WHERE key = ?",
+  removeAge: "DELETE FROM age WHERE key = ?",
+  hasEnvelope: "SELECT 1 FROM command WHERE key = ? AND length(envelope) > 0",
+  bytes:
+    "SELECT (page_count - freelist_count) * page_size AS bytes FROM pragma_page_count, pragma_freelist_count, pragma_page_size",
+} as const;
+
+export function keysFileIn(folder: string): string {
+  return join(folder, "keys.sqlite");
+}
+
+/** Opens the file in this folder; throws SQLite's errors. */
+export function openKeys(folder: string, limits: KeyLimits): Keys {
+  const db = openDatabase(keysFileIn(folder), "write");
+  db.exec(schema);
+  if (pragma(db, "user_version") === 0) db.exec(`BEGIN; ${migration} COMMIT`);
+  const prepared = Object.entries(queries).map(([name, text]) => [name, db.prepare(text)]);
+  const keys: Keys = {
+    ...limits,
+    db,
+    statements: Object.fromEntries(prepared),
+    queue: [],
+    makeDurable: () => writeQueue(keys, "FULL"),
+    ticker: setInterval(() => removeExpired(keys), expireMs),
+    nextSync: undefined,
+    graceEnd: performance.now() + Math.min(keyGraceMs, limits.keyHours * 3_600_000),
+    bytes: 0,
+  };
+  keys.bytes = numberOf(keys.statements.bytes.get()?.bytes);
+  removeExpired(keys);
+  return keys;
+}
+
+export function closeKeys(keys: Keys): void {
+  clearInterval(keys.ticker);
+  flush(keys);
+  keys.db.close();
+}
+
+export function hasRoom({ bytes, keyBytesMax }: Keys): boolean {
+  return bytes < keyBytesMax;
+}
+
+export function commandsOfKey({ statements }: Keys, key: string): readonly KeyedCommand[] {
+  return statements.find.all(key).map(readRow);
+}
+
+/** The command that was last sent under this number. */
+export function commandOfRequest({ statements }: Keys, request: number): KeyedCommand | undefined {
+  return statements.withRequest.all(request).map(readRow)[0];
+}
+
+/** Those that have neither result nor failure, by ascending request. */
+export function unfinishedCommands({ statements }: Keys): readonly KeyedCommand[] {
+  return statements.unfinished.all().map(readRow);
+}
+
+/** Call `makeDurable` in the same turn, before the command is sent. A command with a new number replaces its earlier row. */
+export function queueSigned(
+  keys: Keys,
+  key: string,
+  body: Uint8Array,
+  { position, request, envelope }: SignedCommand,
+): void {
+  enqueue(keys, key, () => keys.statements.signed.run(key, position, body, request, envelope));
+}
+
+/** Needs no sync: after a crash of the machine the same bytes are sent again, and have the same result. */
+export function queueResult(keys: Keys, key: string, position: number, { index, outcome, nodes }: Receipt): void {
+  enqueue(keys, key, () => keys.statements.result.run(index, outcome, nodes.join(" "), key, position));
+}
+
+/** With a reason, the command is sent again only if its caller asks again; with null, it is under way. */
+export function queueFailure(keys: Keys, key: string, position: number, reason: string | null): void {
+  enqueue(keys, key, () => keys.statements.failure.run(reason, key, position));
+}
+
+/** Those that may be sent again, by ascending request. */
+export function commandsWithEnvelope({ statements }: Keys): readonly KeyedCommand[] {
+  return statements.withEnvelope.all().map(readRow);
+}
+
+/** Its envelope is never sent again. If it had no effect and is its key's last command, a repeated request signs it again. */
+export function queueAbandoned(
+  keys: Keys,
+  { key, position }: KeyedCommand,
+  effect: "never" | "unknown",
+  reason: string,
+): void {
+  enqueue(keys, key, () => {
+    keys.statements.abandon.run(reason, key, position);
+    if (effect === "never") keys.statements.removeLast.run({ key, position });
+  });
+}
+
+export function readNote({ statements }: Keys, key: string, name: NoteName): string | undefined {
+  return textOf(statements.readNote.get(key, name)?.text);
+}
+
+/** Writes at once, without a sync; false if that fails. */
+export function writeNote(keys: Keys, key: string, name: NoteName, text: string): boolean {
+  enqueue(keys, key, () => keys.statements.writeNote.run(key, name, text));
+  return flush(keys);
+}
+
+/** Resolves once all that was written is on the disk. Callers in one turn share the sync. */
+export function syncKeys(keys: Keys): Promise<void> {
+  keys.nextSync ??= new Promise(setImmediate).then(() => {
+    keys.nextSync = undefined;
+    // Any write with a sync makes the whole write-ahead log durable.
+    inWrite(keys, "FULL", () => keys.db.exec("PRAGMA user_version = 1"));
+  });
+  return keys.nextSync;
+}
+
+function enqueue(keys: Keys, key: string, write: () => void): void {
+  if (keys.queue.push([key, write]) === 1) queueMicrotask(() => flush(keys));
+}
+
+/** Writes the queue so that it survives this process, but not the machine. False if that fails: the disk may be full. */
+function flush(keys: Keys): boolean {
+  try {
+    writeQueue(keys, "NORMAL");
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function writeQueue(keys: Keys, synchronous: "FULL" | "NORMAL"): void {
+  const { queue, statements } = keys;
+  if (queue.length === 0) return;
+  keys.queue = [];
+  inWrite(keys, synchronous, () => {
+    for (const [, write] of queue) write();
+    for (const key of new Set(queue.map(([one]) => one))) statements.touch.run(key, Date.now());
+  });
+}
+
+function inWrite(keys: Keys, synchronous: "FULL" | "NORMAL", write: () => void): void {
+  const { db, statements } = keys;
+  db.exec(`PRAGMA synchronous = ${synchronous}; BEGIN`);
+  try {
+    write();
+    keys.bytes = numberOf(statements.bytes.get()?.bytes);
+    db.exec("COMMIT");
+  } finally {
+    if (db.isTransaction) db.exec("ROLLBACK");
+  }
+}
+
+/** Works for a few milliseconds, and goes on after other work has had its turn. */
+function removeExpired(keys: Keys): void {
+  if (performance.now() < keys.graceEnd && hasRoom(keys)) return;
+  const until = performance.now() + applyMs;
+  let isMore = true;
+  try {
+    inWrite(keys, "NORMAL", () => {
+      do isMore = removeOldest(keys);
+      while (isMore && performance.now() < until);
+    });
+    if (isMore) setImmediate(removeExpired, keys);
+  } catch {
+    // The disk may be full, or the file closed. Keys then hold longer.
+  }
+}
+
+function removeOldest({ statements, keyHours }: Keys): boolean {
+  const { expired, hasEnvelope, touch, removeCommands, removeNotes, removeAge } = statements;
+  const key = textOf(expired.get(Date.now() - keyHours * 3_600_000)?.key);
+  if (key === undefined) return false;
+  if (hasEnvelope.get(key) !== undefined) touch.run(key, Date.now());
+  else for (const remove of [removeCommands, removeNotes, removeAge]) remove.run(key);
+  return true;
+}
+
+/** Copies the keys of a gateway, running or not, into a new file. Throws SQLite's errors. */
+export function backUpKeys(folder: string, target: string): void {
+  using source = openDatabase(keysFileIn(folder), "read");
+  const file = openSync(target, "wx", 0o600);
+  try {
+    source.prepare("VACUUM INTO ?").run(target);
+    using copy = openDatabase(target, "build");
+    // After the backup, such a command may take effect under a new number. The copy must not send it once more.
+    copy.exec(
+      "UPDATE command SET envelope = x'', failure = 'it had no result yet when the keys were backed up' WHERE length(envelope) > 0",
+    );
+    fsyncSync(file);
+  } catch (error) {
+    rmSync(target);
+    throw error;
+  } finally {
+    closeSync(file);
+  }
+}
+
+/**
+ * Copies the keys for the gateway of a successor, which has the log up to `lastIndex`. Commands after it are lost, so their keys take
+ * effect again. Returns the number of those commands.
+ */
+export function carryKeysOver(from: string, to: string, lastIndex: number): number {
+  backUpKeys(from, keysFileIn(to));
+  const keys = openKeys(to, { keyHours: Number.POSITIVE_INFINITY, keyBytesMax: Number.POSITIVE_INFINITY });
+  try {
+    const lost = keys.db
+      .prepare("SELECT * FROM command WHERE log_index > ? ORDER BY position DESC")
+      .all(lastIndex)
+      .map(readRow);
+    keys.db.prepare("UPDATE command SET log_index = NULL, outcome = NULL WHERE log_index > ?").run(lastIndex);
+    for (const row of lost) {
+      keys.statements.removeNotes.run(row.key);
+      queueAbandoned(keys, row, "never", "it was lost when the cluster was recovered");
+    }
+    keys.makeDurable();
+    return lost.length;
+  } finally {
+    closeKeys(keys);
+  }
+}
+
+function readRow(row: Columns): KeyedCommand {
+  const request = numberOf(row.request) as RequestId;
+  const outcome = bytesOf(row.outcome);
+  const nodes = (textOf(row.nodes) ?? "").split(" ").flatMap((id) => (id === "" ? [] : [Number(id) as NodeId]));
+  return {
+    key: textOf(row.key) ?? "",
+    position: numberOf(row.position),
+    body: bytesOf(row.body) ?? new Uint8Array(0),
+    request,
+    envelope: bytesOf(row.envelope) ?? new Uint8Array(0),
+    receipt:
+      outcome === undefined
+        ? undefined
+        : { request, index: numberOf(row.log_index) as LogIndex, outcome, nodes, latencyMs: 0 },
+    failure: textOf(row.failure),
+  };
+}
+
+function numberOf(value: Columns[string] | undefined): number {
+  const number = integerOf(value);
+  if (number === undefined)
+    throw new Error("keys.sqlite is damaged: restore its backup, or remove it if no request is to be repeated");
+  return number;
+}

@@ -1,0 +1,99 @@
+/** Collects nodes' signed answers about the changes of the configuration, for `/v1/changes`. */
+import { setTimeout } from "node:timers/promises";
+import { type Links, openLinks } from "../../cluster/links.ts";
+import { type Asker, urlsOf } from "../../cluster/replica/catch-up-host.ts";
+import { logSources } from "../../consensus/catch-up/log-sources.ts";
+import { checksFor } from "../../pools/change-checks.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import { clientsUrlOf, type InForce, inForceAtFirst } from "../../wire/configuration.ts";
+import {
+  askNode,
+  createFollower,
+  type Follower,
+  receiveConfiguration,
+  removeNode,
+} from "../../wire/configuration-poll.ts";
+import { encodeSigned } from "../../wire/envelope.ts";
+import { clusterIdOf } from "../../wire/genesis.ts";
+import { faultyMax } from "../../wire/quorum.ts";
+import { seal } from "../../wire/signature-input.ts";
+import type { Body, LogIndex, NodeId } from "../../wire/types.ts";
+import { changesMaxAgeMs, changesMs } from "../limits.ts";
+
+export type Changes = {
+  /** Answers of nodes: the proofs of all changes since the genesis, and enough signatures for the newest one. */
+  readonly answers: () => Promise<readonly Uint8Array[]>;
+  readonly close: () => Promise<void>;
+};
+
+type Own = {
+  readonly asker: Asker;
+  readonly links: Links;
+  readonly members: Follower;
+  /** The answers that brought new proofs, in order. */
+  readonly proving: Uint8Array[];
+  /** The last signed answer of each node since the last request. */
+  readonly latest: Map<NodeId, Uint8Array>;
+};
+
+const lookMs = 10;
+
+/** Connects at the first request, to the members of the `newest` configuration. */
+export function openChanges(asker: Asker, newest: () => InForce): Changes {
+  const { genesis, client, sign, tls } = asker;
+  const cluster = clusterIdOf(sha256, genesis);
+  const ask = (node: NodeId, fromIndex: LogIndex): void => {
+    const body: Body = { $case: "configurationRequest", value: { client, node, fromIndex } };
+    links.send(node, seal(sha256, body.$case, encodeSigned(cluster, client, body), sign));
+  };
+  const members = createFollower({ hash: sha256, checks: checksFor(cluster), ask }, inForceAtFirst(genesis, cluster));
+  const links = openLinks({
+    urls: new Map(),
+    ...(tls === undefined ? {} : { tls }),
+    otherwise: (node) => clientsUrlOf(newest().configuration, node),
+    onOpen: (node) => members.connected.add(node),
+    onClose: (node) => removeNode(members, node, performance.now()),
+    onFrame: (node, frame) => keepAnswer(own, node, frame),
+  });
+  const own: Own = { asker, links, members, proving: [], latest: new Map() };
+  let underWay: Promise<readonly Uint8Array[]> | undefined;
+  const expire = async (): Promise<void> => {
+    await setTimeout(changesMaxAgeMs, undefined, { ref: false });
+    underWay = undefined;
+  };
+  return {
+    answers: () => {
+      underWay ??= askAll(own, newest()).finally(() => void expire());
+      return underWay;
+    },
+    close: () => links.close(0),
+  };
+}
+
+function keepAnswer({ members, proving, latest }: Own, node: NodeId, frame: Uint8Array): void {
+  const { changes, reports } = members;
+  const [known, before] = [changes.all.size, reports.get(node)];
+  receiveConfiguration(members, node, frame, performance.now());
+  if (changes.all.size > known) proving.push(frame);
+  const isSigned = reports.get(node) !== before;
+  if (isSigned) latest.set(node, frame);
+}
+
+/** Waits until n-f validators have answered, or for `changesMs`. */
+async function askAll({ asker, links, members, proving, latest }: Own, known: InForce): Promise<readonly Uint8Array[]> {
+  const { configuration } = known;
+  const { length } = configuration.validators;
+  links.follow(urlsOf(asker, logSources(configuration, configuration, asker.urls.keys()), [configuration]));
+  latest.clear();
+  const isEnough = (): boolean =>
+    latest.size >= length - faultyMax(length) && members.confirmed.inForce.origin.index >= known.origin.index;
+  const deadline = performance.now() + changesMs;
+  for (let now = performance.now(); now < deadline && !isEnough(); now = performance.now()) {
+    for (const node of members.connected) {
+      const askedAt = members.askedAt.get(node) ?? Number.NEGATIVE_INFINITY;
+      if (now - askedAt >= changesMaxAgeMs) askNode(members, node, now);
+    }
+    await setTimeout(lookMs);
+  }
+  return [...new Set([...proving, ...latest.values()])];
+}

@@ -1,0 +1,172 @@
+/** Log entries with their results as JSON, and callers' filters. Each entry is read once, however many callers want it. */
+import { interfaceOfModule } from "../../client/contracts/written-call.ts";
+import { showOutcome } from "../../client/shown-outcome.ts";
+import { bytesOfText } from "../../hopper/run/canonical.ts";
+import { moduleNamed } from "../../hopper/run/machine.ts";
+import { principalOf } from "../../sdk/sign-call.ts";
+import { type ContractCommand, decodeContractCommand, isValidatorCommand } from "../../state-machine/contract-command.ts";
+import type { Contracts } from "../../state-machine/contracts.ts";
+import type { Outcome } from "../../state-machine/outcome.ts";
+import { type ShownCall, showTypedCall } from "../../state-machine/typed-call.ts";
+import { lacksEvents, type TypedOutcome, typedOutcome } from "../../state-machine/typed-outcome.ts";
+import type { CommandReader } from "../../wire/command-reader.ts";
+import { validatorClientsFrom } from "../../wire/commanders.ts";
+import type { Configuration } from "../../wire/types.ts";
+import type { Chunk } from "./chunk.ts";
+import { changeText, commandText } from "./command-text.ts";
+import { rowNameOf } from "./row-history.ts";
+
+/** Callers' choice of entries and fields. An entry has to pass every filter. */
+export type Filter = {
+  readonly client?: number | undefined;
+  /** Only entries that changed this row, such as an account of the demo. */
+  readonly account?: string | undefined;
+  /** Matches the call, a publication, an event or a row. */
+  readonly module?: string | undefined;
+  /** `std/money.Moved`, or the name alone. */
+  readonly event?: string | undefined;
+  /** `std/money.purse`. */
+  readonly table?: string | undefined;
+  /** The names of one row. */
+  readonly row?: readonly string[] | undefined;
+  /** Without the validators' reports of their clocks and states. */
+  readonly hidesReports?: boolean;
+  /** With the results' texts for people. */
+  readonly withText: boolean;
+  readonly isTyped?: boolean;
+};
+
+export type WrittenEntry = { readonly index: number; readonly json: string };
+
+export type EntrySources = {
+  readonly contracts: Contracts;
+  readonly reader: CommandReader;
+  /** The configuration that decides about an entry. */
+  readonly configurationAt: (index: number) => Pick<Configuration, "clients" | "rules">;
+  /** Version 0.2 stored the entries up to here, and may have left out rows and events. */
+  readonly cutUpTo: () => number;
+};
+
+type Typed = TypedOutcome & {
+  readonly call?: ShownCall;
+  readonly signers?: readonly string[];
+  readonly published?: string;
+};
+
+type Read = {
+  readonly head: {
+    readonly index: number;
+    readonly term: number | undefined;
+    readonly client: number;
+    readonly request: number;
+  };
+  readonly payload: Uint8Array;
+  /** Undefined for a repeat. */
+  readonly outcome: Outcome | undefined;
+  /** Computed for the first caller that needs them. */
+  json?: string;
+  typed?: Typed;
+};
+
+export type EntryWriter = {
+  /** The entries of a chunk from an index on that pass the filter. */
+  readonly write: (chunk: Chunk, from: number, filter: Filter) => WrittenEntry[];
+};
+
+export function createEntryWriter(sources: EntrySources): EntryWriter {
+  const known = new WeakMap<Chunk, readonly Read[]>();
+  return {
+    write: (chunk, from, filter) => {
+      const all = known.get(chunk) ?? chunk.commands.map((_, row) => readEntry(chunk, row, sources.reader));
+      known.set(chunk, all);
+      return all
+        .filter((entry) => entry.head.index >= from && passes(entry, filter) && passesTyped(sources, entry, filter))
+        .map((entry) => ({ index: entry.head.index, json: jsonOf(sources, entry, filter) }));
+    },
+  };
+}
+
+function readEntry({ first, terms, commands, outcomes }: Chunk, row: number, reader: CommandReader): Read {
+  const command = commands[row] ?? new Uint8Array(0);
+  if (!reader.read(command, 0, command.length)) throw new Error("results.sqlite is damaged: a command cannot be read");
+  const { client, request, payloadStart, payloadEnd } = reader;
+  const outcome = outcomes[row];
+  const head = { index: first + row, term: terms[row], client, request };
+  return { head, payload: command.subarray(payloadStart, payloadEnd), outcome: outcome && showOutcome(outcome) };
+}
+
+function passes({ head, outcome }: Read, { client, account, row, hidesReports }: Filter): boolean {
+  const changes = outcome?.diff ?? [];
+  return (
+    (client === undefined || head.client === client) &&
+    (hidesReports !== true || head.client < validatorClientsFrom) &&
+    (account === undefined || changes.some(({ key }) => key === account)) &&
+    (row === undefined || changes.some(({ key }) => row.includes(rowNameOf(key))))
+  );
+}
+
+function passesTyped(sources: EntrySources, entry: Read, { module, event, table }: Filter): boolean {
+  if (module === undefined && event === undefined && table === undefined) return true;
+  const { call, published, events = [], rows = [] } = typedOf(sources, entry);
+  const isWanted = (one: (typeof events)[number]): boolean =>
+    event === `${one.module}.${one.name}` || (event === one.name && (module ?? one.module) === one.module);
+  return (
+    (module === undefined ||
+      published === module ||
+      [call, ...events, ...rows].some((one) => one?.module === module)) &&
+    (event === undefined || events.some(isWanted) || lacksEvents(entry.outcome?.text ?? "")) &&
+    (table === undefined || rows.some((one) => `${one.module}.${one.table}` === table))
+  );
+}
+
+function jsonOf(sources: EntrySources, entry: Read, { withText, isTyped }: Filter): string {
+  const { head, payload, outcome } = entry;
+  entry.json ??= JSON.stringify({
+    ...head,
+    command: changeText(head.client, payload) ?? commandText(payload, sources.contracts.machine),
+    ...(outcome === undefined ? { repeat: true } : { ok: outcome.ok, changes: outcome.diff }),
+  });
+  const mayBeCut = head.index <= sources.cutUpTo() && typedOf(sources, entry).cut;
+  const more = JSON.stringify({
+    ...(withText && { text: outcome?.text }),
+    ...(isTyped ? typedOf(sources, entry) : mayBeCut && { cut: true }),
+  });
+  return more === "{}" ? entry.json : `${entry.json.slice(0, -1)},${more.slice(1)}`;
+}
+
+function typedOf(sources: EntrySources, entry: Read): Typed {
+  entry.typed ??= readTyped(sources, entry);
+  return entry.typed;
+}
+
+function readTyped(sources: EntrySources, entry: Read): Typed {
+  const { head, payload, outcome } = entry;
+  const command = decodeContractCommand(payload);
+  if (outcome === undefined || command === undefined || isValidatorCommand(command)) return {};
+  const inner = command.kind === "signed" ? command.inner : command;
+  const typed: Typed = {
+    signers: signersOf(sources, entry, command),
+    ...typedOutcome({ ...outcome, changes: outcome.diff }),
+    ...(outcome.ok && head.index <= sources.cutUpTo() && { cut: true }),
+  };
+  if (inner.kind === "publish" && outcome.text.startsWith("Published ")) return { published: inner.path, ...typed };
+  if (inner.kind !== "call") return typed;
+  const { machine, checked } = sources.contracts;
+  const module = checked.get(moduleNamed(machine, inner.module)?.ir.hash ?? "");
+  const call = showTypedCall(inner, module && interfaceOfModule(module));
+  return { call: { ...call, module: module?.path ?? call.module }, ...typed };
+}
+
+/** The keys whose authority the command had. After an error, as for a wrong signature, the listed keys are not named. */
+function signersOf(
+  { configurationAt }: EntrySources,
+  { head, outcome }: Read,
+  command: ContractCommand,
+): readonly string[] {
+  const { clients, rules } = configurationAt(head.index);
+  const isSigned = command.kind === "signed";
+  const own =
+    isSigned && rules >= 3 ? [] : clients.filter(({ id }) => id === head.client).map(({ publicKey }) => publicKey);
+  const listed = isSigned && !outcome?.text.startsWith("Error:") ? command.keys.map(bytesOfText) : [];
+  return [...own, ...listed].map((key) => principalOf(key));
+}

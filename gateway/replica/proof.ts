@@ -1,0 +1,43 @@
+/** Makes the proof that an entry is committed, for `checkProof` in sdk/. Source: docs/reference/wire-format.md, Hash chain. */
+import { entryProof } from "../../client/receipts/entry-proof.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import type { Proof } from "../../sdk/check-proof.ts";
+import { chainer, leafHash } from "../../wire/chain.ts";
+import type { LogIndex, Term } from "../../wire/types.ts";
+import { type Chunk, lastIndexOf } from "./chunk.ts";
+import type { Results } from "./results.ts";
+
+/** Undefined if no certificate covers the entry yet. */
+export function proofOf(results: Results, index: LogIndex): Proof | undefined {
+  const chunks = chunksToCertificate(results, index);
+  const [first] = chunks;
+  const certificate = chunks.at(-1)?.certificate;
+  if (first === undefined || certificate === undefined) return undefined;
+  const row = index - first.first;
+  const leaves = chunks.flatMap(({ commands }) => commands.map((command) => leafHash(sha256, command)));
+  const terms = chunks.flatMap((chunk) => chunk.terms);
+  const chain = chainer(sha256);
+  let prevHash = first.prevHash;
+  for (let i = 0; i < row; i++) {
+    const leaf = leaves[i] ?? new Uint8Array(0);
+    prevHash = chain(prevHash, (first.first + i) as LogIndex, (terms[i] ?? 0) as Term, leaf);
+  }
+  const inForce = results.configurationAfter((certificate.index - 1) as LogIndex);
+  const command = first.commands[row] ?? new Uint8Array();
+  const proof = entryProof(
+    { index, command, prevHash, terms: terms.slice(row), leaves: leaves.slice(row) },
+    certificate,
+  );
+  return inForce === undefined ? proof : { ...proof, configuration: inForce.origin.index };
+}
+
+/** The chunks from the entry's own to the next one that ends in a certificate. */
+function chunksToCertificate(results: Results, index: LogIndex): Chunk[] {
+  const chunks: Chunk[] = [];
+  for (let chunk = results.chunkAt(index); chunk !== undefined; ) {
+    chunks.push(chunk);
+    if (chunk.certificate !== undefined) return chunks;
+    chunk = results.chunkAt((lastIndexOf(chunk) + 1) as LogIndex);
+  }
+  return [];
+}

@@ -1,0 +1,143 @@
+/**
+ * The state machine of the gateway's replica: the applier that nodes run, with its checkpoints, but without clients. It also returns the
+ * outcome of each entry, which the log does not hold.
+ */
+
+import { join } from "node:path";
+import { type Mail, receive } from "../../actors/applier.ts";
+import { alignCheckpoints } from "../../actors/applier/checkpoints.ts";
+import { createCheckpointFiles, forgetCheckpoint } from "../../cluster/replica/checkpoint-files.ts";
+import type { Trust } from "../../cluster/replica/known-log.ts";
+import { type ApplierOptions, type OpenApplier, openApplier, startEmpty } from "../../cluster/replica/open-applier.ts";
+import { createHashRequests } from "../../cluster/replica/state-hashes.ts";
+import { createScratchFile } from "../../ledger/scratch-file.ts";
+import type { StateMachine } from "../../state-machine/state-machine.ts";
+import { lastOf, type Segment } from "../../wire/entries.ts";
+import type { ClientId, Genesis, LogIndex, SnapshotManifest } from "../../wire/types.ts";
+import { checkpointEntries } from "../limits.ts";
+import { logOfResults } from "./replica-log.ts";
+import type { Results } from "./results.ts";
+
+export type ReplicaState = {
+  readonly genesis: Genesis;
+  readonly machine: StateMachine;
+  readonly appliedIndex: () => LogIndex;
+  /** The highest request of this client that has taken effect; 0 if none has. */
+  readonly highestRequest: (client: ClientId) => number;
+  /**
+   * Applies entries that follow the last one. Returns the outcome of each; undefined for a repeat of an earlier command. Throws if the
+   * state then differs from the one that validators agree on.
+   */
+  readonly apply: (segment: Segment) => (Uint8Array | undefined)[];
+  /** To be called when no more entries wait: checkpoints are encoded then. */
+  readonly idle: () => void;
+  /** Hash of the state in hex, as `juno status` shows it for nodes. */
+  readonly stateHash: () => Promise<{ readonly index: LogIndex; readonly hash: string }>;
+  /** The index of the last agreed checkpoint if this replica made none there; otherwise 0. */
+  readonly missedCheckpoint: () => LogIndex;
+  /** Makes the next checkpoints where validators do, given one that was missed. */
+  readonly alignWith: (missed: SnapshotManifest) => void;
+  readonly close: () => void;
+};
+
+/** The replica or the validators computed something wrong: nothing that it has stored can be trusted. */
+export class Diverged extends Error {}
+
+type Options = Trust & {
+  readonly results: Results;
+  readonly folder: string;
+  readonly warn: (text: string) => void;
+  /** Called with what `apply` would throw, if it turns out later. */
+  readonly onFailure: (error: unknown) => void;
+};
+
+/** Continues from the last checkpoint that validators agreed on, if there is one. */
+export function openReplicaState(options: Options): ReplicaState {
+  const { genesis, folder, warn, onFailure } = options;
+  const file = join(folder, "checkpoint");
+  const spill = createScratchFile(join(folder, "outcomes"));
+  let outcomes = new Map<LogIndex, Uint8Array>();
+  let timer: NodeJS.Timeout | undefined;
+  const receiveLater = (mail: Mail): void => {
+    try {
+      receive(state, mail);
+      receive(state, { kind: "drained" });
+    } catch (error) {
+      onFailure(error);
+    }
+  };
+  const files = createCheckpointFiles(
+    file,
+    (index, hash, plainHash) => receiveLater({ kind: "hashed", index, hash, plainHash }),
+    warn,
+  );
+  const hashes = createHashRequests((at) => receiveLater({ kind: "hashState", at }));
+  const ioOf: ApplierOptions["ioOf"] = (machine) => ({
+    machine: {
+      ...machine,
+      apply: (payload, client, index) => {
+        const outcome = machine.apply(payload, client, index);
+        outcomes.set(index, outcome.slice());
+        return outcome;
+      },
+    },
+    checkpoint: files.begin,
+    hashState: hashes.begin,
+    agreed: files.keep,
+    diverged: (index) => {
+      forgetCheckpoint(file);
+      throw new Diverged(`the gateway's state at index ${index} differs from the one that validators agree on`);
+    },
+    now: () => performance.now(),
+    later: (ms) => {
+      clearTimeout(timer);
+      timer = setTimeout(receiveLater, ms, { kind: "later" });
+    },
+  });
+  const config = { checkpointEvery: checkpointEntries };
+  const { state, machine } = openWithResults(options, { folders: [{ path: folder }], config, spill, ioOf, warn });
+  return {
+    genesis,
+    machine,
+    appliedIndex: () => state.appliedIndex,
+    highestRequest: (client) => state.clients.get(client)?.window.highest ?? 0,
+    apply: (segment) => {
+      outcomes = new Map();
+      receive(state, { kind: "replay", segments: [segment] });
+      const found: (Uint8Array | undefined)[] = [];
+      for (let index = segment.first; index <= lastOf(segment); index++) found.push(outcomes.get(index));
+      return found;
+    },
+    idle: () => void receive(state, { kind: "drained" }),
+    stateHash: () => hashes.ask(state.appliedIndex, state.appliedIndex),
+    missedCheckpoint: () => state.checkpoints.missedAt as LogIndex,
+    alignWith: ({ index, length: size }) => alignCheckpoints(state.checkpoints, { index, size }, state.appliedIndex),
+    close: () => {
+      clearTimeout(timer);
+      spill.close();
+    },
+  };
+}
+
+/** Lets the stored entries continue from the state. In a recovered cluster, the state is empty until a snapshot has come. */
+function openWithResults(options: Options, parts: Omit<ApplierOptions, "log">): OpenApplier {
+  const { results } = options;
+  const log = logOfResults(results, options);
+  if (results.isRenewing) return startEmpty({ ...parts, log });
+  const applier = openApplier({ ...parts, log });
+  if (applier === undefined) {
+    // Without the state before them, the entries are of no use.
+    results.begin(undefined);
+    return startEmpty({ ...parts, log });
+  }
+  const { from, state } = applier;
+  const chunk = results.chunkAt(state.appliedIndex);
+  if (chunk !== undefined && log.read(chunk.first, chunk.first).length === 0) {
+    // The damaged entries are read from the nodes again, and their outcomes need an earlier state.
+    results.removeAfter((chunk.first - 1) as LogIndex);
+    return openWithResults(options, parts);
+  }
+  if (from !== undefined && from.point.index > log.last)
+    results.begin({ ...from.point, configurations: from.configurations.slice(1) });
+  return applier;
+}

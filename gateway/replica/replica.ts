@@ -1,0 +1,303 @@
+import { join } from "node:path";
+import { because } from "../../cluster/files/because.ts";
+import type { HostOptions } from "../../cluster/replica/catch-up-host.ts";
+import { followLog, type LogFollower } from "../../cluster/replica/follow-log.ts";
+import type { Install, Need, StageName } from "../../consensus/catch-up/protocol.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import { type CommandReader, createCommandReader } from "../../wire/command-reader.ts";
+import { type InForce, inForceAtFirst } from "../../wire/configuration.ts";
+import { commandAt, digestAt, lastOf, type Segment, sliceSegment } from "../../wire/entries.ts";
+import { clusterIdOf, originIndexOf } from "../../wire/genesis.ts";
+import type { Certificate, Digest, LogIndex, Term } from "../../wire/types.ts";
+import { bytesOfChunk, type Chunk, lastIndexOf } from "./chunk.ts";
+import { segmentOf } from "./chunk-segment.ts";
+import { aliveMs, applyMs, chunkBytesMax, chunkEntriesMax, entriesWaitingMax } from "../limits.ts";
+import { startPruningResults } from "./prune-results.ts";
+import { Diverged, openReplicaState, type ReplicaState } from "./replica-state.ts";
+import { openResults, type Results } from "./results.ts";
+
+export type Replica = {
+  readonly results: Results;
+  readonly state: ReplicaState;
+  readonly progress: () => Progress;
+  /** The newest configuration that is proven. */
+  readonly newest: () => InForce;
+  /** Resolves if the next entries are gone and a later state is in the folder: the next start goes on from it. */
+  readonly hasState: Promise<void>;
+  /** Calls `listener` after new entries, and from time to time without any. Returns a function that ends the calls. */
+  readonly onNews: (listener: () => void) => () => void;
+  readonly close: () => Promise<void>;
+};
+
+export type Progress = {
+  readonly applied: LogIndex;
+  /** How far the log is committed; undefined before f+1 validators have answered. */
+  readonly committed: LogIndex | undefined;
+  /** False during the first replay: the state is old then. */
+  readonly isReady: boolean;
+  /** True until then, and whenever it has lacked a committed entry for seconds. */
+  readonly isBehind: boolean;
+  readonly stage: StageName;
+  /** The reason if the replica has stopped until the next start. */
+  readonly failure: string | undefined;
+};
+
+type Options = Omit<HostOptions, "onTransferEnded"> & { readonly keepEntries?: number };
+
+/** Entries that wait to be applied. */
+type Work = {
+  readonly segment: Segment;
+  /** For the last entry. */
+  readonly certificate: Certificate | undefined;
+  /** From results.sqlite. */
+  readonly isStored: boolean;
+  /** A stored chunk whose outcomes are computed again, with those so far. */
+  readonly renewed?: Chunk & { readonly outcomes: (Uint8Array | undefined)[] };
+};
+
+type Own = Omit<Replica, "close" | "progress" | "newest" | "hasState" | "onNews"> & {
+  readonly options: Options;
+  readonly reader: CommandReader;
+  readonly listeners: Set<() => void>;
+  follower: LogFollower | undefined;
+  waiting: Work[];
+  /** Applied entries that are not stored yet. */
+  gathered: Chunk | undefined;
+  readonly installed: PromiseWithResolvers<void>;
+  /** The first commit index that was known: from there on, the state is recent enough for reads. */
+  readyAt: number | undefined;
+  /** The last missed checkpoint for which a transfer has ended. */
+  fetchedUpTo: number;
+  isWorking: boolean;
+  isClosed: boolean;
+  failure: string | undefined;
+};
+
+/** Entries that are applied between two readings of the clock. */
+const entriesPerLook = 16;
+
+/** Throws one line that says what to correct if a file or an address cannot be used. */
+export function openReplica(options: Options): Replica {
+  const { genesis, folder, onNote } = options;
+  const cluster = clusterIdOf(sha256, genesis);
+  const results = openResults(join(folder, "results.sqlite"), cluster);
+  const warn = (text: string): void => onNote("warn", text);
+  const own: Own = {
+    options,
+    reader: createCommandReader(cluster),
+    results,
+    state: openReplicaState({ ...options, results, warn, onFailure: (error) => fail(own, error) }),
+    listeners: new Set(),
+    follower: undefined,
+    waiting: [],
+    gathered: undefined,
+    isWorking: false,
+    installed: Promise.withResolvers(),
+    readyAt: undefined,
+    fetchedUpTo: 0,
+    isClosed: false,
+    failure: undefined,
+  };
+  const alive = setInterval(ring, aliveMs / 4, own);
+  const stopPruning = startPruningResults(own, options, (error) => fail(own, error));
+  wake(own);
+  return {
+    results,
+    state: own.state,
+    progress: () => progressOf(own),
+    newest: () =>
+      own.follower?.newest() ?? results.configurationAfter(results.last) ?? inForceAtFirst(genesis, cluster),
+    hasState: own.installed.promise,
+    onNews: (listener) => {
+      own.listeners.add(listener);
+      return () => own.listeners.delete(listener);
+    },
+    close: async () => {
+      own.isClosed = true;
+      clearInterval(alive);
+      stopPruning();
+      ring(own);
+      await own.follower?.close();
+      own.state.close();
+      results.close();
+    },
+  };
+}
+
+function progressOf(own: Own): Progress {
+  const applied = own.state.appliedIndex();
+  const { failure } = own;
+  const { knownIndex, isBehind = true, stage = "learning" } = own.follower?.standing() ?? {};
+  own.readyAt ??= knownIndex;
+  const isReady = own.readyAt !== undefined && applied >= own.readyAt && failure === undefined;
+  return {
+    applied,
+    committed: knownIndex as LogIndex | undefined,
+    isReady,
+    isBehind: isBehind || !isReady,
+    stage,
+    failure,
+  };
+}
+
+function ring({ listeners }: Own): void {
+  for (const listener of listeners) listener();
+}
+
+function wake(own: Own): void {
+  if (own.isWorking) return;
+  own.isWorking = true;
+  setImmediate(work, own);
+}
+
+/** Applies what waits for a few milliseconds, then lets other work have its turn. */
+function work(own: Own): void {
+  own.isWorking = false;
+  if (own.isClosed || own.failure !== undefined) return;
+  try {
+    const until = performance.now() + applyMs;
+    do applyNext(own);
+    while (own.waiting.length > 0 && performance.now() < until);
+    if (own.waiting.length === 0 && own.follower !== undefined) own.state.idle();
+  } catch (error) {
+    fail(own, error);
+    return;
+  }
+  own.follower?.setRoom(hasRoom(own));
+  if (own.waiting.length > 0 || own.follower === undefined) wake(own);
+}
+
+function fail(own: Own, error: unknown): void {
+  if (own.isClosed || own.failure !== undefined) return;
+  own.failure = because(error);
+  own.waiting = [];
+  void own.follower?.close();
+  if (error instanceof Diverged) own.results.begin(undefined);
+  own.options.onNote("warn", `the ledger cannot be read here: ${own.failure}. Start the gateway again`);
+  ring(own);
+}
+
+function applyNext(own: Own): void {
+  const next = own.waiting.shift() ?? nextStored(own);
+  if (next === undefined) {
+    own.follower ??= follow(own);
+    return;
+  }
+  const { segment } = next;
+  const end = Math.min(lastOf(segment), segment.first + entriesPerLook - 1) as LogIndex;
+  const piece = sliceSegment(segment, segment.first, end);
+  const outcomes = own.state.apply(piece);
+  const isLast = end === lastOf(segment);
+  if (!isLast) {
+    const rest = sliceSegment(segment, (end + 1) as LogIndex, lastOf(segment));
+    own.waiting.unshift({ ...next, segment: rest });
+  }
+  next.renewed?.outcomes.push(...outcomes);
+  if (isLast && next.renewed !== undefined) own.results.renew(next.renewed);
+  if (!next.isStored) gather(own, piece, outcomes, isLast ? next.certificate : undefined);
+}
+
+/** Entries that an earlier process stored after the last checkpoint. */
+function nextStored(own: Own): Work | undefined {
+  if (own.follower !== undefined) return undefined;
+  const from = (own.state.appliedIndex() + 1) as LogIndex;
+  const chunk = own.results.chunkAt(from);
+  if (chunk === undefined) return undefined;
+  const segment = segmentOf(chunk, own.reader);
+  if (segment === undefined) {
+    own.options.onNote(
+      "warn",
+      `results.sqlite is damaged at index ${chunk.first}; the rest is read from the nodes again`,
+    );
+    own.results.removeAfter((chunk.first - 1) as LogIndex);
+    return undefined;
+  }
+  const renewed = own.results.isRenewing ? { renewed: { ...chunk, outcomes: [] } } : {};
+  return { ...renewed, segment: sliceSegment(segment, from, lastOf(segment)), certificate: undefined, isStored: true };
+}
+
+function follow(own: Own): LogFollower {
+  const { options, results } = own;
+  const chunk = results.chunkAt(results.last);
+  const first = inForceAtFirst(options.genesis, clusterIdOf(sha256, options.genesis));
+  const committed =
+    chunk === undefined ? (results.beginning() ?? first.origin) : { index: lastIndexOf(chunk), hash: chunk.hash };
+  const inForce = results.configurationAfter(results.last) ?? first;
+  return followLog({
+    ...options,
+    position: () => ({
+      committed,
+      inForce,
+      appliedIndex: own.state.appliedIndex(),
+      hasRoom: hasRoom(own),
+      need: needOf(own),
+    }),
+    onConfigured: results.addConfiguration,
+    onCommitted: (segments, certificate) => {
+      for (const segment of segments) {
+        own.waiting.push({
+          segment,
+          certificate: segment === segments.at(-1) ? certificate : undefined,
+          isStored: false,
+        });
+      }
+      wake(own);
+    },
+    onTransferEnded: (installed) => onTransferEnded(own, installed),
+    onConflict: (reason) => fail(own, new Diverged(reason)),
+  });
+}
+
+/** A recovered cluster begins with a state of the one before. */
+function lacksState({ state }: Own): boolean {
+  return state.appliedIndex() < originIndexOf(state.genesis);
+}
+
+function hasRoom(own: Own): boolean {
+  const waiting = own.waiting.reduce((sum, { segment }) => sum + segment.entries.count, 0);
+  return waiting < entriesWaitingMax && !lacksState(own);
+}
+
+function needOf(own: Own): Need | undefined {
+  if (lacksState(own)) return { why: "lost", index: originIndexOf(own.state.genesis) };
+  const index = own.state.missedCheckpoint();
+  // Nodes keep only their last snapshots.
+  return !progressOf(own).isBehind && index > own.fetchedUpTo ? { why: "missed", index } : undefined;
+}
+
+function onTransferEnded(own: Own, installed: Install | undefined): void {
+  own.fetchedUpTo = installed?.manifest.index ?? own.state.missedCheckpoint();
+  if (installed?.why === "missed") own.state.alignWith(installed.manifest);
+  else if (installed !== undefined) own.installed.resolve();
+}
+
+/** Adds applied entries to those that are stored next. */
+function gather(
+  own: Own,
+  piece: Segment,
+  outcomes: readonly (Uint8Array | undefined)[],
+  certificate?: Certificate,
+): void {
+  const { entries, hashes, first } = piece;
+  const rows = Array.from({ length: entries.count }, (_, row) => row);
+  const before = own.gathered;
+  const chunk: Chunk = {
+    first: before?.first ?? first,
+    prevHash: before?.prevHash ?? lastHash(own),
+    hash: digestAt(hashes, entries.count - 1).slice() as Digest,
+    terms: [...(before?.terms ?? []), ...rows.map((row) => (entries.terms[row] ?? 0) as Term)],
+    commands: [...(before?.commands ?? []), ...rows.map((row) => commandAt(entries, row))],
+    outcomes: [...(before?.outcomes ?? []), ...outcomes],
+    certificate,
+  };
+  own.gathered = chunk;
+  if (certificate === undefined && chunk.commands.length < chunkEntriesMax && bytesOfChunk(chunk) < chunkBytesMax)
+    return;
+  own.gathered = undefined;
+  own.results.write(chunk);
+  ring(own);
+}
+
+function lastHash({ results, options }: Own): Digest {
+  return results.chunkAt(results.last)?.hash ?? results.beginning()?.hash ?? clusterIdOf(sha256, options.genesis);
+}

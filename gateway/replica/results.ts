@@ -1,0 +1,332 @@
+/**
+ * The committed log with the outcome of each entry, in `results.sqlite`. Everything in it can be read from the nodes again, so a damaged
+ * file may be deleted.
+ */
+
+import { rmSync } from "node:fs";
+import {
+  bytesOf,
+  type Columns,
+  type Database,
+  integerOf,
+  openDatabase,
+  pragma,
+  type Statement,
+} from "../../ledger/sqlite.ts";
+import { certificateOf } from "../../ledger/store/state-row.ts";
+import { encodeCertificate } from "../../wire/certificate.ts";
+import { decodeConfiguration, encodeConfiguration, type InForce } from "../../wire/configuration.ts";
+import type { Digest, LogIndex, Term } from "../../wire/types.ts";
+import { bytesOfChunk, type Chunk, lastIndexOf, packBody, unpackBody } from "./chunk.ts";
+import { cachedBytesMax, chunkBytesMax, chunkEntriesMax, chunksCachedMax } from "../limits.ts";
+import { openRowHistory, type RowHistory } from "./row-history.ts";
+
+/** Where a copy of the log begins that lacks the first entries. */
+type Beginning = {
+  /** The last entry that is missing, and the chain hash there. */
+  readonly index: LogIndex;
+  readonly hash: Digest;
+  /** All configurations up to there but that of the genesis. */
+  readonly configurations: readonly InForce[];
+};
+
+export type Results = {
+  /** The first and the last entry; 0 if there is none. Without entries after the beginning, `first` is above `last`. */
+  readonly first: LogIndex;
+  readonly last: LogIndex;
+  /** Version 0.2 stored the entries up to here with shortened outcomes, and without a history; 0 if there are none. */
+  readonly cutUpTo: number;
+  /** True until those have been computed again, which takes the log from its first entry on. */
+  readonly isRenewing: boolean;
+  /** Replaces such a chunk by one with whole outcomes. */
+  readonly renew: (chunk: Chunk) => void;
+  /** The first entry from an index on that may have changed the row of these names; infinite if there is none. */
+  readonly nextChangeOf: RowHistory["next"];
+  readonly lastCommandBefore: RowHistory["lastCommandBefore"];
+  /** Removes everything, and begins after a state that came from nodes, or with the log's first entry. */
+  readonly begin: (beginning: Beginning | undefined) => void;
+  /** The last entry that is missing at the beginning, and the chain hash there; undefined if none is. */
+  readonly beginning: () => Pick<Beginning, "index" | "hash"> | undefined;
+  /** Appends entries that follow the last one. */
+  readonly write: (chunk: Chunk) => void;
+  /** The chunk that contains this entry; undefined if there is none. */
+  readonly chunkAt: (index: LogIndex) => Chunk | undefined;
+  /** Keeps a configuration, for the next start. */
+  readonly addConfiguration: (inForce: InForce) => void;
+  /** The configuration that decides about the entry after this one; undefined if it is that of the genesis. */
+  readonly configurationAfter: (index: LogIndex) => InForce | undefined;
+  /** Removes all chunks that begin after this entry, and later configurations. */
+  readonly removeAfter: (index: LogIndex) => void;
+  /** Deletes the oldest chunk if it ends at or before this entry; false if it stays. */
+  readonly prune: (upTo: LogIndex) => boolean;
+  readonly close: () => void;
+};
+
+/** Increase it when the form of the rows changes: a file of an unknown version is made again. */
+const formatVersion = 2;
+const schema = `CREATE TABLE IF NOT EXISTS chunk (
+  first INTEGER PRIMARY KEY, last INTEGER NOT NULL, prev_hash BLOB NOT NULL, hash BLOB NOT NULL, certificate BLOB, body BLOB NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS configuration (
+  origin INTEGER PRIMARY KEY, term INTEGER NOT NULL, hash BLOB NOT NULL, body BLOB NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS cluster (id BLOB NOT NULL) STRICT`;
+/** Has one row, or none if the log is there from its first entry on. */
+const beginningTable = "CREATE TABLE IF NOT EXISTS beginning (origin INTEGER NOT NULL, hash BLOB NOT NULL) STRICT";
+/** Version 1 may have cut its outcomes. */
+const toVersion2 = `BEGIN; CREATE TABLE cut (last INTEGER NOT NULL) STRICT;
+INSERT INTO cut SELECT coalesce(max(last), 0) FROM chunk; PRAGMA user_version = 2; COMMIT`;
+
+type Store = {
+  readonly db: Database;
+  readonly statements: Readonly<Record<"insert" | "remove" | "select" | "range", Statement>>;
+  /** By first index: those that were written or read last. */
+  readonly cache: Cache;
+  readonly history: RowHistory;
+  cutUpTo: number;
+  first: LogIndex;
+  last: LogIndex;
+  /** Where the small chunks at the end begin. */
+  smallFrom: number;
+  smallBytes: number;
+};
+type Cache = Map<number, { readonly chunk: Chunk; readonly bytes: number }>;
+
+/** Opens the file, or makes a new one if it belongs to another cluster or version. Throws SQLite's errors. */
+export function openResults(file: string, cluster: Digest): Results {
+  const db = openFor(file, cluster);
+  db.exec(beginningTable);
+  const columns = "first, last, prev_hash, hash, certificate, body";
+  const statements = {
+    insert: db.prepare(`INSERT OR REPLACE INTO chunk (${columns}) VALUES (?, ?, ?, ?, ?, ?)`),
+    remove: db.prepare("DELETE FROM chunk WHERE first > ?"),
+    select: db.prepare(`SELECT ${columns} FROM chunk WHERE first <= ? ORDER BY first DESC LIMIT 1`),
+    range: db.prepare("SELECT min(first) AS first, max(last) AS last FROM chunk"),
+  };
+  const addConfiguration = ({ configuration, origin: { index, term, hash } }: InForce): void => {
+    const insert = db.prepare("INSERT OR REPLACE INTO configuration (origin, term, hash, body) VALUES (?, ?, ?, ?)");
+    insert.run(index, term, hash, encodeConfiguration(configuration));
+  };
+  const store: Store = {
+    db,
+    statements,
+    cache: new Map(),
+    history: openRowHistory(db),
+    cutUpTo: 0,
+    smallBytes: 0,
+    first: 0 as LogIndex,
+    last: 0 as LogIndex,
+    smallFrom: 0,
+  };
+  findRange(store);
+  return {
+    get first(): LogIndex {
+      return store.first;
+    },
+    get last(): LogIndex {
+      return store.last;
+    },
+    get cutUpTo(): number {
+      return store.cutUpTo;
+    },
+    get isRenewing(): boolean {
+      return store.cutUpTo > 0 && store.first === 1;
+    },
+    renew: (chunk) => renew(store, chunk),
+    nextChangeOf: (names, from) => (from <= store.cutUpTo ? from : store.history.next(names, from)),
+    lastCommandBefore: (index) => store.history.lastCommandBefore(index) || Math.min(index - 1, store.cutUpTo),
+    write: (chunk) => write(store, chunk),
+    chunkAt: (index) => chunkAt(store, index),
+    begin: (beginning) => {
+      db.exec(
+        "BEGIN; DELETE FROM beginning; DELETE FROM chunk; DELETE FROM configuration; DELETE FROM history; DELETE FROM cut",
+      );
+      if (beginning !== undefined) {
+        db.prepare("INSERT INTO beginning VALUES (?, ?)").run(beginning.index, beginning.hash);
+        for (const one of beginning.configurations) addConfiguration(one);
+      }
+      db.exec("COMMIT");
+      store.cache.clear();
+      findRange(store);
+    },
+    beginning: () => beginningOf(db),
+    addConfiguration,
+    configurationAfter: configurationReader(db),
+    removeAfter: (index) => {
+      statements.remove.run(index);
+      db.prepare("UPDATE cut SET last = min(last, ?)").run(index);
+      db.prepare("DELETE FROM configuration WHERE origin > ?").run(index);
+      store.cache.clear();
+      findRange(store);
+    },
+    prune: (upTo) => prune(store, upTo),
+    close: () => db.close(),
+  };
+}
+
+/** Readers of the log ask for one configuration again and again, so the last one stays decoded. */
+function configurationReader(db: Database): Results["configurationAfter"] {
+  const newest = db.prepare("SELECT max(origin) AS origin FROM configuration WHERE origin <= ?");
+  const select = db.prepare("SELECT origin, term, hash, body FROM configuration WHERE origin = ?");
+  let last: InForce | undefined;
+  return (index) => {
+    const origin = integerOf(newest.get(index)?.origin);
+    if (origin !== last?.origin.index) last = origin === undefined ? undefined : inForceOf(select.get(origin));
+    return last;
+  };
+}
+
+function inForceOf(row: Columns | undefined): InForce | undefined {
+  const [index, term] = [integerOf(row?.origin), integerOf(row?.term)];
+  const [hash, body] = [bytesOf(row?.hash), bytesOf(row?.body)];
+  if (index === undefined || term === undefined || hash === undefined || body === undefined) return undefined;
+  const origin = { term: term as Term, index: index as LogIndex, hash: hash as Digest };
+  return { configuration: decodeConfiguration(body), origin };
+}
+
+function beginningOf(db: Database): Pick<Beginning, "index" | "hash"> | undefined {
+  const row = db.prepare("SELECT origin, hash FROM beginning").get();
+  const [index, hash] = [integerOf(row?.origin), bytesOf(row?.hash)];
+  return index === undefined || hash === undefined ? undefined : { index: index as LogIndex, hash: hash as Digest };
+}
+
+function findRange(store: Store): void {
+  const row = store.statements.range.get();
+  const before = beginningOf(store.db)?.index;
+  store.first = (integerOf(row?.first) ?? (before === undefined ? 0 : before + 1)) as LogIndex;
+  store.last = (integerOf(row?.last) ?? before ?? 0) as LogIndex;
+  store.smallFrom = store.last + 1;
+  store.cutUpTo = integerOf(store.db.prepare("SELECT last FROM cut").get()?.last) ?? 0;
+}
+
+function renew(store: Store, chunk: Chunk): void {
+  putWithHistory(store, chunk);
+  if (lastIndexOf(chunk) < store.cutUpTo) return;
+  store.db.exec("DELETE FROM cut");
+  store.cutUpTo = 0;
+}
+
+function prune(store: Store, upTo: LogIndex): boolean {
+  const { db, history, cache } = store;
+  const chunk = upTo < store.first ? undefined : chunkAt(store, store.first);
+  if (chunk === undefined || lastIndexOf(chunk) > upTo) return false;
+  db.exec("BEGIN; DELETE FROM beginning");
+  db.prepare("INSERT INTO beginning VALUES (?, ?)").run(lastIndexOf(chunk), chunk.hash);
+  db.prepare("DELETE FROM chunk WHERE first = ?").run(chunk.first);
+  history.remove(chunk);
+  db.exec("COMMIT");
+  cache.delete(chunk.first);
+  store.first = (lastIndexOf(chunk) + 1) as LogIndex;
+  store.smallFrom = Math.max(store.smallFrom, store.first);
+  return true;
+}
+
+function putWithHistory(store: Store, chunk: Chunk): void {
+  store.db.exec("BEGIN");
+  put(store, chunk);
+  store.history.add(chunk);
+  store.db.exec("COMMIT");
+}
+
+function write(store: Store, chunk: Chunk): void {
+  if (store.last > 0 && chunk.first !== store.last + 1) {
+    throw new Error(`assert: entry ${chunk.first} after ${store.last}`);
+  }
+  putWithHistory(store, chunk);
+  if (store.first === 0) store.first = chunk.first;
+  store.last = lastIndexOf(chunk);
+  store.smallBytes += bytesOfChunk(chunk);
+  if (store.last - store.smallFrom + 1 < chunkEntriesMax && store.smallBytes < chunkBytesMax) return;
+  if (chunk.first > store.smallFrom) joinSmall(store);
+  store.smallBytes = 0;
+  store.smallFrom = store.last + 1;
+}
+
+function put({ statements, cache }: Store, chunk: Chunk): void {
+  const { first, prevHash, hash, certificate } = chunk;
+  const proof = certificate === undefined ? null : encodeCertificate(certificate);
+  statements.insert.run(first, lastIndexOf(chunk), prevHash, hash, proof, packBody(chunk));
+  remember(cache, chunk);
+}
+
+/** Otherwise a quiet ledger would have a row for each entry, and take long to read. */
+function joinSmall(store: Store): void {
+  const { db, statements, cache, smallFrom, last } = store;
+  const parts: Chunk[] = [];
+  for (let index = smallFrom; index <= last; ) {
+    const part = chunkAt(store, index as LogIndex);
+    if (part === undefined) return;
+    parts.push(part);
+    index = lastIndexOf(part) + 1;
+  }
+  const [head, tail] = [parts[0], parts.at(-1)];
+  if (head === undefined || tail === undefined) return;
+  db.exec("BEGIN");
+  statements.remove.run(smallFrom - 1);
+  for (const { first } of parts) cache.delete(first);
+  put(store, {
+    ...tail,
+    first: head.first,
+    prevHash: head.prevHash,
+    terms: parts.flatMap(({ terms }) => terms),
+    commands: parts.flatMap(({ commands }) => commands),
+    outcomes: parts.flatMap(({ outcomes }) => outcomes),
+  });
+  db.exec("COMMIT");
+}
+
+function chunkAt({ statements, cache, first, last }: Store, index: LogIndex): Chunk | undefined {
+  if (index < first || index > last) return undefined;
+  const known = [...cache.values()].findLast(({ chunk }) => chunk.first <= index && index <= lastIndexOf(chunk));
+  if (known !== undefined) return known.chunk;
+  const row = statements.select.get(index);
+  if (row === undefined) return undefined;
+  const chunk = chunkOf(row);
+  remember(cache, chunk);
+  return chunk;
+}
+
+function openFor(file: string, cluster: Digest): Database {
+  const db = openDatabase(file, "write");
+  // No sync is needed: after a crash of the machine, lost rows are read from the nodes again.
+  db.exec("PRAGMA synchronous = NORMAL");
+  const version = pragma(db, "user_version");
+  if (version === 0) {
+    db.exec(schema);
+    db.prepare("INSERT INTO cluster VALUES (?)").run(cluster);
+  }
+  if (version === 0 || version === 1) db.exec(toVersion2);
+  const owner =
+    pragma(db, "user_version") === formatVersion ? bytesOf(db.prepare("SELECT id FROM cluster").get()?.id) : undefined;
+  if (owner !== undefined && Buffer.compare(owner, cluster) === 0) return db;
+  db.close();
+  for (const end of ["", "-wal", "-shm"]) rmSync(`${file}${end}`, { force: true });
+  return openFor(file, cluster);
+}
+
+/** Readers of the newest entries share them. */
+function remember(cache: Cache, chunk: Chunk): void {
+  cache.delete(chunk.first);
+  cache.set(chunk.first, { chunk, bytes: bytesOfChunk(chunk) });
+  let sum = cache.values().reduce((all, { bytes }) => all + bytes, 0);
+  for (const [first, { bytes }] of cache) {
+    if (cache.size === 1 || (cache.size <= chunksCachedMax && sum <= cachedBytesMax)) return;
+    cache.delete(first);
+    sum -= bytes;
+  }
+}
+
+function chunkOf(row: Columns): Chunk {
+  const [first, last] = [integerOf(row.first), integerOf(row.last)];
+  const [prevHash, hash, body] = [bytesOf(row.prev_hash), bytesOf(row.hash), bytesOf(row.body)];
+  if (first === undefined || last === undefined || prevHash === undefined || hash === undefined || body === undefined) {
+    throw new Error("results.sqlite is damaged: stop the gateway, delete the file and start again");
+  }
+  return {
+    first: first as LogIndex,
+    prevHash: prevHash as Digest,
+    hash: hash as Digest,
+    certificate: certificateOf(row.certificate),
+    ...unpackBody(body, last - first + 1),
+  };
+}

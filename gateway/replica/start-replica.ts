@@ -1,0 +1,76 @@
+/** Starts the gateway's replica with the key and the addresses of its client. */
+
+import type { Prover } from "../../client/receipts/with-receipt.ts";
+import type { ClientConfig } from "../../cluster/client-config.ts";
+import { because } from "../../cluster/files/because.ts";
+import type { GatewayConfig } from "../../cluster/gateway-config.ts";
+import { readClientIdentity } from "../../cluster/identity.ts";
+import { nextKeySigner } from "../../cluster/node/own-key.ts";
+import { readTls } from "../../cluster/settings/tls-setting.ts";
+import { loadEngine } from "../../pools/engine.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import { createCommandReader } from "../../wire/command-reader.ts";
+import { configurationOf } from "../../wire/configuration.ts";
+import { clusterIdOf } from "../../wire/genesis.ts";
+import type { Checked, ClientId, LogIndex, NodeId } from "../../wire/types.ts";
+import { type Changes, openChanges } from "./changes.ts";
+import { createEntryWriter } from "./entry-text.ts";
+import type { Freshness } from "./fresh-reads.ts";
+import { logRoutes } from "../routes/log-routes.ts";
+import { memberRoutes } from "../routes/member-routes.ts";
+import { tableRoutes } from "../routes/table-routes.ts";
+import { openReplica, type Replica } from "./replica.ts";
+import type { Route } from "../routes/route.ts";
+import { stateRoutes } from "../routes/state-routes.ts";
+
+export type StartedReplica = Replica & Freshness & { readonly changes: Changes };
+
+/** Keeps its files in the folder `data`. */
+export async function startReplica(
+  config: ClientConfig,
+  { data: folder, keepEntries = 0 }: Pick<GatewayConfig["gateway"], "data" | "keepEntries">,
+  onNote: (level: "info" | "warn", text: string) => void,
+): Promise<Checked<StartedReplica>> {
+  const identity = readClientIdentity(config);
+  if (!identity.ok) return identity;
+  const tls = config.tls === undefined ? undefined : readTls(config.tls);
+  if (tls?.ok === false) return tls;
+  const { genesis, secretSeed } = identity.value;
+  const engine = await loadEngine("openssl");
+  try {
+    const asker = {
+      genesis,
+      client: config.client.id as ClientId,
+      sign: (message: Uint8Array) => engine.sign(message, secretSeed),
+      signWithNextKey: nextKeySigner(config.client.key),
+      verify: engine.verify,
+      urls: new Map(config.nodes.map(({ id, url }) => [id as NodeId, url])),
+      ...(tls === undefined ? {} : { tls: tls.value }),
+    };
+    const replica = openReplica({ ...asker, folder, keepEntries, onNote });
+    const changes = openChanges(asker, replica.newest);
+    const close = async (): Promise<void> => void (await Promise.all([changes.close(), replica.close()]));
+    return { ok: true, value: { ...replica, changes, written: { index: 0 }, close } };
+  } catch (error) {
+    return { ok: false, reason: because(error) };
+  }
+}
+
+/** All routes that read from the replica. */
+export function replicaRoutes(replica: StartedReplica, prover: Prover): readonly Route[] {
+  const { machine, genesis } = replica.state;
+  const { contracts } = machine;
+  const first = configurationOf(genesis);
+  const entries = createEntryWriter({
+    contracts,
+    reader: createCommandReader(clusterIdOf(sha256, genesis)),
+    configurationAt: (index) => replica.results.configurationAfter((index - 1) as LogIndex)?.configuration ?? first,
+    cutUpTo: () => replica.results.cutUpTo,
+  });
+  return [
+    ...logRoutes({ origin: genesis.origin?.index, replica, entries, contracts }),
+    ...tableRoutes(replica),
+    ...memberRoutes(replica),
+    ...stateRoutes(replica, prover),
+  ];
+}

@@ -1,0 +1,166 @@
+/** The state of the whole cluster, and its genesis. */
+import { z } from "zod";
+import type { ClientStatus } from "../../client/client-status.ts";
+import type { NodeStatus } from "../../cluster/status/node-status.ts";
+import { faultyMax, quorumOf } from "../../wire/quorum.ts";
+import type { Configuration } from "../../wire/types.ts";
+import type { Statuses } from "../node-status.ts";
+import { json, type Route, route } from "./route.ts";
+import { anyObject } from "./schemas.ts";
+
+type Parts = {
+  readonly name: string;
+  /** The present ones. */
+  readonly validators: () => Configuration["validators"];
+  /** The text of genesis.json. */
+  readonly genesisText: string;
+  /** The cluster's id in hex. */
+  readonly clusterId: string;
+  readonly statuses: () => Promise<Statuses>;
+  readonly client: () => ClientStatus;
+};
+
+export type NodeView = {
+  readonly id: number;
+  readonly name: string;
+  /** Whether the node answers: over HTTP if the gateway knows its address, otherwise as a validator. */
+  readonly up: boolean;
+  /** Whether this gateway is connected to it, for commands. */
+  readonly connected: boolean;
+  /** As `juno status -o json` shows it, without the hash of the state; null if the node gives none. */
+  readonly status: NodeStatus | null;
+  /** Why there is no status. */
+  readonly reason?: string;
+};
+
+export type ClusterView = {
+  readonly name: string;
+  readonly cluster: string;
+  readonly validators: number;
+  /** Validators that must agree. */
+  readonly quorum: number;
+  /** Nodes that answer. */
+  readonly up: number;
+  /** How many more nodes may fail before the cluster stops; below 0 it has stopped. */
+  readonly faultsLeft: number;
+  /** The next three values are reported by at least one honest node; null if too few nodes give a status. */
+  readonly leader: number | null;
+  readonly term: number | null;
+  readonly commitIndex: number | null;
+  readonly nodes: readonly NodeView[];
+};
+
+const clusterSchema = z.object({
+  name: z.string(),
+  cluster: z.string().describe("The cluster's id in hex."),
+  validators: z.int(),
+  quorum: z.int().describe("Validators that must agree."),
+  up: z.int().describe("Nodes that answer."),
+  faultsLeft: z.int().describe("Nodes that may still fail; below 0 the cluster has stopped."),
+  leader: z.int().nullable(),
+  term: z.int().nullable(),
+  commitIndex: z.int().nullable(),
+  nodes: z.array(
+    z.object({
+      id: z.int(),
+      name: z.string(),
+      up: z.boolean(),
+      connected: z.boolean().describe("This gateway can send it commands."),
+      status: anyObject.nullable().describe("As `juno status -o json` shows it."),
+      reason: z.string().optional().describe("Why there is no status."),
+    }),
+  ),
+});
+
+const members = z.array(z.looseObject({ id: z.int(), name: z.string(), publicKey: z.string() }));
+const genesisSchema = z.looseObject({
+  name: z.string(),
+  clusterId: z.string(),
+  validators: members,
+  clients: members,
+  admins: members,
+});
+
+export function clusterRoutes(parts: Parts): readonly Route[] {
+  return [
+    route({
+      id: "getCluster",
+      method: "GET",
+      path: "/v1/cluster",
+      summary: "Every node's status, the leader, and how many more nodes may fail",
+      answers: {
+        200: {
+          about: "`leader`, `term` and `commitIndex` are confirmed by more nodes than may lie; null without so many.",
+          schema: clusterSchema,
+        },
+      },
+      handle: async () => json(clusterView(parts, await parts.statuses())),
+    }),
+    route({
+      id: "getGenesis",
+      method: "GET",
+      path: "/v1/genesis",
+      summary: "The members of the cluster and their keys",
+      answers: { 200: { about: "The file genesis.json.", schema: genesisSchema } },
+      handle: async () => ({ status: 200, type: "application/json", content: parts.genesisText }),
+    }),
+  ];
+}
+
+export function clusterView(
+  { name: clusterName, validators: present, clusterId, client }: Omit<Parts, "genesisText">,
+  statuses: Statuses,
+): ClusterView {
+  const connected = new Map(client().validators.map((one) => [one.id, one.connected]));
+  const nodes = present().map(({ id, name }): NodeView => {
+    const answer = statuses.get(id);
+    const isConnected = connected.get(id) ?? false;
+    const common = { id, name, up: answer?.ok ?? isConnected, connected: isConnected };
+    if (answer?.ok) return { ...common, status: answer.value };
+    const reason = answer?.reason ?? "the gateway's configuration has no [[node]] with its HTTP address";
+    return { ...common, status: null, reason };
+  });
+  const validators = nodes.length;
+  const quorum = quorumOf(validators);
+  const up = nodes.filter((node) => node.up).length;
+  const known = nodes.flatMap(({ status }) => (status === null ? [] : [status]));
+  const left = known.filter((status) => status.left !== undefined).length;
+  const faulty = faultyMax(validators);
+  return {
+    name: clusterName,
+    cluster: clusterId,
+    validators,
+    quorum,
+    up,
+    faultsLeft: up - left - quorum,
+    leader: leaderOf(known, faulty),
+    term: confirmed(
+      known.map(({ term }) => term),
+      faulty,
+    ),
+    commitIndex: confirmed(
+      known.map(({ commitIndex }) => commitIndex),
+      faulty,
+    ),
+    nodes,
+  };
+}
+
+/** The highest number that an honest node has reached. */
+function confirmed(numbers: readonly number[], faulty: number): number | null {
+  return numbers.toSorted((a, b) => b - a)[faulty] ?? null;
+}
+
+/** The leader that at least f+1 nodes name, in the newest term for which there is one. */
+function leaderOf(known: readonly NodeStatus[], faulty: number): number | null {
+  const votes = new Map<string, { readonly term: number; readonly leader: number; count: number }>();
+  for (const { term, leader } of known) {
+    if (leader === null) continue;
+    const key = `${term} ${leader}`;
+    const vote = votes.get(key) ?? { term, leader, count: 0 };
+    vote.count++;
+    votes.set(key, vote);
+  }
+  const named = [...votes.values()].filter(({ count }) => count > faulty).sort((a, b) => b.term - a.term);
+  return named[0]?.leader ?? null;
+}

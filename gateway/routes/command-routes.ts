@@ -1,0 +1,190 @@
+/** Sending commands, and asking for their results. */
+import type { IncomingHttpHeaders } from "node:http";
+import { z } from "zod";
+import type { WithReceipt } from "../../client/receipts/with-receipt.ts";
+import type { Effect, Pending, Result } from "../../sdk/types.ts";
+import type { Flaw } from "./check-request.ts";
+import {
+  commandAnswers,
+  type Failure,
+  failureAnswer,
+  notSent,
+  resultAnswer,
+  resultOf,
+  undecided,
+} from "../commands/command-answers.ts";
+import { type Commands, isUnderWay, type Sent, type Submission } from "../commands/commands.ts";
+import { inSlices } from "../in-slices.ts";
+import { effectOf, findCommand, type Sender, submissionOf, submit, waitForResults } from "../commands/keyed-commands.ts";
+import { batchCommandsMax, keyCharactersMax, waitDefault } from "../limits.ts";
+import type { GivenCommand } from "../commands/read-command.ts";
+import type { ProveResult } from "../commands/receipts.ts";
+import { type Answer, type Call, json, type RawCall, type Route, route } from "./route.ts";
+import { batchResultSchema, commandSchema, receiptParameter, waitParameter } from "./schemas.ts";
+import { waitFor } from "../wait-for.ts";
+
+type Parts = Sender & { readonly prove: ProveResult };
+
+export function commandRoutes(parts: Parts): readonly Route[] {
+  const { commands } = parts;
+  const sending = {
+    method: "POST",
+    headers: {
+      "Idempotency-Key": `Any text, new for each command, such as a UUID. A repeated request with this key takes effect once. This gateway keeps a key for ${commands.keys.keyHours} hours after its result.`,
+    },
+    effectIfUnread: (headers: IncomingHttpHeaders): Effect => (keyOf(headers) === undefined ? "never" : "unknown"),
+    onMalformed: async (flaw: Flaw, call: RawCall) => malformed(commands, flaw, call),
+  } as const;
+  return [
+    route({
+      ...sending,
+      id: "sendCommand",
+      path: "/v1/commands",
+      summary: "Sends a command and waits for its result",
+      about: "The result is what f+1 validators agree on.",
+      query: { wait: waitParameter(waitDefault), receipt: receiptParameter() },
+      body: {
+        about: "The command. One of the demo may also be sent as plain text.",
+        schema: commandSchema,
+        parse: (text) => (text.trimStart().startsWith("{") ? JSON.parse(text) : { command: text.trim() }),
+      },
+      answers: commandAnswers,
+      handle: (call) => sendOne(parts, call),
+    }),
+    route({
+      ...sending,
+      id: "sendBatch",
+      path: "/v1/batch",
+      summary: "Sends up to 1,000 commands at once",
+      about: "They take effect in their order; each has its own result.",
+      query: { wait: waitParameter(waitDefault) },
+      body: {
+        about: "The commands, each in one of the forms of /v1/commands.",
+        schema: z.object({
+          commands: z
+            .array(z.union([z.string(), commandSchema]))
+            .min(1)
+            .max(batchCommandsMax),
+        }),
+      },
+      answers: {
+        200: { about: "Done: every command has its result.", schema: batchResultSchema },
+        202: { about: "Unknown: some of `results` are pending.", schema: batchResultSchema },
+      },
+      handle: (call) => sendBatch(parts, call, call.body.commands),
+    }),
+    route({
+      id: "getResult",
+      method: "GET",
+      path: "/v1/commands/{client}/{request}",
+      summary: "The result of a command that was sent before",
+      params: { client: z.int().min(0), request: z.int().min(0) },
+      query: { wait: waitParameter(0) },
+      answers: commandAnswers,
+      effectIfUnread: () => "unknown",
+      handle: async ({ params, query, signal }) => {
+        const sent = findCommand(commands, params.client, params.request);
+        if (sent === undefined)
+          return failureAnswer(undecided("not-found", "this gateway knows no such command, or not any more"));
+        if (isUnderWay(sent)) await waitFor(sent.submission.settled.promise, query.wait * 1000, signal);
+        return answerOf(commands, sent);
+      },
+    }),
+  ];
+}
+
+/** The header's standard writes the key in quotes (RFC 9651, 3.3.3); most programs do not. */
+function keyOf(headers: IncomingHttpHeaders): string | undefined {
+  const given = headers["idempotency-key"]?.toString();
+  return /^"(.*)"$/.exec(given ?? "")?.[1]?.replace(/\\(["\\])/g, "$1") ?? given;
+}
+
+function malformed(commands: Commands, { reason, path = [] }: Flaw, { headers }: RawCall): Answer {
+  const key = keyOf(headers);
+  const effect = key === undefined ? "never" : effectOf(submissionOf(commands, key));
+  const [, command] = path;
+  return failureAnswer({
+    code: "malformed",
+    detail: reason,
+    effect,
+    ...(typeof command === "number" ? { command } : {}),
+  });
+}
+
+async function start(
+  parts: Parts,
+  { headers, bytes, signal }: Call,
+  given: readonly GivenCommand[],
+): Promise<Submission | Failure> {
+  const key = keyOf(headers);
+  if (key === undefined) return submit(parts, { given, signal });
+  if (key === "" || key.length > keyCharactersMax)
+    return notSent("malformed", `an Idempotency-Key has 1 to ${keyCharactersMax} characters`);
+  const started = await submit(parts, { given, signal, keyed: { key, bytes } });
+  if (!("code" in started) || started.effect === "never") return started;
+  return { ...started, results: await resultsOf(parts.commands, submissionOf(parts.commands, key)?.sent ?? []) };
+}
+
+async function sendOne(parts: Parts, call: Call<{ wait: number; receipt: number }, GivenCommand>): Promise<Answer> {
+  const { commands } = parts;
+  using hold = new DisposableStack();
+  if (call.query.receipt === 1) hold.use(commands.client.holdNumbers());
+  const started = await start(parts, call, [call.body]);
+  if ("code" in started) return failureAnswer(started);
+  const [sent] = started.sent;
+  if (sent === undefined) throw new Error("assert: a submission has a command");
+  const proving = call.query.receipt === 1 ? proveWhenSettled(parts, sent, hold.move()) : undefined;
+  await waitForResults(commands, started, call.query.wait * 1000, call.signal);
+  return answerOf(commands, sent, sent.receipt && (await proving));
+}
+
+/** Goes on if the caller stops waiting: when it asks again, the validators may have forgotten the result. Never rejects. */
+async function proveWhenSettled({ commands, prove }: Parts, sent: Sent, hold: Disposable): Promise<WithReceipt> {
+  using _ = hold;
+  const { submission } = sent;
+  if (isUnderWay(sent)) await submission.settled.promise;
+  if (sent.receipt === undefined) return {};
+  return await prove(submission.isStored ? submission.key : undefined, {
+    ...sent.receipt,
+    client: commands.client.id,
+  }).catch((error: unknown) => ({ receipt: null, noReceipt: String(error) }));
+}
+
+function answerOf(commands: Commands, sent: Sent, proven: WithReceipt = {}): Answer {
+  const state = stateOf(commands, sent);
+  if (!("pending" in state)) return resultAnswer({ ...state, ...proven });
+  const headers = state.request === null ? {} : { Location: `/v1/commands/${state.client}/${state.request}` };
+  return sent.failure === undefined ? json(state, 202, headers) : failureAnswer(sent.failure, headers);
+}
+
+async function sendBatch(parts: Parts, call: Call<{ wait: number }>, given: readonly GivenCommand[]): Promise<Answer> {
+  const started = await start(parts, call, given);
+  if ("code" in started) {
+    const { command, detail } = started;
+    return failureAnswer({ ...started, detail: command === undefined ? detail : `command ${command}: ${detail}` });
+  }
+  await waitForResults(parts.commands, started, call.query.wait * 1000, call.signal);
+  const sent = given.map((_, position) => started.sent[position]);
+  const failure = sent.find((one) => one?.failure !== undefined)?.failure;
+  if (failure !== undefined && effectOf(started) === "never") return failureAnswer(failure);
+  if (failure !== undefined)
+    return failureAnswer({ ...failure, effect: "unknown", results: await resultsOf(parts.commands, sent) });
+  const isDone = sent.every((one) => one?.receipt !== undefined);
+  const pieces: string[] = [];
+  for await (const one of inSlices(sent)) pieces.push(JSON.stringify(stateOf(parts.commands, one)));
+  return { status: isDone ? 200 : 202, type: "application/json", content: `{"results":[${pieces.join(",")}]}\n` };
+}
+
+async function resultsOf(
+  commands: Commands,
+  sent: readonly (Sent | undefined)[],
+): Promise<readonly (Result | Pending)[]> {
+  const results: (Result | Pending)[] = [];
+  for await (const one of inSlices(sent)) results.push(stateOf(commands, one));
+  return results;
+}
+
+function stateOf({ client }: Commands, sent: Sent | undefined): Result | Pending {
+  if (sent?.receipt !== undefined) return resultOf(client.id, sent.receipt);
+  return { client: client.id, request: sent?.request ?? null, pending: true };
+}

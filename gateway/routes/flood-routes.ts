@@ -1,0 +1,67 @@
+/** The console's flood: thousands of transfers from Acct1 to Acct2, with their progress. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { z } from "zod";
+import type { JunoClient } from "../../client/client.ts";
+import { type FloodReport, floodCommand, floodCountMax, runFlood } from "../../client/flood.ts";
+import { problem } from "./problems.ts";
+import { eventText, type Route, route } from "./route.ts";
+
+type Parts = {
+  readonly client: JunoClient;
+  /** Why there are no floods; undefined if they are allowed. */
+  readonly refusal: string | undefined;
+};
+
+type FloodRequest = { readonly count: number; readonly batched: boolean };
+
+/** Time between two reports of progress to a caller. */
+const progressMs = 100;
+
+export function floodRoutes({ client, refusal }: Parts): readonly Route[] {
+  return [
+    route({
+      id: "flood",
+      method: "POST",
+      path: "/v1/flood",
+      summary: `Sends many commands, each ${floodCommand}, and reports the rate`,
+      about:
+        "Both accounts must exist, and Acct1 must hold enough. The flood ends when the caller goes. For measurements and demonstrations only: it needs flood = true in [gateway].",
+      body: {
+        about: "`batched` sends them in few messages, otherwise each has its own.",
+        schema: z.object({ count: z.int().min(1).max(floodCountMax), batched: z.boolean().default(true) }),
+      },
+      answers: {
+        200: {
+          about:
+            "Server-sent events: `progress` with `done` and `count`, some ten a second; in the end `report` with `count`, `seconds`, `p50Ms`, `p99Ms`, `failed` and `firstFailure`, or `failure` with `reason`.",
+          type: "text/event-stream",
+        },
+      },
+      handle: async ({ body, signal }) => {
+        if (refusal !== undefined) return problem("off", refusal);
+        return { status: 200, type: "text/event-stream", content: progressOf(client, body, signal) };
+      },
+    }),
+  ];
+}
+
+async function* progressOf(client: JunoClient, request: FloodRequest, signal: AbortSignal): AsyncGenerator<string> {
+  let done = 0;
+  let end: { readonly report: FloodReport } | { readonly reason: string } | undefined;
+  const over = runFlood(client, request, signal, (count) => {
+    done = count;
+  }).then(
+    (report) => {
+      end = { report };
+    },
+    (error: unknown) => {
+      end = { reason: error instanceof Error ? error.message : String(error) };
+    },
+  );
+  while (end === undefined) {
+    yield eventText("progress", { done, count: request.count });
+    await Promise.race([over, sleep(progressMs)]);
+  }
+  yield "report" in end ? eventText("report", end.report) : eventText("failure", end);
+}

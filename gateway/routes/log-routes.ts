@@ -1,0 +1,335 @@
+/** Reads of the committed log: its entries page by page or as they come, and the proof that one is committed. */
+
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { z } from "zod";
+import type { Proof } from "../../sdk/check-proof.ts";
+import type { Contracts } from "../../state-machine/contracts.ts";
+import type { LogIndex } from "../../wire/types.ts";
+import { type Chunk, lastIndexOf } from "../replica/chunk.ts";
+import type { EntryWriter, Filter, WrittenEntry } from "../replica/entry-text.ts";
+import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
+import { aliveMs, atLeastMs, entriesPerPageMax, lagMs, pageBytesMax } from "../limits.ts";
+import { problem } from "./problems.ts";
+import { behind } from "../replica/progress.ts";
+import { proofOf } from "../replica/proof.ts";
+import { findTable, namesOfRow } from "../replica/table-pages.ts";
+import { type Answer, type Call, json, type Route, route, type Values } from "./route.ts";
+import { base64, entrySchema, problemAnswer } from "./schemas.ts";
+
+/** `origin` is the last index that a recovered cluster took over. */
+type Parts = {
+  readonly origin?: number | undefined;
+  readonly replica: Freshness;
+  readonly entries: EntryWriter;
+  readonly contracts: Contracts;
+};
+
+const selection = {
+  from: z.int().min(-entriesPerPageMax).default(1).describe("The first index wanted; -20 means the last 20 entries."),
+  client: z.int().min(0).optional().describe("Only this client's commands."),
+  account: z.string().optional().describe("Only entries that changed this account."),
+  text: z.int().min(0).max(1).default(0).describe("1: with each result's text for people."),
+  typed: z.int().min(0).max(1).default(0).describe("1: with calls, results, events and rows as JSON values."),
+  module: z.string().optional().describe("Only entries with a call, publication, event or row of this module."),
+  event: z.string().optional().describe("Only entries with this event, such as std/money.Moved."),
+  table: z.string().optional().describe("Only entries that changed this table, such as std/money.purse."),
+  key: z.array(z.unknown()).optional().describe("With `table`: only this row, by a JSON array of its key's columns."),
+  reports: z.int().min(0).max(1).default(1).describe("0: without the validators' reports of their clocks and states."),
+};
+const paging = {
+  ...selection,
+  limit: z.int().min(1).max(entriesPerPageMax).default(100).describe("The most entries."),
+};
+type Selection = Values<typeof selection>;
+
+const proofSchema = z.object({
+  index: z.int(),
+  signed: base64.describe("The envelope that the entry's client signed."),
+  prevHash: z.string().describe("The chain hash before the entry. Hashes and signatures are in hex."),
+  terms: z.array(z.int()).describe("Of this entry, and of those after it up to the certificate."),
+  leaves: z.array(z.string()),
+  certificate: z.object({
+    term: z.int(),
+    index: z.int(),
+    hash: z.string(),
+    endorsements: z.array(z.object({ node: z.int(), signature: z.string() })),
+  }),
+  configuration: z
+    .int()
+    .exactOptional()
+    .describe("The index of the certificate's configuration, unless it is the genesis."),
+}) satisfies z.ZodType<Proof>;
+
+export function logRoutes(parts: Parts): readonly Route[] {
+  const goneAnswer = problemAnswer("The entry is gone; the first one that is there is `first`.");
+  return [
+    route({
+      id: "followEntries",
+      method: "GET",
+      path: "/v1/events",
+      summary: "Committed entries with their results, without end",
+      about:
+        "Server-sent events, or JSON lines if you accept application/x-ndjson. Continue after the last `index` that you have.",
+      query: selection,
+      headers: { "Last-Event-ID": "The last index that you have; it counts more than `from`." },
+      answers: { 200: { about: "The events.", schema: entrySchema, type: "text/event-stream" }, 410: goneAnswer },
+      handle: async (call) => eventsAnswer(parts, call),
+    }),
+    route({
+      id: "listEntries",
+      method: "GET",
+      path: "/v1/entries",
+      summary: "A page of committed entries with their results",
+      query: paging,
+      answers: {
+        200: {
+          about: "`entries`, and in `last` the newest index.",
+          schema: z.object({
+            entries: z.array(entrySchema),
+            last: z.int(),
+            next: z.int().describe("The next page's `from`."),
+          }),
+        },
+        410: goneAnswer,
+      },
+      handle: async (call) => pageAnswer(parts, call),
+    }),
+    route({
+      id: "getProof",
+      method: "GET",
+      path: "/v1/entries/{index}/proof",
+      summary: "Proves that an entry is committed",
+      about: "A quorum of validators signed the certificate. It does not prove the entry's result.",
+      params: { index: z.int().min(1) },
+      answers: {
+        200: { about: "The entry, the hashes up to the certificate, and the certificate.", schema: proofSchema },
+        410: goneAnswer,
+      },
+      handle: ({ params, signal }) => proofAnswer(parts.replica, params.index, signal),
+    }),
+  ];
+}
+
+/** The first index that a caller wants, or why it cannot get it. */
+function startOf({ results, progress }: Freshness, wanted: number): number | Answer {
+  const { isReady, failure } = progress();
+  if (failure !== undefined || results.isRenewing || (wanted < 0 && !isReady)) return behind(progress());
+  const start = wanted < 0 ? Math.max(results.first, results.last + 1 + wanted) : Math.max(wanted, 1);
+  if (start >= results.first) return start;
+  return gone(results.first);
+}
+
+/** A reader of the old cluster may have entries that the recovery lost. If it went on, it would miss those that take their places. */
+async function beyondTheEnd(
+  { replica, origin }: Parts,
+  start: number,
+  signal: AbortSignal,
+): Promise<Answer | undefined> {
+  if (origin === undefined) return undefined;
+  const { results, written, progress } = replica;
+  const last = (): number => Math.max(results.last, written.index, progress().committed ?? 0);
+  if (await waitForReplica(replica, () => start <= last() + 1, lagMs, signal)) return undefined;
+  if (!progress().isReady) return behind(progress());
+  const detail = `the log ends at ${last()}. This cluster was recovered at ${origin}: discard the old one's later entries`;
+  return problem("gone", detail, { first: results.first });
+}
+
+/** Or why it cannot be applied. */
+function filterOf({ replica, contracts }: Parts, { query }: Call<Selection>): Filter | Answer {
+  const { client, account, module, event, table, key, text, typed, reports } = query;
+  const filter = {
+    client,
+    account,
+    module,
+    event,
+    table,
+    withText: text === 1,
+    isTyped: typed === 1,
+    hidesReports: reports === 0,
+  };
+  // After a start, the state lacks the modules of stored entries for a moment.
+  const needsModules = filter.isTyped || (module ?? event ?? table) !== undefined;
+  if (needsModules && replica.progress().applied < replica.results.last) return behind(replica.progress());
+  if (table === undefined) return key === undefined ? filter : problem("malformed", "key: it needs `table`");
+  const found = findTable(contracts, table);
+  if (!found.ok) return replica.progress().isReady ? problem("not-found", found.reason) : behind(replica.progress());
+  const row = key === undefined ? undefined : namesOfRow(found.value, key);
+  return row?.ok === false ? problem("malformed", row.reason) : { ...filter, row: row?.value };
+}
+
+/** The next chunk that may have a wanted entry. */
+function chunkFrom({ results }: Freshness, from: number, { row }: Filter): Chunk | undefined {
+  const index = Math.max(from, 1);
+  return results.chunkAt((row === undefined ? index : results.nextChangeOf(row, index)) as LogIndex);
+}
+
+async function pageAnswer(parts: Parts, call: Call<Values<typeof paging>>): Promise<Answer> {
+  const { replica } = parts;
+  // During a long replay, the pages that are there already can be read.
+  const { from } = call.query;
+  const isOld = !replica.progress().isReady && from >= 0 && from + call.query.limit <= replica.results.last;
+  const wanted = isOld ? 0 : replica.written.index;
+  if (!(await waitForReplica(replica, () => replica.results.last >= wanted, atLeastMs, call.signal)))
+    return behind(replica.progress());
+  const start = startOf(replica, from);
+  if (typeof start !== "number") return start;
+  const refusal = await beyondTheEnd(parts, start, call.signal);
+  if (refusal !== undefined) return refusal;
+  const filter = filterOf(parts, call);
+  if ("status" in filter) return filter;
+  const { page, next } = await (from < 0 && filter.hidesReports
+    ? readNewest(parts, filter, call)
+    : readPage(parts, start, filter, call));
+  // Entries may have been pruned while the page was read.
+  if (next < replica.results.first) return gone(replica.results.first);
+  return {
+    ...json(undefined),
+    content: `{"entries":[${page.join(",")}],"last":${replica.results.last},"next":${next}}\n`,
+  };
+}
+
+type Page = { readonly page: readonly string[]; readonly next: number };
+
+/** The last `-from` entries that pass the filter, however many reports lie between them. */
+async function readNewest(
+  { replica: { results }, entries }: Parts,
+  filter: Filter,
+  { query, signal }: Call<Values<typeof paging>>,
+): Promise<Page> {
+  const next = results.last + 1;
+  const wanted = Math.min(-query.from, query.limit);
+  const page: string[] = [];
+  for (
+    let [before, bytes] = [next, 0];
+    page.length < wanted && bytes <= pageBytesMax && !signal.aborted;
+    await nextTurn()
+  ) {
+    const chunk = results.chunkAt(results.lastCommandBefore(before) as LogIndex);
+    if (chunk === undefined) break;
+    const found = entries.write(chunk, 0, filter).flatMap(({ index, json: text }) => (index < before ? text : []));
+    page.unshift(...found);
+    bytes += found.reduce((sum, { length }) => sum + length, 0);
+    before = chunk.first;
+  }
+  return { page: page.slice(-wanted), next };
+}
+
+async function readPage(
+  { replica, entries }: Parts,
+  start: number,
+  filter: Filter,
+  { query, signal }: Call<Values<typeof paging>>,
+): Promise<Page> {
+  const page: string[] = [];
+  let [next, bytes] = [start, 0];
+  while (!signal.aborted && next >= replica.results.first) {
+    const chunk = chunkFrom(replica, next, filter);
+    if (chunk === undefined) return { page, next: Math.max(next, replica.results.last + 1) };
+    for (const entry of entries.write(chunk, next, filter)) {
+      bytes += entry.json.length;
+      if (page.push(entry.json) === query.limit || bytes > pageBytesMax) return { page, next: entry.index + 1 };
+    }
+    next = lastIndexOf(chunk) + 1;
+    // With a filter, many chunks may have no matching entry.
+    await nextTurn();
+  }
+  return { page, next };
+}
+
+type Form = {
+  readonly type: string;
+  readonly event: (entry: WrittenEntry) => string;
+  /** Shows that the connection works while there are no new entries. */
+  readonly alive: (last: number) => string;
+  /** Ends the stream with a problem, given as a line of JSON. */
+  readonly failure: (line: string) => string;
+};
+
+const serverSent: Form = {
+  type: "text/event-stream",
+  event: ({ index, json: data }) => `id: ${index}\ndata: ${data}\n\n`,
+  alive: (last) => `: ${last}\n\n`,
+  failure: (line) => `event: problem\ndata: ${line}\n`,
+};
+const jsonLines: Form = {
+  type: "application/x-ndjson",
+  event: ({ json: data }) => `${data}\n`,
+  alive: (last) => `{"last":${last}}\n`,
+  failure: (line) => line,
+};
+
+async function eventsAnswer(parts: Parts, call: Call<Selection>): Promise<Answer> {
+  const seen = call.headers["last-event-id"]?.toString();
+  if (seen !== undefined && !/^\d{1,15}$/.test(seen)) return problem("malformed", "Last-Event-ID must be an index");
+  const start = startOf(parts.replica, seen === undefined ? call.query.from : Number(seen) + 1);
+  if (typeof start !== "number") return start;
+  const refusal = await beyondTheEnd(parts, start, call.signal);
+  if (refusal !== undefined) return refusal;
+  const filter = filterOf(parts, call);
+  if ("status" in filter) return filter;
+  const form = call.headers.accept?.includes(jsonLines.type) === true ? jsonLines : serverSent;
+  return { status: 200, type: form.type, content: events(parts, start, filter, form, call.signal) };
+}
+
+/** Reads from disk at the caller's pace, so that a slow one costs the memory of one piece. */
+async function* events(
+  { replica, entries }: Parts,
+  start: number,
+  filter: Filter,
+  form: Form,
+  signal: AbortSignal,
+): AsyncGenerator<string, void, undefined> {
+  const { results } = replica;
+  let wake = (): void => undefined;
+  const hear = (): void => wake();
+  const stopHearing = replica.onNews(hear);
+  signal.addEventListener("abort", hear, { once: true });
+  try {
+    let next = start;
+    for (let sentAt = performance.now(); !signal.aborted && replica.progress().failure === undefined; ) {
+      if (next < results.first) {
+        yield form.failure(String(gone(results.first).content));
+        return;
+      }
+      const chunk = chunkFrom(replica, next, filter);
+      // A row without changes has missed nothing, however much is pruned later.
+      if (chunk === undefined) next = Math.max(next, results.last + 1);
+      let text = "";
+      if (chunk !== undefined) {
+        text = entries.write(chunk, next, filter).map(form.event).join("");
+        next = lastIndexOf(chunk) + 1;
+        await nextTurn();
+      } else if (performance.now() - sentAt >= aliveMs) text = form.alive(results.last);
+      else
+        await new Promise<void>((resolve) => {
+          wake = resolve;
+        });
+      if (text === "") continue;
+      yield text;
+      sentAt = performance.now();
+    }
+  } finally {
+    stopHearing();
+    signal.removeEventListener("abort", hear);
+  }
+}
+
+async function proofAnswer(replica: Freshness, index: number, signal: AbortSignal): Promise<Answer> {
+  const { results, progress, written } = replica;
+  if (index < results.first) return gone(results.first);
+  const isKnown = index <= Math.max(written.index, progress().committed ?? 0);
+  let proof: Proof | undefined;
+  const isProven = (): boolean => {
+    proof ??= proofOf(results, index as LogIndex);
+    return proof !== undefined;
+  };
+  await waitForReplica(replica, isProven, isKnown ? atLeastMs : lagMs, signal);
+  if (proof !== undefined) return json(proof);
+  return progress().isReady && !isKnown
+    ? problem("not-found", `entry ${index} is not committed yet`)
+    : behind(progress());
+}
+
+function gone(first: LogIndex): Answer {
+  return problem("gone", `the first entry here is ${first}`, { first });
+}

@@ -1,0 +1,174 @@
+/**
+ * The routes of the original Juno, for programs that were written for it. They always answer 200, and say in `status` whether a request
+ * was understood. SWIFT messages and queries of the ledger are not among them.
+ */
+import { z } from "zod";
+import { checkText } from "./check-request.ts";
+import { detailOf, type Failure, resultOf } from "../commands/command-answers.ts";
+import type { Sent } from "../commands/commands.ts";
+import { inSlices } from "../in-slices.ts";
+import { findCommand, type Sender, submit, waitForResults } from "../commands/keyed-commands.ts";
+import { underWayMax, waitMax } from "../limits.ts";
+import { json, plainText, type Route, route } from "./route.ts";
+
+const account = z.string().regex(/^\s*\S+\s*$/, "expected a name without blanks");
+const amount = z.union([z.string(), z.number()]).describe("A number, or a fraction such as 3%2.");
+/** Unknown members next to an account alone are refused: any of them may be a misnamed amount. */
+const creation = z.strictObject({ account, data: z.unknown().optional(), digest: z.unknown().optional() });
+const anyPayload = z.looseObject({
+  code: z.string().optional(),
+  account: account.optional(),
+  amount: amount.optional(),
+});
+
+const submitted = z.object({ status: z.enum(["Success", "Failure"]), cmdid: z.string(), message: z.string() });
+const polled = z.object({
+  status: z.enum(["ACCEPTED", "PENDING", "ERROR"]),
+  cmdid: z.string(),
+  logidx: z.int(),
+  message: z.string(),
+  payload: z.string(),
+});
+type Submitted = z.output<typeof submitted>;
+
+export function oldRoutes(sender: Sender): readonly Route[] {
+  const one = (payload: z.output<typeof anyPayload>, signal: AbortSignal) => send(sender, [commandOf(payload)], signal);
+  return [
+    route({
+      id: "oldHopper",
+      method: "POST",
+      path: "/hopper",
+      summary: "Sends a command and returns its text, as in the original Juno",
+      body: { about: "The command.", type: "text/plain", schema: z.string(), parse: (text) => text.trim() },
+      answers: { 200: { about: "Its result, or why there is none.", type: "text/plain" } },
+      onMalformed: async ({ reason }) => plainText(reason),
+      handle: async ({ body, signal }) => plainText(await textOf(sender, body, signal)),
+    }),
+    oldRoute({ id: "oldCreate", path: "accounts/create", summary: "Makes an account" }, z.object({ account }), one),
+    oldRoute(
+      { id: "oldAdjust", path: "accounts/adjust", summary: "Adds to an account" },
+      z.object({ account, amount }),
+      one,
+    ),
+    oldRoute({ id: "oldTransact", path: "transact", summary: "Sends a command" }, z.object({ code: z.string() }), one),
+    oldRoute(
+      { id: "oldBatch", path: "cmd/batch", summary: "Sends several of these payloads, each as JSON text" },
+      z.object({ cmds: z.array(z.string()).min(1).max(underWayMax) }),
+      ({ cmds }, signal) => sendBatch(sender, cmds, signal),
+    ),
+    oldRoute(
+      {
+        id: "oldPoll",
+        path: "poll",
+        summary: "Says what became of commands",
+        answer: z.union([z.object({ results: z.array(polled) }), submitted]),
+      },
+      z.object({ cmdids: z.array(z.union([z.string(), z.number()])) }),
+      async ({ cmdids }) => {
+        const results: object[] = [];
+        for await (const id of inSlices(cmdids)) if (id !== "") results.push(poll(sender, String(id)));
+        return { results };
+      },
+    ),
+  ];
+}
+
+function oldRoute<Payload>(
+  { id, path, summary, answer = submitted }: Pick<Route, "id" | "path" | "summary"> & { readonly answer?: z.ZodType },
+  payload: z.ZodType<Payload>,
+  handle: (payload: Payload, signal: AbortSignal) => Promise<object>,
+): Route {
+  return route({
+    id,
+    method: "POST",
+    path: `/api/juno/v1/${path}`,
+    summary: `${summary}, as in the original Juno`,
+    body: { about: "`digest` is ignored.", schema: z.object({ payload }), parse: parseExactly },
+    answers: { 200: { about: "With the status `Failure`, nothing was sent.", schema: answer } },
+    onMalformed: async ({ reason }) => json(malformed(reason)),
+    handle: async ({ body, signal }) => json(await handle(body.payload, signal)),
+  });
+}
+
+/** Rewrites each decimal `amount` as a fraction before the text is parsed, which would round it: 1.25 is 125%100. */
+function parseExactly(text: string): unknown {
+  const decimal = /(?<!\\)"amount"\s*:\s*(-?\d+)(?:\.(\d+))?(?:[eE]([-+]?\d{1,3}))?(?=\s*[,}])/g;
+  const exact = text.replace(decimal, (_, whole: string, part = "", exponent = "0") => {
+    const places = part.length - Number(exponent);
+    return `"amount":"${whole}${part}${"0".repeat(Math.max(0, -places))}%1${"0".repeat(Math.max(0, places))}"`;
+  });
+  return JSON.parse(exact);
+}
+
+function commandOf(payload: z.output<typeof anyPayload>): string {
+  if (payload.code !== undefined) return payload.code;
+  return payload.amount === undefined
+    ? `CreateAccount ${payload.account}`
+    : `AdjustAccount ${payload.account} ${payload.amount}`;
+}
+
+async function sendBatch(sender: Sender, texts: readonly string[], signal: AbortSignal): Promise<Submitted> {
+  const given: string[] = [];
+  for await (const text of inSlices(texts)) {
+    const read = checkText({ schema: anyPayload, parse: parseExactly }, text);
+    const isClear = read.ok && (read.value.code ?? (read.value.account && read.value.amount)) !== undefined;
+    const payload = isClear || !read.ok ? read : checkText({ schema: creation }, text);
+    if (!payload.ok) return malformed(`cmds[${given.length}]: ${payload.reason}`);
+    given.push(commandOf(payload.value));
+  }
+  return send(sender, given, signal);
+}
+
+/** Answers as soon as the commands are sent. The id of several is that of the last one, which takes effect after the others. */
+async function send(sender: Sender, given: readonly string[], signal: AbortSignal): Promise<Submitted> {
+  const last = await lastSent(sender, given, 0, signal);
+  if ("code" in last) return { status: "Failure", cmdid: "", message: detailOf(last) };
+  const count = last.position + 1;
+  const message = count === given.length ? "" : `only the first ${count} commands are sent so far`;
+  return { status: "Success", cmdid: `${sender.commands.client.id}-${last.request}`, message };
+}
+
+/** The last command that is signed after this time; a failure only if none ever will be. */
+async function lastSent(
+  sender: Sender,
+  given: readonly string[],
+  ms: number,
+  signal: AbortSignal,
+): Promise<Sent | Failure> {
+  const submission = await submit(sender, { given, signal });
+  if ("code" in submission) return submission;
+  const { sent } = submission;
+  await waitForResults(sender.commands, submission, ms, signal);
+  const last = sent.findLast(({ request }) => request !== undefined) ?? sent[0]?.failure;
+  if (last === undefined) throw new Error("assert: a command is signed or taken back");
+  return last;
+}
+
+function malformed(reason: string): Submitted {
+  return { status: "Failure", cmdid: "", message: `Malformed input, could not decode input JSON. ${reason}` };
+}
+
+function poll({ commands }: Sender, cmdid: string): z.output<typeof polled> {
+  const [, client, request] = /^(\d+)-(\d+)$/.exec(cmdid) ?? [];
+  const sent = findCommand(commands, Number(client), Number(request));
+  if (sent?.receipt !== undefined) {
+    const { index, text } = resultOf(commands.client.id, sent.receipt);
+    return { status: "ACCEPTED", cmdid, logidx: index, message: "", payload: text };
+  }
+  const message = sent === undefined ? "unknown command" : sent.failure && detailOf(sent.failure);
+  return {
+    status: sent?.envelope === undefined ? "ERROR" : "PENDING",
+    cmdid,
+    logidx: -1,
+    message: message ?? "",
+    payload: "",
+  };
+}
+
+async function textOf(sender: Sender, text: string, signal: AbortSignal): Promise<string> {
+  const sent = await lastSent(sender, [text], waitMax * 1000, signal);
+  if ("code" in sent) return detailOf(sent);
+  return sent.receipt === undefined
+    ? `request ${sent.request} may still take effect`
+    : resultOf(sender.commands.client.id, sent.receipt).text;
+}

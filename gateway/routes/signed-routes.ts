@@ -1,0 +1,168 @@
+/**
+ * Commands that their senders sign themselves, for clients that do not trust this gateway.
+ *
+ * Rule  of the envelopes that come with one key, only the first is passed on, until it is certain that it can never take effect
+ */
+
+import { z } from "zod";
+import { ReadOnly, TooOldToTell } from "../../client/job.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import type { Pending, Result } from "../../sdk/types.ts";
+import { validatorsMax } from "../../wire/limits.ts";
+import { reasonStart } from "../../wire/refusal.ts";
+import { type ClientId, sameBytes } from "../../wire/types.ts";
+import {
+  commandAnswers,
+  type Failure,
+  failureAnswer,
+  failureOf,
+  noRoom,
+  notSent,
+  resultAnswer,
+  resultOf,
+  undecided,
+} from "../commands/command-answers.ts";
+import type { Commands } from "../commands/commands.ts";
+import type { ContractSource } from "../commands/contract-call.ts";
+import { type GuestResult, type Guests, sendForGuest } from "../commands/guests.ts";
+import { hasRoom, readNote, syncKeys, writeNote } from "../commands/keys.ts";
+import { keyCharactersMax, waitDefault } from "../limits.ts";
+import { problem } from "./problems.ts";
+import { readEnvelope, readSigned, type SignedCommand } from "../commands/read-signed.ts";
+import type { ProveResult } from "../commands/receipts.ts";
+import { type Answer, type Call, json, type Route, route } from "./route.ts";
+import { base64, receiptParameter, waitParameter } from "./schemas.ts";
+import { waitFor } from "../wait-for.ts";
+
+type Parts = ContractSource &
+  Pick<Commands, "keys" | "searchLog" | "cluster"> & { readonly guests: Guests; readonly prove: ProveResult };
+
+/** The key is not the header: the SDK of version 0.2 sends one Idempotency-Key with all commands of a batch. */
+const bodySchema = z.object({
+  signed: base64.describe("The command's envelope."),
+  greetings: z.array(base64).max(validatorsMax).describe("The client's HELLO to each validator."),
+  key: z
+    .string()
+    .min(1)
+    .max(2 * keyCharactersMax)
+    .optional()
+    .describe("Names the command. If it is signed again under another number, it still takes effect once."),
+});
+
+export function signedRoutes(parts: Parts): readonly Route[] {
+  return [
+    route({
+      id: "sendSigned",
+      method: "POST",
+      path: "/v1/signed",
+      summary: "Passes on a command that its sender has signed",
+      about:
+        "Send the same bytes as often as you like: they take effect once. `answers` are what f+1 validators signed, so the sender can check the result.",
+      query: { wait: waitParameter(waitDefault), receipt: receiptParameter() },
+      body: { about: "See docs/reference/wire-format.md.", schema: bodySchema },
+      answers: commandAnswers,
+      effectIfUnread: () => "unknown",
+      onMalformed: async ({ reason }) => problem("malformed", reason, { effect: "unknown" }),
+      handle: (call) => answerOf(parts, call),
+    }),
+    route({
+      id: "getLastRequest",
+      method: "GET",
+      path: "/v1/clients/{client}",
+      summary: "The highest request number that a client has used",
+      about: "As far as this gateway has read the log. A program that signs its commands numbers them above it.",
+      params: { client: z.int().min(0) },
+      answers: { 200: { about: "0 if it has used none.", schema: z.object({ request: z.int() }) } },
+      handle: async ({ params }) => json({ request: parts.replica.state.highestRequest(params.client as ClientId) }),
+    }),
+  ];
+}
+
+async function answerOf(
+  parts: Parts,
+  { body, query, signal }: Call<{ wait: number; receipt: number }, z.output<typeof bodySchema>>,
+): Promise<Answer> {
+  const { members, configuration } = parts.guests.config();
+  const command = readSigned(members, body);
+  // The sender may know only earlier members, under which these bytes were valid.
+  if (!command.ok) return problem("malformed", command.reason, { effect: "unknown", configuration });
+  const { client, request, envelope } = command.value;
+  // No header can contain a line feed, so these differ from the keys of other routes.
+  const key = `\n${client}\n${body.key ?? inBase64(sha256(envelope))}`;
+  const ending = passOnce(parts, key, command.value).then(async (end) =>
+    query.receipt === 1 && end !== undefined && "ok" in end ? { ...end, ...(await parts.prove(key, end)) } : end,
+  );
+  await waitFor(ending, query.wait * 1000, signal);
+  const end = await Promise.race([ending, undefined]);
+  if (end === undefined) return json({ client, request, pending: true } satisfies Pending, 202);
+  return "ok" in end ? resultAnswer(end) : failureAnswer(end);
+}
+
+/** Goes on if the caller stops waiting, so that the validators' answers are stored. Undefined if they give none. */
+async function passOnce(parts: Parts, key: string, given: SignedCommand): Promise<Result | Failure | undefined> {
+  const { keys, cluster } = parts;
+  const own = inBase64(given.envelope);
+  const first = readNote(keys, key, "signed") || undefined;
+  // The same bytes may have reached the validators by another way.
+  if (first === undefined && !(hasRoom(keys) && writeNote(keys, key, "signed", own)))
+    return { ...noRoom, effect: "unknown" };
+  const signed = first ?? own;
+  const command = readEnvelope(cluster, signed);
+  if (command === undefined) return undecided("gone", "this key was first sent to another cluster");
+  const stored = readNote(keys, key, "result");
+  if (!sameBytes(command.payload, given.payload)) {
+    return {
+      code: "key-reused",
+      detail: "this key was first sent with another command",
+      effect: stored === undefined ? "unknown" : "done",
+    };
+  }
+  // Renews the key: it must not expire while its caller still asks for the result.
+  if (first !== undefined && stored === undefined) writeNote(keys, key, "signed", first);
+  const end: Result | Failure | undefined =
+    stored === undefined ? await pass(parts, key, { ...given, ...command }) : JSON.parse(stored);
+  if (end === undefined) return undefined;
+  if ("ok" in end) return signed === own ? end : { ...end, signed };
+  if (end.effect !== "never") return end;
+  // Another request may have put its envelope there already.
+  const now = readNote(keys, key, "signed");
+  if (now === signed && !writeNote(keys, key, "signed", "")) return { ...noRoom, effect: "unknown" };
+  return signed === own && (now === own || now === "") ? end : passOnce(parts, key, given);
+}
+
+async function pass(parts: Parts, key: string, command: SignedCommand): Promise<Result | Failure | undefined> {
+  const { keys, guests, replica } = parts;
+  await syncKeys(keys);
+  const agreed = await sendForGuest(guests, command);
+  if (agreed === undefined) return undefined;
+  if (agreed === "busy")
+    return undecided("busy", "too many signed commands are under way, or another one with this number");
+  const answers = agreed.answers.map(inBase64);
+  if (agreed.refused !== undefined) return { ...(await refusalOf(parts, command, agreed)), answers };
+  replica.written.index = Math.max(replica.written.index, agreed.index);
+  const result = { ...resultOf(command.client, agreed), answers };
+  writeNote(keys, key, "result", JSON.stringify(result));
+  return result;
+}
+
+async function refusalOf(
+  { searchLog }: Parts,
+  command: SignedCommand,
+  { refused, outcome }: GuestResult,
+): Promise<Failure> {
+  if (refused?.refusal === "readOnly")
+    return failureOf(new ReadOnly([], new TextDecoder().decode(outcome.subarray(reasonStart))));
+  const found = refused?.refusal === "void" ? "never" : await searchLog(command);
+  if (found === "never") {
+    const detail =
+      "this request number is used or too low, so these bytes never take effect; sign the command under a higher one";
+    return { ...notSent("gone", detail), mayHaveTakenEffect: false };
+  }
+  if (found === "unknown") return { ...failureOf(new TooOldToTell(command.request)), mayHaveTakenEffect: true };
+  const detail = "the validators no longer sign this result, so `result` is from the gateway's copy of the log";
+  return { code: "gone", detail, effect: "done", mayHaveTakenEffect: true, result: resultOf(command.client, found) };
+}
+
+function inBase64(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString("base64");
+}

@@ -1,0 +1,181 @@
+/** Reads of the ledger's state: accounts, contracts and queries. The gateway's replica answers, so the validators have no work. */
+
+import { z } from "zod";
+import { interfaceOfModule } from "../../client/contracts/written-call.ts";
+import { type Prover, queryWithReceipt } from "../../client/receipts/with-receipt.ts";
+import { showOutcome } from "../../client/shown-outcome.ts";
+import { showType } from "../../hopper/core/type.ts";
+import { type Machine, moduleNamed } from "../../hopper/run/machine.ts";
+import type { List, Rat, Value } from "../../hopper/run/value.ts";
+import { demoPath } from "../../state-machine/demo/front.ts";
+import { typedAnswer } from "../../state-machine/typed-outcome.ts";
+import { questionBytesMax } from "../../wire/limits.ts";
+import { type Freshness, whenFresh } from "../replica/fresh-reads.ts";
+import { atLeastMs } from "../limits.ts";
+import { problem } from "./problems.ts";
+import { publishedSources } from "../replica/published-sources.ts";
+import type { Replica } from "../replica/replica.ts";
+import { type Answer, type Call, json, type Route, route } from "./route.ts";
+import { accountSchema, moduleSchema, moduleSummarySchema, queryResultSchema, receiptParameter } from "./schemas.ts";
+
+const questionSchema = z.object({
+  module: z.string().regex(/^[^\n]*$/, "expected the path of a module"),
+  expression: z.string(),
+  atLeast: z.int().min(0).default(0).describe("Waits until this entry has taken effect."),
+});
+
+export function stateRoutes(replica: Replica & Freshness, prover: Prover): readonly Route[] {
+  const { contracts } = replica.state.machine;
+  const index = () => replica.state.appliedIndex();
+  return [
+    route({
+      id: "listAccounts",
+      method: "GET",
+      path: "/v1/accounts",
+      summary: "The demo's accounts, the first 256 by name",
+      answers: {
+        200: {
+          about: "`accounts`, as of `index`.",
+          schema: z.object({ index: z.int(), accounts: z.array(accountSchema) }),
+        },
+      },
+      handle: (call) =>
+        whenFresh(replica, call, () => json({ index: index(), accounts: accountsOf(contracts.machine) })),
+    }),
+    route({
+      id: "getAccount",
+      method: "GET",
+      path: "/v1/accounts/{name}",
+      params: { name: z.string() },
+      summary: "One of the demo's accounts",
+      answers: {
+        200: { about: "Its balance, as of `index`.", schema: z.object({ index: z.int() }).and(accountSchema) },
+      },
+      handle: ({ params: { name }, signal }) =>
+        whenFresh(replica, { signal }, () => {
+          const balance = balanceOf(contracts.machine, name);
+          return balance === undefined
+            ? problem("not-found", `there is no account ${name}`)
+            : json({ index: index(), name, balance });
+        }),
+    }),
+    route({
+      id: "query",
+      method: "POST",
+      path: "/v1/query",
+      summary: "Evaluates an expression over a contract's state",
+      about:
+        "This gateway's copy of the ledger answers, or the validators for a receipt. With `atLeast`, it first waits until that entry has taken effect.",
+      query: { receipt: receiptParameter() },
+      body: {
+        about: "A published module, and an expression of its language.",
+        schema: questionSchema,
+      },
+      answers: { 200: { about: "The value.", schema: queryResultSchema } },
+      handle: (call) => queryAnswer(replica, prover, call),
+    }),
+    ...moduleRoutes(replica),
+  ];
+}
+
+function moduleRoutes(replica: Replica & Freshness): readonly Route[] {
+  const { names } = replica.state.machine.contracts.machine;
+  return [
+    route({
+      id: "listModules",
+      method: "GET",
+      path: "/v1/modules",
+      summary: "The published contracts",
+      answers: {
+        200: {
+          about: "`modules`, each with its commands and tables.",
+          schema: z.object({ index: z.int(), modules: z.array(moduleSummarySchema) }),
+        },
+      },
+      handle: (call) =>
+        whenFresh(replica, call, () => {
+          const modules = [...names.keys()].sort().flatMap((path) => describe(replica, path) ?? []);
+          return json({ index: replica.state.appliedIndex(), modules: modules.map(({ source: _, ...rest }) => rest) });
+        }),
+    }),
+    route({
+      id: "getModule",
+      method: "GET",
+      path: "/v1/modules/{path*}",
+      params: { path: z.string() },
+      summary: "A published contract with its source",
+      answers: { 200: { about: "Its newest version.", schema: moduleSchema } },
+      handle: ({ params: { path }, signal }) =>
+        whenFresh(replica, { signal }, () => {
+          const module = describe(replica, path);
+          const checked = publishedSources(replica)(path);
+          return module === undefined || checked === undefined
+            ? problem("not-found", `no module ${path} is published`)
+            : json({ index: replica.state.appliedIndex(), ...module, interface: interfaceOfModule(checked) });
+        }),
+    }),
+  ];
+}
+
+/** The demo's module keeps the first names in order. */
+function accountsOf(machine: Machine): object[] {
+  const names = rowOf(machine, "firstNames", 0) as List | undefined;
+  return (names?.items ?? []).map((name) => ({ name, balance: balanceOf(machine, name as string) }));
+}
+
+function balanceOf(machine: Machine, name: string): string | undefined {
+  const balance = rowOf(machine, "balances", name) as Rat | undefined;
+  return balance === undefined ? undefined : `${balance.n}%${balance.d}`;
+}
+
+function rowOf(machine: Machine, name: string, key: Value): Value | undefined {
+  const tables = moduleNamed(machine, demoPath)?.tables;
+  return tables?.find(({ table }) => table.shape.name === name)?.table.row(key)?.value;
+}
+
+type Described = {
+  readonly path: string;
+  readonly hash: string;
+  readonly commands: readonly string[];
+  readonly tables: readonly string[];
+  readonly source: string;
+};
+
+function describe({ state }: Replica, path: string): Described | undefined {
+  const { machine, checked } = state.machine.contracts;
+  const hash = machine.names.get(path)?.current ?? "";
+  const core = checked.get(hash)?.core;
+  const published = machine.modules.get(hash);
+  if (core === undefined || published === undefined) return undefined;
+  const commands = core.commands.map(({ name, params, result }) => {
+    const shown = params.map((one) => `${one.name} : ${showType(one.type)}`).join(", ");
+    return `${name}(${shown}) -> ${showType(result)}`;
+  });
+  const tables = core.tables.map((table) => `${table.name} : ${showType(table.key)} => ${showType(table.value)}`);
+  return { path, hash, commands, tables, source: published.source };
+}
+
+async function queryAnswer(
+  replica: Replica & Freshness,
+  prover: Prover,
+  { body, query, signal }: Call<{ receipt: number }, z.output<typeof questionSchema>>,
+): Promise<Answer> {
+  const { module, expression, atLeast } = body;
+  const text = new TextEncoder().encode(`${module}\n${expression}`);
+  if (text.length > questionBytesMax) return problem("malformed", `a query has at most ${questionBytesMax} bytes`);
+  const fromReplica = (more: object = {}): Promise<Answer> =>
+    whenFresh(replica, { signal, atLeast }, () =>
+      answerWith(replica.state.appliedIndex(), replica.state.machine.query(text), more),
+    );
+  if (query.receipt === 0) return fromReplica();
+  const options = { atLeast: Math.max(atLeast, replica.written.index), signal: AbortSignal.timeout(atLeastMs) };
+  return queryWithReceipt(prover, `${module}\n${expression}`, options).then(
+    ({ index, outcome, receipt, noReceipt }) => answerWith(index, outcome, { receipt, noReceipt }),
+    (error: unknown) => fromReplica({ receipt: null, noReceipt: `no answer of the validators: ${error}` }),
+  );
+}
+
+function answerWith(index: number, outcome: Uint8Array, more: object): Answer {
+  const { ok, text } = showOutcome(outcome);
+  return json({ index, ok, text, ...typedAnswer({ ok, text }), ...more });
+}
