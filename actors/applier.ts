@@ -17,12 +17,12 @@ import type { Config, Io, State } from "./applier/applier-state.ts";
 import { applySegment } from "./applier/apply-segment.ts";
 import { addOwnHash, createCheckpoints } from "./applier/checkpoints.ts";
 import { compare, createPace, encode, encodeWait } from "./applier/encode-state.ts";
-import { type Post, tally, unreachable } from "./mailbox.ts";
 import { createQueries, msUntilDue } from "./applier/queries.ts";
 import { dropAnswers, removeAnswers } from "./applier/results-kept.ts";
 import { createResultsMemory } from "./applier/results-memory.ts";
 import { createStateHashes, wantHash } from "./applier/state-hash.ts";
 import { createTimeSpent, removeSpent, spendOn } from "./applier/time-spent.ts";
+import { type Post, tally, unreachable } from "./mailbox.ts";
 
 export type { Config, Io, State, StateMachine } from "./applier/applier-state.ts";
 

@@ -12,8 +12,8 @@
 
 import { knownIndex } from "../consensus/catch-up/sync.ts";
 import { isActive } from "../consensus/change.ts";
-import { restoreCommitted } from "../consensus/pacing/command-pool.ts";
 import { enterNext } from "../consensus/next-core.ts";
+import { restoreCommitted } from "../consensus/pacing/command-pool.ts";
 import type { Effect, Event } from "../consensus/protocol.ts";
 import type { RequestWindow } from "../consensus/request-window.ts";
 import { forgottenIn } from "../consensus/rolled-back.ts";

@@ -16,19 +16,8 @@
 import type { VoteKind } from "../consensus/evidence-book.ts";
 import type { BatchVerdict } from "../pools/signature-batch.ts";
 import { type ClientId, type LogIndex, type NodeId, sameBytes, type Term, textOfBytes } from "../wire/types.ts";
-import type { Entrance } from "./receiver/admission.ts";
-import { addConnection, connectionsOf, createClientConnections, forgetConnection } from "./receiver/client-connections.ts";
-import { createCommandLane, dropCommandsFrom, onIncome, returnRoom, returnRoomOfRefused } from "./receiver/command-lane.ts";
 import type { Configured } from "./configured.ts";
-import { receiveFrame, refuse } from "./receiver/frames.ts";
-import { recordVerdict, type Verified } from "./receiver/lanes.ts";
 import { type Post, tally, unreachable } from "./mailbox.ts";
-import { membersOf } from "./receiver/members.ts";
-import { createKnownVotes, forgetCommitted } from "./receiver/needless-votes.ts";
-import { addOpen, createOpenQueries, hasRoomFor, removeOpen } from "./receiver/open-queries.ts";
-import { onCertified, onInterval, regulate } from "./receiver/peer-entrance.ts";
-import { createPeerLane } from "./receiver/peer-lane.ts";
-import { createPeers, leave } from "./receiver/peers.ts";
 import type { Question } from "./reader.ts";
 import {
   accountOf,
@@ -41,6 +30,28 @@ import {
   payForCommit,
   payForTime,
 } from "./receiver/accounts.ts";
+import type { Entrance } from "./receiver/admission.ts";
+import {
+  addConnection,
+  connectionsOf,
+  createClientConnections,
+  forgetConnection,
+} from "./receiver/client-connections.ts";
+import {
+  createCommandLane,
+  dropCommandsFrom,
+  onIncome,
+  returnRoom,
+  returnRoomOfRefused,
+} from "./receiver/command-lane.ts";
+import { receiveFrame, refuse } from "./receiver/frames.ts";
+import { recordVerdict, type Verified } from "./receiver/lanes.ts";
+import { membersOf } from "./receiver/members.ts";
+import { createKnownVotes, forgetCommitted } from "./receiver/needless-votes.ts";
+import { addOpen, createOpenQueries, hasRoomFor, removeOpen } from "./receiver/open-queries.ts";
+import { onCertified, onInterval, regulate } from "./receiver/peer-entrance.ts";
+import { createPeerLane } from "./receiver/peer-lane.ts";
+import { createPeers, leave } from "./receiver/peers.ts";
 import type { Config, Io, State } from "./receiver/receiver-state.ts";
 import { startBatches } from "./receiver/start-batches.ts";
 import { chargeFailures, forged, unpack } from "./receiver/verification.ts";

@@ -22,10 +22,10 @@
  * cancelled may still take effect. `ledger.ts` offers the same with decoded results.
  */
 
-import type { TlsOptions } from "../transport/credentials.ts";
 import { type Engine, type EngineName, loadEngine } from "../pools/engine.ts";
 import { sha256 } from "../pools/sha256.ts";
 import type { Receipt as ProvingReceipt } from "../sdk/check-receipt.ts";
+import type { TlsOptions } from "../transport/credentials.ts";
 import { type InForce, inForceAtFirst } from "../wire/configuration.ts";
 import { clusterIdOf } from "../wire/genesis.ts";
 import type { Checked, ClientId, Genesis, NodeId } from "../wire/types.ts";

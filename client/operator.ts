@@ -8,10 +8,10 @@
  */
 
 import { openLinks } from "../cluster/links.ts";
-import type { TlsOptions } from "../transport/credentials.ts";
 import { checksFor } from "../pools/change-checks.ts";
 import { opensslEngine } from "../pools/openssl.ts";
 import { sha256 } from "../pools/sha256.ts";
+import type { TlsOptions } from "../transport/credentials.ts";
 import { clientsUrlOf, type InForce } from "../wire/configuration.ts";
 import {
   askNode,

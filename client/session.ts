@@ -8,8 +8,8 @@
  */
 
 import { type Links, openLinks } from "../cluster/links.ts";
-import type { TlsOptions } from "../transport/credentials.ts";
 import { checksFor } from "../pools/change-checks.ts";
+import type { TlsOptions } from "../transport/credentials.ts";
 import { clientsUrlOf, type InForce } from "../wire/configuration.ts";
 import {
   addNode,

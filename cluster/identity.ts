@@ -7,7 +7,7 @@ import type { ClientConfig } from "./client-config.ts";
 import { type Founding, readGenesisFile } from "./files/genesis-file.ts";
 import { readKeyFile } from "./files/key-file.ts";
 import { newestKnown } from "./files/known-configuration.ts";
-import { readNextKey } from "./node/own-key.ts";
+import { readNextKey } from "./files/next-key.ts";
 import type { NodeConfig } from "./node-config.ts";
 
 export type Identity = Founding & {

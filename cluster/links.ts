@@ -3,12 +3,12 @@
  * client's answers. They are dialed forever; commands go to open connections only, and to the other validators by a retry.
  */
 
-import { frameBytesMax } from "../wire/limits.ts";
-import type { NodeId } from "../wire/types.ts";
-import { because } from "./files/because.ts";
 import { addressAt, parseAddress } from "../transport/address.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
 import { type Dialer, type DialerStats, dial } from "../transport/dialer.ts";
+import { frameBytesMax } from "../wire/limits.ts";
+import type { NodeId } from "../wire/types.ts";
+import { because } from "./files/because.ts";
 
 type LinksConfig = {
   /** Where each validator listens for clients, as URLs. */

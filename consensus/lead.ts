@@ -16,13 +16,13 @@ import {
   sameBytes,
 } from "../wire/types.ts";
 import { chargeAnswer, mayAnswer } from "./answers.ts";
-import { addProposed, mustWait } from "./pacing/backlog.ts";
 import { firstWithin, wireBounds } from "./bounds.ts";
 import { endsInChange } from "./change.ts";
-import { oldestSince, removeBatch } from "./pacing/command-pool.ts";
-import { shouldGrow } from "./pacing/flood.ts";
 import { behind, inStep, recordComplaint, recordFarBehind } from "./followers.ts";
 import { adopt, chainEntries, displaceFrom, endHashOf } from "./log.ts";
+import { addProposed, mustWait } from "./pacing/backlog.ts";
+import { oldestSince, removeBatch } from "./pacing/command-pool.ts";
+import { shouldGrow } from "./pacing/flood.ts";
 import { batchWorkMax, openWorkMax, uncommittedWorkMax } from "./pacing/limits.ts";
 import { windowBytes } from "./pacing/link-window.ts";
 import { endWithinWork, expectedWorkIn } from "./pacing/log-work.ts";

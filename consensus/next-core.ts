@@ -4,10 +4,10 @@
  */
 import { isConfigurationCommand, signersOf } from "../wire/configuration.ts";
 import { sameBytes } from "../wire/types.ts";
-import { removeApplied } from "./pacing/backlog.ts";
 import { answerHeld, onSyncRequest } from "./catch-up/serve.ts";
 import { onLearned } from "./catch-up/sync.ts";
 import { mayCommand } from "./change.ts";
+import { removeApplied } from "./pacing/backlog.ts";
 import { addCommands, dropWaiting } from "./pacing/command-pool.ts";
 import type { Effect, Event } from "./protocol.ts";
 import { relayToAny } from "./relay.ts";

@@ -18,17 +18,17 @@ import {
   type Term,
   type TimeoutCertificate,
 } from "../wire/types.ts";
-import { type Backlog, createBacklog } from "./pacing/backlog.ts";
 import type { Bounds } from "./bounds.ts";
 import { createSync, type Sync } from "./catch-up/sync-state.ts";
+import { usableDisplaced } from "./displaced.ts";
+import type { FollowerView } from "./followers.ts";
+import { type Backlog, createBacklog } from "./pacing/backlog.ts";
 import type { ExpectedWork } from "./pacing/command-cost.ts";
 import { type CommandPool, createCommandPool, markLogged } from "./pacing/command-pool.ts";
-import { usableDisplaced } from "./displaced.ts";
+import type { Conduct } from "./pacing/conduct.ts";
 import type { Oldest } from "./pacing/fairness.ts";
 import { createFlood, type Flood } from "./pacing/flood.ts";
-import type { FollowerView } from "./followers.ts";
 import { createLeaderWatch, type LeaderWatch } from "./pacing/leader-watch.ts";
-import type { Conduct } from "./pacing/conduct.ts";
 import { createTail, lastIndex, type Tail } from "./tail.ts";
 import { restartTimer } from "./timers.ts";
 

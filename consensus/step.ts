@@ -26,23 +26,23 @@
  */
 
 import type { Entries } from "../wire/entries.ts";
-import { applierIsBehind, removeApplied } from "./pacing/backlog.ts";
 import { answerHeld, onSyncRequest } from "./catch-up/serve.ts";
 import { askAhead, askIfStalled, fetchIfDue, onAnswerArriving, onLearned, onSyncResponse } from "./catch-up/sync.ts";
 import { onCommitted, onReplicated, repeatVotes } from "./certify.ts";
 import { isActive, mayCommand } from "./change.ts";
-import { addCommands, compactWaiting } from "./pacing/command-pool.ts";
 import { candidacyIfDue, decideHeldVotes, onRequestVote, onRequestVoteResponse, repeatCandidacy } from "./election.ts";
-import { updateOldest, watchFairness } from "./pacing/fairness.ts";
-import { fadeArrivals } from "./pacing/flood.ts";
 import { acknowledgeDeferred, onAppendEntries, onInvalidAppend } from "./follow.ts";
 import { heartbeatIfDue, onNack, propose } from "./lead.ts";
 import { stepPassively } from "./next-core.ts";
+import { applierIsBehind, removeApplied } from "./pacing/backlog.ts";
+import { addCommands, compactWaiting } from "./pacing/command-pool.ts";
 import { watchConduct } from "./pacing/conduct.ts";
+import { updateOldest, watchFairness } from "./pacing/fairness.ts";
+import { fadeArrivals } from "./pacing/flood.ts";
 import { fadeCarried } from "./pacing/link-window.ts";
+import { watchLeader } from "./pacing/slow-leader.ts";
 import type { Effect, Event } from "./protocol.ts";
 import { relayAgain, relayWaiting } from "./relay.ts";
-import { watchLeader } from "./pacing/slow-leader.ts";
 import { hasUncommittedWork, type State } from "./state.ts";
 import { isLeaderGone, joinOthers, onDisconnected, onTimeout, onTimerFired } from "./timeouts.ts";
 import { pauseTimer, restartTimer } from "./timers.ts";

@@ -2,8 +2,8 @@
 import { payloadAt, type Segment, sliceEntries } from "../wire/entries.ts";
 import { renumberedBy, rulesAfter } from "../wire/stolen-keys.ts";
 import type { ClientId, Configuration, LogIndex } from "../wire/types.ts";
-import { type CommandPool, markCommitted, restoreCommitted } from "./pacing/command-pool.ts";
 import { isChange } from "./committed-change.ts";
+import { type CommandPool, markCommitted, restoreCommitted } from "./pacing/command-pool.ts";
 import { createRequestWindow } from "./request-window.ts";
 
 /** `firstRules` decide about the first of these committed entries; `later` is any configuration after the last. */

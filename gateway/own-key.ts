@@ -1,16 +1,16 @@
 /** Follows a rotation of the gateway's key: notices the new key, and settles the commands that the old one has signed. */
 import type { ClientConfig } from "../cluster/client-config.ts";
 import { readKeyFile } from "../cluster/files/key-file.ts";
+import { rememberConfiguration } from "../cluster/files/next-key.ts";
 import { type Identity, readClientIdentity } from "../cluster/identity.ts";
-import { rememberConfiguration } from "../cluster/node/own-key.ts";
 import { loadEngine } from "../pools/engine.ts";
 import { createCommandReader } from "../wire/command-reader.ts";
 import type { InForce } from "../wire/configuration.ts";
 import { type ClientId, sameBytes } from "../wire/types.ts";
-import { waitForReplica } from "./replica/fresh-reads.ts";
 import { commandsWithEnvelope, type KeyedCommand, type Keys, queueAbandoned, queueResult } from "./commands/keys.ts";
-import { atLeastMs } from "./limits.ts";
 import { type Found, searchBackwards } from "./commands/search-log.ts";
+import { atLeastMs } from "./limits.ts";
+import { waitForReplica } from "./replica/fresh-reads.ts";
 import type { StartedReplica } from "./replica/start-replica.ts";
 
 const lookMs = 500;

@@ -20,7 +20,11 @@ for (const name of browserFiles) writeFileSync(join("dist", "browser", name), aw
 
 // Files that are read at run time, next to the code that reads them.
 const data = readdirSync("hopper", { recursive: true }).filter((file) => file.endsWith(".hop"));
-const others = [join("pools", "ed25519-batch.wasm"), join("pools", "entry-chain.wasm"), join("cluster", "ops")];
+const others = [
+  join("pools", "ed25519-batch.wasm"),
+  join("pools", "entry-chain.wasm"),
+  join("cluster", "ops", "dashboards"),
+];
 for (const file of [...data.map((one) => join("hopper", one)), ...others]) {
   cpSync(file, join("dist", file), { recursive: true });
 }

@@ -1,8 +1,8 @@
 /** Writes an outbox to a socket in batches, one at a time, with many small frames in one system call. */
 import type { Socket } from "node:net";
-import { runAtEnd } from "./turn.ts";
 import { encodeFrames, type Framing } from "./frame.ts";
 import type { Outbox } from "./outbox.ts";
+import { runAtEnd } from "./turn.ts";
 
 export type Writer = {
   /** The hellos are exchanged: frames may go out. */

@@ -2,8 +2,8 @@
 import { bindOutcome, innerQuestionOf, readResultQuestion } from "../../wire/receipt-question.ts";
 import { type LogIndex, type Query, sameBytes } from "../../wire/types.ts";
 import { encodeUsedNumbers, numbersQuestion } from "../../wire/used-numbers.ts";
-import type { State } from "./applier-state.ts";
 import { type Post, tally } from "../mailbox.ts";
+import type { State } from "./applier-state.ts";
 import { addQuery, pauseAfter, removeDue, removeReady } from "./queries.ts";
 import { keptResult } from "./results-kept.ts";
 

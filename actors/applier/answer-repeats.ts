@@ -1,9 +1,9 @@
 /** Answers commands that were sent again, at the cost of the member that delivered them: a result may be far larger. */
 import type { RepeatedCommand } from "../../consensus/protocol.ts";
-import type { State } from "./applier-state.ts";
-import { repeatAnswer, unaskedBytesMax } from "./apply-segment.ts";
 import { type Post, tally } from "../mailbox.ts";
 import { costs, isPeerAccount } from "../receiver/accounts.ts";
+import type { State } from "./applier-state.ts";
+import { repeatAnswer, unaskedBytesMax } from "./apply-segment.ts";
 
 /**
  * The most that one account spends before the receiver learns of it: a batch of small results, or a megabyte of large

@@ -1,8 +1,8 @@
 /** The applier's state, configuration and I/O, for the files that it is divided into. */
 import type { ClientId, LogIndex } from "../../wire/types.ts";
+import type { Counters, Post } from "../mailbox.ts";
 import type { Checkpoint, Checkpoints, Hashes, Sink } from "./checkpoints.ts";
 import type { Pace } from "./encode-state.ts";
-import type { Counters, Post } from "../mailbox.ts";
 import type { Queries } from "./queries.ts";
 import type { ReportedStates } from "./reported-states.ts";
 import type { ResultsKept } from "./results-kept.ts";

@@ -4,12 +4,12 @@ import { createRequestWindow, mark, standingOf, tookNoEffect } from "../../conse
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { digestAt, payloadAt, type Segment } from "../../wire/entries.ts";
 import type { ClientId, Digest, LogIndex, RequestId } from "../../wire/types.ts";
+import { tally } from "../mailbox.ts";
 import { answerDue } from "./answer-queries.ts";
-import { expireResults, expiryEntries } from "./expire-results.ts";
 import type { State } from "./applier-state.ts";
 import { keepPace } from "./checkpoints.ts";
 import { startCheckpoint, startHash } from "./encode-state.ts";
-import { tally } from "../mailbox.ts";
+import { expireResults, expiryEntries } from "./expire-results.ts";
 import { keepReport } from "./reported-states.ts";
 import { addResult, createResultsKept, dropResults, markAt, queueRefusal, queueResultAgain } from "./results-kept.ts";
 import type { Client } from "./snapshot.ts";

@@ -6,8 +6,9 @@
  *   parts, and a forged one must not cost the verification of all its commands.
  * - A few votes while no others are at the verifier: passing them there and back takes longer than the check.
  */
-import { type Admitted, type CheckItem, senderCheck } from "./admission.ts";
+
 import { type Counters, tally } from "../mailbox.ts";
+import { type Admitted, type CheckItem, senderCheck } from "./admission.ts";
 import type { PeerLane } from "./peer-lane.ts";
 
 /** The part of the receiver's state that a check on its thread needs. */

@@ -19,10 +19,10 @@ import {
 import type { BatchVerdict } from "../../pools/signature-batch.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import type { ClientId } from "../../wire/types.ts";
+import { type Account, type Accounts, charge, costs, isPeerAccount, voteReserve } from "./accounts.ts";
 import { type CommandPart, partsOf, roomOfRow } from "./command-parts.ts";
 import { column, numberAt, rowCount } from "./command-rows.ts";
 import { type Running, tasksPerLaneMax } from "./lanes.ts";
-import { type Account, type Accounts, charge, costs, isPeerAccount, voteReserve } from "./accounts.ts";
 import { addTaken, createShares, mayTake, type Shares } from "./shares.ts";
 import { type Arrival, refusedCommands, type Task } from "./verification.ts";
 

@@ -4,17 +4,17 @@
  */
 
 import type { ClientId } from "../../wire/types.ts";
+import { tally } from "../mailbox.ts";
+import { type Account, accountOf, charge, clientAccountId, costs, strangersId } from "./accounts.ts";
 import { type Admitted, type Entrance, harmless } from "./admission.ts";
 import { isSenderValid } from "./check-here.ts";
 import { addFromClient, addRelayed, dropCommandsFrom, mustHold } from "./command-lane.ts";
 import { isOfOneClient } from "./command-parts.ts";
 import { column, numberAt, rowCount } from "./command-rows.ts";
-import { tally } from "../mailbox.ts";
+import { inspectDropped, passGate, unpaidRelay } from "./gate.ts";
 import { enter, mayEnter, regulatePeer } from "./peer-entrance.ts";
 import { dropPeers, type PeerArrival } from "./peer-lane.ts";
 import { peerOf } from "./peers.ts";
-import { type Account, accountOf, charge, clientAccountId, costs, strangersId } from "./accounts.ts";
-import { inspectDropped, passGate, unpaidRelay } from "./gate.ts";
 import type { State } from "./receiver-state.ts";
 import { ownConnection } from "./statements.ts";
 import { type Arrival, forged } from "./verification.ts";

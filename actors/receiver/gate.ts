@@ -7,11 +7,11 @@ import { otherConfiguration } from "../../wire/envelope.ts";
 import { type Head, readHead } from "../../wire/head.ts";
 import { signatureInput } from "../../wire/signature-input.ts";
 import { type BodyCase, type Checked, type NodeId, sameBytes, textOfBytes } from "../../wire/types.ts";
+import { type Account, charge, costs, strangersId, voteReserve } from "./accounts.ts";
 import { type Admitted, admit, admitCommand, type Entrance, keyOfSender } from "./admission.ts";
 import { checkHere } from "./check-here.ts";
 import type { State } from "./receiver-state.ts";
 import { forged } from "./verification.ts";
-import { type Account, charge, costs, strangersId, voteReserve } from "./accounts.ts";
 
 /** A frame of at most this size is all head: decoding it costs less than its signature, which it often makes needless. */
 export const headBytesMax = 1024;

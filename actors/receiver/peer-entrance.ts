@@ -3,13 +3,13 @@
  * each peer for its use of this node's time, and stops reading peers that are in debt.
  */
 import { greetedBy } from "../../wire/greeting.ts";
+import { type Counters, tally } from "../mailbox.ts";
+import { type Accounts, charge, costs, pay } from "./accounts.ts";
 import type { CheckItem } from "./admission.ts";
 import { rowCount } from "./command-rows.ts";
-import { type Counters, tally } from "../mailbox.ts";
 import { isLate, isSpare, type KnownVotes } from "./needless-votes.ts";
 import { addToLane, type PeerArrival, type PeerLane } from "./peer-lane.ts";
 import { leave, type Peer, type Peers } from "./peers.ts";
-import { type Accounts, charge, costs, pay } from "./accounts.ts";
 import { hasRation, isRepeat, startInterval } from "./repeats.ts";
 
 /** The part of the receiver's state that this file and check-here.ts use. */

@@ -7,8 +7,8 @@
  */
 import { asksForHints, greetedBy } from "../../wire/greeting.ts";
 import type { Checked, NodeId } from "../../wire/types.ts";
-import type { Admitted } from "./admission.ts";
 import { type Account, type Accounts, accountOf, peerAccountId } from "./accounts.ts";
+import type { Admitted } from "./admission.ts";
 import { createRepeats, type Repeats } from "./repeats.ts";
 import { forged } from "./verification.ts";
 

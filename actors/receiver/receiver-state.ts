@@ -2,15 +2,15 @@
 import type { ExpectedWork } from "../../consensus/pacing/command-cost.ts";
 import type { SignatureBatch } from "../../pools/signature-batch.ts";
 import type { LogIndex, NodeId } from "../../wire/types.ts";
+import type { Counters } from "../mailbox.ts";
+import type { Question } from "../reader.ts";
 import type { CheckItem, LaneName } from "./admission.ts";
 import type { ClientConnections } from "./client-connections.ts";
 import type { CommandLane } from "./command-lane.ts";
-import type { Counters } from "../mailbox.ts";
 import type { Members } from "./members.ts";
 import type { OpenQueries } from "./open-queries.ts";
 import type { PeerEntrance } from "./peer-entrance.ts";
 import type { PeerLane } from "./peer-lane.ts";
-import type { Question } from "../reader.ts";
 
 export type Config = {
   /** Those of the configuration in force when the node starts. */

@@ -1,16 +1,16 @@
 /** Gives the frames in the receiver's lanes to the verifier in batches: votes first, then entries, then commands. */
 import type { LogIndex } from "../../wire/types.ts";
+import type { Post } from "../mailbox.ts";
+import { mailOfPeer } from "../vote-mail.ts";
 import type { Admitted, LaneName } from "./admission.ts";
 import { areVotesCheckedHere, checkHere } from "./check-here.ts";
 import { mayStartCommands, removeCommandBatch, removeReadable } from "./command-lane.ts";
 import { rowCount } from "./command-rows.ts";
 import { refuse } from "./frames.ts";
-import type { Post } from "../mailbox.ts";
 import { askForTime } from "./peer-entrance.ts";
 import { mayStartPeers, removePeerBatch } from "./peer-lane.ts";
 import type { State } from "./receiver-state.ts";
 import { type Arrival, forged, pack } from "./verification.ts";
-import { mailOfPeer } from "../vote-mail.ts";
 
 /**
  * The most signatures in one batch: votes must not wait long for one another; for entries, a larger batch is cheaper.

@@ -7,14 +7,14 @@ import type { BatchVerdict, SignatureBatch } from "../../pools/signature-batch.t
 import { SignatureBatchBuilder } from "../../pools/signature-batch-builder.ts";
 import { type Columns, digestAt, emptyColumns, sliceEntries } from "../../wire/entries.ts";
 import type { Body, ClientId, Digest, NodeId, RequestId } from "../../wire/types.ts";
+import type { Post } from "../mailbox.ts";
+import type { Question } from "../reader.ts";
+import { mailOfPeer } from "../vote-mail.ts";
+import { type Account, type Accounts, charge, costs } from "./accounts.ts";
 import type { Admitted, CheckItem } from "./admission.ts";
 import { column, numberAt, rowCount, signatureBytes, signatureFieldBytes } from "./command-rows.ts";
 import { detach } from "./detach.ts";
-import type { Post } from "../mailbox.ts";
 import { flawOfCommand, type Members } from "./members.ts";
-import type { Question } from "../reader.ts";
-import { type Account, type Accounts, charge, costs } from "./accounts.ts";
-import { mailOfPeer } from "../vote-mail.ts";
 
 /** The places of one frame's parts in the batch. */
 type Packed = Arrival & {

@@ -6,8 +6,8 @@
  * but not on one thread.
  */
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
-import { type Mail, packMails, unpackMails } from "./packed-mail.ts";
 import { runSoon } from "../../transport/turn.ts";
+import { type Mail, packMails, unpackMails } from "./packed-mail.ts";
 
 /** The content of one message over an edge: mail, or credit for mail that was handled. */
 export type Parcel = { readonly mails: readonly unknown[] } | { readonly credit: number };

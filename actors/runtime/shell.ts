@@ -6,9 +6,10 @@
  * so that a mailbox holds at most `mailboxMax` pieces from each other actor. Mail without credit waits at its sender,
  * which `congested` reports. More than `overflowMax` waiting pieces mean a defect, and end the node.
  */
+
+import { runSoon } from "../../transport/turn.ts";
 import type { ActorName, Mailbox, Post } from "../mailbox.ts";
 import type { Parcel, Port } from "./port.ts";
-import { runSoon } from "../../transport/turn.ts";
 
 type Behaviour<Name extends ActorName> = {
   readonly receive: (mail: Mailbox[Name]) => readonly Post[];

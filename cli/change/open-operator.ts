@@ -15,12 +15,12 @@ import {
   type NodeAddresses,
   readMemberFolders,
 } from "../../cluster/files/member-folders.ts";
+import { nextKeyFile } from "../../cluster/files/next-key.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
-import type { TlsOptions } from "../../transport/credentials.ts";
-import { nextKeyFile } from "../../cluster/node/own-key.ts";
 import { readTls } from "../../cluster/settings/tls-setting.ts";
 import { expiryOf, expiryWarning } from "../../cluster/tls/expiry.ts";
 import { tlsPathsIn } from "../../cluster/tls/member-tls.ts";
+import type { TlsOptions } from "../../transport/credentials.ts";
 import { clientIdOf } from "../../wire/commanders.ts";
 import { approversOf, changerIdOf, type InForce, inForceAtFirst } from "../../wire/configuration.ts";
 import { type Checked, type ClientId, type Configuration, type NodeId, sameBytes } from "../../wire/types.ts";

@@ -3,11 +3,11 @@ import { renameSync, writeFileSync } from "node:fs";
 import { unreadable } from "../../cluster/files/because.ts";
 import { readMemberFolders } from "../../cluster/files/member-folders.ts";
 import { readTextFile } from "../../cluster/files/text-file.ts";
-import { formatAddress, parseAddress } from "../../transport/address.ts";
 import { certificatesIn } from "../../cluster/tls/expiry.ts";
 import { type Authority, issueCertificate, subjectOf } from "../../cluster/tls/issue-certificate.ts";
 import { certificateDays } from "../../cluster/tls/limits.ts";
 import { findClusterTls, tlsPathsIn } from "../../cluster/tls/member-tls.ts";
+import { formatAddress, parseAddress } from "../../transport/address.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 

@@ -1,8 +1,8 @@
 /** `juno start`: runs one node until a signal stops it. */
 
+import { readNodeConfig } from "../../cluster/node-config.ts";
 import { endProcess } from "../../cluster/ops/launch/end-process.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
-import { readNodeConfig } from "../../cluster/node-config.ts";
 import { runNode } from "../../cluster/run-node.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";

@@ -2,8 +2,8 @@
 import { existsSync } from "node:fs";
 import { type ClusterLayout, nodeName } from "../../cluster/files/cluster-layout.ts";
 import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
-import { parseAddress } from "../../transport/address.ts";
 import type { NodeConfig } from "../../cluster/node-config.ts";
+import { parseAddress } from "../../transport/address.ts";
 import type { FoundingFlags } from "./init.ts";
 
 /** The verifier's settings may change at each start. */

@@ -2,12 +2,12 @@
 import { existsSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type ClusterLayout, findCluster } from "../../cluster/files/cluster-layout.ts";
-import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
+import { type NodeConfig, readNodeConfig } from "../../cluster/node-config.ts";
+import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { up as runCluster } from "../../cluster/ops/launch/launcher.ts";
 import { type Obstacle, obstacleFor } from "../../cluster/ops/launch/preflight.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
-import { type NodeConfig, readNodeConfig } from "../../cluster/node-config.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";

@@ -15,8 +15,8 @@ import {
   type ServerOptions,
   type ServerResponse,
 } from "node:http";
-import { readTextFile } from "../files/text-file.ts";
 import { followRenewals } from "../../transport/credentials.ts";
+import { readTextFile } from "../files/text-file.ts";
 import type { HttpAddress } from "./address.ts";
 
 export type HttpRequest = {

@@ -1,7 +1,7 @@
 /** Chooses the layout of threads for a node whose configuration says `auto`. */
 import { availableParallelism } from "node:os";
-import { isLoopback } from "../http/address.ts";
 import { parseAddress } from "../../transport/address.ts";
+import { isLoopback } from "../http/address.ts";
 import type { NodeConfig } from "../node-config.ts";
 import type { Layout } from "../threads/layout.ts";
 import { hadLongCommands } from "../threads/long-commands.ts";

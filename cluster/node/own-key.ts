@@ -2,14 +2,10 @@
  * Changes a running node's key. `juno keys rotate` writes the new key next to the old one; once it is in force, the node starts again with
  * it. Until then the node does not vote, since its old key signs nothing any more.
  */
-import { existsSync, renameSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { opensslEngine } from "../../pools/openssl.ts";
-import { type KeyPair, publicKeyOf } from "../../pools/public-key.ts";
-import type { InForce } from "../../wire/configuration.ts";
-import { type Digest, sameBytes } from "../../wire/types.ts";
+import { publicKeyOf } from "../../pools/public-key.ts";
+import { sameBytes } from "../../wire/types.ts";
 import { readKeyFile } from "../files/key-file.ts";
-import { configurationIn, readKnownConfiguration, writeKnownConfiguration } from "../files/known-configuration.ts";
+import { adoptNextKey, nextKeyFile, readNextKey, rememberConfiguration } from "../files/next-key.ts";
 import type { Controls, NodeSetup, Note } from "../threads/boot.ts";
 
 type Events = {
@@ -20,43 +16,6 @@ type Events = {
 
 const lookMs = 1_000;
 const noteMs = 60_000;
-
-/** Where the new key is until it is in force and replaces the old file. */
-export function nextKeyFile(keyFile: string): string {
-  return join(dirname(keyFile), "key.next.pem");
-}
-
-/** Puts the new key, which is in force, into the place of the old one. Several programs may do it at the same time. */
-export function adoptNextKey(keyFile: string): void {
-  try {
-    renameSync(nextKeyFile(keyFile), keyFile);
-  } catch {
-    // Another program was first, or the folder is read-only: the new key is found where it is.
-  }
-}
-
-/** The function returns undefined while there is no next key. */
-export function nextKeySigner(keyFile: string): (message: Uint8Array) => Uint8Array | undefined {
-  const file = nextKeyFile(keyFile);
-  return (message) => {
-    const pair = existsSync(file) ? readKeyFile(file) : undefined;
-    return pair?.ok ? opensslEngine.sign(message, pair.value.secretSeed) : undefined;
-  };
-}
-
-/** The next key, if it is this one. */
-export function readNextKey(keyFile: string, publicKey: Uint8Array): KeyPair | undefined {
-  const file = nextKeyFile(keyFile);
-  const pair = existsSync(file) ? readKeyFile(file) : undefined;
-  return pair?.ok && sameBytes(pair.value.publicKey, publicKey) ? pair.value : undefined;
-}
-
-/** Stores the configuration with which the next start compares the key, unless the stored one is as new. */
-export function rememberConfiguration(keyFile: string, cluster: Digest, inForce: InForce): void {
-  const file = configurationIn(dirname(keyFile));
-  if ((readKnownConfiguration(file, cluster)?.origin.index ?? -1) < inForce.origin.index)
-    writeKnownConfiguration(file, cluster, inForce);
-}
 
 /** Returns a function that stops it. */
 export function watchOwnKey(

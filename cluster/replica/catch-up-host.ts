@@ -12,6 +12,7 @@ import { keepSnapshot } from "../../ledger/snapshots/snapshot-files.ts";
 import { writeProofs } from "../../ledger/snapshots/snapshot-proofs.ts";
 import { flawOfPublicKey } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import type { TlsOptions } from "../../transport/credentials.ts";
 import { clientsUrlOf } from "../../wire/configuration.ts";
 import { encodeSigned } from "../../wire/envelope.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
@@ -19,7 +20,6 @@ import { seal } from "../../wire/signature-input.ts";
 import type { ClientId, Configuration, Digest, NodeId } from "../../wire/types.ts";
 import { because } from "../files/because.ts";
 import { type Links, openLinks } from "../links.ts";
-import type { TlsOptions } from "../../transport/credentials.ts";
 import type { Trust } from "./known-log.ts";
 
 /** A client that reads from nodes. */

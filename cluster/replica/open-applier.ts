@@ -1,17 +1,17 @@
 /** Starts an applier from a certified state from which its log continues: for nodes, gateways, recovery and offline queries. */
 import { join } from "node:path";
-import { type Config, type Io, receive, type State, start } from "../../actors/applier.ts";
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import { decodeSnapshot, type ReadSnapshot } from "../../actors/applier/snapshot.ts";
-import { inForceAt } from "../../ledger/store/configuration-rows.ts";
+import { type Config, type Io, receive, type State, start } from "../../actors/applier.ts";
 import { snapshotFile, snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
+import { inForceAt } from "../../ledger/store/configuration-rows.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { lastOf } from "../../wire/entries.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { because } from "../files/because.ts";
-import { createNodeStateMachine, type NodeStateMachine } from "./node-state-machine.ts";
 import { type KnownLog, type StateFolder, segmentsOf } from "./known-log.ts";
+import { createNodeStateMachine, type NodeStateMachine } from "./node-state-machine.ts";
 import { type CertifiedState, openState } from "./open-state.ts";
 
 export type ApplierOptions = {

@@ -7,9 +7,9 @@
 import { dirname } from "node:path";
 import { placeOf, reportFormat, reportPayload, snapshotFormat } from "../../actors/applier/snapshot.ts";
 import { type Content, readCheckpoint, type Source } from "../../ledger/snapshots/checkpoint-file.ts";
-import { inForceAt } from "../../ledger/store/configuration-rows.ts";
 import { readSnapshotPart } from "../../ledger/snapshots/snapshot-files.ts";
 import { readProofs } from "../../ledger/snapshots/snapshot-proofs.ts";
+import { inForceAt } from "../../ledger/store/configuration-rows.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { decodeContractCommand } from "../../state-machine/contract-command.ts";

@@ -1,9 +1,10 @@
 /** The section `[tls]`, which nodes and clients share, and the files that it names. */
+
+import type { TlsOptions } from "../../transport/credentials.ts";
 import type { Checked } from "../../wire/types.ts";
 import { unreadable } from "../files/because.ts";
 import { readPrivateFile } from "../files/private-file.ts";
 import { readTextFile } from "../files/text-file.ts";
-import type { TlsOptions } from "../../transport/credentials.ts";
 import { path, type Section } from "./setting.ts";
 
 /** Paths of PEM files. */

@@ -2,8 +2,8 @@
 import { workerData } from "node:worker_threads";
 import type { ActorName } from "../../actors/mailbox.ts";
 import { localPorts, type Port, threadPort } from "../../actors/runtime/port.ts";
-import { runSlow, runSoon } from "../../transport/turn.ts";
 import { nameThread } from "../../pools/name-thread.ts";
+import { runSlow, runSoon } from "../../transport/turn.ts";
 import type { Boot, Control, ThreadBoot } from "./boot.ts";
 import { exposeActor } from "./expose-actor.ts";
 import { mayBlock } from "./layout.ts";

@@ -1,11 +1,11 @@
 /** Runs the applier; its state machine holds the demo's accounts and the contracts. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { describe, type Io, receive } from "../../actors/applier.ts";
 import type { Hashes } from "../../actors/applier/checkpoints.ts";
+import { describe, type Io, receive } from "../../actors/applier.ts";
 import type { Mailbox, Post } from "../../actors/mailbox.ts";
-import { runShell, type Shell } from "../../actors/runtime/shell.ts";
 import { createStatements, tickStatements } from "../../actors/receiver/statements.ts";
+import { runShell, type Shell } from "../../actors/runtime/shell.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
 import { keepSnapshot, snapshotFile } from "../../ledger/snapshots/snapshot-files.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";
@@ -13,9 +13,9 @@ import { commandWriter } from "../../wire/command-writer.ts";
 import { clientIdOf } from "../../wire/commanders.ts";
 import type { ClientId, LogIndex } from "../../wire/types.ts";
 import { noteAgreement, noteDifference } from "../files/left-file.ts";
-import type { NodeStateMachine } from "../replica/node-state-machine.ts";
 import { type CheckpointFiles, createCheckpointFiles, forgetCheckpoint } from "../replica/checkpoint-files.ts";
 import { logIn } from "../replica/known-log.ts";
+import type { NodeStateMachine } from "../replica/node-state-machine.ts";
 import { type OpenApplier, openApplier } from "../replica/open-applier.ts";
 import { createHashRequests, type HashRequests } from "../replica/state-hashes.ts";
 import type { ApplierControl, Boot } from "./boot.ts";

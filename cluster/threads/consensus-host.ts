@@ -8,9 +8,9 @@ import { publicKeyOf } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { expectedWork } from "../../state-machine/expected-work.ts";
 import type { LogIndex } from "../../wire/types.ts";
+import { durationsOf } from "../status/histogram.ts";
 import type { Boot, ConsensusControl, NodeSetup } from "./boot.ts";
 import { createCommitTimes, watchCommits } from "./commit-times.ts";
-import { durationsOf } from "../status/histogram.ts";
 import { type RunningCatchUp, startCatchUp } from "./node-catch-up.ts";
 import { createStandstill } from "./standstill.ts";
 

@@ -13,8 +13,8 @@ import { decodeGenesis } from "../../wire/genesis.ts";
 import { commandsPerMessageMax } from "../../wire/limits.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import type { Reached } from "../files/reached.ts";
-import type { Boot, LogControl } from "./boot.ts";
 import { createHistogram, durationsOf, type Histogram, observe } from "../status/histogram.ts";
+import type { Boot, LogControl } from "./boot.ts";
 import { archiveFolderOf, startPruning } from "./pruning.ts";
 
 /**

@@ -3,7 +3,7 @@ import { askingIdOf } from "../../consensus/catch-up/node.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import { decodeGenesis } from "../../wire/genesis.ts";
-import { nextKeySigner } from "../node/own-key.ts";
+import { nextKeySigner } from "../files/next-key.ts";
 import type { Asker } from "../replica/catch-up-host.ts";
 import type { NodeSetup } from "./boot.ts";
 

@@ -1,6 +1,7 @@
 /** Runs catching up on the thread of consensus. */
-import type { Shell } from "../../actors/runtime/shell.ts";
+
 import { ownCommand } from "../../actors/receiver/statements.ts";
+import type { Shell } from "../../actors/runtime/shell.ts";
 import { type Standing, standingOf } from "../../consensus/catch-up/catch-up.ts";
 import { catchUpNode, createNodeCatchUp, type NodeEffect, tickNode } from "../../consensus/catch-up/node.ts";
 import type { State as Core } from "../../consensus/state.ts";

@@ -2,8 +2,8 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { answerBytesMax, type Question, receive, start } from "../../actors/reader.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
-import { openLogReader } from "../../ledger/store/log-reader.ts";
 import { readSnapshotPart } from "../../ledger/snapshots/snapshot-files.ts";
+import { openLogReader } from "../../ledger/store/log-reader.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { lowerPriority } from "../../pools/lower-priority.ts";
 import { nameThread } from "../../pools/name-thread.ts";

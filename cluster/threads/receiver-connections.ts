@@ -1,10 +1,11 @@
 /** The connections of the receiver's two listeners: numbers them, stops and resumes reading, and limits the answers that wait. */
-import type { Entrance } from "../../actors/receiver/admission.ts";
+
 import type { Mailbox } from "../../actors/mailbox.ts";
-import { frameBytesMax } from "../../wire/limits.ts";
+import type { Entrance } from "../../actors/receiver/admission.ts";
 import { parseAddress } from "../../transport/address.ts";
 import type { Connection } from "../../transport/connection.ts";
 import { type Listener, type ListenerLimits, listen } from "../../transport/listener.ts";
+import { frameBytesMax } from "../../wire/limits.ts";
 import type { NodeSetup } from "./boot.ts";
 
 export type ReceiverConnections = {

@@ -1,11 +1,10 @@
 /** Runs the receiver, with both listeners and the verifier pool. */
 
-import type { LaneName } from "../../actors/receiver/admission.ts";
 import type { Mailbox, Post } from "../../actors/mailbox.ts";
+import type { LaneName } from "../../actors/receiver/admission.ts";
 import { membersOf } from "../../actors/receiver/members.ts";
 import { describe, type Io, receive, type State, start } from "../../actors/receiver.ts";
 import { runShell } from "../../actors/runtime/shell.ts";
-import { runSoon } from "../../transport/turn.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { type Engine, loadEngine } from "../../pools/engine.ts";
 import { startPiscinaVerifier } from "../../pools/piscina-verifier.ts";
@@ -14,10 +13,11 @@ import { checkCount, type SignatureBatch } from "../../pools/signature-batch.ts"
 import { type Lane, lanes, type Verifier } from "../../pools/verifier.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";
 import { expectedWork } from "../../state-machine/expected-work.ts";
-import type { InForce } from "../../wire/configuration.ts";
-import type { LogIndex } from "../../wire/types.ts";
 import { formatAddress } from "../../transport/address.ts";
 import type { Listener } from "../../transport/listener.ts";
+import { runSoon } from "../../transport/turn.ts";
+import type { InForce } from "../../wire/configuration.ts";
+import type { LogIndex } from "../../wire/types.ts";
 import type { Boot, NodeSetup, ReceiverControl } from "./boot.ts";
 import { createReaderLink, type ReaderLink } from "./reader-link.ts";
 import {

@@ -1,8 +1,8 @@
 /** Runs the sender, with the signing key and a link to each peer. */
 
 import type { Mailbox } from "../../actors/mailbox.ts";
-import { receive, type State, start } from "../../actors/sender.ts";
 import { runShell } from "../../actors/runtime/shell.ts";
+import { receive, type State, start } from "../../actors/sender.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeSigned } from "../../wire/envelope.ts";

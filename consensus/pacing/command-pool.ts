@@ -5,11 +5,11 @@
  */
 import { type Allocate, digestAt, type Entries, gather, gatherHints, isSparse, type Row } from "../../wire/entries.ts";
 import type { ClientId, Digest, RequestId } from "../../wire/types.ts";
+import type { RepeatedCommand } from "../protocol.ts";
+import { createRequestWindow, mark, type RequestWindow, standingOf } from "../request-window.ts";
 import { type ExpectedWork, roomOf, turnCostOf } from "./command-cost.ts";
 import { turnCostMax } from "./limits.ts";
 import type { Work } from "./log-work.ts";
-import type { RepeatedCommand } from "../protocol.ts";
-import { createRequestWindow, mark, type RequestWindow, standingOf } from "../request-window.ts";
 import { addItem, createTurns, dropHeads, keepItems, nextItem, removeItem, type Turns } from "./turns.ts";
 
 export type Waiting = {

@@ -6,11 +6,11 @@
  */
 import { gather, lastOf, type Segment } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";
-import { applierIsBehind } from "./backlog.ts";
-import { clientOf, type Waiting } from "./command-pool.ts";
 import type { Effect } from "../protocol.ts";
 import type { Follower, State } from "../state.ts";
 import { giveUpTerm } from "../timeouts.ts";
+import { applierIsBehind } from "./backlog.ts";
+import { clientOf, type Waiting } from "./command-pool.ts";
 import { overloadWorkMin, turnCostMax } from "./limits.ts";
 import { avoidableWorkIn, workIn } from "./log-work.ts";
 

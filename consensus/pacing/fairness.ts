@@ -4,11 +4,12 @@
  * ordered, it is left out. How many commands a client has waiting, and for how long, is the client's own doing.
  * Source: docs/internals/consensus.md, Election.
  */
-import { oldestOfEach, type Waiting } from "./command-pool.ts";
+
 import type { Effect } from "../protocol.ts";
 import type { State } from "../state.ts";
 import { giveUpTerm } from "../timeouts.ts";
 import { scaled } from "../timers.ts";
+import { oldestOfEach, type Waiting } from "./command-pool.ts";
 
 export type Oldest = {
   readonly waiting: Waiting;

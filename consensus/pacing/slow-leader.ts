@@ -6,12 +6,12 @@
  */
 import { gather, type Row } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";
-import { applierIsBehind } from "./backlog.ts";
-import { beginStretch } from "./leader-watch.ts";
 import type { Effect } from "../protocol.ts";
 import { commitIndexOf, hasUncommittedWork, type State } from "../state.ts";
 import { lastIndex, slice } from "../tail.ts";
 import { giveUpTerm } from "../timeouts.ts";
+import { applierIsBehind } from "./backlog.ts";
+import { beginStretch } from "./leader-watch.ts";
 
 /**
  * A leader may keep work waiting for this many rounds of votes: hearing of a command and showing it takes two one-way

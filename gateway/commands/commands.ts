@@ -10,10 +10,10 @@ import type { JunoClient } from "../../client/client.ts";
 import { type OnSigned, ReadOnly, type Receipt, RequestTaken, StillPending, TooOldToTell } from "../../client/job.ts";
 import { open } from "../../wire/envelope.ts";
 import type { ClientId, Digest, RequestId } from "../../wire/types.ts";
-import { type Failure, failureOf, notSent, undecided } from "./command-answers.ts";
 import { inSlices } from "../in-slices.ts";
-import { type Keys, queueFailure, queueResult, queueSigned } from "./keys.ts";
 import { resultsBytesMax, resultsMax } from "../limits.ts";
+import { type Failure, failureOf, notSent, undecided } from "./command-answers.ts";
+import { type Keys, queueFailure, queueResult, queueSigned } from "./keys.ts";
 import type { SearchLog } from "./search-log.ts";
 
 /** One command. It is under way while it has neither receipt nor failure. */

@@ -3,13 +3,13 @@ import { encodeCall, type FindModule, moduleOfExpectation } from "../../client/c
 import type { Call } from "../../sdk/types.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { messageOf, readSignedFile, type SignedFile, signedCommandOf } from "../../state-machine/proposal.ts";
-import { type Failure, notSent } from "./command-answers.ts";
-import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
 import { inSlices } from "../in-slices.ts";
 import { argumentGasMax, callCharactersMax, lagMs } from "../limits.ts";
+import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
 import { detailOfProgress } from "../replica/progress.ts";
 import { publishedSources, standardModule } from "../replica/published-sources.ts";
 import type { Replica } from "../replica/replica.ts";
+import { type Failure, notSent } from "./command-answers.ts";
 
 export type ContractSource = { readonly replica: Freshness & Pick<Replica, "state" | "newest"> };
 

@@ -15,13 +15,20 @@ import { createPending, type Request } from "../../client/pending.ts";
 import { createRetry, dueRequests, endSilence, type Retry, startSilence } from "../../client/retry.ts";
 import type { ClientConfig } from "../../cluster/client-config.ts";
 import { type Links, openLinks } from "../../cluster/links.ts";
-import type { TlsOptions } from "../../transport/credentials.ts";
 import { readTls } from "../../cluster/settings/tls-setting.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import type { TlsOptions } from "../../transport/credentials.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
-import { type ClientId, type Genesis, type LogIndex, type NodeId, type RequestId, sameBytes } from "../../wire/types.ts";
+import {
+  type ClientId,
+  type Genesis,
+  type LogIndex,
+  type NodeId,
+  type RequestId,
+  sameBytes,
+} from "../../wire/types.ts";
 import { guestIdleMs, guestRequestsMax, guestsMax, guestTickMs } from "../limits.ts";
 import type { Members, SignedCommand } from "./read-signed.ts";
 

@@ -10,6 +10,9 @@ import { ReadOnly } from "../../client/job.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { Effect } from "../../sdk/types.ts";
 import { sameBytes } from "../../wire/types.ts";
+import { recoverMs, signMs, slowMs, underWayMax } from "../limits.ts";
+import { waitForReplica } from "../replica/fresh-reads.ts";
+import { waitFor } from "../wait-for.ts";
 import { type Failure, noRoom, notSent, undecided } from "./command-answers.ts";
 import {
   addCommand,
@@ -21,7 +24,6 @@ import {
   sendAgain,
   sendPayloads,
 } from "./commands.ts";
-import { waitForReplica } from "../replica/fresh-reads.ts";
 import {
   commandOfRequest,
   commandsOfKey,
@@ -31,9 +33,7 @@ import {
   queueSigned,
   unfinishedCommands,
 } from "./keys.ts";
-import { recoverMs, signMs, slowMs, underWayMax } from "../limits.ts";
 import { encodeCommands, type GivenCommand, hashOfCommands, type Reading } from "./read-command.ts";
-import { waitFor } from "../wait-for.ts";
 
 export type Sender = Reading & { readonly commands: Commands };
 

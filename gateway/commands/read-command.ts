@@ -4,9 +4,9 @@ import { isTable } from "../../cluster/settings/layers.ts";
 import type { CommandBody } from "../../sdk/types.ts";
 import { parse } from "../../state-machine/demo/parse.ts";
 import { payloadBytesMax } from "../../wire/limits.ts";
+import { inSlices } from "../in-slices.ts";
 import { type Failure, notSent } from "./command-answers.ts";
 import { type ContractSource, payloadOfCall, payloadOfSigned } from "./contract-call.ts";
-import { inSlices } from "../in-slices.ts";
 
 export type GivenCommand = string | CommandBody;
 

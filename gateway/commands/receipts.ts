@@ -3,11 +3,11 @@ import type { JunoClient } from "../../client/client.ts";
 import { type Prover, receiptOfResult, type WithReceipt } from "../../client/receipts/with-receipt.ts";
 import type { Result } from "../../sdk/types.ts";
 import type { LogIndex } from "../../wire/types.ts";
+import { atLeastMs } from "../limits.ts";
 import type { Changes } from "../replica/changes.ts";
 import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
-import { type Keys, readNote, writeNote } from "./keys.ts";
-import { atLeastMs } from "../limits.ts";
 import { proofOf } from "../replica/proof.ts";
+import { type Keys, readNote, writeNote } from "./keys.ts";
 
 /** The receipt of a result, which is stored with the key if there is one. */
 export type ProveResult = (

@@ -8,10 +8,10 @@ import { requestWindowWidth } from "../../consensus/request-window.ts";
 import { type CommandReader, createCommandReader } from "../../wire/command-reader.ts";
 import { originIndexOf } from "../../wire/genesis.ts";
 import { type ClientId, type Digest, type LogIndex, type RequestId, sameBytes } from "../../wire/types.ts";
-import type { Chunk } from "../replica/chunk.ts";
-import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
 import { inSlices } from "../in-slices.ts";
 import { atLeastMs } from "../limits.ts";
+import type { Chunk } from "../replica/chunk.ts";
+import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
 import type { Replica } from "../replica/replica.ts";
 
 export type Found = Receipt | "never" | "unknown";

@@ -6,7 +6,11 @@ import { decode } from "../../hopper/run/decode.ts";
 import { type Machine, moduleNamed } from "../../hopper/run/machine.ts";
 import { showUpTo } from "../../hopper/run/show.ts";
 import { stepText } from "../../ledger/audit/audited-changes.ts";
-import { type ContractCommand, decodeContractCommand, isContractCommand } from "../../state-machine/contract-command.ts";
+import {
+  type ContractCommand,
+  decodeContractCommand,
+  isContractCommand,
+} from "../../state-machine/contract-command.ts";
 import { decodeChange } from "../../wire/change.ts";
 import { changersFrom, standbyClientsFrom, validatorClientsFrom } from "../../wire/commanders.ts";
 

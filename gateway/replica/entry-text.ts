@@ -4,7 +4,11 @@ import { showOutcome } from "../../client/shown-outcome.ts";
 import { bytesOfText } from "../../hopper/run/canonical.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import { principalOf } from "../../sdk/sign-call.ts";
-import { type ContractCommand, decodeContractCommand, isValidatorCommand } from "../../state-machine/contract-command.ts";
+import {
+  type ContractCommand,
+  decodeContractCommand,
+  isValidatorCommand,
+} from "../../state-machine/contract-command.ts";
 import type { Contracts } from "../../state-machine/contracts.ts";
 import type { Outcome } from "../../state-machine/outcome.ts";
 import { type ShownCall, showTypedCall } from "../../state-machine/typed-call.ts";

@@ -4,10 +4,10 @@
  * Rule  a read sees every command whose result this gateway had when the read came
  */
 import { atLeastMs, lagMs } from "../limits.ts";
-import { behind } from "./progress.ts";
-import type { Replica } from "./replica.ts";
 import type { Answer } from "../routes/route.ts";
 import { waitFor } from "../wait-for.ts";
+import { behind } from "./progress.ts";
+import type { Replica } from "./replica.ts";
 
 export type Freshness = Pick<Replica, "results" | "progress" | "onNews"> & {
   /** The highest log index of a result that validators gave this gateway. */

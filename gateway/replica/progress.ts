@@ -2,8 +2,8 @@
 import { catchUpGauges, type Gauges } from "../../cluster/http/catch-up-gauges.ts";
 import type { ReadyCheck } from "../../cluster/http/readiness.ts";
 import { problem } from "../routes/problems.ts";
-import type { Progress } from "./replica.ts";
 import type { Answer } from "../routes/route.ts";
+import type { Progress } from "./replica.ts";
 
 export function behind(progress: Progress): Answer {
   const { applied, committed = null, failure } = progress;

@@ -4,8 +4,8 @@
  */
 
 import { join } from "node:path";
-import { type Mail, receive } from "../../actors/applier.ts";
 import { alignCheckpoints } from "../../actors/applier/checkpoints.ts";
+import { type Mail, receive } from "../../actors/applier.ts";
 import { createCheckpointFiles, forgetCheckpoint } from "../../cluster/replica/checkpoint-files.ts";
 import type { Trust } from "../../cluster/replica/known-log.ts";
 import { type ApplierOptions, type OpenApplier, openApplier, startEmpty } from "../../cluster/replica/open-applier.ts";

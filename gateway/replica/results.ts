@@ -17,8 +17,8 @@ import { certificateOf } from "../../ledger/store/state-row.ts";
 import { encodeCertificate } from "../../wire/certificate.ts";
 import { decodeConfiguration, encodeConfiguration, type InForce } from "../../wire/configuration.ts";
 import type { Digest, LogIndex, Term } from "../../wire/types.ts";
-import { bytesOfChunk, type Chunk, lastIndexOf, packBody, unpackBody } from "./chunk.ts";
 import { cachedBytesMax, chunkBytesMax, chunkEntriesMax, chunksCachedMax } from "../limits.ts";
+import { bytesOfChunk, type Chunk, lastIndexOf, packBody, unpackBody } from "./chunk.ts";
 import { openRowHistory, type RowHistory } from "./row-history.ts";
 
 /** Where a copy of the log begins that lacks the first entries. */

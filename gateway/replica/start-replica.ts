@@ -3,9 +3,9 @@
 import type { Prover } from "../../client/receipts/with-receipt.ts";
 import type { ClientConfig } from "../../cluster/client-config.ts";
 import { because } from "../../cluster/files/because.ts";
+import { nextKeySigner } from "../../cluster/files/next-key.ts";
 import type { GatewayConfig } from "../../cluster/gateway-config.ts";
 import { readClientIdentity } from "../../cluster/identity.ts";
-import { nextKeySigner } from "../../cluster/node/own-key.ts";
 import { readTls } from "../../cluster/settings/tls-setting.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
@@ -13,15 +13,15 @@ import { createCommandReader } from "../../wire/command-reader.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Checked, ClientId, LogIndex, NodeId } from "../../wire/types.ts";
+import { logRoutes } from "../routes/log-routes.ts";
+import { memberRoutes } from "../routes/member-routes.ts";
+import type { Route } from "../routes/route.ts";
+import { stateRoutes } from "../routes/state-routes.ts";
+import { tableRoutes } from "../routes/table-routes.ts";
 import { type Changes, openChanges } from "./changes.ts";
 import { createEntryWriter } from "./entry-text.ts";
 import type { Freshness } from "./fresh-reads.ts";
-import { logRoutes } from "../routes/log-routes.ts";
-import { memberRoutes } from "../routes/member-routes.ts";
-import { tableRoutes } from "../routes/table-routes.ts";
 import { openReplica, type Replica } from "./replica.ts";
-import type { Route } from "../routes/route.ts";
-import { stateRoutes } from "../routes/state-routes.ts";
 
 export type StartedReplica = Replica & Freshness & { readonly changes: Changes };
 

@@ -3,7 +3,6 @@ import type { IncomingHttpHeaders } from "node:http";
 import { z } from "zod";
 import type { WithReceipt } from "../../client/receipts/with-receipt.ts";
 import type { Effect, Pending, Result } from "../../sdk/types.ts";
-import type { Flaw } from "./check-request.ts";
 import {
   commandAnswers,
   type Failure,
@@ -14,14 +13,22 @@ import {
   undecided,
 } from "../commands/command-answers.ts";
 import { type Commands, isUnderWay, type Sent, type Submission } from "../commands/commands.ts";
-import { inSlices } from "../in-slices.ts";
-import { effectOf, findCommand, type Sender, submissionOf, submit, waitForResults } from "../commands/keyed-commands.ts";
-import { batchCommandsMax, keyCharactersMax, waitDefault } from "../limits.ts";
+import {
+  effectOf,
+  findCommand,
+  type Sender,
+  submissionOf,
+  submit,
+  waitForResults,
+} from "../commands/keyed-commands.ts";
 import type { GivenCommand } from "../commands/read-command.ts";
 import type { ProveResult } from "../commands/receipts.ts";
+import { inSlices } from "../in-slices.ts";
+import { batchCommandsMax, keyCharactersMax, waitDefault } from "../limits.ts";
+import { waitFor } from "../wait-for.ts";
+import type { Flaw } from "./check-request.ts";
 import { type Answer, type Call, json, type RawCall, type Route, route } from "./route.ts";
 import { batchResultSchema, commandSchema, receiptParameter, waitParameter } from "./schemas.ts";
-import { waitFor } from "../wait-for.ts";
 
 type Parts = Sender & { readonly prove: ProveResult };
 

@@ -5,14 +5,14 @@ import { z } from "zod";
 import type { Proof } from "../../sdk/check-proof.ts";
 import type { Contracts } from "../../state-machine/contracts.ts";
 import type { LogIndex } from "../../wire/types.ts";
+import { aliveMs, atLeastMs, entriesPerPageMax, lagMs, pageBytesMax } from "../limits.ts";
 import { type Chunk, lastIndexOf } from "../replica/chunk.ts";
 import type { EntryWriter, Filter, WrittenEntry } from "../replica/entry-text.ts";
 import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
-import { aliveMs, atLeastMs, entriesPerPageMax, lagMs, pageBytesMax } from "../limits.ts";
-import { problem } from "./problems.ts";
 import { behind } from "../replica/progress.ts";
 import { proofOf } from "../replica/proof.ts";
 import { findTable, namesOfRow } from "../replica/table-pages.ts";
+import { problem } from "./problems.ts";
 import { type Answer, type Call, json, type Route, route, type Values } from "./route.ts";
 import { base64, entrySchema, problemAnswer } from "./schemas.ts";
 

@@ -3,12 +3,12 @@
  * was understood. SWIFT messages and queries of the ledger are not among them.
  */
 import { z } from "zod";
-import { checkText } from "./check-request.ts";
 import { detailOf, type Failure, resultOf } from "../commands/command-answers.ts";
 import type { Sent } from "../commands/commands.ts";
-import { inSlices } from "../in-slices.ts";
 import { findCommand, type Sender, submit, waitForResults } from "../commands/keyed-commands.ts";
+import { inSlices } from "../in-slices.ts";
 import { underWayMax, waitMax } from "../limits.ts";
+import { checkText } from "./check-request.ts";
 import { json, plainText, type Route, route } from "./route.ts";
 
 const account = z.string().regex(/^\s*\S+\s*$/, "expected a name without blanks");

@@ -26,13 +26,13 @@ import type { Commands } from "../commands/commands.ts";
 import type { ContractSource } from "../commands/contract-call.ts";
 import { type GuestResult, type Guests, sendForGuest } from "../commands/guests.ts";
 import { hasRoom, readNote, syncKeys, writeNote } from "../commands/keys.ts";
-import { keyCharactersMax, waitDefault } from "../limits.ts";
-import { problem } from "./problems.ts";
 import { readEnvelope, readSigned, type SignedCommand } from "../commands/read-signed.ts";
 import type { ProveResult } from "../commands/receipts.ts";
+import { keyCharactersMax, waitDefault } from "../limits.ts";
+import { waitFor } from "../wait-for.ts";
+import { problem } from "./problems.ts";
 import { type Answer, type Call, json, type Route, route } from "./route.ts";
 import { base64, receiptParameter, waitParameter } from "./schemas.ts";
-import { waitFor } from "../wait-for.ts";
 
 type Parts = ContractSource &
   Pick<Commands, "keys" | "searchLog" | "cluster"> & { readonly guests: Guests; readonly prove: ProveResult };

@@ -10,11 +10,11 @@ import type { List, Rat, Value } from "../../hopper/run/value.ts";
 import { demoPath } from "../../state-machine/demo/front.ts";
 import { typedAnswer } from "../../state-machine/typed-outcome.ts";
 import { questionBytesMax } from "../../wire/limits.ts";
-import { type Freshness, whenFresh } from "../replica/fresh-reads.ts";
 import { atLeastMs } from "../limits.ts";
-import { problem } from "./problems.ts";
+import { type Freshness, whenFresh } from "../replica/fresh-reads.ts";
 import { publishedSources } from "../replica/published-sources.ts";
 import type { Replica } from "../replica/replica.ts";
+import { problem } from "./problems.ts";
 import { type Answer, type Call, json, type Route, route } from "./route.ts";
 import { accountSchema, moduleSchema, moduleSummarySchema, queryResultSchema, receiptParameter } from "./schemas.ts";
 

@@ -1,12 +1,12 @@
 /** Lists the rows of contracts' tables, from the gateway's replica. */
 import { z } from "zod";
-import { type Freshness, whenFresh } from "../replica/fresh-reads.ts";
 import { rowsLookedMax, rowsPerPageMax } from "../limits.ts";
-import { problem } from "./problems.ts";
+import { type Freshness, whenFresh } from "../replica/fresh-reads.ts";
 import type { Replica } from "../replica/replica.ts";
+import { findTable, readPage } from "../replica/table-pages.ts";
+import { problem } from "./problems.ts";
 import { json, type Route, route } from "./route.ts";
 import { anyObject, jsonValueSchema } from "./schemas.ts";
-import { findTable, readPage } from "../replica/table-pages.ts";
 
 const pageSchema = z.object({
   index: z.int(),

@@ -7,10 +7,10 @@ import { sha256 } from "../../pools/sha256.ts";
 import type { ChainPoint } from "../../wire/durable.ts";
 import { clusterIdOf, originIndexOf } from "../../wire/genesis.ts";
 import type { Digest, LogIndex } from "../../wire/types.ts";
-import { type AuditOptions, type AuditReport, audit } from "./audit.ts";
-import { readBase } from "../store/base-row.ts";
 import type { Range } from "../backup/copy-log.ts";
 import { integerOf, openDatabase } from "../sqlite.ts";
+import { readBase } from "../store/base-row.ts";
+import { type AuditOptions, type AuditReport, audit } from "./audit.ts";
 
 type Sound = Extract<AuditReport, { ok: true }>;
 

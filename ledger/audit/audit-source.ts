@@ -6,8 +6,8 @@ import { constants, copyFileSync, existsSync, mkdtempSync, rmSync, statSync } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Checked } from "../../wire/types.ts";
-import { type Lock, lockFile } from "../store/lock.ts";
 import { type Database, openDatabase } from "../sqlite.ts";
+import { type Lock, lockFile } from "../store/lock.ts";
 import { checkWal, copyWal } from "../store/wal.ts";
 
 type AuditSource = { readonly db: Database; readonly close: () => void };

@@ -1,9 +1,9 @@
 /** Formats an audit's report as text. */
 import { changersFrom, standbyClientsFrom, validatorClientsFrom } from "../../wire/commanders.ts";
+import type { Range } from "../backup/copy-log.ts";
 import type { AuditReport } from "./audit.ts";
 import type { FilesReport } from "./audit-files.ts";
 import type { AuditedChange, KeyRange } from "./audited-changes.ts";
-import type { Range } from "../backup/copy-log.ts";
 
 /** Nodes and admins put commands into the log too, under client ids of their own. */
 function nameOf(client: number): string {

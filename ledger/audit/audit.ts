@@ -21,12 +21,12 @@ import {
   sameBytes,
   type VerifySignature,
 } from "../../wire/types.ts";
-import { openForAudit } from "./audit-source.ts";
-import { type AuditedChange, auditedChanges, differentChange, type KeyRange, keyRanges } from "./audited-changes.ts";
+import { type Database, explain, integerOf } from "../sqlite.ts";
 import { checkStore } from "../store/check-store.ts";
 import { allProofs, readConfigurations } from "../store/configuration-rows.ts";
 import { ownerOf } from "../store/schema.ts";
-import { type Database, explain, integerOf } from "../sqlite.ts";
+import { openForAudit } from "./audit-source.ts";
+import { type AuditedChange, auditedChanges, differentChange, type KeyRange, keyRanges } from "./audited-changes.ts";
 
 export type AuditOptions = {
   readonly file: string;

@@ -7,14 +7,14 @@ import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { digestAt } from "../../wire/entries.ts";
 import { type Digest, type LogIndex, sameBytes } from "../../wire/types.ts";
-import { archiveBytesMax, endOfPiece, roomForArchives } from "./archive-piece.ts";
-import { readBase } from "../store/base-row.ts";
-import { type Copy, copyLog, type Range } from "./copy-log.ts";
-import { kindOf, ownerOf } from "../store/schema.ts";
 import { bytesOf, type Database, integerOf, openDatabase } from "../sqlite.ts";
+import { readBase } from "../store/base-row.ts";
+import { kindOf, ownerOf } from "../store/schema.ts";
 import { readState } from "../store/state-row.ts";
 import type { Store } from "../store/store.ts";
 import { syncFolder } from "../sync-folder.ts";
+import { archiveBytesMax, endOfPiece, roomForArchives } from "./archive-piece.ts";
+import { type Copy, copyLog, type Range } from "./copy-log.ts";
 
 /** By default, archives lie next to the store, and have up to `archiveBytesMax` of entries. */
 export type ArchiveOptions = { readonly folder?: string; readonly bytesMax?: number };

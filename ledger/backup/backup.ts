@@ -6,12 +6,12 @@
 import { closeSync, existsSync, openSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Digest, LogIndex } from "../../wire/types.ts";
-import { attachBytes, attachFile, writeAttached } from "./attachments.ts";
 import { checkpointIndexIn, headBytes, readCheckpointIndex } from "../snapshots/checkpoint-file.ts";
-import { type Copy, copyLog, type Range } from "./copy-log.ts";
 import { readSnapshotPart, snapshotFile } from "../snapshots/snapshot-files.ts";
 import { proofsName, readProofs } from "../snapshots/snapshot-proofs.ts";
 import type { Database } from "../sqlite.ts";
+import { attachBytes, attachFile, writeAttached } from "./attachments.ts";
+import { type Copy, copyLog, type Range } from "./copy-log.ts";
 
 export type BackupOptions = {
   /** The node's store; the node may be running. */

@@ -9,13 +9,13 @@ import { closeSync, fsyncSync, openSync, renameSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
 import { encodeCertificate } from "../../wire/certificate.ts";
 import { type Certificate, type Digest, type LogIndex, type NodeId, sameBytes, type Term } from "../../wire/types.ts";
+import { type Database, inTransaction, integerOf, openDatabase } from "../sqlite.ts";
 import { type Base, readBase, writeBase } from "../store/base-row.ts";
 import { checkRow } from "../store/check-log.ts";
 import { checksumOf } from "../store/checksum.ts";
 import { copyProofs } from "../store/configuration-rows.ts";
 import { type CopyKind, createTables, raiseFormat, setKind } from "../store/schema.ts";
 import { headOf, type SegmentRow, segmentNames, segmentRowOf, shortened, valuesOf } from "../store/segment-row.ts";
-import { type Database, inTransaction, integerOf, openDatabase } from "../sqlite.ts";
 import { certificateOf, type Owner, stateUpsert, stateValues } from "../store/state-row.ts";
 import { syncFolder } from "../sync-folder.ts";
 

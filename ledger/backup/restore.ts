@@ -6,14 +6,14 @@ import { sha256 } from "../../pools/sha256.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import { clusterIdOf, decodeGenesis } from "../../wire/genesis.ts";
 import type { Checked, Genesis, NodeId, VerifySignature } from "../../wire/types.ts";
-import { attachedBytes } from "./attachments.ts";
-import { unpackState } from "./backup.ts";
-import { readConfigurations } from "../store/configuration-rows.ts";
-import { syncFile } from "./copy-log.ts";
-import { kindOf, makeStore, ownerOf } from "../store/schema.ts";
 import { type Database, explain, openDatabase } from "../sqlite.ts";
+import { readConfigurations } from "../store/configuration-rows.ts";
+import { kindOf, makeStore, ownerOf } from "../store/schema.ts";
 import { type Owner, readState } from "../store/state-row.ts";
 import { syncFolder } from "../sync-folder.ts";
+import { attachedBytes } from "./attachments.ts";
+import { unpackState } from "./backup.ts";
+import { syncFile } from "./copy-log.ts";
 
 /** `owner` is the node that the backup is from. */
 export type Backup = { readonly file: string; readonly genesis: Genesis; readonly owner: Owner };

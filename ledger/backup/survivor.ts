@@ -6,11 +6,11 @@ import type { Durable } from "../../wire/durable.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Checked, Genesis, NodeId, VerifySignature } from "../../wire/types.ts";
 import { openForAudit } from "../audit/audit-source.ts";
+import { type Database, explain } from "../sqlite.ts";
 import { readConfigurations } from "../store/configuration-rows.ts";
 import { loadDurable } from "../store/load-durable.ts";
 import { type LogRows, logRows } from "../store/log-rows.ts";
 import { kindOf, ownerOf } from "../store/schema.ts";
-import { type Database, explain } from "../sqlite.ts";
 
 export type Survivor = {
   readonly file: string;

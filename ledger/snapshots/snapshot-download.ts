@@ -9,9 +9,9 @@ import { sha256 } from "../../pools/sha256.ts";
 import { chunkBytesMax } from "../../wire/limits.ts";
 import { chunksOf, hashOfChunk, lengthOfChunk } from "../../wire/snapshot.ts";
 import { type SnapshotManifest, sameBytes } from "../../wire/types.ts";
+import { syncFolder } from "../sync-folder.ts";
 import { hashesOf, headBytes, headOf } from "./checkpoint-file.ts";
 import { snapshotFile } from "./snapshot-files.ts";
-import { syncFolder } from "../sync-folder.ts";
 
 export type Download = {
   /** Chunks that were not there when it was opened; they count from 0. */

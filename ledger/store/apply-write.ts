@@ -13,13 +13,13 @@ import {
   sameBytes,
   type Term,
 } from "../../wire/types.ts";
+import type { Database } from "../sqlite.ts";
 import type { ConfigurationRows } from "./configuration-rows.ts";
 import { replaceDisplaced } from "./displaced-rows.ts";
 import { keepEvidence } from "./evidence-rows.ts";
 import type { KeptCertificates } from "./kept-certificates.ts";
 import type { LogRows } from "./log-rows.ts";
 import { raiseFormat } from "./schema.ts";
-import type { Database } from "../sqlite.ts";
 import type { State } from "./state-row.ts";
 
 export type Tables = {

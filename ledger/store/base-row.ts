@@ -3,8 +3,8 @@
  * snapshot. The base is committed, and its state is known. In a complete log it is the genesis: index 0.
  */
 import { type Digest, type LogIndex, sameBytes } from "../../wire/types.ts";
-import { checksumOf } from "./checksum.ts";
 import { bytesOf, type Database, integerOf } from "../sqlite.ts";
+import { checksumOf } from "./checksum.ts";
 
 export type Base = {
   readonly index: LogIndex;

@@ -4,6 +4,7 @@ import { sha256 } from "../../pools/sha256.ts";
 import { chainer, leafHash } from "../../wire/chain.ts";
 import { digestAt } from "../../wire/entries.ts";
 import { type Digest, type LogIndex, sameBytes } from "../../wire/types.ts";
+import type { Columns, Database } from "../sqlite.ts";
 import type { Base } from "./base-row.ts";
 import {
   countOf,
@@ -14,7 +15,6 @@ import {
   storedCommandAt,
   termAt,
 } from "./segment-row.ts";
-import type { Columns, Database } from "../sqlite.ts";
 
 /** The first wrong index, and what is wrong there. */
 export type Flaw = { readonly index: number; readonly reason: string };

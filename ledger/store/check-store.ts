@@ -11,6 +11,7 @@ import {
   sameBytes,
   type VerifySignature,
 } from "../../wire/types.ts";
+import { type Database, pragma } from "../sqlite.ts";
 import { type Base, readBase } from "./base-row.ts";
 import { checkLog, type Flaw, type LogEnd } from "./check-log.ts";
 import { inForceAt, readConfigurations } from "./configuration-rows.ts";
@@ -18,7 +19,6 @@ import { readDisplaced } from "./displaced-rows.ts";
 import { readEvidence } from "./evidence-rows.ts";
 import { readCertificates } from "./kept-certificates.ts";
 import type { SegmentRow } from "./segment-row.ts";
-import { type Database, pragma } from "../sqlite.ts";
 import { type Owner, readState, type State } from "./state-row.ts";
 
 /** An entry with a correct hash. */

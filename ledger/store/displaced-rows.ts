@@ -1,6 +1,7 @@
 /** Stores the displaced suffix. Source: docs/internals/consensus.md, Displaced suffix. */
 import type { Allocate, Segment } from "../../wire/entries.ts";
 import { type Checked, type Digest, sameBytes } from "../../wire/types.ts";
+import { bytesOf, type Database, integerOf } from "../sqlite.ts";
 import { checkRow } from "./check-log.ts";
 import { checksumOf } from "./checksum.ts";
 import {
@@ -13,7 +14,6 @@ import {
   segmentRowOf,
   valuesOf,
 } from "./segment-row.ts";
-import { bytesOf, type Database, integerOf } from "../sqlite.ts";
 
 export const displacedTable: string = `CREATE TABLE displaced (
   position INTEGER PRIMARY KEY, first INTEGER NOT NULL,${segmentColumns}, sum BLOB NOT NULL

@@ -1,8 +1,8 @@
 /** Stores evidence of members' faults. It is kept forever, each piece once, within a bound that protects the disk. */
 import type { Evidence } from "../../wire/durable.ts";
 import { type Checked, type NodeId, sameBytes } from "../../wire/types.ts";
-import { checksumOf } from "./checksum.ts";
 import { bytesOf, type Database, integerOf, textOf } from "../sqlite.ts";
+import { checksumOf } from "./checksum.ts";
 
 /** Guesses: as much as a person may want to read, and as a disk can spare for a malicious member. */
 export const evidenceMax = 1000;

@@ -5,8 +5,8 @@
 import assert from "node:assert/strict";
 import { encodeCertificate } from "../../wire/certificate.ts";
 import { type Certificate, type LogIndex, sameBytes } from "../../wire/types.ts";
-import { checksumOf } from "./checksum.ts";
 import { bytesOf, type Database, integerOf, type Statement } from "../sqlite.ts";
+import { checksumOf } from "./checksum.ts";
 import { certificateOf } from "./state-row.ts";
 
 export const certificateTable = `CREATE TABLE certificate (

@@ -6,10 +6,10 @@
  */
 import { digestAt } from "../../wire/entries.ts";
 import type { Certificate, ConfigurationProof, Digest, Entry, LogIndex } from "../../wire/types.ts";
+import { inTransaction, integerOf, openDatabase, type Statement } from "../sqlite.ts";
 import { readBase } from "./base-row.ts";
 import { newestChange, nextChange, readProofs } from "./configuration-rows.ts";
 import { countOf, type SegmentRow, segmentNames, segmentRowOf, storedCommandAt, termAt } from "./segment-row.ts";
-import { inTransaction, integerOf, openDatabase, type Statement } from "../sqlite.ts";
 import { certificateOf } from "./state-row.ts";
 
 /** Committed entries that follow each other, and a certificate for the last one or a later one. */

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import type { ChainPoint } from "../../wire/durable.ts";
 import { type Allocate, digestAt, type Segment, sliceSegment } from "../../wire/entries.ts";
 import { type Digest, type LogIndex, sameBytes } from "../../wire/types.ts";
+import { bytesOf, type Columns, type Database, integerOf, restoreAdvice, type Statement } from "../sqlite.ts";
 import { type Base, readBase, writeBase } from "./base-row.ts";
 import { checkRow } from "./check-log.ts";
 import { raiseFormat } from "./schema.ts";
@@ -17,7 +18,6 @@ import {
   valuesOf,
   withoutFirst,
 } from "./segment-row.ts";
-import { bytesOf, type Columns, type Database, integerOf, restoreAdvice, type Statement } from "../sqlite.ts";
 
 export type LogRows = {
   /** The committed entry after which the log begins. */

@@ -1,13 +1,13 @@
 /** The tables of a store's file, its owner, and its format version. */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { Checked, Digest, LogIndex, NodeId, Term } from "../../wire/types.ts";
+import { type Database, integerOf, pragma, textOf } from "../sqlite.ts";
 import { createBase, writeBase } from "./base-row.ts";
 import { configurationTable } from "./configuration-rows.ts";
 import { displacedTable } from "./displaced-rows.ts";
 import { evidenceTable } from "./evidence-rows.ts";
 import { certificateTable } from "./kept-certificates.ts";
 import { segmentColumns } from "./segment-row.ts";
-import { type Database, integerOf, pragma, textOf } from "../sqlite.ts";
 import { type Owner, type State, stateTable, stateUpsert, stateValues } from "./state-row.ts";
 
 /**

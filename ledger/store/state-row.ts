@@ -8,8 +8,8 @@ import { decode } from "../../wire/envelope.ts";
 import * as proto from "../../wire/gen/juno.ts";
 import type { Certificate, Digest, LogIndex, NodeId, Point, Term } from "../../wire/types.ts";
 import { sameBytes } from "../../wire/types.ts";
-import { checksumOf } from "./checksum.ts";
 import { bytesOf, type Columns, type Database, integerOf, plain, type Value } from "../sqlite.ts";
+import { checksumOf } from "./checksum.ts";
 
 export type State = {
   readonly term: Term;

@@ -13,6 +13,8 @@ import type { Durable, Evidence, Write } from "../../wire/durable.ts";
 import type { Allocate, Segment } from "../../wire/entries.ts";
 import { clusterIdOf, originIndexOf } from "../../wire/genesis.ts";
 import type { Checked, Digest, Genesis, LogIndex, NodeId, VerifySignature } from "../../wire/types.ts";
+import { beginWriting, type Database, explain, openDatabase, restoreAdvice } from "../sqlite.ts";
+import { syncFolder } from "../sync-folder.ts";
 import { applyWrite, type Tables } from "./apply-write.ts";
 import { carryOver } from "./carry-over.ts";
 import { type CommittedChunk, committedChunk } from "./committed-chunk.ts";
@@ -23,9 +25,7 @@ import { loadDurable } from "./load-durable.ts";
 import { type Lock, lockFile } from "./lock.ts";
 import { logRows } from "./log-rows.ts";
 import { createTables, isBlank, kindOf, ownerOf } from "./schema.ts";
-import { beginWriting, type Database, explain, openDatabase, restoreAdvice } from "../sqlite.ts";
 import { type Owner, readState, type State, stateUpsert, stateValues } from "./state-row.ts";
-import { syncFolder } from "../sync-folder.ts";
 import { checkWal, renewWal } from "./wal.ts";
 
 export type StoreOptions = {

@@ -1,8 +1,8 @@
 /** Queries at the applier: answered once, at the log index that they name or after a timeout, and never before commands. */
 import test from "ava";
+import { waitMs } from "../../actors/applier/queries.ts";
 import { receive, type State, start } from "../../actors/applier.ts";
 import type { Post } from "../../actors/mailbox.ts";
-import { waitMs } from "../../actors/applier/queries.ts";
 import { emptyColumns, type Segment } from "../../wire/entries.ts";
 import type { ClientId, LogIndex, RequestId } from "../../wire/types.ts";
 import { decodeUsedNumbers, numbersQuestion } from "../../wire/used-numbers.ts";

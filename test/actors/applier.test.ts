@@ -1,9 +1,9 @@
 import test from "ava";
 import { repeatsCostMax } from "../../actors/applier/answer-repeats.ts";
+import { createResultsMemory, partWidth } from "../../actors/applier/results-memory.ts";
 import { describe, receive, type State, start } from "../../actors/applier.ts";
 import type { Post } from "../../actors/mailbox.ts";
 import { clientAccountId, peerAccountId } from "../../actors/receiver/accounts.ts";
-import { createResultsMemory, partWidth } from "../../actors/applier/results-memory.ts";
 import type { RepeatedCommand } from "../../consensus/protocol.ts";
 import { requestWindowWidth } from "../../consensus/request-window.ts";
 import { digestAt, type Entries, emptyColumns, type Segment } from "../../wire/entries.ts";

@@ -4,11 +4,11 @@
  */
 import { join } from "node:path";
 import test from "ava";
-import { admit } from "../../actors/receiver/admission.ts";
 import * as log from "../../actors/log.ts";
+import { admit } from "../../actors/receiver/admission.ts";
 import { membersOf } from "../../actors/receiver/members.ts";
-import * as sender from "../../actors/sender.ts";
 import { pack, unpack } from "../../actors/receiver/verification.ts";
+import * as sender from "../../actors/sender.ts";
 import type { Effect, Event } from "../../consensus/protocol.ts";
 import { createState, type State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";

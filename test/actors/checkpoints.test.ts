@@ -1,9 +1,9 @@
 /** Checkpoints of the applier: equal on every node, sufficient for a start, and compared with the agreed state. */
 import test from "ava";
-import { describe, type Mail, receive, type State, type StateMachine, start } from "../../actors/applier.ts";
 import type { Checkpoint } from "../../actors/applier/checkpoints.ts";
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import { decodeSnapshot, type FrozenStateMachine, reportFormat } from "../../actors/applier/snapshot.ts";
+import { describe, type Mail, receive, type State, type StateMachine, start } from "../../actors/applier.ts";
 import { emptyColumns, type Segment } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { fileInMemory, frozen, idleIo, sinkInto } from "./echo-machine.ts";

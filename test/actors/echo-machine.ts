@@ -1,9 +1,9 @@
 /** A state machine whose outcomes and answers are its number of commands so far, followed by the payload. */
 import { createHash } from "node:crypto";
-import type { Io, StateMachine } from "../../actors/applier.ts";
 import type { Sink } from "../../actors/applier/checkpoints.ts";
 import type { SpillFile } from "../../actors/applier/results-memory.ts";
 import type { FrozenStateMachine } from "../../actors/applier/snapshot.ts";
+import type { Io, StateMachine } from "../../actors/applier.ts";
 import { sha256 } from "../../pools/sha256.ts";
 
 export type EchoMachine = StateMachine & {

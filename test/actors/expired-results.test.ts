@@ -1,10 +1,10 @@
 /** With many clients, rules 3 bound the kept results and the distance between checkpoints. */
 import test from "ava";
-import { expiryEntries } from "../../actors/applier/expire-results.ts";
-import { receive, type State, start } from "../../actors/applier.ts";
 import { createCheckpoints } from "../../actors/applier/checkpoints.ts";
+import { expiryEntries } from "../../actors/applier/expire-results.ts";
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import { decodeSnapshot, freezeSnapshot } from "../../actors/applier/snapshot.ts";
+import { receive, type State, start } from "../../actors/applier.ts";
 import { emptyColumns } from "../../wire/entries.ts";
 import { CommandResponse } from "../../wire/gen/juno.ts";
 import { decodeRefusal } from "../../wire/refusal.ts";

@@ -14,8 +14,8 @@ import { hasBegun, reportedCommitIndex } from "../../consensus/catch-up/node-rep
 import { readAnswer } from "../../consensus/catch-up/read-answer.ts";
 import { configuredBy } from "../../consensus/committed-change.ts";
 import { createCheckpointWriter } from "../../ledger/snapshots/checkpoint-file.ts";
-import { openLogReader } from "../../ledger/store/log-reader.ts";
 import { keepSnapshot, readSnapshotPart } from "../../ledger/snapshots/snapshot-files.ts";
+import { openLogReader } from "../../ledger/store/log-reader.ts";
 import { openStore } from "../../ledger/store/store.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { sha256 } from "../../pools/sha256.ts";

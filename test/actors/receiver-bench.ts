@@ -1,7 +1,8 @@
 /** A receiver with a real verifier, whose verdicts arrive when the test asks for them. */
-import type { Entrance, LaneName } from "../../actors/receiver/admission.ts";
+
 import type { Post } from "../../actors/mailbox.ts";
 import type { Question } from "../../actors/reader.ts";
+import type { Entrance, LaneName } from "../../actors/receiver/admission.ts";
 import { type Config, type Mail, receive, type State, start } from "../../actors/receiver.ts";
 import type { SignatureBatch } from "../../pools/signature-batch.ts";
 import { open } from "../../wire/envelope.ts";

@@ -4,8 +4,8 @@
  * nodes of two versions would consider each other broken.
  */
 import test from "ava";
-import { receive, start } from "../../actors/applier.ts";
 import { snapshotFormat } from "../../actors/applier/snapshot.ts";
+import { receive, start } from "../../actors/applier.ts";
 import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
 import { encodeInt } from "../../hopper/run/canonical.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";

@@ -6,8 +6,8 @@ import test from "ava";
 import type { Context } from "../../cli/context.ts";
 import { findGateway } from "../../cli/verbs/up-gateway.ts";
 import { readGatewayConfig } from "../../cluster/gateway-config.ts";
-import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
+import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
 

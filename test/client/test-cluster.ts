@@ -3,13 +3,14 @@
  * one list of commands in the order of their arrival at any of them. Each answers in the given manner, honestly or not.
  * Changes of the configuration take effect at once.
  */
-import { formatAddress } from "../../transport/address.ts";
-import type { Connection } from "../../transport/connection.ts";
-import { type Listener, listen } from "../../transport/listener.ts";
+
 import { type Engine, loadEngine } from "../../pools/engine.ts";
 import { generateKeyPair, type KeyPair } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";
+import { formatAddress } from "../../transport/address.ts";
+import type { Connection } from "../../transport/connection.ts";
+import { type Listener, listen } from "../../transport/listener.ts";
 import { changersFrom } from "../../wire/commanders.ts";
 import { signersOf } from "../../wire/configuration.ts";
 import { encodeSigned, open } from "../../wire/envelope.ts";

@@ -11,8 +11,8 @@ import {
   writeKnownConfiguration,
 } from "../../cluster/files/known-configuration.ts";
 import { readClientIdentity, readNodeIdentity } from "../../cluster/identity.ts";
-import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
+import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import type { LogIndex, Term } from "../../wire/types.ts";
 import { accepted, reasonOf } from "./reason-of.ts";

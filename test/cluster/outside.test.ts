@@ -34,7 +34,7 @@ test("~ is the home folder, at the beginning alone", (t) => {
 
 // Dashboard and alerts name only metrics that nodes and the gateway have.
 
-const read = (name: string) => readFileSync(new URL(`../../cluster/ops/${name}`, import.meta.url), "utf8");
+const read = (name: string) => readFileSync(new URL(`../../cluster/ops/dashboards/${name}`, import.meta.url), "utf8");
 const took = { bounds: [1], counts: [0, 0], sum: 0 };
 const durations = { commit_duration: took, log_sync_duration: took };
 const facts = { version: "1", cluster: "a", validators: 4, quorum: 3 };

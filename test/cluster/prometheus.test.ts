@@ -12,7 +12,7 @@ import { isInPath } from "./ops/export/exported-cluster.ts";
 import { sampleStatus } from "./sample-status.ts";
 import { temporaryFolder } from "./temporary-folder.ts";
 
-const ops = join(import.meta.dirname, "../../cluster/ops");
+const ops = join(import.meta.dirname, "../../cluster/ops/dashboards");
 const hasPromtool = isInPath("promtool");
 const withPromtool = hasPromtool ? test : test.skip;
 const skipped = hasPromtool ? "" : " (skipped: there is no promtool)";

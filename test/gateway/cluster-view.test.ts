@@ -1,8 +1,8 @@
 /** What the gateway says of the cluster, while one of four nodes lies and another one is down. */
 import test from "ava";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
-import { clusterView } from "../../gateway/routes/cluster-routes.ts";
 import type { Statuses } from "../../gateway/node-status.ts";
+import { clusterView } from "../../gateway/routes/cluster-routes.ts";
 import { sampleStatus } from "../cluster/sample-status.ts";
 
 const ids = [0, 1, 2, 3];

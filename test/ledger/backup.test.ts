@@ -4,8 +4,8 @@ import { join } from "node:path";
 import test from "ava";
 import { audit } from "../../ledger/audit/audit.ts";
 import { backUp } from "../../ledger/backup/backup.ts";
-import { createCheckpointWriter } from "../../ledger/snapshots/checkpoint-file.ts";
 import { readBackup, restoreBackup } from "../../ledger/backup/restore.ts";
+import { createCheckpointWriter } from "../../ledger/snapshots/checkpoint-file.ts";
 import { encodeGenesis } from "../../wire/genesis.ts";
 import type { Digest, LogIndex, NodeId, Term } from "../../wire/types.ts";
 import {

@@ -1,8 +1,8 @@
 /** A log that begins above index 0. */
 import { join } from "node:path";
 import test from "ava";
-import { openLogReader } from "../../ledger/store/log-reader.ts";
 import { openDatabase, pragma, textOf } from "../../ledger/sqlite.ts";
+import { openLogReader } from "../../ledger/store/log-reader.ts";
 import { commandBytes, type Segment } from "../../wire/entries.ts";
 import type { Digest, LogIndex, Term } from "../../wire/types.ts";
 import { certificate, cluster, folderFor, headOf, loaded, opened, plainEntries, segment } from "./signed-cluster.ts";

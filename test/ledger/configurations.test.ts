@@ -1,12 +1,12 @@
 /** Changes of the configuration in a store: each range of the log is checked with its own members and keys. */
 import { join } from "node:path";
 import test from "ava";
-import { archiveLog } from "../../ledger/backup/archive.ts";
 import { type AuditReport, audit } from "../../ledger/audit/audit.ts";
 import { auditFiles } from "../../ledger/audit/audit-files.ts";
 import { auditText } from "../../ledger/audit/audit-text.ts";
-import { openLogReader } from "../../ledger/store/log-reader.ts";
+import { archiveLog } from "../../ledger/backup/archive.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";
+import { openLogReader } from "../../ledger/store/log-reader.ts";
 import type { Store } from "../../ledger/store/store.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import type { Write } from "../../wire/durable.ts";

@@ -2,11 +2,11 @@
 import { readdirSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { archiveLog } from "../../ledger/backup/archive.ts";
-import { endOfPiece } from "../../ledger/backup/archive-piece.ts";
 import { audit } from "../../ledger/audit/audit.ts";
 import { auditFiles } from "../../ledger/audit/audit-files.ts";
 import { auditText } from "../../ledger/audit/audit-text.ts";
+import { archiveLog } from "../../ledger/backup/archive.ts";
+import { endOfPiece } from "../../ledger/backup/archive-piece.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";
 import { openStore, type Store } from "../../ledger/store/store.ts";
 import type { Segment } from "../../wire/entries.ts";

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import test from "ava";
+import { openDatabase } from "../../ledger/sqlite.ts";
 import { evidenceMax } from "../../ledger/store/evidence-rows.ts";
 import { entriesApartMax } from "../../ledger/store/kept-certificates.ts";
-import { openDatabase } from "../../ledger/sqlite.ts";
 import { openStore, type Store } from "../../ledger/store/store.ts";
 import { inForceAtFirst } from "../../wire/configuration.ts";
 import type { Evidence } from "../../wire/durable.ts";

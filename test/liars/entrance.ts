@@ -2,11 +2,11 @@
 import { connect, type Socket } from "node:net";
 import type { Post } from "../../actors/mailbox.ts";
 import * as receiver from "../../actors/receiver.ts";
+import { verifyBatch } from "../../pools/verify-batch.ts";
 import { parseAddress } from "../../transport/address.ts";
 import type { Connection } from "../../transport/connection.ts";
 import { encodeHello, helloBytes } from "../../transport/hello.ts";
 import { type Listener, type ListenerStats, listen } from "../../transport/listener.ts";
-import { verifyBatch } from "../../pools/verify-batch.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { waitUntil } from "../transport/wait-until.ts";
 import { engine, members, nodes } from "../wire/cluster.ts";

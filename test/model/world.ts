@@ -5,9 +5,9 @@
  */
 import { createBacklog } from "../../consensus/pacing/backlog.ts";
 import { createLeaderWatch } from "../../consensus/pacing/leader-watch.ts";
+import type { Turns } from "../../consensus/pacing/turns.ts";
 import type { AppendHeader, Effect, Outgoing } from "../../consensus/protocol.ts";
 import { type Config, createState, followerOf, nothingMore, type State } from "../../consensus/state.ts";
-import type { Turns } from "../../consensus/pacing/turns.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { chainer, leafHash } from "../../wire/chain.ts";
 import { inForceAtFirst } from "../../wire/configuration.ts";

@@ -3,9 +3,9 @@
  * requests are signed frames, which pass the source's receiver and reader.
  */
 
-import type { Members } from "../../actors/receiver/members.ts";
-import type { Question } from "../../actors/reader.ts";
 import { reportPayload, snapshotFormat } from "../../actors/applier/snapshot.ts";
+import type { Question } from "../../actors/reader.ts";
+import type { Members } from "../../actors/receiver/members.ts";
 import { createStatements, ownCommand, type Statements, tickStatements } from "../../actors/receiver/statements.ts";
 import { sessionOf } from "../../consensus/catch-up/catch-up.ts";
 import { prunePoint } from "../../consensus/catch-up/log-base.ts";

@@ -1,6 +1,7 @@
 /** The state machine of a simulated node: the demo's model, and validators' reports of their checkpoints. */
-import type { StateMachine } from "../../actors/applier.ts";
+
 import type { Checkpoint } from "../../actors/applier/checkpoints.ts";
+import type { StateMachine } from "../../actors/applier.ts";
 import type { Heard } from "../../actors/receiver/statements.ts";
 import { afterCommitted } from "../../consensus/committed-change.ts";
 import { decodeContractCommand } from "../../state-machine/contract-command.ts";

@@ -1,6 +1,7 @@
 /** The checkpoint files of a simulated node. */
-import type { Io } from "../../actors/applier.ts";
+
 import { placeOf, snapshotFormat } from "../../actors/applier/snapshot.ts";
+import type { Io } from "../../actors/applier.ts";
 import { writeOfSnapshot } from "../../consensus/catch-up/log-base.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { chunkBytesMax } from "../../wire/limits.ts";

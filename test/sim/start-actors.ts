@@ -1,14 +1,14 @@
 /** Starts the real actors of a simulated node, with the simulator in place of threads, disk and sockets. */
 
+import { createResultsMemory } from "../../actors/applier/results-memory.ts";
+import { decodeSnapshot } from "../../actors/applier/snapshot.ts";
 import * as applier from "../../actors/applier.ts";
 import * as commitTracker from "../../actors/commit-tracker.ts";
 import * as consensus from "../../actors/consensus.ts";
 import * as log from "../../actors/log.ts";
 import { membersOf } from "../../actors/receiver/members.ts";
 import * as receiver from "../../actors/receiver.ts";
-import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import * as sender from "../../actors/sender.ts";
-import { decodeSnapshot } from "../../actors/applier/snapshot.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { checkCount, type SignatureBatch } from "../../pools/signature-batch.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";

@@ -26,7 +26,7 @@ test("chance takes off up to half", (t) => {
 
 // A process that used every part and closed it ends by itself: nothing keeps it alive.
 
-const part = (name: string) => JSON.stringify(new URL(`../../../cluster/nng/${name}.ts`, import.meta.url).href);
+const part = (name: string) => JSON.stringify(new URL(`../../transport/${name}.ts`, import.meta.url).href);
 
 test("after close nothing keeps the process alive, with peers present, absent, silent and paused", async (t) => {
   const program = `

@@ -1,6 +1,7 @@
 /** Judges a frame as a node does: admission, then verification by the inline verifier, as in the receiver. */
-import { admit, type Entrance } from "../../actors/receiver/admission.ts";
+
 import type { Post } from "../../actors/mailbox.ts";
+import { admit, type Entrance } from "../../actors/receiver/admission.ts";
 import { pack, type Unpacked, unpack } from "../../actors/receiver/verification.ts";
 import type { Entries } from "../../wire/entries.ts";
 import type { Body, Digest, LogIndex, NodeId, Term } from "../../wire/types.ts";

@@ -13,7 +13,7 @@ export type ExportedFile = {
 };
 
 /** Grafana's dashboard and Prometheus' alerts, which are the same for every cluster. */
-const ops = fileURLToPath(new URL("..", import.meta.url));
+const ops = fileURLToPath(new URL("../dashboards", import.meta.url));
 
 /** Replaces files of an earlier export; returns the paths of all files. `withOps` adds the dashboard and the alerts. */
 export function writeFiles(

@@ -3,12 +3,12 @@ import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { nobleEngine } from "../../../pools/noble.ts";
 import { opensslEngine } from "../../../pools/openssl.ts";
 import { checkPublicKey, type KeyPair } from "../../../pools/public-key.ts";
+import { parseAddress } from "../../../transport/address.ts";
 import type { Checked } from "../../../wire/types.ts";
 import { unreadable } from "../../files/because.ts";
 import { type Field, flawOfFields, hexField } from "../../files/json-fields.ts";
 import { readTextFile } from "../../files/text-file.ts";
 import { juno } from "../../juno-command.ts";
-import { parseAddress } from "../../../transport/address.ts";
 
 export const founderRoles = ["node", "admin", "client", "gateway"] as const;
 export type FounderRole = (typeof founderRoles)[number];

@@ -1,12 +1,12 @@
 /** Writes the gateway's configuration: for a new cluster, and for one that was made before there was a gateway. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
+import { parseAddress } from "../../../transport/address.ts";
 import type { Checked } from "../../../wire/types.ts";
 import { because } from "../../files/because.ts";
 import type { ClusterLayout } from "../../files/cluster-layout.ts";
 import { type GatewayConfig, renderGatewayConfig } from "../../gateway-config.ts";
 import { formatHttpAddress, httpOff, parseHttpAddress } from "../../http/address.ts";
-import { parseAddress } from "../../../transport/address.ts";
 import type { NodeConfig } from "../../node-config.ts";
 import { freePorts } from "./free-ports.ts";
 

@@ -3,9 +3,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { lockFile } from "../../../ledger/store/lock.ts";
-import { juno } from "../../juno-command.ts";
 import { parseAddress } from "../../../transport/address.ts";
 import { bind } from "../../../transport/bind.ts";
+import { juno } from "../../juno-command.ts";
 import type { NodeConfig } from "../../node-config.ts";
 
 export type Obstacle =

@@ -5,11 +5,11 @@ import type { Configuration } from "../../../wire/types.ts";
 import type { ClusterLayout } from "../../files/cluster-layout.ts";
 import { type GatewayConfig, renderGatewayConfig } from "../../gateway-config.ts";
 import { httpOff } from "../../http/address.ts";
-import { gatewayUrl } from "../init/gateway-files.ts";
-import type { InitOptions } from "../init/init-cluster.ts";
 import { juno } from "../../juno-command.ts";
 import { type NodeConfig, readNodeConfig } from "../../node-config.ts";
 import { type ClusterTls, findClusterTls, newClusterTls } from "../../tls/member-tls.ts";
+import { gatewayUrl } from "../init/gateway-files.ts";
+import type { InitOptions } from "../init/init-cluster.ts";
 import type { OldCluster, OldGateway } from "./old-cluster.ts";
 
 type Warn = (text: string) => void;

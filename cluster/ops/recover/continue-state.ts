@@ -5,18 +5,18 @@
 
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import type { State } from "../../../actors/applier.ts";
 import { freezeSnapshot, placeOf, snapshotFormat } from "../../../actors/applier/snapshot.ts";
-import { createCheckpointWriter } from "../../../ledger/snapshots/checkpoint-file.ts";
+import type { State } from "../../../actors/applier.ts";
 import { type History, historyUpTo, readHistory } from "../../../ledger/backup/history-to-continue.ts";
-import { createScratchFile } from "../../../ledger/scratch-file.ts";
 import type { Survivor } from "../../../ledger/backup/survivor.ts";
+import { createScratchFile } from "../../../ledger/scratch-file.ts";
+import { createCheckpointWriter } from "../../../ledger/snapshots/checkpoint-file.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { encodeManifest, rootOf } from "../../../wire/snapshot.ts";
 import type { Configuration, Digest, LogIndex } from "../../../wire/types.ts";
 import { membersOf } from "../../replica/changed-members.ts";
-import type { NodeStateMachine } from "../../replica/node-state-machine.ts";
 import { type KnownLog, stateFolderOf, type Trust } from "../../replica/known-log.ts";
+import type { NodeStateMachine } from "../../replica/node-state-machine.ts";
 import { replayUpTo } from "../../replica/open-applier.ts";
 
 export type ContinuedState = {

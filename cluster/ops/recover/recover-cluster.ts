@@ -13,13 +13,19 @@ import { sha256 } from "../../../pools/sha256.ts";
 import { approversOf, configurationOf } from "../../../wire/configuration.ts";
 import { clusterIdOf, originIndexOf } from "../../../wire/genesis.ts";
 import { quorumOf } from "../../../wire/quorum.ts";
-import { type Checked, type Configuration, type Genesis, sameBytes, type VerifySignature } from "../../../wire/types.ts";
+import {
+  type Checked,
+  type Configuration,
+  type Genesis,
+  sameBytes,
+  type VerifySignature,
+} from "../../../wire/types.ts";
 import { because } from "../../files/because.ts";
 import type { ClusterLayout } from "../../files/cluster-layout.ts";
+import { juno } from "../../juno-command.ts";
 import { firstChangeOf } from "../init/first-change.ts";
 import type { InitOptions } from "../init/init-cluster.ts";
 import { writeCluster } from "../init/write-cluster.ts";
-import { juno } from "../../juno-command.ts";
 import { settingsOfNode, tlsOfSuccessor, usedTls, writeOldGateway } from "./carry-over.ts";
 import { continueState } from "./continue-state.ts";
 import type { OldCluster } from "./old-cluster.ts";

@@ -7,9 +7,9 @@ import { endFirstStart, mayStartEmpty, permitFirstStart, permitOf } from "../../
 import { readPrivateFile, writePrivateFile } from "../../../cluster/files/private-file.ts";
 import { flawOfOldStore, noteReached, reachedFile } from "../../../cluster/files/reached.ts";
 import { decodeText } from "../../../cluster/files/text-file.ts";
-import { initCluster } from "../../../cluster/ops/init/init-cluster.ts";
 import { setUpNode } from "../../../cluster/node/node-setup.ts";
 import { readNodeConfig } from "../../../cluster/node-config.ts";
+import { initCluster } from "../../../cluster/ops/init/init-cluster.ts";
 import { accepted, reasonOf } from "../reason-of.ts";
 import { temporaryFolder } from "../temporary-folder.ts";
 

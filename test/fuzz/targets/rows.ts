@@ -1,10 +1,10 @@
 /** Rows of a store after somebody else wrote into the file: with correct checksums, or it would be too easy. */
 import { DatabaseSync } from "node:sqlite";
+import type { Columns, Database, Value } from "../../../ledger/sqlite.ts";
 import { checksumOf } from "../../../ledger/store/checksum.ts";
 import { evidenceTable, readEvidence } from "../../../ledger/store/evidence-rows.ts";
 import { certificateTable, readCertificates } from "../../../ledger/store/kept-certificates.ts";
 import { segmentOf, segmentRowOf } from "../../../ledger/store/segment-row.ts";
-import type { Columns, Database, Value } from "../../../ledger/sqlite.ts";
 import { readState, type State, stateTable, stateUpsert, stateValues } from "../../../ledger/store/state-row.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { encodeCertificate } from "../../../wire/certificate.ts";

@@ -1,12 +1,12 @@
 /** Attacks on a node's sockets and disk: B33, B43-B49, on a real listener, receiver and store. */
 import { randomBytes } from "node:crypto";
-import { encodeHello } from "../../../transport/hello.ts";
 import { evidenceMax } from "../../../ledger/store/evidence-rows.ts";
+import { encodeHello } from "../../../transport/hello.ts";
 import type { Evidence } from "../../../wire/durable.ts";
 import { greetingOf } from "../../../wire/greeting.ts";
 import type { Body, Digest, LogIndex, NodeId, Term } from "../../../wire/types.ts";
-import { waitUntil } from "../../transport/wait-until.ts";
 import { folderFor, opened } from "../../ledger/signed-cluster.ts";
+import { waitUntil } from "../../transport/wait-until.ts";
 import { bodyOf } from "../../wire/bodies.ts";
 import { certificateOf, cluster, digest, frameOf, nodes, pointOf } from "../../wire/cluster.ts";
 import { type Encounter, type Limits, must } from "../behaviour.ts";

@@ -3,9 +3,6 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, write
 import { join } from "node:path";
 import test from "ava";
 import { readClientConfig } from "../../../../cluster/client-config.ts";
-import { manifestFiles, manifests } from "../../../../cluster/ops/export/kubernetes.ts";
-import { podFiles } from "../../../../cluster/ops/export/pod-files.ts";
-import { copyScript } from "../../../../cluster/ops/export/pod-spec.ts";
 import { findCluster } from "../../../../cluster/files/cluster-layout.ts";
 import { readGenesisFile } from "../../../../cluster/files/genesis-file.ts";
 import { generateKeyFile } from "../../../../cluster/files/key-file.ts";
@@ -13,6 +10,9 @@ import { configurationIn, writeKnownConfiguration } from "../../../../cluster/fi
 import { readGatewayConfig } from "../../../../cluster/gateway-config.ts";
 import { readNodeIdentity } from "../../../../cluster/identity.ts";
 import { readNodeConfig } from "../../../../cluster/node-config.ts";
+import { manifestFiles, manifests } from "../../../../cluster/ops/export/kubernetes.ts";
+import { podFiles } from "../../../../cluster/ops/export/pod-files.ts";
+import { copyScript } from "../../../../cluster/ops/export/pod-spec.ts";
 import { flawOfOrigin } from "../../../../gateway/guards.ts";
 import { inForceAtFirst } from "../../../../wire/configuration.ts";
 import type { LogIndex } from "../../../../wire/types.ts";

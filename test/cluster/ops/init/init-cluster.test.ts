@@ -6,9 +6,9 @@ import { readAdminConfig } from "../../../../cluster/admin-config.ts";
 import { readClientConfig } from "../../../../cluster/client-config.ts";
 import { readGenesisFile } from "../../../../cluster/files/genesis-file.ts";
 import { readAdminIdentity, readNodeIdentity } from "../../../../cluster/identity.ts";
-import { initCluster } from "../../../../cluster/ops/init/init-cluster.ts";
 import { setUpNode } from "../../../../cluster/node/node-setup.ts";
 import { readNodeConfig } from "../../../../cluster/node-config.ts";
+import { initCluster } from "../../../../cluster/ops/init/init-cluster.ts";
 import { temporaryFolder } from "../../temporary-folder.ts";
 
 async function made(t: ExecutionContext, nodes: number) {

@@ -1,0 +1,46 @@
+/** The file of a member's next key, which `juno keys rotate` writes next to the one in force. */
+import { existsSync, renameSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { opensslEngine } from "../../pools/openssl.ts";
+import type { KeyPair } from "../../pools/public-key.ts";
+import type { InForce } from "../../wire/configuration.ts";
+import { type Digest, sameBytes } from "../../wire/types.ts";
+import { readKeyFile } from "./key-file.ts";
+import { configurationIn, readKnownConfiguration, writeKnownConfiguration } from "./known-configuration.ts";
+
+/** Where the new key is until it is in force and replaces the old file. */
+export function nextKeyFile(keyFile: string): string {
+  return join(dirname(keyFile), "key.next.pem");
+}
+
+/** Puts the new key, which is in force, into the place of the old one. Several programs may do it at the same time. */
+export function adoptNextKey(keyFile: string): void {
+  try {
+    renameSync(nextKeyFile(keyFile), keyFile);
+  } catch {
+    // Another program was first, or the folder is read-only: the new key is found where it is.
+  }
+}
+
+/** The function returns undefined while there is no next key. */
+export function nextKeySigner(keyFile: string): (message: Uint8Array) => Uint8Array | undefined {
+  const file = nextKeyFile(keyFile);
+  return (message) => {
+    const pair = existsSync(file) ? readKeyFile(file) : undefined;
+    return pair?.ok ? opensslEngine.sign(message, pair.value.secretSeed) : undefined;
+  };
+}
+
+/** The next key, if it is this one. */
+export function readNextKey(keyFile: string, publicKey: Uint8Array): KeyPair | undefined {
+  const file = nextKeyFile(keyFile);
+  const pair = existsSync(file) ? readKeyFile(file) : undefined;
+  return pair?.ok && sameBytes(pair.value.publicKey, publicKey) ? pair.value : undefined;
+}
+
+/** Stores the configuration with which the next start compares the key, unless the stored one is as new. */
+export function rememberConfiguration(keyFile: string, cluster: Digest, inForce: InForce): void {
+  const file = configurationIn(dirname(keyFile));
+  if ((readKnownConfiguration(file, cluster)?.origin.index ?? -1) < inForce.origin.index)
+    writeKnownConfiguration(file, cluster, inForce);
+}
