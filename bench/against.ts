@@ -7,14 +7,14 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { balancedTimes, type TransfersJob, type TransferTimes } from "./against-transfers.ts";
-import type { BenchCluster } from "./bench-cluster.ts";
-import { type Panel, type Picture, picture, pointsOf } from "./charts.ts";
-import { askProcess } from "./measuring-process.ts";
-import type { Measured, RunFile } from "./run-file.ts";
-import type { Row } from "./series.ts";
-import type { Benchmark, CommonFlags, Session } from "./session.ts";
-import { commitOf } from "./setup.ts";
+import { balancedTimes, type TransfersJob, type TransferTimes } from "./harness/against-transfers.ts";
+import type { BenchCluster } from "./harness/bench-cluster.ts";
+import { askProcess } from "./harness/measuring-process.ts";
+import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { commitOf } from "./harness/setup.ts";
+import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
+import type { Measured, RunFile } from "./report/run-file.ts";
+import type { Row } from "./report/series.ts";
 
 export type AgainstFlags = CommonFlags & { readonly checkout: string; readonly nodes: number };
 
@@ -25,7 +25,7 @@ export type AgainstFlags = CommonFlags & { readonly checkout: string; readonly n
 const full = { runs: 100, commands: 2000, alone: 40, blocks: 3, accounts: 10_000, warmUp: 40_000, warmUpAlone: 8000 };
 const quick = { runs: 2, commands: 500, alone: 20, blocks: 2, accounts: 1000, warmUp: 500, warmUpAlone: 20 };
 
-const transfersPart = fileURLToPath(new URL("against-transfers.ts", import.meta.url));
+const transfersPart = fileURLToPath(new URL("harness/against-transfers.ts", import.meta.url));
 
 export const againstBenchmark: Benchmark<AgainstFlags> = { name: "against", measure, pictures };
 
@@ -98,7 +98,7 @@ async function measureMachines(
 }
 
 function requireCheckout(checkout: string): void {
-  const lacks = ["bench/bench-cluster.ts", "hopper/std/coin.hop"].find((path) => !existsSync(join(checkout, path)));
+  const lacks = ["bench", "hopper/std/coin.hop"].find((path) => !existsSync(join(checkout, path)));
   if (lacks !== undefined) throw new Error(`${checkout} is no checkout of Juno to compare with: it has no ${lacks}`);
   if (!existsSync(join(checkout, "node_modules")))
     throw new Error(`${checkout} has no packages: run npm ci there first`);
@@ -134,10 +134,11 @@ async function clusterOf(
   { nodes, commands, alone, warmUp, warmUpAlone }: Sizes,
   { engine, signal }: Session,
 ): Promise<MeasuredCluster> {
-  const load = (name: string) => import(pathToFileURL(join(checkout, "bench", name)).href);
-  const { startBenchCluster }: typeof import("./bench-cluster.ts") = await load("bench-cluster.ts");
-  const { measureFlood, openAccounts }: typeof import("./measure-flood.ts") = await load("measure-flood.ts");
-  const { measureOneByOne }: typeof import("./measure-one-by-one.ts") = await load("measure-one-by-one.ts");
+  const harness = existsSync(join(checkout, "bench/harness")) ? "bench/harness" : "bench";
+  const load = (name: string) => import(pathToFileURL(join(checkout, harness, name)).href);
+  const { startBenchCluster }: typeof import("./harness/bench-cluster.ts") = await load("bench-cluster.ts");
+  const { measureFlood, openAccounts }: typeof import("./harness/measure-flood.ts") = await load("measure-flood.ts");
+  const { measureOneByOne }: typeof import("./harness/measure-one-by-one.ts") = await load("measure-one-by-one.ts");
   const cluster: BenchCluster = await startBenchCluster({ nodes, engine, signal });
   try {
     const client = await cluster.client();

@@ -4,13 +4,13 @@ import { coresBenchmark } from "./cores.ts";
 import { firstBenchmark } from "./first.ts";
 import { floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
+import { type CommonFlags, outFolder, runBenchmark } from "./harness/session.ts";
 import { hopperBenchmark } from "./hopper.ts";
 import { latencyBenchmark } from "./latency.ts";
 import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
 import { recoveryBenchmark } from "./recovery.ts";
 import { scalingBenchmark } from "./scaling.ts";
-import { type CommonFlags, outFolder, runBenchmark } from "./session.ts";
 import { throughputBenchmark } from "./throughput.ts";
 
 export async function all(context: Context, flags: CommonFlags): Promise<void> {

@@ -1,10 +1,10 @@
 /** `juno bench check`: fails if a ratio leaves its bounds, but never because the machine is slow. */
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
-import { judge, readBounds, renderVerdicts } from "./judge.ts";
-import { measureRatios } from "./ratios.ts";
-import { type CommonFlags, openSession } from "./session.ts";
-import { placement, readSetup, setupLine } from "./setup.ts";
+import { judge, readBounds, renderVerdicts } from "./harness/judge.ts";
+import { measureRatios } from "./harness/ratios.ts";
+import { type CommonFlags, openSession } from "./harness/session.ts";
+import { placement, readSetup, setupLine } from "./harness/setup.ts";
 
 export type CheckFlags = Pick<CommonFlags, "runs" | "engine" | "seed" | "json" | "quick"> & {
   readonly bounds?: string;

@@ -5,9 +5,9 @@ import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { matchesSchema } from "../cluster/settings/matches-schema.ts";
 import type { Checked } from "../wire/types.ts";
-import { renderTable, shown, titleOf } from "./result-table.ts";
-import type { RunFile } from "./run-file.ts";
-import type { Summary } from "./series.ts";
+import { renderTable, shown, titleOf } from "./report/result-table.ts";
+import type { RunFile } from "./report/run-file.ts";
+import type { Summary } from "./report/series.ts";
 
 /** A figure of both runs; `ratio` is after / before. */
 export type Compared = {

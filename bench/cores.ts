@@ -4,13 +4,13 @@
  */
 import { fileURLToPath } from "node:url";
 import type { EngineName } from "../pools/engine.ts";
-import { type Panel, type Picture, picture, pointsOf } from "./charts.ts";
-import { aloneSeries, type CoresFigure, type CoresJob, poolSeries } from "./cores-part.ts";
-import { coreCounts, usableProcessors } from "./cpu-mask.ts";
-import { askProcess } from "./measuring-process.ts";
-import type { Measured, RunFile } from "./run-file.ts";
-import { ofMetric, type Row } from "./series.ts";
-import type { Benchmark, CommonFlags, Session } from "./session.ts";
+import { aloneSeries, type CoresFigure, type CoresJob, poolSeries } from "./harness/cores-part.ts";
+import { coreCounts, usableProcessors } from "./harness/cpu-mask.ts";
+import { askProcess } from "./harness/measuring-process.ts";
+import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
+import type { Measured, RunFile } from "./report/run-file.ts";
+import { ofMetric, type Row } from "./report/series.ts";
 
 export type CoresFlags = CommonFlags & {
   readonly nodes: number;
@@ -23,7 +23,7 @@ const full = { commands: 5000, seconds: 3, runs: 5 };
 const quick = { commands: 1000, seconds: 1, runs: 1 };
 /** Time for all independent processes to start and warm up. */
 const startMs = 1500;
-const part = fileURLToPath(new URL("cores-part.ts", import.meta.url));
+const part = fileURLToPath(new URL("harness/cores-part.ts", import.meta.url));
 
 export const coresBenchmark: Benchmark<CoresFlags> = { name: "cores", measure, pictures };
 

@@ -1,11 +1,11 @@
 /** `juno bench first`: floods and latency of one cluster, in two minutes. */
-import { startBenchCluster } from "./bench-cluster.ts";
-import { type Panel, type Picture, picture, pointsOf } from "./charts.ts";
-import { measureFlood, openAccounts } from "./measure-flood.ts";
-import { measureOneByOne } from "./measure-one-by-one.ts";
-import type { Measured, RunFile } from "./run-file.ts";
-import type { Row } from "./series.ts";
-import type { Benchmark, CommonFlags, Session } from "./session.ts";
+import { startBenchCluster } from "./harness/bench-cluster.ts";
+import { measureFlood, openAccounts } from "./harness/measure-flood.ts";
+import { measureOneByOne } from "./harness/measure-one-by-one.ts";
+import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
+import type { Measured, RunFile } from "./report/run-file.ts";
+import type { Row } from "./report/series.ts";
 
 export type FirstFlags = CommonFlags & {
   readonly nodes: number;

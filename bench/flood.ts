@@ -1,12 +1,12 @@
 /** `juno bench flood`: batch sizes, queues and memory of the nodes during a long flood. */
 import type { NodeStatus } from "../cluster/status/node-status.ts";
-import { startBenchCluster } from "./bench-cluster.ts";
-import { type Panel, type Picture, picture, samplePoints } from "./charts.ts";
-import { measureFlood, openAccounts } from "./measure-flood.ts";
-import type { Measured, RunFile } from "./run-file.ts";
-import type { Row } from "./series.ts";
-import type { Benchmark, CommonFlags, Session } from "./session.ts";
-import { electionsIn, peakMemoryMiB, type Sample, watchNodes } from "./watch-nodes.ts";
+import { startBenchCluster } from "./harness/bench-cluster.ts";
+import { measureFlood, openAccounts } from "./harness/measure-flood.ts";
+import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { electionsIn, peakMemoryMiB, type Sample, watchNodes } from "./harness/watch-nodes.ts";
+import { type Panel, type Picture, picture, samplePoints } from "./report/charts.ts";
+import type { Measured, RunFile } from "./report/run-file.ts";
+import type { Row } from "./report/series.ts";
 
 export type FloodFlags = CommonFlags & {
   readonly nodes: number;

@@ -1,14 +1,14 @@
 /** `juno bench gas`: processor time that a gas buys, by entry of the cost table. An entry that buys far more than others is underpriced. */
 import { costTableHash } from "../hopper/ir/rules.ts";
 import { sha256 } from "../pools/sha256.ts";
-import { type Panel, type Picture, picture, pointsOf } from "./charts.ts";
-import { type GasCase, gasCases } from "./gas-cases.ts";
-import { nsPerGas, type RunCase, roundsFor, runnerOf } from "./gas-price.ts";
-import { shown } from "./result-table.ts";
-import type { Measured, RunFile } from "./run-file.ts";
-import { ofMetric, type Row, type Summary, spreadOf, summarize } from "./series.ts";
-import type { Benchmark, CommonFlags, Session } from "./session.ts";
-import { yieldToSignals } from "./yield-to-signals.ts";
+import { type GasCase, gasCases } from "./harness/gas-cases.ts";
+import { nsPerGas, type RunCase, roundsFor, runnerOf } from "./harness/gas-price.ts";
+import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { yieldToSignals } from "./harness/yield-to-signals.ts";
+import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
+import { shown } from "./report/result-table.ts";
+import type { Measured, RunFile } from "./report/run-file.ts";
+import { ofMetric, type Row, type Summary, spreadOf, summarize } from "./report/series.ts";
 
 export type GasFlags = CommonFlags & { readonly gas?: number };
 

@@ -5,12 +5,12 @@
  * processor time, and the fastest block by wall-clock time, which no other process interrupted.
  */
 import { fileURLToPath } from "node:url";
-import { type Panel, type Picture, picture, pointsOf } from "./charts.ts";
-import type { Measured, RunFile } from "./run-file.ts";
-import { ofMetric, type Row } from "./series.ts";
-import type { Benchmark, CommonFlags, Session } from "./session.ts";
-import { type Block, transfersOf } from "./transfers.ts";
-import { yieldToSignals } from "./yield-to-signals.ts";
+import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { type Block, transfersOf } from "./harness/transfers.ts";
+import { yieldToSignals } from "./harness/yield-to-signals.ts";
+import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
+import type { Measured, RunFile } from "./report/run-file.ts";
+import { ofMetric, type Row } from "./report/series.ts";
 
 export type HopperFlags = CommonFlags & { readonly accounts?: readonly number[] };
 

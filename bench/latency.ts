@@ -2,14 +2,14 @@
  * `juno bench latency`: latency by load, in an open loop at fixed rates until the cluster saturates. A latency counts from when its
  * command was due (see open-loop.ts).
  */
-import { type BenchCluster, startBenchCluster } from "./bench-cluster.ts";
-import { type Panel, type Picture, type Point, picture, pointsOf, samplePoints } from "./charts.ts";
-import { createLatencyHistogram, percentileCurve, percentileMs, recordMs, reportedPercentiles } from "./hdr.ts";
-import { measureFlood, openAccounts } from "./measure-flood.ts";
-import { type OpenLoop, runOpenLoop } from "./open-loop.ts";
-import type { Measured, RunFile } from "./run-file.ts";
-import { ofMetric, type Row, summarize } from "./series.ts";
-import type { Benchmark, CommonFlags, Session } from "./session.ts";
+import { type BenchCluster, startBenchCluster } from "./harness/bench-cluster.ts";
+import { createLatencyHistogram, percentileCurve, percentileMs, recordMs, reportedPercentiles } from "./harness/hdr.ts";
+import { measureFlood, openAccounts } from "./harness/measure-flood.ts";
+import { type OpenLoop, runOpenLoop } from "./harness/open-loop.ts";
+import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { type Panel, type Picture, type Point, picture, pointsOf, samplePoints } from "./report/charts.ts";
+import type { Measured, RunFile } from "./report/run-file.ts";
+import { ofMetric, type Row, summarize } from "./report/series.ts";
 
 export type LatencyFlags = CommonFlags & {
   readonly nodes: number;

@@ -1,12 +1,12 @@
 /** `juno bench micro`: single parts on one thread, such as signature engines, codec, hashes, hops between threads, and the store. */
 import { Bench } from "tinybench";
 import { type EngineName, engineNames } from "../pools/engine.ts";
-import { type Panel, type Picture, picture, pointsOf } from "./charts.ts";
-import { type MicroTask, microTasks } from "./micro-tasks.ts";
-import type { Measured, RunFile } from "./run-file.ts";
-import { ofMetric, type Row } from "./series.ts";
-import type { Benchmark, CommonFlags, Session } from "./session.ts";
-import { yieldToSignals } from "./yield-to-signals.ts";
+import { type MicroTask, microTasks } from "./harness/micro-tasks.ts";
+import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { yieldToSignals } from "./harness/yield-to-signals.ts";
+import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
+import type { Measured, RunFile } from "./report/run-file.ts";
+import { ofMetric, type Row } from "./report/series.ts";
 
 export type MicroFlags = CommonFlags & { readonly sizes?: readonly number[]; readonly ms?: number };
 

@@ -5,9 +5,9 @@
 
 import { fileURLToPath } from "node:url";
 import { rulesOf } from "../hopper/ir/rules.ts";
-import { answerJob, askProcess } from "./measuring-process.ts";
-import { createRandom } from "./random.ts";
-import { type Block, type CoinModule, transfersOf } from "./transfers.ts";
+import { answerJob, askProcess } from "./harness/measuring-process.ts";
+import { createRandom } from "./harness/random.ts";
+import { type Block, type CoinModule, transfersOf } from "./harness/transfers.ts";
 
 type Job = {
   readonly path: CoinModule;

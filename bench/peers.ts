@@ -7,15 +7,15 @@ import { exitCodes } from "../cli/exit-codes.ts";
 import type { JunoClient } from "../client/client.ts";
 import { floodCommand } from "../client/flood.ts";
 import { saysOk } from "../state-machine/outcome-bytes.ts";
-import { type BenchCluster, startBenchCluster } from "./bench-cluster.ts";
-import { type Panel, type Picture, picture, pointsOf } from "./charts.ts";
-import { type Put, put, putAll } from "./etcd-calls.ts";
-import { type EtcdCluster, findEtcd, startEtcdCluster } from "./etcd-cluster.ts";
-import { keepOpen, type Load } from "./keep-open.ts";
-import { openAccounts } from "./measure-flood.ts";
-import type { Measured, RunFile } from "./run-file.ts";
-import { ofMetric, type Row } from "./series.ts";
-import { type Benchmark, type CommonFlags, runBenchmark, type Session } from "./session.ts";
+import { type BenchCluster, startBenchCluster } from "./harness/bench-cluster.ts";
+import { type Put, put, putAll } from "./harness/etcd-calls.ts";
+import { type EtcdCluster, findEtcd, startEtcdCluster } from "./harness/etcd-cluster.ts";
+import { keepOpen, type Load } from "./harness/keep-open.ts";
+import { openAccounts } from "./harness/measure-flood.ts";
+import { type Benchmark, type CommonFlags, runBenchmark, type Session } from "./harness/session.ts";
+import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
+import type { Measured, RunFile } from "./report/run-file.ts";
+import { ofMetric, type Row } from "./report/series.ts";
 
 /** In each run: `commands` in each flood, `alone` one at a time. The warm-ups are those of `first`. */
 const full = { runs: 7, commands: 12_800, alone: 200, warmUp: 40_000, warmUpAlone: 8000 };

@@ -1,12 +1,12 @@
 /** `juno bench recovery`: throughput after the leader is killed under steady load, and the time without commits. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { type BenchCluster, startBenchCluster } from "./bench-cluster.ts";
-import { type Panel, type Picture, picture, samplePoints } from "./charts.ts";
-import { measureFlood, openAccounts } from "./measure-flood.ts";
-import { type Answer, type OpenLoop, runOpenLoop } from "./open-loop.ts";
-import type { Measured, RunFile } from "./run-file.ts";
-import type { Row } from "./series.ts";
-import type { Benchmark, CommonFlags, Session } from "./session.ts";
+import { type BenchCluster, startBenchCluster } from "./harness/bench-cluster.ts";
+import { measureFlood, openAccounts } from "./harness/measure-flood.ts";
+import { type Answer, type OpenLoop, runOpenLoop } from "./harness/open-loop.ts";
+import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { type Panel, type Picture, picture, samplePoints } from "./report/charts.ts";
+import type { Measured, RunFile } from "./report/run-file.ts";
+import type { Row } from "./report/series.ts";
 
 export type RecoveryFlags = CommonFlags & {
   readonly nodes: number;

@@ -3,12 +3,14 @@ import { closeSync, fdatasyncSync, mkdtempSync, openSync, rmSync, writeSync } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nodeDefaults } from "../cluster/node-config.ts";
-import { type Picture, picture } from "./charts.ts";
-import { messageSizes } from "./message-sizes.ts";
-import { makeNetworkNamespace, type NetworkNamespace } from "./network-namespace.ts";
-import { renderTable } from "./result-table.ts";
-import type { Measured, RunFile } from "./run-file.ts";
-import { checkModel } from "./scaling-checks.ts";
+import { makeNetworkNamespace, type NetworkNamespace } from "./harness/network-namespace.ts";
+import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { type Picture, picture } from "./report/charts.ts";
+import { renderTable } from "./report/result-table.ts";
+import type { Measured, RunFile } from "./report/run-file.ts";
+import { ofMetric, type Row, spreadOf } from "./report/series.ts";
+import { checkModel } from "./scaling/checks.ts";
+import { messageSizes } from "./scaling/message-sizes.ts";
 import {
   type CostModel,
   fitModel,
@@ -18,12 +20,10 @@ import {
   sampleUs,
   threadNames,
   workKinds,
-} from "./scaling-model.ts";
-import { limitName, placeName, predictedFor, sites, threadShares } from "./scaling-places.ts";
-import { predict } from "./scaling-prediction.ts";
-import { ofMetric, type Row, spreadOf } from "./series.ts";
-import type { Benchmark, CommonFlags, Session } from "./session.ts";
-import { runShapedProcess } from "./shaped-process.ts";
+} from "./scaling/model.ts";
+import { limitName, placeName, predictedFor, sites, threadShares } from "./scaling/places.ts";
+import { predict } from "./scaling/prediction.ts";
+import { runShapedProcess } from "./scaling/shaped-process.ts";
 
 export type ScalingFlags = CommonFlags & { readonly check: boolean };
 

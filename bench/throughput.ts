@@ -1,10 +1,10 @@
 /** `juno bench throughput`: throughput by cluster size, for client batching and leader batching, as the original Juno's README plots it. */
-import { startBenchCluster } from "./bench-cluster.ts";
-import { type Panel, type Picture, picture, pointsOf } from "./charts.ts";
-import { measureFlood, openAccounts } from "./measure-flood.ts";
-import type { Measured, RunFile } from "./run-file.ts";
-import { ofMetric, type Row } from "./series.ts";
-import type { Benchmark, CommonFlags, Session } from "./session.ts";
+import { startBenchCluster } from "./harness/bench-cluster.ts";
+import { measureFlood, openAccounts } from "./harness/measure-flood.ts";
+import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
+import type { Measured, RunFile } from "./report/run-file.ts";
+import { ofMetric, type Row } from "./report/series.ts";
 
 export type ThroughputFlags = CommonFlags & {
   readonly nodes?: readonly number[];

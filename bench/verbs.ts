@@ -15,10 +15,10 @@ import {
   recoveryCommand,
   scalingCommand,
   throughputCommand,
-} from "./cluster-commands.ts";
-import { commandsFlag, commonFlags, nodesFlag } from "./flags.ts";
-import { gasCommand, hopperCommand, microCommand } from "./part-commands.ts";
-import type { CommonFlags } from "./session.ts";
+} from "./harness/cluster-commands.ts";
+import { commandsFlag, commonFlags, nodesFlag } from "./harness/flags.ts";
+import { gasCommand, hopperCommand, microCommand } from "./harness/part-commands.ts";
+import type { CommonFlags } from "./harness/session.ts";
 
 const checkCommand = buildCommand<CheckFlags, [], Context>({
   loader: async () => {
@@ -72,7 +72,7 @@ const compareCommand: Command<Context> = buildCommand<object, [string, string], 
 const againstCommand: Command<Context> = buildCommand<Omit<AgainstFlags, "checkout">, [string], Context>({
   loader: async () => {
     const [{ runBenchmark }, { againstBenchmark }] = await Promise.all([
-      import("./session.ts"),
+      import("./harness/session.ts"),
       import("./against.ts"),
     ]);
     return async function (this: Context, flags: Omit<AgainstFlags, "checkout">, checkout: string): Promise<void> {

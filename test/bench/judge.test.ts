@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
 import { rowsOf } from "../../bench/cores.ts";
-import { coreCounts, processorsOf } from "../../bench/cpu-mask.ts";
-import { listIn } from "../../bench/flags.ts";
-import { judge, type Ratio, readBounds, renderVerdicts } from "../../bench/judge.ts";
+import { coreCounts, processorsOf } from "../../bench/harness/cpu-mask.ts";
+import { listIn } from "../../bench/harness/flags.ts";
+import { judge, type Ratio, readBounds, renderVerdicts } from "../../bench/harness/judge.ts";
 
 const spread = (name: string, median: number): Ratio => ({ name, median, min: median, max: median });
 const bounds = { a: { min: 2, why: "a must be fast" }, b: { max: 4, why: "b must be small" } };

@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import test from "ava";
-import { fillBlocks, markdownTable } from "../../bench/figure-blocks.ts";
-import type { RunFile } from "../../bench/run-file.ts";
-import { scalingBlocks } from "../../bench/scaling-tables.ts";
-import { pages, publishedFolder, writeBlock, writePages } from "../../bench/write-pages.ts";
+import { fillBlocks, markdownTable } from "../../bench/report/figure-blocks.ts";
+import type { RunFile } from "../../bench/report/run-file.ts";
+import { pages, publishedFolder, writeBlock, writePages } from "../../bench/report/write-pages.ts";
+import { scalingBlocks } from "../../bench/scaling/tables.ts";
 
 const fix = "the page differs from the run files in docs/benchmarks: npm run bench:pages";
 

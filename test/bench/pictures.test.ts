@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
 import { coresBenchmark } from "../../bench/cores.ts";
-import { renderPng, renderSvg } from "../../bench/draw-picture.ts";
+import { drawAll } from "../../bench/harness/session.ts";
 import { microBenchmark } from "../../bench/micro.ts";
 import { recoveryBenchmark } from "../../bench/recovery.ts";
-import { drawAll } from "../../bench/session.ts";
+import { renderPng, renderSvg } from "../../bench/report/draw-picture.ts";
 import { throughputBenchmark } from "../../bench/throughput.ts";
 import { sampleRows, sampleRun } from "./sample-run.ts";
 

@@ -4,11 +4,11 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { compareSummaries } from "../../bench/compare.ts";
-import { createRandom } from "../../bench/random.ts";
-import { renderTable, shown } from "../../bench/result-table.ts";
-import { csvField, renderCsv, renderJson, writeRunFile } from "../../bench/run-file.ts";
-import { type Row, spreadOf, summarize } from "../../bench/series.ts";
-import { placement, readSetup, setupLine } from "../../bench/setup.ts";
+import { createRandom } from "../../bench/harness/random.ts";
+import { placement, readSetup, setupLine } from "../../bench/harness/setup.ts";
+import { renderTable, shown } from "../../bench/report/result-table.ts";
+import { csvField, renderCsv, renderJson, writeRunFile } from "../../bench/report/run-file.ts";
+import { type Row, spreadOf, summarize } from "../../bench/report/series.ts";
 import { runJuno } from "../cli/juno-process.ts";
 import { sampleRows, sampleRun } from "./sample-run.ts";
 

@@ -1,7 +1,8 @@
 /** A run file for tests. */
-import { type Measured, type RunFile, runFileOf } from "../../bench/run-file.ts";
-import type { Row } from "../../bench/series.ts";
-import { readSetup } from "../../bench/setup.ts";
+
+import { readSetup } from "../../bench/harness/setup.ts";
+import { type Measured, type RunFile, runFileOf } from "../../bench/report/run-file.ts";
+import type { Row } from "../../bench/report/series.ts";
 
 export const sampleRows: readonly Row[] = [4, 7].flatMap((x) =>
   ["client batching (batch test)", "leader batching (many test)"].flatMap((series, s) =>

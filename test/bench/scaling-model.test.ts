@@ -1,4 +1,5 @@
 import test from "ava";
+import { threadOf } from "../../bench/harness/thread-times.ts";
 import {
   byThread,
   type CostModel,
@@ -8,9 +9,8 @@ import {
   nodeUs,
   type Sample,
   threadUs,
-} from "../../bench/scaling-model.ts";
-import { type Cluster, predict } from "../../bench/scaling-prediction.ts";
-import { threadOf } from "../../bench/thread-times.ts";
+} from "../../bench/scaling/model.ts";
+import { type Cluster, predict } from "../../bench/scaling/prediction.ts";
 
 /** Small enough to compute by hand; threads that are not named cost nothing. */
 const model: CostModel = {

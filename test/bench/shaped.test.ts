@@ -4,13 +4,13 @@ import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
-import { makeNetworkNamespace } from "../../bench/network-namespace.ts";
-import { threadNames } from "../../bench/scaling-model.ts";
-import { runShapedProcess } from "../../bench/shaped-process.ts";
-import type { ShapedJob } from "../../bench/shaped-run.ts";
-import { startSlowLink } from "../../bench/slow-link.ts";
+import { makeNetworkNamespace } from "../../bench/harness/network-namespace.ts";
+import { startSlowLink } from "../../bench/harness/slow-link.ts";
+import { threadNames } from "../../bench/scaling/model.ts";
+import { runShapedProcess } from "../../bench/scaling/shaped-process.ts";
+import type { ShapedJob } from "../../bench/scaling/shaped-run.ts";
 
-const module_ = new URL("../../bench/network-namespace.ts", import.meta.url).href;
+const module_ = new URL("../../bench/harness/network-namespace.ts", import.meta.url).href;
 
 /** Sends half a megabyte over its loopback; prints the counted bytes and the milliseconds. */
 const program = `

@@ -2,8 +2,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ExecutionContext } from "ava";
-import type { RunFile } from "../../bench/run-file.ts";
-import { type Row, summarize } from "../../bench/series.ts";
+import type { RunFile } from "../../bench/report/run-file.ts";
+import { type Row, summarize } from "../../bench/report/series.ts";
 
 const pngSignature = "89504e470d0a1a0a";
 

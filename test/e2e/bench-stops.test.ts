@@ -1,7 +1,7 @@
 /** `juno bench` stops early on Ctrl-C, which leaves nothing, and on wrong flags, with a message that names valid values. */
 import { existsSync, readdirSync } from "node:fs";
 import test from "ava";
-import { findEtcd } from "../../bench/etcd-cluster.ts";
+import { findEtcd } from "../../bench/harness/etcd-cluster.ts";
 import { type BenchFolders, benchFolders, hasNodes, processesOf, runBench, runBenchHere } from "./bench-process.ts";
 
 type When = (folders: BenchFolders, stderr: string) => boolean;

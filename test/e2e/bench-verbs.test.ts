@@ -4,13 +4,13 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import test, { type ExecutionContext } from "ava";
-import { findEtcd } from "../../bench/etcd-cluster.ts";
-import type { Verdict } from "../../bench/judge.ts";
-import type { RunFile } from "../../bench/run-file.ts";
-import { threadNames, workKinds } from "../../bench/scaling-model.ts";
-import { limitName, placeName, predictedFor, sites } from "../../bench/scaling-places.ts";
-import type { Row } from "../../bench/series.ts";
-import type { Setup } from "../../bench/setup.ts";
+import { findEtcd } from "../../bench/harness/etcd-cluster.ts";
+import type { Verdict } from "../../bench/harness/judge.ts";
+import type { Setup } from "../../bench/harness/setup.ts";
+import type { RunFile } from "../../bench/report/run-file.ts";
+import type { Row } from "../../bench/report/series.ts";
+import { threadNames, workKinds } from "../../bench/scaling/model.ts";
+import { limitName, placeName, predictedFor, sites } from "../../bench/scaling/places.ts";
 import { type BenchFolders, benchFolders, processesOf, runBench, runBenchHere } from "./bench-process.ts";
 import { oneOf, readRunFile, rowsOf } from "./bench-run-file.ts";
 
@@ -107,7 +107,7 @@ test.serial("against another checkout, here the same one", async (t) => {
   }
   const none = await runBenchHere(folders, ["against", folders.out, "--quick"]);
   t.is(none.code, 1);
-  t.regex(none.stderr, /is no checkout of Juno to compare with: it has no bench\/bench-cluster\.ts/);
+  t.regex(none.stderr, /is no checkout of Juno to compare with: it has no bench/);
 });
 
 const inEtcd = findEtcd().ok ? test.serial : test.serial.skip;

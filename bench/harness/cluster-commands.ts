@@ -1,0 +1,150 @@
+/** The verbs of `juno bench` that measure whole clusters, with their flags. */
+import { buildCommand, type Command } from "@stricli/core";
+import type { Context } from "../../cli/context.ts";
+import { wholeNumberIn } from "../../cli/flags.ts";
+import type { CoresFlags } from "../cores.ts";
+import type { FirstFlags } from "../first.ts";
+import type { FloodFlags } from "../flood.ts";
+import type { LatencyFlags } from "../latency.ts";
+import type { RecoveryFlags } from "../recovery.ts";
+import type { ScalingFlags } from "../scaling.ts";
+import type { ThroughputFlags } from "../throughput.ts";
+import { commandsFlag, commonFlags, listFlag, nodesFlag, nodesMax, secondsFlag, threadsFlag } from "./flags.ts";
+import { loaderOf } from "./load-benchmark.ts";
+
+export const firstCommand: Command<Context> = buildCommand<FirstFlags, [], Context>({
+  loader: loaderOf<FirstFlags>(async () => (await import("../first.ts")).firstBenchmark),
+  parameters: {
+    flags: { nodes: nodesFlag, commands: commandsFlag("5000"), threads: threadsFlag, ...commonFlags },
+    aliases: { n: "nodes" },
+  },
+  docs: {
+    brief: "First figures of one cluster: floods, latency, processor time",
+    customUsage: [{ input: "--nodes 4 --commands 5000 --runs 5", brief: "the defaults; some two minutes" }],
+  },
+});
+
+export const throughputCommand: Command<Context> = buildCommand<ThroughputFlags, [], Context>({
+  loader: loaderOf<ThroughputFlags>(async () => (await import("../throughput.ts")).throughputBenchmark),
+  parameters: {
+    flags: {
+      nodes: listFlag("Sizes of clusters (4,7,10,13,16,20)", 1, nodesMax),
+      commands: commandsFlag("5000"),
+      threads: threadsFlag,
+      ...commonFlags,
+    },
+    aliases: { n: "nodes" },
+  },
+  docs: {
+    brief: "Throughput against cluster size, by client batching and leader batching",
+    customUsage: [{ input: "--nodes 4,7,10 --runs 3", brief: "three sizes" }],
+  },
+});
+
+export const coresCommand: Command<Context> = buildCommand<CoresFlags, [], Context>({
+  loader: loaderOf<CoresFlags>(async () => (await import("../cores.ts")).coresBenchmark),
+  parameters: {
+    flags: {
+      nodes: nodesFlag,
+      cores: listFlag("How many cores (1, 2, 3, 4, 8, ... and all)", 1, 1024),
+      commands: commandsFlag("5000"),
+      seconds: secondsFlag("Seconds for the verifier pool on each number of cores (3)"),
+      ...commonFlags,
+    },
+    aliases: { n: "nodes" },
+  },
+  docs: {
+    brief: "Speed-up of the verifier pool and of a whole cluster, on 1 to all cores",
+    customUsage: [{ input: "--cores 1,2,4 --seconds 5", brief: "needs taskset of util-linux" }],
+  },
+});
+
+export const floodCommand: Command<Context> = buildCommand<FloodFlags, [], Context>({
+  loader: loaderOf<FloodFlags>(async () => (await import("../flood.ts")).floodBenchmark),
+  parameters: {
+    flags: {
+      nodes: nodesFlag,
+      commands: commandsFlag("50000"),
+      batched: {
+        kind: "boolean",
+        brief: "Send client batches, not single commands",
+        default: false,
+        withNegated: false,
+      },
+      every: {
+        kind: "parsed",
+        parse: wholeNumberIn(10, 60_000),
+        brief: "Milliseconds between two samples of the nodes",
+        placeholder: "ms",
+        default: "100",
+      },
+      threads: threadsFlag,
+      ...commonFlags,
+    },
+    aliases: { n: "nodes" },
+  },
+  docs: {
+    brief: "Throughput, batch sizes, queues and memory during a long flood",
+    customUsage: [{ input: "--commands 200000 --runs 1", brief: "a long one" }],
+  },
+});
+
+export const latencyCommand: Command<Context> = buildCommand<LatencyFlags, [], Context>({
+  loader: loaderOf<LatencyFlags>(async () => (await import("../latency.ts")).latencyBenchmark),
+  parameters: {
+    flags: {
+      nodes: nodesFlag,
+      rates: listFlag("Offered commands per second, up to the first saturating rate (50 to 16000)", 1, 1_000_000),
+      seconds: secondsFlag("Seconds at each rate (5)"),
+      threads: threadsFlag,
+      ...commonFlags,
+    },
+    aliases: { n: "nodes" },
+  },
+  docs: {
+    brief: "Latency at fixed rates, from when each command was due, up to saturation",
+    customUsage: [{ input: "--rates 100,1000,3000 --seconds 10", brief: "three rates" }],
+  },
+});
+
+export const recoveryCommand: Command<Context> = buildCommand<RecoveryFlags, [], Context>({
+  loader: loaderOf<RecoveryFlags>(async () => (await import("../recovery.ts")).recoveryBenchmark),
+  parameters: {
+    flags: {
+      nodes: nodesFlag,
+      rate: {
+        kind: "parsed",
+        parse: wholeNumberIn(1, 1_000_000),
+        brief: "Commands per second during the run",
+        placeholder: "count",
+        default: "500",
+      },
+      threads: threadsFlag,
+      ...commonFlags,
+    },
+    aliases: { n: "nodes" },
+  },
+  docs: {
+    brief: "Time without commits after the leader is killed under steady load",
+    customUsage: [{ input: "--nodes 7 --rate 200", brief: "a larger cluster, less load" }],
+  },
+});
+
+export const scalingCommand: Command<Context> = buildCommand<ScalingFlags, [], Context>({
+  loader: loaderOf<ScalingFlags>(async () => (await import("../scaling.ts")).scalingBenchmark),
+  parameters: {
+    flags: {
+      check: {
+        kind: "boolean",
+        brief: "Check the model on narrow and slow networks (needs root) and on sizes it was not fitted to",
+        default: false,
+        withNegated: false,
+      },
+      ...commonFlags,
+    },
+  },
+  docs: {
+    brief: "Predictions for 4 to 64 machines, by a cost model fitted to small clusters",
+    customUsage: [{ input: "--check", brief: "with the errors in docs/performance.md; some four minutes" }],
+  },
+});

@@ -1,0 +1,69 @@
+/** Compares ratios with their bounds. Both sides of a ratio come from one run, so the bounds hold on every machine. */
+import { readFileSync } from "node:fs";
+import { matchesSchema } from "../../cluster/settings/matches-schema.ts";
+import type { Checked } from "../../wire/types.ts";
+import { renderTable, shown } from "../report/result-table.ts";
+
+export type Bound = { readonly min?: number; readonly max?: number; readonly why: string };
+export type Bounds = Readonly<Record<string, Bound>>;
+
+/** The spread over several runs, of which the median counts; or the reason for skipping it on this machine. */
+export type Ratio = { readonly name: string } & (
+  | { readonly median: number; readonly min: number; readonly max: number }
+  | { readonly skipped: string }
+);
+
+export type Verdict = { readonly ratio: Ratio; readonly bound: Bound; readonly kept: boolean };
+
+const boundsSchema = {
+  type: "object",
+  additionalProperties: {
+    type: "object",
+    properties: { min: { type: "number" }, max: { type: "number" }, why: { type: "string" } },
+    required: ["why"],
+    additionalProperties: false,
+    minProperties: 2,
+  },
+} as const;
+
+export function readBounds(file: string | URL): Checked<Bounds> {
+  try {
+    const document: unknown = JSON.parse(readFileSync(file, "utf8"));
+    if (!matchesSchema(boundsSchema, document))
+      return { ok: false, reason: `${file}: each ratio needs min or max, and why` };
+    // The schema checks what the type says.
+    return { ok: true, value: document as Bounds };
+  } catch (error) {
+    return { ok: false, reason: `${file}: ${error instanceof Error ? error.message : String(error)}` };
+  }
+}
+
+/** Throws for a ratio without a bound, which could never fail. */
+export function judge(ratios: readonly Ratio[], bounds: Bounds): Verdict[] {
+  return ratios.map((ratio) => {
+    const bound = bounds[ratio.name];
+    if (bound === undefined) throw new Error(`no bound for ${ratio.name}; add it to bench/bounds.json`);
+    const { min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY } = bound;
+    // NaN fails both comparisons, so it breaks its bound.
+    return { ratio, bound, kept: "skipped" in ratio || (ratio.median >= min && ratio.median <= max) };
+  });
+}
+
+/** Renders a table and a line for each broken bound. */
+export function renderVerdicts(verdicts: readonly Verdict[]): string {
+  const lines = verdicts.map(({ ratio, bound, kept }) => {
+    const name = ratio.name;
+    if ("skipped" in ratio) return [name, "", "", "", boundText(bound), `skipped: ${ratio.skipped}`];
+    return [name, shown(ratio.median), shown(ratio.min), shown(ratio.max), boundText(bound), kept ? "ok" : "FAILED"];
+  });
+  const broken = verdicts.filter(({ kept }) => !kept);
+  return [
+    ...renderTable([["ratio", "median", "min", "max", "bound", ""], ...lines]),
+    ...broken.map(({ ratio, bound }) => `FAILED: ${ratio.name} is not ${boundText(bound)}: ${bound.why}`),
+    "",
+  ].join("\n");
+}
+
+function boundText({ min, max }: Bound): string {
+  return [min === undefined ? "" : `>= ${min}`, max === undefined ? "" : `<= ${max}`].filter(Boolean).join(" and ");
+}

@@ -1,0 +1,61 @@
+/** A separate network for a measurement: a Linux namespace whose loopback counts its bytes and can be limited to a rate. */
+import { spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import type { Checked } from "../../wire/types.ts";
+
+export type NetworkNamespace = Disposable & {
+  readonly name: string;
+  /** A program and its first arguments; the command after them runs inside. */
+  readonly enter: readonly string[];
+  /** Removes the namespace; processes inside keep it until they end. May be called again. */
+  readonly remove: () => void;
+};
+
+/** Must hold the largest packet of the loopback, which would never be sent otherwise. */
+const burst = "256kb";
+let made = 0;
+
+/**
+ * Creates a namespace with a working loopback, limited to `rateMbit` megabits a second if given. Needs Linux, root, `ip` and `tc`; the
+ * reason says which of them is missing.
+ */
+export function makeNetworkNamespace(rateMbit?: number): Checked<NetworkNamespace> {
+  if (process.platform !== "linux") return { ok: false, reason: "network namespaces need Linux" };
+  if (process.getuid?.() !== 0) return { ok: false, reason: "network namespaces need root; run this as root" };
+  const name = `juno-bench-${process.pid}-${++made}`;
+  const enter = ["ip", "netns", "exec", name];
+  const remove = () => void spawnSync("ip", ["netns", "del", name], { stdio: "ignore" });
+  const steps = [
+    ["ip", "netns", "add", name],
+    [...enter, "ip", "link", "set", "lo", "up"],
+  ];
+  if (rateMbit !== undefined) {
+    const tbf = ["root", "tbf", "rate", `${rateMbit}mbit`, "burst", burst, "latency", "400ms"];
+    steps.push([...enter, "tc", "qdisc", "add", "dev", "lo", ...tbf]);
+  }
+  for (const step of steps) {
+    const failure = runStep(step);
+    if (failure === undefined) continue;
+    remove();
+    return { ok: false, reason: failure };
+  }
+  return { ok: true, value: { name, enter, remove, [Symbol.dispose]: remove } };
+}
+
+/** Runs a command; returns the reason if it fails. */
+function runStep([program = "", ...args]: readonly string[]): string | undefined {
+  const { status, stderr, error } = spawnSync(program, args, { encoding: "utf8" });
+  // Inside a namespace, `ip` reports a missing `tc`.
+  if (error !== undefined || /exec of .* failed/.test(stderr)) {
+    return "ip and tc are not installed (Debian: apt-get install iproute2)";
+  }
+  if (status === 0) return undefined;
+  return `${[program, ...args].join(" ")}: ${stderr.trim().split("\n", 1)[0] ?? `ended with ${status}`}`;
+}
+
+/** Bytes sent over the loopback of this process's network since its creation, packet headers included. */
+export function loopbackBytes(): number {
+  const fields = /^\s*lo:\s*(.*)$/m.exec(readFileSync("/proc/self/net/dev", "utf8"))?.[1]?.split(/\s+/);
+  // The first field counts received bytes; a loopback receives all that is sent.
+  return Number(fields?.[0] ?? Number.NaN);
+}

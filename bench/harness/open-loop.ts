@@ -1,0 +1,122 @@
+/**
+ * An open loop sends commands at a fixed rate, whether answers come or not, as many independent clients do.
+ *
+ * A latency counts from when its command was due, not from when it was sent. A stall of the cluster, the client or this loop therefore
+ * counts for every command that it delays (no coordinated omission).
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { JunoClient } from "../../client/client.ts";
+import { floodCommand } from "../../client/flood.ts";
+import { saysOk } from "../../state-machine/outcome-bytes.ts";
+
+/** The number of commands due after `elapsedMs`; the first is due at 0. */
+export function dueCount(rate: number, elapsedMs: number): number {
+  return elapsedMs < 0 ? 0 : Math.floor((elapsedMs * rate) / 1000 + 1e-9) + 1;
+}
+
+/** The time at which a command is due, in milliseconds from the start; `number` counts from 0. */
+export function dueAt(rate: number, number: number): number {
+  return (number * 1000) / rate;
+}
+
+export type Answer = {
+  /** Milliseconds from the start of the loop. */
+  readonly dueMs: number;
+  readonly answeredMs: number;
+};
+
+export type OpenLoop = {
+  /** The start, on the clock of `performance.now`. */
+  readonly startedAt: number;
+  readonly sent: number;
+  /** In the order of arrival. */
+  readonly answers: readonly Answer[];
+  /** Due times of the commands that were not answered in time. */
+  readonly unanswered: readonly number[];
+  /** Delays of this loop's own sending in milliseconds; they are part of the latencies. */
+  readonly lateMs: readonly number[];
+  /** The end of the wait for answers, in milliseconds from the start. */
+  readonly endedMs: number;
+  /** Commands that the ledger refused. */
+  readonly refused: number;
+};
+
+export type OpenLoopOptions = {
+  /** Commands a second. */
+  readonly rate: number;
+  readonly seconds: number;
+  /** Time to wait for answers after the last command. */
+  readonly drainSeconds: number;
+  readonly signal: AbortSignal;
+  readonly onProgress?: (sent: number) => void;
+  /** Called at the start, for events that follow the loop's clock. */
+  readonly onStart?: (startedAt: number) => void;
+};
+
+/** Runs the loop to its end; rejects if the signal aborts. */
+export async function runOpenLoop(client: JunoClient, options: OpenLoopOptions): Promise<OpenLoop> {
+  const { rate, seconds, drainSeconds, signal } = options;
+  const total = Math.round(rate * seconds);
+  const answers: Answer[] = [];
+  const open = new Set<number>();
+  const lateMs: number[] = [];
+  const payload = new TextEncoder().encode(floodCommand);
+  const over = new AbortController();
+  const either = AbortSignal.any([signal, over.signal]);
+  let refused = 0;
+  let sent = 0;
+  let onAllAnswered = (): void => undefined;
+  const startedAt = performance.now();
+  const elapsed = (): number => performance.now() - startedAt;
+  options.onStart?.(startedAt);
+
+  function recordAnswer(number: number, outcome: Uint8Array): void {
+    answers.push({ dueMs: dueAt(rate, number), answeredMs: elapsed() });
+    open.delete(number);
+    if (!saysOk(outcome)) refused++;
+    if (open.size === 0 && sent === total) onAllAnswered();
+  }
+
+  /** Sends all commands that are due now, each in its own message. */
+  function sendDue(): void {
+    const until = Math.min(total, dueCount(rate, elapsed()));
+    if (until <= sent) return;
+    const first = sent;
+    const payloads = Array.from({ length: until - first }, () => payload);
+    for (let number = first; number < until; number++) {
+      open.add(number);
+      lateMs.push(elapsed() - dueAt(rate, number));
+    }
+    sent = until;
+    const receipts = client.sendMany(payloads, { signal: either });
+    for (const [place, receipt] of receipts.entries()) {
+      // Unanswered commands stay in `open`.
+      receipt.then(({ outcome }) => recordAnswer(first + place, outcome)).catch(() => undefined);
+    }
+  }
+
+  try {
+    while (sent < total) {
+      sendDue();
+      options.onProgress?.(sent);
+      if (sent < total) await sleep(Math.max(0, dueAt(rate, sent) - elapsed()), undefined, { signal });
+    }
+    const drained = new Promise<void>((resolve) => {
+      onAllAnswered = resolve;
+      if (open.size === 0) resolve();
+    });
+    const waited = new AbortController();
+    await Promise.race([
+      drained,
+      sleep(drainSeconds * 1000, undefined, { signal: AbortSignal.any([signal, waited.signal]) }),
+    ]);
+    waited.abort();
+    const unanswered = [...open].map((number) => dueAt(rate, number));
+    return { startedAt, sent, answers, unanswered, lateMs, endedMs: elapsed(), refused };
+  } catch (error) {
+    signal.throwIfAborted();
+    throw error;
+  } finally {
+    over.abort(new Error("the measurement is over"));
+  }
+}

@@ -1,0 +1,164 @@
+/** Runs one benchmark: reads the setup, shows progress, writes files and pictures, and cleans up after Ctrl-C. */
+import { rmSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { type Context, fail } from "../../cli/context.ts";
+import { exitCodes } from "../../cli/exit-codes.ts";
+import { createProgress, type Progress, progressLine } from "../../cli/progress.ts";
+import { nodeDefaults } from "../../cluster/node-config.ts";
+import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
+import type { EngineName } from "../../pools/engine.ts";
+import type { Picture } from "../report/charts.ts";
+import { writeFiguresPage } from "../report/figures-page.ts";
+import { renderResult } from "../report/result-table.ts";
+import { type Measured, type RunFile, runFileOf, writeRunFile } from "../report/run-file.ts";
+import { writePages } from "../report/write-pages.ts";
+import { createRandom, type Random } from "./random.ts";
+import { readSetup } from "./setup.ts";
+
+/** Flags of every benchmark. */
+export type CommonFlags = {
+  /** Measured runs of each series. */
+  readonly runs?: number;
+  readonly engine?: EngineName;
+  readonly out?: string;
+  readonly seed: number;
+  readonly json: boolean;
+  readonly quick: boolean;
+};
+
+export type Session = {
+  /** Aborts on Ctrl-C. */
+  readonly signal: AbortSignal;
+  /** Prints a line to standard error. */
+  readonly say: (line: string) => void;
+  /** Shows a progress bar for `total` of the named unit; a new bar replaces the one before. */
+  readonly bar: (unit: string, total: number) => (done: number) => void;
+  readonly endBar: () => void;
+  readonly random: Random;
+  /** The engine of all nodes. */
+  readonly engine: EngineName;
+};
+
+export type Benchmark<Flags extends CommonFlags> = {
+  readonly name: string;
+  /** Undefined if the benchmark cannot run on this machine; it has printed the reason. */
+  readonly measure: (flags: Flags, session: Session) => Promise<Measured | undefined>;
+  /** Pictures depend on the run file only. */
+  readonly pictures: (file: RunFile) => readonly Picture[];
+};
+
+/** Measures, writes, draws and prints; sets the exit code. Returns false if a following benchmark must not start. */
+export function runBenchmark<Flags extends CommonFlags>(
+  context: Context,
+  benchmark: Benchmark<Flags>,
+  flags: Flags,
+): Promise<boolean> {
+  const { name, measure, pictures } = benchmark;
+  return openSession(context, name, flags, async (session) => {
+    const setup = readSetup(session.engine, flags.seed);
+    session.say(`${name}: ${setup.placed}; load before ${setup.load}`);
+    const measured = await measure(flags, session);
+    session.endBar();
+    if (measured === undefined) return true;
+    const file = runFileOf(name, setup, measured);
+    const folder = outFolder(flags.out, name, setup.startedAt);
+    const written = [
+      ...writeRunFile(folder, file),
+      ...(await drawAll(folder, pictures, file)),
+      writeFiguresPage(folder),
+      ...writePages(folder),
+    ];
+    context.process.stdout.write(flags.json ? `${JSON.stringify(file)}\n` : renderResult(file));
+    for (const path of written) session.say(path);
+    if (file.errors.length === 0) return true;
+    fail(context, exitCodes.failed, `no pictures, because of errors: ${file.errors[0]}`);
+    return false;
+  });
+}
+
+/** Time between two progress lines without a terminal. */
+const logLineMs = 15_000;
+
+/** Runs `work` with a session. An error or Ctrl-C is printed and sets the exit code, and the result is false. */
+export async function openSession(
+  context: Context,
+  name: string,
+  flags: Pick<CommonFlags, "seed" | "engine">,
+  work: (session: Session) => Promise<boolean>,
+): Promise<boolean> {
+  const { stderr, env } = context.process;
+  const signals = listenToStopSignals();
+  let progress: Progress | undefined;
+  const endBar = (): void => {
+    progress?.finish();
+    progress = undefined;
+  };
+  const session: Session = {
+    signal: signals.stop,
+    say: (line) => {
+      progress?.finish();
+      stderr.write(`${line}\n`);
+    },
+    bar: (unit, total) => {
+      endBar();
+      const bar = createProgress(stderr, unit, env.NO_COLOR);
+      progress = bar;
+      const startedAt = performance.now();
+      let printedAt = startedAt;
+      return (done) => {
+        bar.update(done, total);
+        const now = performance.now();
+        // A log shows no bar, and a measurement may take minutes to print its first line.
+        if (stderr.isTTY === true || now - printedAt < logLineMs) return;
+        printedAt = now;
+        stderr.write(`${progressLine(done, total, unit, (now - startedAt) / 1000)}\n`);
+      };
+    },
+    endBar,
+    random: createRandom(flags.seed),
+    engine: flags.engine ?? nodeDefaults(0, "node0").verifier.engine,
+  };
+  try {
+    return await work(session);
+  } catch (error) {
+    const reason = signals.stop.aborted ? "stopped; nothing was written" : reasonOf(error);
+    endBar();
+    fail(context, exitCodes.failed, `${name}: ${reason}`);
+    return false;
+  } finally {
+    endBar();
+    signals.dispose();
+  }
+}
+
+/** Draws a run's pictures. If the run had errors, draws none and removes those of an earlier run. */
+export async function drawAll(
+  folder: string,
+  pictures: (file: RunFile) => readonly Picture[],
+  file: RunFile,
+): Promise<string[]> {
+  const wanted = pictures(file);
+  if (file.errors.length > 0) {
+    for (const { name } of wanted) {
+      for (const end of ["vl.json", "svg", "png"]) rmSync(join(folder, `${name}.${end}`), { force: true });
+    }
+    return [];
+  }
+  // Loaded on demand: it takes half a second, and 100 MB of development packages.
+  const { drawPicture } = await import("../report/draw-picture.ts");
+  const written: string[] = [];
+  for (const picture of wanted) written.push(...(await drawPicture(folder, picture)));
+  return written;
+}
+
+/** `out`, or `bench/results/NAME-TIME` of the checkout. */
+export function outFolder(out: string | undefined, name: string, startedAt: string): string {
+  if (out !== undefined) return resolve(out);
+  const time = startedAt.slice(0, 19).replaceAll(/[-:]/g, "").replace("T", "-");
+  return join(fileURLToPath(new URL("../results", import.meta.url)), `${name}-${time}`);
+}
+
+function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,0 +1,124 @@
+/** Reads the setup of a measurement: machine, versions and commit. */
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { availableParallelism, cpus, loadavg, release, totalmem, type } from "node:os";
+import { fileURLToPath } from "node:url";
+import { junoVersion } from "../../cluster/version.ts";
+import type { EngineName } from "../../pools/engine.ts";
+
+export type Setup = {
+  readonly cpu: string;
+  /** Processors that this process may use. */
+  readonly cores: number;
+  readonly memoryGiB: number;
+  /** The kernel's policy for clock rates; `unknown` in most virtual machines. */
+  readonly governor: string;
+  readonly system: string;
+  readonly node: string;
+  readonly juno: string;
+  /** Commit of the checkout. */
+  readonly commit: string;
+  /** Whether files differ from that commit. */
+  readonly dirty: boolean;
+  readonly engine: EngineName;
+  /** Seed of the order of measuring. */
+  readonly seed: number;
+  readonly startedAt: string;
+  /** Load average of the machine in the minute before. */
+  readonly load: number;
+  /** Which cores nodes and client share. */
+  readonly placed: string;
+  /** Versions of the packages that Juno depends on. */
+  readonly packages: Readonly<Record<string, string>>;
+};
+
+const checkout = fileURLToPath(new URL("../..", import.meta.url));
+
+/** Reads the setup of this machine and checkout, now. */
+export function readSetup(engine: EngineName, seed: number): Setup {
+  const cores = availableParallelism();
+  return {
+    cpu: processor(),
+    cores,
+    memoryGiB: Math.round(totalmem() / 2 ** 30),
+    governor: governor(),
+    system: `${type()} ${release()}`,
+    node: process.version,
+    juno: junoVersion(),
+    commit: commitOf(checkout),
+    // Benchmarks write into docs, which does not change what they measure.
+    dirty: (git(checkout, "status", "--porcelain", "--untracked-files=no", "--", ".", ":!docs") ?? "") !== "",
+    engine,
+    seed,
+    startedAt: new Date().toISOString(),
+    load: Math.round((loadavg()[0] ?? 0) * 10) / 10,
+    placed: placement(cores),
+    packages: packages(),
+  };
+}
+
+/** Which cores nodes and client share, with a warning if they are few. */
+export function placement(cores: number): string {
+  const where = `all nodes and the client on ${cores === 1 ? "one core" : `the same ${cores} cores`}`;
+  return cores < 8 ? `${where}: not a scaling result` : where;
+}
+
+/** The setup in one line, for a picture's subtitle. */
+export function setupLine({ cpu, cores, node, engine, commit, dirty }: Setup): string {
+  const mark = dirty ? " with changes" : "";
+  return `${cpu}, ${cores} ${cores === 1 ? "core" : "cores"}, Node ${node.slice(1)}, engine ${engine}, commit ${commit}${mark}`;
+}
+
+/** The setup as text, one fact a line. */
+export function setupLines(setup: Setup): string[] {
+  return Object.entries(setup).map(([key, value]) => `${key.padEnd(10)} ${shown(value)}`);
+}
+
+function shown(value: unknown): string {
+  if (typeof value !== "object" || value === null) return String(value);
+  return Object.entries(value)
+    .map(([name, version]) => `${name} ${version}`)
+    .join(", ");
+}
+
+/** Adds family and model on Linux: some virtual machines give several generations of processors the same name. */
+function processor(): string {
+  const name = cpus()[0]?.model.trim() ?? "unknown";
+  try {
+    const facts = readFileSync("/proc/cpuinfo", "utf8");
+    const [family, model] = ["cpu family", "model"].map(
+      (key) => new RegExp(`^${key}\\s*: (\\d+)$`, "m").exec(facts)?.[1],
+    );
+    return family === undefined || model === undefined ? name : `${name} (family ${family}, model ${model})`;
+  } catch {
+    return name;
+  }
+}
+
+function governor(): string {
+  try {
+    return readFileSync("/sys/devices/system/cpu/cpu0/cpufreq/scaling_governor", "utf8").trim();
+  } catch {
+    return "unknown";
+  }
+}
+
+/** Commit of any checkout; `unknown` without git. */
+export function commitOf(folder: string): string {
+  return git(folder, "rev-parse", "--short=10", "HEAD") ?? "unknown";
+}
+
+function git(folder: string, ...args: readonly string[]): string | undefined {
+  try {
+    const stdio: ["ignore", "pipe", "ignore"] = ["ignore", "pipe", "ignore"];
+    return execFileSync("git", args, { cwd: folder, encoding: "utf8", stdio }).trim();
+  } catch {
+    return undefined;
+  }
+}
+
+function packages(): Record<string, string> {
+  const content: unknown = JSON.parse(readFileSync(new URL("../../package.json", import.meta.url), "utf8"));
+  const { dependencies } = Object(content);
+  return Object.fromEntries(Object.entries(Object(dependencies)).map(([name, version]) => [name, String(version)]));
+}

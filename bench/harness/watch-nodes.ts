@@ -1,0 +1,40 @@
+/** Samples the status of a cluster's nodes under load, and derives peak memory and elections. */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { NodeStatus } from "../../cluster/status/node-status.ts";
+import type { BenchCluster } from "./bench-cluster.ts";
+
+/** Status of all nodes at one time, on the clock of `performance.now`. */
+export type Sample = { readonly atMs: number; readonly statuses: readonly NodeStatus[] };
+
+/** Samples all nodes every `everyMs` until stopped, and once more at the end: even a short run has two samples. */
+export function watchNodes(cluster: BenchCluster, everyMs: number): { stop: () => void; samples: Promise<Sample[]> } {
+  const over = new AbortController();
+  const watch = async (): Promise<Sample[]> => {
+    const samples: Sample[] = [];
+    let last = false;
+    while (!last && !cluster.signal.aborted) {
+      last = over.signal.aborted;
+      const startedAt = performance.now();
+      // If a node is too busy to answer in time, the samples have a gap.
+      const statuses = await cluster.statuses().catch(() => undefined);
+      if (statuses !== undefined) samples.push({ atMs: (startedAt + performance.now()) / 2, statuses });
+      const rest = Math.max(1, startedAt + everyMs - performance.now());
+      await sleep(rest, undefined, { signal: over.signal }).catch(() => undefined);
+    }
+    return samples;
+  };
+  return { stop: () => over.abort(), samples: watch() };
+}
+
+/** The largest memory of any node in any sample, in MiB. */
+export function peakMemoryMiB(samples: readonly Sample[]): number {
+  return Math.max(0, ...samples.flatMap(({ statuses }) => statuses.map(({ rssBytes }) => rssBytes / 2 ** 20)));
+}
+
+/** Terms that began during the samples: each replaced a leader. */
+export function electionsIn(samples: readonly Sample[]): number {
+  const terms = samples.flatMap(({ statuses }) => statuses.map(({ term }) => term));
+  return terms.length === 0
+    ? 0
+    : Math.max(...terms) - Math.max(...(samples[0]?.statuses ?? []).map(({ term }) => term));
+}

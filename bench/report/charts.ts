@@ -1,0 +1,146 @@
+/** The pictures that benchmarks draw, as Vega-Lite specifications that contain their data. */
+import type { TopLevelSpec } from "vega-lite";
+import { type Setup, setupLine } from "../harness/setup.ts";
+import type { Row, Summary } from "./series.ts";
+
+/** `name` is the file's name without its extension. */
+export type Picture = { readonly name: string; readonly spec: TopLevelSpec };
+
+type Axis = {
+  readonly title: string;
+  readonly scale?: "linear" | "log";
+  /** Only these values get a tick. */
+  readonly values?: readonly number[];
+  /** End of the axis; greater values are cut off. */
+  readonly max?: number;
+};
+
+export type Panel = {
+  readonly title: string;
+  readonly width?: number;
+  readonly height?: number;
+  readonly x: Axis;
+  readonly y: Axis;
+  readonly marks: readonly Mark[];
+};
+
+export type Point = {
+  readonly series: string;
+  readonly x: number | string;
+  readonly y: number;
+  /** Ends of the error bar. */
+  readonly min?: number;
+  readonly max?: number;
+};
+
+type Mark =
+  /** A line through points, with a bar from the least to the greatest of several runs. */
+  | { readonly kind: "line"; readonly points: readonly Point[]; readonly dots: boolean }
+  /** A dashed line, for an ideal or an event. */
+  | { readonly kind: "guide"; readonly points: readonly Point[] }
+  /** Horizontal bars, one for each series; dots on a logarithmic axis. */
+  | { readonly kind: "bar"; readonly points: readonly Point[] };
+
+const font = "DejaVu Sans, Verdana, sans-serif";
+const panelWidth = 380;
+const panelHeight = 260;
+/** Okabe and Ito's colours, which colour-blind readers can distinguish. */
+const colours = ["#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#000000", "#8C6D31"];
+
+/** Panels side by side, or in rows of `columns`; the setup is the subtitle. */
+export function picture(
+  name: string,
+  setup: Setup,
+  title: string,
+  panels: readonly Panel[],
+  columns: number = panels.length,
+): Picture {
+  const spec = {
+    $schema: "https://vega.github.io/schema/vega-lite/v6.json",
+    title: { text: title, subtitle: [setupLine(setup), setup.placed], anchor: "start", fontSize: 16, offset: 14 },
+    background: "white",
+    padding: 12,
+    columns,
+    spacing: 36,
+    concat: panels.map(panelSpec),
+    resolve: { scale: { color: "independent" } },
+    config: {
+      font,
+      axis: { labelFontSize: 11, titleFontSize: 12, gridColor: "#e6e6e6" },
+      legend: { labelFontSize: 11, orient: "bottom", columns: 2, title: null, labelLimit: 0 },
+      title: { subtitleFontSize: 11, subtitleColor: "#555555" },
+      range: { category: colours },
+      view: { stroke: "#cccccc" },
+    },
+  };
+  // Built from the types above; Vega-Lite's compiler reports what it cannot draw.
+  return { name, spec: spec as TopLevelSpec };
+}
+
+/** Summaries as points: medians with their spread. */
+export function pointsOf(summaries: readonly Summary[]): Point[] {
+  return summaries.map(({ series, x, median, min, max }) => ({ series, x, y: median, min, max }));
+}
+
+/** Each row as a point. */
+export function samplePoints(rows: readonly Row[]): Point[] {
+  return rows.map(({ series, x, value }) => ({ series, x, y: value }));
+}
+
+function panelSpec({ title, width = panelWidth, height = panelHeight, x, y, marks }: Panel): object {
+  const layer = marks.flatMap((mark) => layersOf(mark, x, y));
+  return { title: { text: title, fontSize: 13, anchor: "start", frame: "group" }, width, height, layer };
+}
+
+function layersOf(mark: Mark, x: Axis, y: Axis): object[] {
+  const data = { values: mark.points };
+  const several = new Set(mark.points.map(({ series }) => series)).size > 1;
+  const color = { field: "series", type: "nominal", sort: null, ...(several ? {} : { legend: null }) };
+  if (mark.kind === "bar") {
+    const named = { field: "series", type: "nominal", sort: null, axis: { title: null, labelLimit: 400 } };
+    const spread = { y: named, x: encode("min", y), x2: { field: "max" } };
+    // A bar starts at zero, which a logarithmic axis does not have.
+    const kind = y.scale === "log" ? { type: "point", filled: true, size: 70, opacity: 1 } : { type: "bar" };
+    return [
+      { data, mark: { ...kind, color: colours[0] ?? "" }, encoding: { y: named, x: encode("y", y) } },
+      { data, mark: { type: "rule", color: "#444444" }, encoding: spread },
+    ];
+  }
+  const at = { x: encode("x", x), y: encode("y", y) };
+  if (mark.kind === "guide") {
+    const grey = { type: "line", strokeDash: [5, 4], color: "#777777", clip: true };
+    return [{ data, mark: grey, encoding: { ...at, detail: { field: "series" } } }];
+  }
+  // The frame would cut points on its edge in half; only an axis that ends early has points to cut off.
+  const isCut = x.max !== undefined || y.max !== undefined;
+  const point = mark.dots ? { filled: true, size: 45, clip: isCut } : false;
+  const line = {
+    data,
+    mark: { type: "line", point, clip: true, strokeWidth: mark.dots ? 2 : 1.3 },
+    encoding: { ...at, color },
+  };
+  if (!mark.points.some(({ min }) => min !== undefined)) return [line];
+  const bars = { x: at.x, y: encode("min", y), y2: { field: "max" }, color };
+  return [{ data, mark: { type: "rule", strokeWidth: 1.3 }, encoding: bars }, line];
+}
+
+function encode(field: string, { title, scale = "linear", values, max }: Axis): object {
+  const log = scale === "log";
+  return {
+    field,
+    type: "quantitative",
+    scale: {
+      type: scale,
+      nice: !log || field !== "x",
+      ...(log ? {} : { zero: true }),
+      ...(max === undefined ? {} : { domainMax: max }),
+    },
+    axis: {
+      title,
+      // Full numbers: in milliseconds, 20k is easily misread.
+      format: log ? "~r" : ",~r",
+      ...(values === undefined ? {} : { values }),
+      ...(log && values === undefined ? { tickCount: 6 } : {}),
+    },
+  };
+}
