@@ -1,6 +1,7 @@
 /** The simulator notices each broken rule, by the schedule that noticed it before. */
 import { readFileSync } from "node:fs";
 import test from "ava";
+import { faultyRules } from "../chaos/faulty-rules.ts";
 import { simulate } from "../sim/simulation.ts";
 import { allMutants } from "./catalogue/all.ts";
 import { hunt, runOf, seedsFrom } from "./hunt.ts";
@@ -14,7 +15,7 @@ const moreMax = 150;
 test("there are at least 40 mutants with different names, and each replaced text occurs once in its file", (t) => {
   t.true(allMutants.length >= 40);
   t.is(new Set(allMutants.map(({ name }) => name)).size, allMutants.length);
-  for (const mutant of allMutants) {
+  for (const mutant of [...allMutants, ...faultyRules]) {
     const source = readFileSync(new URL(`../../${mutant.file}`, import.meta.url), "utf8");
     t.notThrows(() => mutated(mutant, source), mutant.name);
   }

@@ -11,7 +11,7 @@ export const changeMutants: readonly Mutant[] = [
     name: "leader-goes-on-after-a-change",
     breaks: "a leader proposes entries after an uncommitted change",
     file: "consensus/lead.ts",
-    find: "  if (endsInChange(state)) return false;\n",
+    find: "endsInChange(state) || ",
     replace: "",
   },
   {

@@ -114,7 +114,7 @@ export const electionMutants: readonly Mutant[] = [
     name: "no-timer",
     breaks: "a silent leader is never given up (B03)",
     file: "consensus/step.ts",
-    find: "if (state.tick >= state.deadlineTick) effects.push(...onTimerFired(state));",
-    replace: "",
+    find: "effects.push(...onTimerFired(state));",
+    replace: "{}",
   },
 ];
