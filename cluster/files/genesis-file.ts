@@ -5,6 +5,7 @@ import { checkPublicKey } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { clusterIdOf, flawOfGenesis } from "../../wire/genesis.ts";
+import { type GenesisFile, genesisOf, type ListedMember, type ListedOrigin } from "../../wire/genesis-json.ts";
 import type { Checked, Digest, Genesis, Member, Origin } from "../../wire/types.ts";
 import { isTable } from "../settings/layers.ts";
 import { idMax } from "../settings/node-keys.ts";
@@ -48,16 +49,8 @@ export function parseGenesis(text: string): Checked<Founding> {
   }
   const malformed = flawOfFile(file);
   if (malformed !== undefined) return refuse(malformed);
-  const { name, clusterId: claimed, validators, clients, admins, threshold, origin, rules } = file as GenesisFile;
-  const genesis = {
-    name,
-    validators: validators.map(memberOf),
-    clients: clients.map(memberOf),
-    admins: admins.map(memberOf),
-    ...(threshold === undefined ? {} : { threshold }),
-    ...(rules === undefined ? {} : { rules }),
-    ...(origin === undefined ? {} : { origin: readOrigin(origin) }),
-  };
+  const claimed = (file as GenesisFile).clusterId;
+  const genesis = genesisOf(file as GenesisFile);
   const flaw = flawOfFounding(genesis);
   if (flaw !== undefined) return refuse(flaw);
   const clusterId = clusterIdOf(sha256, genesis);
@@ -76,7 +69,7 @@ export function renderGenesis(genesis: Genesis): string {
   if (flaw !== undefined) throw new Error(`not a genesis: ${flaw}`);
   const { threshold, origin, rules } = genesis;
   const withoutRules = threshold === undefined && origin === undefined ? version : versionWithMore;
-  const file: GenesisFile = {
+  const file: GenesisFile & { readonly version: number } = {
     version: rules === undefined ? withoutRules : versionWithRules,
     name: genesis.name,
     clusterId: toHex(clusterIdOf(sha256, genesis)),
@@ -90,40 +83,8 @@ export function renderGenesis(genesis: Genesis): string {
   return `${JSON.stringify(file, undefined, 2)}\n`;
 }
 
-type ListedMember = { readonly id: number; readonly name: string; readonly publicKey: string };
-/** Where a recovered cluster continues another one. */
-type ListedOrigin = {
-  readonly cluster: string;
-  readonly index: number;
-  readonly hash: string;
-  readonly root: string;
-  readonly rules: number;
-  readonly retired: readonly {
-    readonly role: string;
-    readonly id: number;
-    readonly publicKey: string;
-    readonly lastIndex: number;
-  }[];
-};
-type GenesisFile = {
-  readonly version: number;
-  readonly name: string;
-  readonly clusterId: string;
-  readonly validators: readonly ListedMember[];
-  readonly clients: readonly ListedMember[];
-  readonly admins: readonly ListedMember[];
-  /** How many admins must approve a change; without it, more than half. */
-  readonly threshold?: number;
-  readonly origin?: ListedOrigin;
-  readonly rules?: number;
-};
-
 function listed({ id, name, publicKey }: Member): ListedMember {
   return { id, name, publicKey: toHex(publicKey) };
-}
-
-function memberOf({ id, name, publicKey }: ListedMember): Member {
-  return { id, name, publicKey: fromHex(publicKey) };
 }
 
 function listedOrigin({ cluster, index, hash, root, rules, retired }: Origin): ListedOrigin {
@@ -134,15 +95,6 @@ function listedOrigin({ cluster, index, hash, root, rules, retired }: Origin): L
     lastIndex,
   }));
   return { cluster: toHex(cluster), index, hash: toHex(hash), root: toHex(root), rules, retired: keys };
-}
-
-function readOrigin({ cluster, index, hash, root, rules, retired }: ListedOrigin): Origin {
-  const keys = retired.map((key) => ({ ...key, publicKey: fromHex(key.publicKey) }));
-  return { cluster: fromHex(cluster), index, hash: fromHex(hash), root: fromHex(root), rules, retired: keys };
-}
-
-function fromHex(digits: string): Uint8Array {
-  return Uint8Array.from(Buffer.from(digits, "hex"));
 }
 
 function toHex(bytes: Uint8Array): string {
