@@ -143,7 +143,7 @@ export type State = {
   role: Role;
   enteredTick: number;
   timeoutCertificate: TimeoutCertificate | undefined;
-  /** The highest term this node has asked for. */
+  /** The highest term this node has asked for, until that request is forgotten. */
   askedTerm: Term;
   deadlineTick: number;
   /** The last progress, or start of a term or leader: the election timer counts from here. */

@@ -44,7 +44,7 @@ import { watchLeader } from "./pacing/slow-leader.ts";
 import type { Effect, Event } from "./protocol.ts";
 import { relayAgain, relayWaiting } from "./relay.ts";
 import { hasUncommittedWork, type State } from "./state.ts";
-import { isLeaderGone, joinOthers, onDisconnected, onTimeout, onTimerFired } from "./timeouts.ts";
+import { forgetOldTimeouts, isLeaderGone, joinOthers, onDisconnected, onTimeout, onTimerFired } from "./timeouts.ts";
 import { pauseTimer, restartTimer } from "./timers.ts";
 
 /** Changes `state` by one event and returns the effects to carry out, in order. It throws only on a bug. */
@@ -108,6 +108,7 @@ function onTick(state: State, missed: number): Effect[] {
   fadeArrivals(state.flood);
   fadeCarried(state);
   updateOldest(state);
+  forgetOldTimeouts(state);
   const effects = [...decideHeldVotes(state), ...candidacyIfDue(state), ...repeatCandidacy(state)];
   const heartbeat = heartbeatIfDue(state);
   if (heartbeat.length > 0) {

@@ -68,6 +68,26 @@ export function onTimeout(state: State, value: Timeout, signature: Signature): E
   return certificate === undefined ? joinOthers(state) : enterTerm(state, value.term, certificate);
 }
 
+/** Twice the longest stretch after which slow-leader.ts repeats its TO, in longest election timeouts. */
+const timeoutsKept = 32;
+
+/**
+ * Forgets TOs that were not repeated while there was progress. Otherwise short breaks of different links, days apart, would add up
+ * to a certificate.
+ */
+export function forgetOldTimeouts(state: State): void {
+  const { timeouts, answers, config, tick } = state;
+  if (state.backoff > 0) return;
+  const keptTicks = Math.max(2 * config.fairnessTimeoutTicks, timeoutsKept * config.electionTimeoutTicksMax);
+  for (const [node, timeout] of timeouts) {
+    if (tick - timeout.tick < keptTicks) continue;
+    timeouts.delete(node);
+    answers.delete(node);
+    // The others forget it too, so this node has to be free to join them again.
+    if (node === config.self) state.askedTerm = state.term;
+  }
+}
+
 /** Asks for the term that others want, unless this node has a reason to keep its leader. */
 export function joinOthers(state: State): Effect[] {
   const next = (state.term + 1) as Term;

@@ -1,0 +1,72 @@
+/** A broken link deposes no leader, although its follower sees the connection close and asks for a term at once. */
+import test from "ava";
+import type { NodeId } from "../../wire/types.ts";
+import { createStory, type Reign } from "../liars/story.ts";
+import { type Adversary, nobody } from "./adversary.ts";
+import { calm, type Options } from "./options.ts";
+import { postNow } from "./sim-node.ts";
+import { simulate } from "./simulation.ts";
+import type { Invariant } from "./world.ts";
+
+/** The link between the first leader and the node `offset` places after it. */
+type Break = {
+  readonly offset: number;
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly isOneWay?: boolean;
+};
+
+function reignsWith(breaks: readonly Break[], options: Partial<Options> & Pick<Options, "nodes">): readonly Reign[] {
+  const story = createStory();
+  const leader = (): number => story.reigns[0]?.node ?? Number.NaN;
+  const followerOf = ({ offset }: Break): number => (leader() + offset) % options.nodes;
+  const broken = (): Break[] => breaks.filter(({ fromMs, toMs }) => fromMs <= story.clock() && story.clock() < toMs);
+  const isCut = (one: Break, from: NodeId, to: NodeId): boolean =>
+    (from === leader() && to === followerOf(one)) || (!one.isOneWay && to === leader() && from === followerOf(one));
+  const adversary: Adversary = {
+    ...nobody,
+    start: ({ now }) => {
+      story.clock = now;
+      return { passes: (from, to) => !broken().some((one) => isCut(one, from.node, to.node)) };
+    },
+  };
+  // Simulated links have no greetings, so the receiver would not report them.
+  const closed = new Set<Break>();
+  const closing: Invariant = {
+    name: "Closing",
+    onStep: (_, node) => {
+      for (const one of broken().filter((one) => followerOf(one) === node.id && !closed.has(one))) {
+        closed.add(one);
+        postNow(node, { to: "consensus", mail: { kind: "disconnected", node: leader() as NodeId } });
+      }
+    },
+  };
+  const faultMs = Math.max(...breaks.map(({ toMs }) => toMs)) + 1_000;
+  const run = { seed: 1, options: { ...calm, commands: 30, faultMs, ...options }, adversary };
+  const { failure } = simulate({ ...run, watch: [story.watch, closing] });
+  if (failure !== undefined) throw new Error(failure.message);
+  if (closed.size < breaks.length) throw new Error("a link did not break");
+  return story.reigns;
+}
+
+test("one link that stays broken deposes no leader", (t) => {
+  for (const nodes of [3, 4]) {
+    for (const isOneWay of [false, true]) {
+      const reigns = reignsWith([{ offset: 1, fromMs: 2_000, toMs: 10_000, isOneWay }], { nodes });
+      t.is(reigns.length, 1, `${nodes} nodes, one way: ${isOneWay}`);
+    }
+  }
+});
+
+const shortBreak = (offset: number, fromMs: number): Break => ({ offset, fromMs, toMs: fromMs + 300 });
+
+test("short breaks of different links at different times do not add up", (t) => {
+  t.is(reignsWith([shortBreak(1, 2_000), shortBreak(2, 2_000), shortBreak(3, 30_000)], { nodes: 4 }).length, 1);
+});
+
+test("a leader whose links all close is replaced before an election timeout, also after an earlier break", (t) => {
+  const options = { nodes: 4, electionTicksMin: 30, electionTicksMax: 31 };
+  const all = [1, 2, 3].map((offset) => ({ offset, fromMs: 30_000, toMs: 32_000 }));
+  const [, next] = reignsWith([shortBreak(1, 2_000), ...all], options);
+  t.true(next !== undefined && next.atMs < 30_000 + 25 * calm.tickMs, JSON.stringify(next));
+});
