@@ -1,7 +1,8 @@
 /** Finds values that no case of a match covers. */
-import { extraStep, OverBudget, step } from "../core/budget.ts";
+import { extraItems, extraLetters, extraStep, OverBudget, step } from "../core/budget.ts";
 import type { Pattern } from "../core/term.ts";
 import { listData, resolve, substitute, type Type } from "../core/type.ts";
+import { literalText } from "../core/value.ts";
 
 /** An outermost form of a value, such as a constructor. */
 type Head = {
@@ -47,10 +48,11 @@ export function missingCase(
 
 /** The rows that match values with this head. The head's parts replace the first column. */
 function narrow(rows: readonly (readonly Pattern[])[], head: Head): readonly (readonly Pattern[])[] {
-  return rows.flatMap(([first, ...after]) => {
+  return rows.flatMap((row) => {
+    const [first] = row;
     const at = first === undefined ? null : split(first);
-    if (at === null) return [[...head.parts.map((): Pattern => ({ kind: "any" })), ...after]];
-    return at.key === head.key ? [[...at.parts, ...after]] : [];
+    if (at === null) return [[...head.parts.map((): Pattern => ({ kind: "any" })), ...row.slice(1)]];
+    return at.key === head.key ? [[...at.parts, ...row.slice(1)]] : [];
   });
 }
 
@@ -65,14 +67,16 @@ function split(pattern: Pattern): { readonly key: string; readonly parts: readon
     case "tuple":
       return { key: "tuple", parts: pattern.items };
     case "list": {
-      const [first, ...items] = pattern.items;
+      const [first] = pattern.items;
+      const items = pattern.items.slice(1);
+      extraItems(items.length);
       if (first !== undefined) return { key: "item", parts: [first, { kind: "list", items, rest: pattern.rest }] };
       return pattern.rest === null ? { key: "empty", parts: [] } : split(pattern.rest);
     }
     case "literal": {
-      const literal = pattern.literal;
-      if (literal.type === "Rat") return { key: `${literal.numerator}%${literal.denominator}`, parts: [] };
-      return { key: String(literal.value), parts: [] };
+      const key = literalText(pattern.literal);
+      extraLetters(key.length);
+      return { key, parts: [] };
     }
   }
 }

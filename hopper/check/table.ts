@@ -1,5 +1,5 @@
 /** Checks tables, events and `moves`: the effects of procs and commands. */
-import { extraStep } from "../core/budget.ts";
+import { extraItems, extraStep } from "../core/budget.ts";
 import { dataKind, mayCopy } from "../core/kind.ts";
 import type { Named, Table } from "../core/module.ts";
 import type { Ref, Span, Term } from "../core/term.ts";
@@ -198,6 +198,7 @@ function watched(body: Body, of: Type, account: Type): readonly Ref[] {
     const value = resolve(table.value);
     if (key.kind !== "tuple" || key.items.length !== 2 || value.kind !== "data" || !value.data.isAsset) return [];
     const [only, another] = value.data.constructors;
+    extraItems(only?.fields.length ?? 0);
     const amount = only?.fields.find((f) => f.name === "amount");
     if (another !== undefined || amount === undefined) return [];
     const fits =

@@ -1,6 +1,6 @@
 /** Checks whether one version of a module may replace another, without breaking stored state or callers. */
 
-import { budgetOf, withinBudget } from "../core/budget.ts";
+import { budgetOf, extraStep, withinBudget } from "../core/budget.ts";
 import { checkerRules, underRules } from "../core/checker-rules.ts";
 import { sameValue } from "../core/facts.ts";
 import type { CoreModule, Named, Table } from "../core/module.ts";
@@ -80,9 +80,9 @@ function compareVersions(old: CheckedModule, next: CheckedModule): readonly Diag
     const now = next.core.types.find((t) => t.name === type.name);
     if (now === undefined) continue;
     if (type.isAsset && !now.isAsset) report("upgrade-asset", `${type.name} was an asset, and is no more`);
+    const nowPublic = new Set(now.constructors.filter(({ isPrivate }) => !isPrivate).map(({ name }) => name));
     for (const made of type.constructors) {
-      const still = now.constructors.find((c) => c.name === made.name);
-      if (made.isPrivate && still?.isPrivate === false)
+      if (made.isPrivate && nowPublic.has(made.name))
         report("upgrade-private", `${made.name} was private, and is no more`);
     }
   }
@@ -178,6 +178,7 @@ function comparer(old: CoreModule, next: CoreModule, byName: boolean): (a: Type,
     const known = pairs.get(a) ?? new Set();
     if (known.has(b)) return true;
     pairs.set(a, known.add(b));
+    extraStep(a.constructors.length);
     if (!sameParams(a.params, b.params, same)) return false;
     return a.constructors.every((made, i) => {
       const other = b.constructors[i];

@@ -52,6 +52,11 @@ export function extraItems(count: number): void {
   extraStep(Math.floor(count / 4));
 }
 
+/** The same for comparing texts, which the platform does at the speed of memory. */
+export function extraLetters(count: number): void {
+  extraStep(Math.floor(count / 1024));
+}
+
 /** Objects that stay until the check ends. Under rules 1 and 2 only their memory is bounded. */
 export function extraObjects(count: number): void {
   if (current.isTight) step(8 * count);

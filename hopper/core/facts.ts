@@ -1,6 +1,6 @@
 /** Equalities that hold at a place in a program, since a `require` or a `match` before it has checked them. */
 
-import { step } from "./budget.ts";
+import { extraLetters, extraStep, step } from "./budget.ts";
 import { checkerRules } from "./checker-rules.ts";
 import { type Facts, isRecord, isSameForm, type Normal, normal, type Rule, unlessStuck } from "./normal.ts";
 import type { Type } from "./type.ts";
@@ -11,6 +11,7 @@ import { partOf } from "./value.ts";
  * other rules, so the order in which equalities are learned does not matter, and replacing ends.
  */
 export function learn(facts: Facts, a: Type, b: Type): Facts {
+  extraStep(facts.rules.size);
   const rules = new Map(facts.rules);
   let now: Facts = { rules, memo: new WeakMap() };
   const open: (readonly [Type, Type])[] = [[a, b]];
@@ -50,7 +51,7 @@ function replace(rules: Map<string, Rule>, rule: Rule): readonly (readonly [Type
   const { from, to } = rule;
   const again: (readonly [Type, Type])[] = [];
   for (const [key, old] of rules) {
-    if (!key.includes(from.key) && !old.to.key.includes(from.key)) continue;
+    if (!includes(key, from.key) && !includes(old.to.key, from.key)) continue;
     rules.delete(key);
     again.push([old.from.value, old.to.value]);
   }
@@ -61,11 +62,20 @@ function replace(rules: Map<string, Rule>, rule: Rule): readonly (readonly [Type
   return [...again, ...whole.args.map((arg, i) => [arg, partOf(to.value, by, i, whole.args.length)] as const)];
 }
 
+/** A search visits each letter, and at worst compares the whole of `part` at each. */
+function includes(key: string, part: string): boolean {
+  const places = Math.max(0, key.length - part.length);
+  extraStep(1 + Math.floor(places / 16));
+  extraLetters(8 * places * part.length);
+  return key.includes(part);
+}
+
 /** A value by its constructor and parts, if it is known that way: a `match` may have shown it. */
 export function formOf(value: Type, facts: Facts): Type {
   const found = unlessStuck(() => normal(value, facts));
   if (found === null || found.value.kind === "made") return found?.value ?? value;
   step(facts.rules.size);
+  extraLetters(facts.rules.size * found.key.length);
   const made = [...facts.rules.values()].find(({ from, to }) => to.key === found.key && from.value.kind === "made");
   return made?.from.value ?? found.value;
 }

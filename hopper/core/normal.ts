@@ -3,12 +3,12 @@
  * program has checked are applied. All work counts against the module's budget. There is no search.
  */
 
-import { step } from "./budget.ts";
+import { extraLetters, step } from "./budget.ts";
 import { checkerRules } from "./checker-rules.ts";
 import { fold, plainOf } from "./fold.ts";
 import type { Pattern, Term } from "./term.ts";
 import { type Constructor, resolve, sameData, type Type } from "./type.ts";
-import { type Callee, type Callees, partOf, type Value } from "./value.ts";
+import { type Callee, type Callees, literalText, partOf, type Value } from "./value.ts";
 
 /** A computed value. Equal keys mean equal values. Known values have no variables; open ones have holes. */
 export type Normal = {
@@ -61,7 +61,11 @@ export function unlessStuck<T>(run: () => T): T | null {
 export function normal(value: Type, facts: Facts): Normal {
   const seen = resolve(value);
   const before = facts.memo.get(seen);
-  if (before !== undefined) return before;
+  if (before !== undefined) {
+    // Callers compare the key.
+    extraLetters(before.key.length);
+    return before;
+  }
   step(work);
   const found = nested(() => compute(seen, facts));
   step(Math.ceil(found.key.length / 4));
@@ -75,7 +79,7 @@ function compute(seen: Type, facts: Facts): Normal {
   switch (seen.kind) {
     case "known": {
       const { literal } = seen;
-      const text = literal.type === "Rat" ? `${literal.numerator}%${literal.denominator}` : String(literal.value);
+      const text = literalText(literal);
       // One byte is not the number that it holds.
       const end = checkerRules() >= 3 && (literal.type === "Bytes" || literal.type === "Id") ? "b;" : ";";
       const key = literal.type === "Text" ? JSON.stringify(text) : `${text}${end}`;

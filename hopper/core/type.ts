@@ -151,6 +151,7 @@ export function holdsAnywhere(type: Type, test: (type: Type) => boolean): boolea
     open.push(...partsOf(at));
     if (at.kind !== "data" || seen.has(at.data)) continue;
     seen.add(at.data);
+    extraStep(at.data.constructors.length);
     for (const made of at.data.constructors) open.push(...made.fields.map((f) => f.type));
   }
   return false;

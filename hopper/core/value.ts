@@ -91,9 +91,21 @@ export function showValue(value: Value, show: (part: Type) => string): string {
   }
 }
 
+/** A cache, since printing a long number takes far longer than the budget counts for its digits. */
+const literalTexts = new WeakMap<Literal, string>();
+
+/** Literals of one type are equal if these texts are. */
+export function literalText(literal: Literal): string {
+  let text = literalTexts.get(literal);
+  if (text === undefined) {
+    text = literal.type === "Rat" ? `${literal.numerator}%${literal.denominator}` : String(literal.value);
+    literalTexts.set(literal, text);
+  }
+  return text;
+}
+
 function showLiteral(literal: Literal): string {
-  if (literal.type === "Rat") return `${literal.numerator}%${literal.denominator}`;
   if (literal.type === "Text") return JSON.stringify(literal.value);
-  if (typeof literal.value !== "object") return String(literal.value);
+  if (literal.type === "Rat" || typeof literal.value !== "object") return literalText(literal);
   return `0x"${Array.from(literal.value, (byte) => byte.toString(16).padStart(2, "0")).join("")}"`;
 }
