@@ -96,11 +96,21 @@ function partsOf(shape: Shape, shapes: readonly NamedShape[], most: number): num
   if (shape.of === "list" || shape.of === "map" || shape.of === "function" || most <= 0) return most;
   if (shape.of === "tuple") return partsOfAll(shape.items, shapes, most);
   if (shape.of !== "named") return 1;
-  return partsOfAll(
-    item(shapes, shape.index).constructors.flatMap(({ fields }) => fields),
-    shapes,
-    most,
-  );
+  return partsOfAll(firstFields(item(shapes, shape.index)), shapes, most);
+}
+
+const fieldsByShape = new WeakMap<NamedShape, readonly Shape[]>();
+
+/** The fields of all constructors, as far as they are counted. Cached, since a type may have thousands of constructors. */
+function firstFields(named: NamedShape): readonly Shape[] {
+  const before = fieldsByShape.get(named);
+  if (before !== undefined) return before;
+  const first: Shape[] = [];
+  for (const { fields } of named.constructors) {
+    if (fields.length > 0 && first.length < partsMax) first.push(...fields.slice(0, partsMax));
+  }
+  fieldsByShape.set(named, first);
+  return first;
 }
 
 function partsOfAll(inner: readonly Shape[], shapes: readonly NamedShape[], most: number): number {
@@ -109,7 +119,7 @@ function partsOfAll(inner: readonly Shape[], shapes: readonly NamedShape[], most
   return Math.min(parts, most);
 }
 
-/** Types may contain themselves, so a named shape's encoder is registered before it is complete. */
+/** Types may contain themselves, so each named shape has one encoder. */
 type Making = { readonly shapes: readonly NamedShape[]; readonly named: Map<number, Encoder> };
 
 /** `lead` precedes each value: constant bytes are joined once, not for every value. */
@@ -197,15 +207,21 @@ function principalWriter(lead: string): Encoder {
 function namedWriter(index: number, making: Making): Encoder {
   const before = making.named.get(index);
   if (before !== undefined) return before;
-  let writers: readonly Encoder[] = [];
-  const writer: Encoder = (value) => item(writers, (value as Data)[0])(value);
-  making.named.set(index, writer);
   const { constructors } = item(making.shapes, index);
   const single = constructors.length === 1;
-  writers = constructors.map(({ fields }, tag) => {
+  // By tag, each built for its first value.
+  const writers: Encoder[] = [];
+  const add = (tag: number): Encoder => {
+    const { fields } = item(constructors, tag);
     const start = head(4, fields.length + (single ? 0 : 1)) + (single ? "" : head(0, tag));
-    return fieldsWriter(start, fields, making);
-  });
+    writers[tag] = fieldsWriter(start, fields, making);
+    return item(writers, tag);
+  };
+  const writer: Encoder = (value) => {
+    const tag = (value as Data)[0];
+    return (writers[tag] ?? add(tag))(value);
+  };
+  making.named.set(index, writer);
   return writer;
 }
 

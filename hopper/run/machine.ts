@@ -22,6 +22,7 @@ import type { Change } from "./journal.ts";
 import { checkExpectations, checkMoves } from "./moves.ts";
 import { createOwnTables, type OwnTables } from "./own-tables.ts";
 import { eventWeigher, refuseUnstorable } from "./steps.ts";
+import { limitGeneration } from "./straight.ts";
 import { Table } from "./table.ts";
 import type { Upgrade } from "./upgrade.ts";
 import type { Data, Value } from "./value.ts";
@@ -217,6 +218,7 @@ export function attempt(
   const execution = machine.idle ?? new Execution(groundOf(machine), circumstances, mayWrite);
   machine.idle = undefined;
   execution.restart(circumstances, mayWrite);
+  limitGeneration();
   const limit = execution.gasLeft;
   try {
     const value = act(execution);

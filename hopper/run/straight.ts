@@ -17,8 +17,21 @@ type LeafKind = Exclude<Shape["of"], "list" | "map" | "tuple" | "named" | "funct
 /** In the order of the bytes: for each tuple its number of fields, then the fields. */
 type Walk = { readonly lines: string[]; readonly steps: (number | Leaf)[] };
 
+/**
+ * Generating a function takes up to 0.2 ms and no gas, and one command may be the first to use thousands of shapes. Those beyond this
+ * number keep the general functions, whose results are the same.
+ */
+const generatedMax = 200;
+let generationsLeft = Number.POSITIVE_INFINITY;
+
+/** To be called at the start of each command. */
+export function limitGeneration(): void {
+  generationsLeft = generatedMax;
+}
+
 /** Undefined if the shape is no tuple, or if it has parts that not every value has. */
 function walkOf(shape: Shape, shapes: readonly NamedShape[]): Walk | undefined {
+  if (generationsLeft <= 0) return undefined;
   const walk: Walk = { lines: [], steps: [] };
   const isWhole = fieldsOf(shape, shapes) !== undefined && enter(walk, shape, shapes, "v");
   return isWhole ? walk : undefined;
@@ -166,6 +179,7 @@ export function straightWeigherOfAll(
   shapes: readonly NamedShape[],
   weighers: PartWeighers<readonly Value[]>,
 ): ((values: readonly Value[]) => number) | undefined {
+  if (generationsLeft <= 0) return undefined;
   const walk: Walk = { lines: [], steps: [] };
   const isWhole = enterAll(walk, fields, shapes, "v", 0);
   return isWhole ? weigherOf(walk, weighers, innerWalk(fields, shapes), 0) : undefined;
@@ -232,6 +246,7 @@ function weighed(steps: Walk["steps"]): { readonly sum: string; readonly check: 
 
 /** `kept` are variables that live as long as the function. */
 function functionOf<F>({ lines }: Walk, body: string, parts: unknown, kept = ""): F | undefined {
+  generationsLeft--;
   const text = `"use strict";\n${kept}\nreturn (v) => {\n${lines.join("\n")}\n${body}\n};`;
   return functionOfText<(w: unknown) => F>(["w"], text)?.(parts);
 }

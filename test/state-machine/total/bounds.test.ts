@@ -7,7 +7,7 @@ import { costlyCalls, costlyModules } from "./costly-logs.ts";
 import { apply, call, type Host, publish, startHost } from "./host.ts";
 
 const alwaysTimed =
-  /callers of|in many messages|often incomplete|reading large|(dividing|multiplying) whole|empty lists|quorum|evidence/;
+  /callers of|in many messages|often incomplete|reading large|(dividing|multiplying) whole|empty lists|quorum|evidence|in a pattern|equalities|many parameters$|renames|uses of keys with many c/;
 
 for (const [what, log] of Object.entries({ ...costlyModules, ...costlyCalls })) {
   if (process.env.JUNO_COSTLY !== "all" && !alwaysTimed.test(what)) continue;

@@ -13,6 +13,17 @@ const named = (count: number, one: (name: string) => string, between = ","): str
   many(count, (i) => one(`x${i.toString(36)}`), between);
 const alone = (body: string): readonly Entry[] => [publish("a", body)];
 const using = (lib: string, body: string): readonly Entry[] => [publish("lib", lib), publish("a", `use lib\n${body}`)];
+const longNumber = "9".repeat(19_000);
+const constructors = (letter: string): string => `data E = ${named(9000, (x) => `${letter}${x}`, "|")}`;
+/** The search for a missing case looks at `last` some 50,000 times. */
+function matchedOften(type: string, short: string, last: string): readonly Entry[] {
+  const row = (at: number, value: string): string => many(12, (i) => (i === at ? value : "_"), ",");
+  const cases = many(12, (i) => `${row(i, "true")}, ${short} => 1\n${row(i, "false")}, ${short} => 1`);
+  const flags = named(12, (x) => x);
+  return alone(
+    `fn f (n : ${type}, ${flags} : Bool) -> Nat = match ${flags}, n {\n${cases}\n${list(12, "_")}, ${last} => 1\n${list(13, "_")} => 2 }`,
+  );
+}
 const dependent = "data T (n : Nat) = T\n";
 
 export const costlyModules: Logs = {
@@ -81,6 +92,20 @@ export const costlyModules: Logs = {
     alone(
       `${dependent}fn f (n : Nat) -> Nat = if n == 0 then 0 else f(n - 1) + f(n - 1)\nfn g (t : T(f(60))) -> T(1) = t`,
     ),
+  "a long number in a pattern": () => matchedOften("Nat", "0", longNumber),
+  "long bytes in a pattern": () => matchedOften("Bytes", '0x""', `0x"${"ab".repeat(29_000)}"`),
+  "a long list in a pattern": () => matchedOften("List(Nat)", "[]", `[${list(29_000, "_")}]`),
+  "a chain of equalities": () =>
+    alone(
+      `${dependent}fn f (${many(900, (i) => `x${i}`, ",")} : Nat) -> () =\n${many(899, (i) => `  require x${899 - i} == x${898 - i} else A`)}`,
+    ),
+  "many equalities with a long text": () =>
+    alone(
+      `${dependent}fn f (${named(590, (x) => x)} : Text) -> () =\n  let t = "${"v".repeat(30_000)}"\n${named(590, (x) => `  require ${x} == t else A`, "\n")}`,
+    ),
+  "many constructors in many parameters": () =>
+    using(constructors("C"), `command f (${named(5000, (x) => x)} : lib.E) = 1`),
+  "an upgrade that renames many constructors": () => [...alone(constructors("C")), ...alone(constructors("D"))],
   "a long list of sums": () => alone(`command f (n : Nat) = [${list(16_000, "n+n")}]`),
 };
 
@@ -105,6 +130,19 @@ function onRows(type: string, value: string, statement: string, rows = 5): reado
 command fill (i : Nat) =\n  put t[i] = ${value}
 command go () = for i in range(${rows}) {\n    ${statement}\n  }`;
   return [publish("a", body), ...Array.from({ length: rows }, (_, i) => call("a", "fill", i)), call("a", "go")];
+}
+
+/** Looks into 150 tables of each of the modules for the first time, with the key `lib.one()`. */
+function firstUses(lib: string, modules: number): readonly Entry[] {
+  const each = `use lib\n${many(150, (i) => `table t${i} : lib.E => Nat`)}
+pub proc p (k : lib.E) -> List(Nat) reads ${many(150, (i) => `t${i}`, ",")} = [${many(150, (i) => `get t${i}[k] or 0`, ",")}]`;
+  const calls = many(modules, (i) => `m${i}.p(lib.one())`, ",");
+  return [
+    publish("lib", lib),
+    ...Array.from({ length: modules }, (_, i) => publish(`m${i}`, each)),
+    publish("a", `use lib\n${many(modules, (i) => `use m${i}`)}\ncommand go () = [${calls}]`),
+    call("a", "go"),
+  ];
 }
 
 const fraction = "rat(power(3, 14)) / rat(power(7, 13))";
@@ -171,5 +209,14 @@ export const costlyCalls: Logs = {
   "dividing a long number by a short one": () => evaluated("-power(3, 15)", "div(a, 7)"),
   "keys of names": () => evaluated("0", 'key("a")'),
   "repeated moves over many tables": () => repeated(`[${list(120, "size(range(0))")}]`, "moves 1 : 1 + 0", purses),
+  "first uses of keys with many constructors": () => firstUses(`${constructors("C")}\npub fn one () -> E = Cx0`, 4),
+  "first uses of keys with many records": () =>
+    firstUses(
+      `data P = P(Bool)\ndata E = E(${list(3000, "P")})\npub fn one () -> E =\n  let p = P(true)\n  E(${list(3000, "p")})`,
+      1,
+    ),
+  "splitting texts": () => evaluated('long("😀", 14)', 'textSplit(a, "")'),
+  "reading numbers": () => evaluated('long("9", 14)', "readInt(a)"),
+  "rounding a long quotient up": () => evaluated("power(3, 15)", "divUp(a, 7)"),
   hashing: () => evaluated('utf8("")', "sha256(a)"),
 };
