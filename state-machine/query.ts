@@ -98,13 +98,13 @@ function compile(contracts: Contracts, published: Linked, expression: string): A
   if (alone !== undefined) return alone;
   const before = `${source}\n${head}`;
   const text = `${before}${expression}\n`;
-  // The rows of a stopped module can still be read, by the rules that accepted it.
-  const rules = published.isStopped ? module.rules : machine.rules.number;
-  const result = checkModule(text, path, importsOf(contracts, module), rules);
+  const result = checkModule(text, path, importsOf(contracts, module), machine.rules.number);
   if (!result.ok) {
-    const [first] = result.diagnostics;
-    const at = Math.max(0, Math.min((first?.span.start ?? 0) - before.length, expression.length));
-    const message = cutAfter(messageLettersMax, first?.message ?? "");
+    // A stopped module has errors of its own.
+    const first = result.diagnostics.find(({ span }) => !published.isStopped || span.start >= before.length);
+    if (first === undefined) return { refused: "Error: a query of a stopped module is one short expression" };
+    const at = Math.max(0, Math.min(first.span.start - before.length, expression.length));
+    const message = cutAfter(messageLettersMax, first.message);
     return { refused: `Error: the query does not check at ${placeOf(expression, at)}: ${message}` };
   }
   const ir = lowerWithinBudget(result.module, machine.rules);
@@ -120,9 +120,10 @@ function compile(contracts: Contracts, published: Linked, expression: string): A
  * the expression, and for a function in the result, which is shown with the hash of that text.
  */
 function compileAlone(machine: Machine, published: Linked, module: CheckedModule, text: string): Asked | undefined {
-  // All that checks under rules 1 means the same under rules 2.
-  const hasSameChecker = module.rules === machine.rules.number || machine.rules.number === 2;
-  const checked = hasSameChecker && !published.isStopped ? checkAddedCommand(module, text) : undefined;
+  // All that checks under rules 1 means the same under rules 2. The rows of a stopped module are read by the rules that accepted it.
+  const { number } = machine.rules;
+  const hasItsChecker = module.rules === number || number === 2 || published.isStopped === true;
+  const checked = hasItsChecker ? checkAddedCommand(module, text, number) : undefined;
   if (checked === undefined) return undefined;
   renew(machine, published);
   const ir = lowerAddedCommand(module, published.ir, checked, machine.rules);

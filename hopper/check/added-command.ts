@@ -10,8 +10,11 @@ import type { Names } from "./names.ts";
 import { parseModule } from "./reader/parse.ts";
 import { type Diagnostic, startReport } from "./report.ts";
 
-/** Undefined unless `text` is exactly one command, without errors. Its effects are not inferred, and the module stays as it is. */
-export function checkAddedCommand(module: CheckedModule, text: string): CoreCommand | undefined {
+/**
+ * Undefined unless `text` is exactly one command, without errors, within the budget of `rules`. Its effects are not inferred, and the
+ * module stays as it is.
+ */
+export function checkAddedCommand(module: CheckedModule, text: string, rules: number): CoreCommand | undefined {
   return underRules(module.rules, () => {
     const { tree, diagnostics } = parseModule(`module m\n${text}`);
     const [node, another] = tree.declarations;
@@ -19,7 +22,7 @@ export function checkAddedCommand(module: CheckedModule, text: string): CoreComm
       return undefined;
     const report = startReport();
     const names = namesOf(module);
-    const command = withinBudget(() => checkCommand(names, report, node), budgetOf(module.rules, module.isDependent));
+    const command = withinBudget(() => checkCommand(names, report, node), budgetOf(rules, module.isDependent));
     return command === null || report.found.length > 0 ? undefined : command;
   });
 }

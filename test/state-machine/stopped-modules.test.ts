@@ -48,6 +48,17 @@ test("the admins repair a stopped module that nobody may upgrade, and no other s
   t.regex(send("bank", signedBy(["ada", "cy"], publish(box("upgrade by @ada", true)))).text, /^Fault Frozen/);
 });
 
+test("a query of a stopped module has the budget of the rules in force, and names its own errors", (t) => {
+  const { send, ask, machine } = keyedLedger(2);
+  send("bank", publish(box("", false)));
+  const deep = `${"let a = [1]\n".concat("let a = [a]\n".repeat(450))}size(a)`;
+  t.regex(ask(`box\n${deep}`), /^1 for/);
+  machine.changeRules(rules3);
+  t.regex(ask(`box\n${deep}`), /^Error: a query of a stopped module is one short expression/);
+  t.regex(ask("box\n1 + nobody"), /^Error: the query does not check at 1:5: there is no `nobody`/);
+  t.regex(ask("box\ntwice(get sizes[3] or 2)"), /^4 for/);
+});
+
 test("modules are listed in pages: all of them, or one with its imports", async (t) => {
   const { send, machine } = keyedLedger(3);
   const long = ["a", "b", "c"].map((path) => `module ${path}\n-- ${"é".repeat(9000)}${"x".repeat(40_000)}\n`);
