@@ -68,3 +68,9 @@ const versions: ReadonlyMap<string, readonly string[]> = new Map(
 export function imitatesStandard({ path, hash }: IrModule): boolean {
   return versions.get(path)?.includes(hash) === false;
 }
+
+/** True if `old` is an earlier version of a standard module, and `next` is the newest one. */
+export function renewsStandard(old: IrModule, next: IrModule): boolean {
+  const [newest, ...earlier] = versions.get(old.path) ?? [];
+  return next.hash === newest && earlier.includes(old.hash);
+}

@@ -1,7 +1,7 @@
 /** Adds modules to a machine. A publisher (consortium.ts) signs the first version of a path; its `authority` has to sign later ones. */
 
 import type { IrModule } from "../ir/ir.ts";
-import { imitatesStandard } from "../ir/standard-versions.ts";
+import { imitatesStandard, renewsStandard } from "../ir/standard-versions.ts";
 import { consortium, hasClusterRole, hasNamedPublisher } from "./consortium.ts";
 import type { Circumstances, Execution, Linked } from "./execution.ts";
 import { fault } from "./fault.ts";
@@ -89,16 +89,20 @@ function lineageOf(machine: Machine, ir: IrModule, execution: Execution): string
   }
   const old = machine.modules.get(before.current)?.linked;
   if (old === undefined) throw new Error("assert: a name points to a module");
-  if (!execution.hasSigned(authorityOf(machine, old, execution))) fault("NotSigned");
+  if (!execution.hasSigned(authorityOf(machine, old, ir, execution))) fault("NotSigned");
   return before.lineage;
 }
 
-/** The admins may repair a module that nobody else can upgrade, if it or an import is stopped: its rows would be locked forever. */
-function authorityOf(machine: Machine, module: Linked, execution: Execution): Data {
+/**
+ * The admins may repair a module that nobody else can upgrade, if it or an import is stopped: its rows would be locked forever. They may
+ * also renew a standard module, since any client can publish an earlier version with known faults.
+ */
+function authorityOf(machine: Machine, module: Linked, next: IrModule, execution: Execution): Data {
   const { authority } = module.ir;
   if (authority === null) {
     const needsRepair = [module, ...module.modules.values()].some(({ isStopped }) => isStopped);
-    return needsRepair ? consortium(machine.sha256) : fault("NotSigned", "Frozen");
+    const isRenewed = machine.rules.number >= 3 && renewsStandard(module.ir, next);
+    return needsRepair || isRenewed ? consortium(machine.sha256) : fault("NotSigned", "Frozen");
   }
   // Stopped code runs only where it cannot write.
   execution.mayWrite = false;

@@ -1,5 +1,5 @@
 /** Whose authority a command has under rules 3, next to what rules 2 keep doing. */
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import test from "ava";
 import fc from "fast-check";
 import { standardSource } from "../../client/find-source.ts";
@@ -151,6 +151,18 @@ test("any client publishes each standard module, but no other code under its pat
   }
   t.true(keyedLedger(3).send("eve", signedBy(admins, publish("module std/money\n"))).ok);
   t.true(keyedLedger(2).send("eve", publish("module std/money\n")).ok);
+});
+
+test("the admins replace a standard module of version 0.2 by the newest one, and by nothing else", (t) => {
+  const old = readFileSync(new URL("escrow-of-0.2.hop.txt", import.meta.url), "utf8");
+  const [coin, escrow] = [standard("std/coin"), standard("std/escrow")];
+  for (const rules of [2, 3]) {
+    const { send } = keyedLedger(rules);
+    for (const command of [publish(coin), publish(old)]) t.like(send("bank", command), { ok: true });
+    t.regex(send("eve", publish(escrow)).text, rules === 2 ? /^Fault Frozen/ : /^Fault NotSigned/);
+    t.regex(send("eve", signedBy(admins, publish(`${escrow}\ncommand more () = ()\n`))).text, /^Fault Frozen/);
+    t.regex(send("eve", signedBy(admins, publish(escrow))).text, rules === 2 ? /^Fault Frozen/ : /^Published/);
+  }
 });
 
 test("a module mints its own units, and never those of an issuer that signs its command", (t) => {
