@@ -11,7 +11,7 @@
 
 import { addAbortListener } from "node:events";
 import { toJson } from "../sdk/native-values.ts";
-import { refuseStrays } from "../sdk/stray-names.ts";
+import { refuseMisspelt, refuseStrays } from "../sdk/stray-names.ts";
 import { encodeContractCommand, type SignedCommand } from "../state-machine/contract-command.ts";
 import { demoPath } from "../state-machine/demo/front.ts";
 import type { Change } from "../state-machine/outcome.ts";
@@ -131,6 +131,7 @@ function ledgerOf(client: JunoClient): Ledger {
       return send({ module, command, ...(args !== undefined && { args }), ...limits }, options);
     },
     query: async (module, expression, options) => {
+      refuseMisspelt(options ?? {}, ["atLeast", "receipt", "signal"]);
       const question = `${module}\n${expression}`;
       const { outcome, ...answer } = await (options?.receipt
         ? queryWithReceipt(client, question, options)

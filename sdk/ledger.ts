@@ -13,7 +13,7 @@ import { type RowOptions, rowsOf } from "./rows.ts";
 import { beginSending, refusedResult, type SendOptions, sendOnce } from "./send.ts";
 import type { Signer } from "./sign.ts";
 import { createSignedSender, sendSigned } from "./signed-sender.ts";
-import { refuseStrays } from "./stray-names.ts";
+import { refuseMisspelt, refuseStrays } from "./stray-names.ts";
 import type { Account, CommandBody, Entry, Call as JsonCall, Pending, QueryResult, Result } from "./types.ts";
 
 export type LedgerOptions = {
@@ -69,10 +69,10 @@ export type HttpLedger = {
 };
 
 /** Opens no connection yet. */
-export function openLedger(
-  url: string,
-  { token, signer, genesis: own, interface: trusted }: LedgerOptions = {},
-): HttpLedger {
+export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedger {
+  // Without its `signer` or `genesis`, a ledger would trust the gateway unnoticed.
+  refuseMisspelt(settings, ["token", "signer", "genesis", "interface"]);
+  const { token, signer, genesis: own, interface: trusted } = settings;
   const gateway = openGateway(url, token);
   const { json } = gateway;
   const genesis = () => json<GenesisFile>("/v1/genesis");
@@ -100,9 +100,10 @@ export function openLedger(
       if ("pending" in answer) throw new StillPending(undefined, client, request);
       return answer;
     },
-    query: (module, expression, options) => {
-      const { atLeast, receipt, signal }: QueryOptions =
-        typeof options === "number" ? { atLeast: options } : { ...options };
+    query: async (module, expression, options) => {
+      const given: QueryOptions = typeof options === "number" ? { atLeast: options } : { ...options };
+      refuseMisspelt(given, ["atLeast", "receipt", "signal"]);
+      const { atLeast, receipt, signal } = given;
       return json(`/v1/query${receipt ? "?receipt=1" : ""}`, {
         method: "POST",
         body: { module, expression, atLeast },

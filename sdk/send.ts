@@ -42,6 +42,9 @@ const pauseMs = 500;
 export function beginSending(options: SendOptions = {}): Sending {
   const { signal = AbortSignal.timeout(patienceMs), key, receipt = false } = options;
   refuseStrays(options, ["signal", "key", "receipt", "interface"]);
+  // Every object would become the same header, and only the first of equal commands would be sent.
+  if (typeof key === "function" || (typeof key === "object" && key !== null))
+    throw new TypeError("key: expected a text");
   if (key !== undefined && /[^\t -~\x80-\xff]/.test(key))
     throw new TypeError("key: a header cannot carry these characters; use ASCII");
   return { key: key ?? randomKey(), isNew: key === undefined, signal, receipt, isInDoubt: false, address: {} };

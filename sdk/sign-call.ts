@@ -21,6 +21,7 @@ import { encodeTypedCall, type ShownCall, showTypedCall, type TypedCall } from "
 import type { Checked } from "../wire/types.ts";
 import { type GenesisFile, readGenesis } from "./genesis.ts";
 import { toJson } from "./native-values.ts";
+import { refuseStrays } from "./stray-names.ts";
 
 /** An Ed25519 public key: one of WebCrypto, its 32 bytes, or these in hex. */
 export type PublicKey = CryptoKey | Uint8Array | string;
@@ -49,7 +50,9 @@ export function principalOf(publicKey: PublicKey): string | Promise<string> {
 }
 
 /** The result runs once, however often it is sent. Rejects with a `TypeError` that names a mistake in the call. */
-export async function signCall({ genesis, interface: given, call, keys, after }: SignCallOptions): Promise<SignedFile> {
+export async function signCall(options: SignCallOptions): Promise<SignedFile> {
+  refuseStrays(options, ["genesis", "interface", "call", "keys", "after"]);
+  const { genesis, interface: given, call, keys, after } = options;
   if (!Number.isSafeInteger(after) || after < 0) throw new TypeError("after: expected a recent log index");
   if (keys.length === 0) throw new TypeError("keys: expected at least one key");
   const command = must(encodeTypedCall(toJson(call), (path) => [given].flat().find((one) => one.path === path)));

@@ -29,4 +29,13 @@ export function refuseStrays(given: object, known: readonly string[]): void {
     if (name.toLowerCase() === "key" || resembles(name, "idempotencyKey"))
       throw new TypeError(`${name} has no effect here; juno-bft/http takes a key as in send(command, { key })`);
   }
+  refuseMisspelt(given, known);
+}
+
+/** The part of `refuseStrays` for options that have nothing to do with a command. */
+export function refuseMisspelt(given: object, known: readonly string[]): void {
+  for (const [name, value] of Object.entries(given)) {
+    const meant = value === undefined || known.includes(name) ? undefined : known.find((one) => resembles(name, one));
+    if (meant !== undefined) throw new TypeError(`${name} is unknown; write ${meant}`);
+  }
 }

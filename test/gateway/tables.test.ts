@@ -12,7 +12,7 @@ import { lastIndexOf } from "../../gateway/replica/chunk.ts";
 import { openResults } from "../../gateway/replica/results.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { openGateway } from "../../sdk/http.ts";
-import { openLedger, principalOf } from "../../sdk/index.ts";
+import { openLedger, principalOf, signCall } from "../../sdk/index.ts";
 import { pageOf, type RowOptions, rowsOf } from "../../sdk/rows.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";
@@ -206,6 +206,13 @@ test.serial("both clients refuse a misplaced limit or key, and ignore a program'
     for (const attempt of attempts)
       await t.throwsAsync(attempt, { instanceOf: TypeError, message: new RegExp(`^${name} `) });
   }
+  for (const one of [ledger, client]) {
+    await t.throwsAsync(one.send(call, Object({ reciept: true })), { message: /write receipt/ });
+    await t.throwsAsync(one.query("a/books", "1", Object({ atleast: 1 })), { message: /write atLeast/ });
+  }
+  await t.throwsAsync(ledger.send(call, { key: Object({ order: 1 }) }), { message: "key: expected a text" });
+  t.throws(() => openLedger(running.url, Object({ singer: {} })), { message: /write signer/ });
+  await t.throwsAsync(signCall(Object({ call, expect: [] })), { message: /write expect in the call/ });
   const own = { gas: 100_000, note: "as in a program of version 0.2" };
   t.true((await client.call("a/books", 'note("a", 1, "", 1)', own)).ok);
 });
