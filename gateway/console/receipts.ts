@@ -4,7 +4,7 @@ import { useContext, useState } from "preact/hooks";
 import { checkReceipt, type GenesisFile, type Verified } from "../../sdk/index.ts";
 import type { Api } from "./api.ts";
 import { count, readable } from "./format.ts";
-import { briefly, callText, Difference, Members, Value } from "./values.ts";
+import { briefly, callText, Difference, Members, nameOfKey } from "./values.ts";
 
 type Verdict = ReturnType<typeof checkReceipt>;
 
@@ -49,7 +49,7 @@ function Facts({ verified }: { readonly verified: Verified }): ComponentChild {
   const sent = call === undefined ? command : callText(`${call.module}.${call.command}`, call.args, members);
   const facts: readonly (readonly [string, ComponentChild])[] = [
     query === undefined ? ["Command", sent] : ["Query", `${query.module}: ${query.expression}`],
-    ...signedBy.map((key) => ["Signer", h(Value, { value: key })] as const),
+    ...signedBy.map((key) => ["Signer", nameOfKey(members, key) ?? key] as const),
     ["Result", readable(text.split("\n")[0] ?? "")],
     ...events.map(({ module, name, fields }) => ["Event", callText(`${module}.${name}`, fields, members)] as const),
     ...rows.map(

@@ -16,8 +16,12 @@ export function nameOfKey(members: readonly Member[], key: string): string | und
 
 export function briefly(value: JsonValue, members: readonly Member[]): string {
   if (typeof value === "boolean") return String(value);
-  if (typeof value === "string")
-    return /^(key:|0x)[\da-f]{16,}$/.test(value) ? (nameOfKey(members, value) ?? `${value.slice(0, 12)}…`) : value;
+  if (typeof value === "string") {
+    if (/^(key:|0x)[\da-f]{16,}$/.test(value)) return nameOfKey(members, value) ?? `${value.slice(0, 12)}…`;
+    // A stranger's text must not pass for several values, or for a member.
+    const isPlain = /^[^,()[\]"…\p{C}]+$/u.test(value) && !members.some(({ name }) => name === value.trim());
+    return isPlain ? value : JSON.stringify(value);
+  }
   const parts = Object.entries(value).flatMap(([name, part]) => (name === "$" ? [] : briefly(part, members)));
   return Array.isArray(value) ? `[${parts.join(", ")}]` : `${memberOf(value, "$") ?? ""}(${parts.join(", ")})`;
 }

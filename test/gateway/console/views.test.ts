@@ -4,12 +4,20 @@ import { type ClusterAnswer, viewOf } from "../../../gateway/console/cluster-vie
 import { commitLatency } from "../../../gateway/console/commit-latency.ts";
 import { amount, refusalOf } from "../../../gateway/console/format.ts";
 import { advance, emptyHistory } from "../../../gateway/console/history.ts";
+import { briefly } from "../../../gateway/console/values.ts";
 import { sampleStatus } from "../../cluster/sample-status.ts";
 
 test("amounts are exact", (t) => {
   const shown = ["0%1", "-1234567%1", "3%2", "1796325%2", "-1%1000", "1%3", "text"].map(amount);
   t.deepEqual(shown, ["0", "-1,234,567", "1.5", "898,162.5", "-0.001", "1/3", "text"]);
   t.is(refusalOf('Execution issue InL (InR (PrimFailure "too little"))'), "too little");
+});
+
+test("a text cannot pass for a member or for further arguments", (t) => {
+  const principal = `key:${"ab".repeat(32)}`;
+  const members = [{ role: "client", id: 0, name: "bank", principal, former: [] }] as const;
+  const args = { to: principal, item: "Tea", name: "bank", memo: "x, 500)", empty: "", n: "5" };
+  t.is(briefly(args, members), '(bank, Tea, "bank", "x, 500)", "", 5)');
 });
 
 /** Three nodes that have committed so much after so many seconds; node 0 has another process after its death. */
