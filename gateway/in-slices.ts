@@ -5,10 +5,20 @@ import { applyMs } from "./limits.ts";
 export async function* inSlices<T>(items: Iterable<T>): AsyncGenerator<T, void, undefined> {
   let until = performance.now() + applyMs;
   for (const item of items) {
-    if (performance.now() >= until) {
-      await nextTurn();
-      until = performance.now() + applyMs;
-    }
     yield item;
+    if (performance.now() < until) continue;
+    await nextTurn();
+    until = performance.now() + applyMs;
+  }
+}
+
+/** The same for work that never waits, without a promise for each item. */
+export async function eachInSlices<T>(items: Iterable<T>, act: (item: T) => void): Promise<void> {
+  let until = performance.now() + applyMs;
+  for (const item of items) {
+    act(item);
+    if (performance.now() < until) continue;
+    await nextTurn();
+    until = performance.now() + applyMs;
   }
 }

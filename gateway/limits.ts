@@ -8,7 +8,9 @@ export const bodyDepthMax = 1_000;
 export const objectMembersMax = 10_000;
 /** Objects, arrays and members in one body. A full batch may have 60 for each command. */
 export const bodyPartsMax = 60_000;
-/** Different unknown members in the objects of one kind. */
+/** Items of all arrays and objects in one body: more than the arguments of one command can have. */
+export const bodyItemsMax = 120_000;
+/** Different unknown members in the objects of one kind, and parameters of one request. */
 export const strayNamesMax = 256;
 export const headerBytesMax: number = 16 * 1024;
 /** From a request's first byte to its last. */
@@ -34,6 +36,8 @@ export const underWayMax = 8_192;
 /** Results kept in memory, for programs that ask for them later. */
 export const resultsMax = 100_000;
 export const resultsBytesMax: number = 32 * 1024 * 1024;
+/** Of one answer to the original Juno's `poll`, which may name the same large result thousands of times. */
+export const pollBytesMax: number = 2 * resultsBytesMax;
 
 /** The nodes' status is asked for at most once in this time, however many readers there are. */
 export const statusMaxAgeMs = 500;
@@ -68,13 +72,15 @@ export const guestTickMs = 100;
 /** Entries that are stored together, and chunks of them that stay in memory for readers. */
 export const chunkEntriesMax = 256;
 export const chunksCachedMax = 32;
-/** A chunk ends with the entries that exceed this. */
-export const chunkBytesMax: number = 1024 * 1024;
-export const cachedBytesMax: number = 16 * chunkBytesMax;
+/** A chunk ends with the entries that exceed this. It is stored in one turn, with an index of its rows: up to 60 ms at this size. */
+export const chunkBytesMax: number = 256 * 1024;
+export const cachedBytesMax: number = 64 * chunkBytesMax;
 /** Entries that wait to be applied; the gateway asks the nodes for no more until there are fewer. */
 export const entriesWaitingMax = 4096;
 /** The replica applies entries for at most this long before other work has its turn. */
 export const applyMs = 5;
+/** A body or a page of rows up to this size is dealt with in one turn. Entries between two turns would make a page short. */
+export const turnBytesMax: number = 128 * 1024;
 /** The default of nodes. If they use another interval, the gateway takes it from their checkpoints. */
 export const checkpointEntries = 65_536;
 

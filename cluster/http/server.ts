@@ -40,8 +40,11 @@ export type Answer = {
   /** The media type. */
   readonly type: string;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly content: string | Uint8Array | AsyncIterable<string | Uint8Array>;
+  readonly content: Whole | AsyncIterable<string | Uint8Array>;
 };
+
+/** An array has the pieces of a document that is too large to encode in one turn. */
+type Whole = string | Uint8Array | readonly Uint8Array[];
 
 type Options = {
   readonly address: HttpAddress;
@@ -83,8 +86,8 @@ export function plainText(content: string, status = 200): Answer {
   return { status, type: "text/plain; charset=utf-8", content };
 }
 
-export function isWhole(content: Answer["content"]): content is string | Uint8Array {
-  return typeof content === "string" || content instanceof Uint8Array;
+export function isWhole(content: Answer["content"]): content is Whole {
+  return typeof content === "string" || !(Symbol.asyncIterator in content);
 }
 
 /** Ends a stream that nobody will read. */
@@ -183,7 +186,9 @@ async function send(
   signal: AbortSignal,
 ): Promise<void> {
   const isClosing = state.onDrained !== undefined;
-  const length = isWhole(content) ? { "Content-Length": Buffer.byteLength(content) } : { "X-Accel-Buffering": "no" };
+  const pieces = isWhole(content) ? [content].flat() : [];
+  const bytes = pieces.reduce((sum, piece) => sum + Buffer.byteLength(piece), 0);
+  const length = isWhole(content) ? { "Content-Length": bytes } : { "X-Accel-Buffering": "no" };
   response.writeHead(status, {
     ...(status === 204 || status === 304 ? {} : { "Content-Type": type, ...length }),
     "Cache-Control": "no-store",
@@ -192,7 +197,8 @@ async function send(
     ...headers,
   });
   if (isWhole(content)) {
-    response.end(content);
+    for (const piece of pieces.slice(0, -1)) response.write(piece);
+    response.end(pieces.at(-1));
     return;
   }
   if (response.req.method === "HEAD") {

@@ -16,6 +16,7 @@ import { lacksEvents, type TypedOutcome, typedOutcome } from "../../state-machin
 import type { CommandReader } from "../../wire/command-reader.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import type { Configuration } from "../../wire/types.ts";
+import { eachInSlices } from "../in-slices.ts";
 import type { Chunk } from "./chunk.ts";
 import { changeText, commandText } from "./command-text.ts";
 import { rowNameOf } from "./row-history.ts";
@@ -74,18 +75,23 @@ type Read = {
 
 export type EntryWriter = {
   /** The entries of a chunk from an index on that pass the filter. */
-  readonly write: (chunk: Chunk, from: number, filter: Filter) => WrittenEntry[];
+  readonly write: (chunk: Chunk, from: number, filter: Filter) => Promise<WrittenEntry[]>;
 };
 
 export function createEntryWriter(sources: EntrySources): EntryWriter {
-  const known = new WeakMap<Chunk, readonly Read[]>();
+  const known = new WeakMap<Chunk, (Read | undefined)[]>();
   return {
-    write: (chunk, from, filter) => {
-      const all = known.get(chunk) ?? chunk.commands.map((_, row) => readEntry(chunk, row, sources.reader));
+    write: async (chunk, from, filter) => {
+      const all = known.get(chunk) ?? [];
       known.set(chunk, all);
-      return all
-        .filter((entry) => entry.head.index >= from && passes(entry, filter) && passesTyped(sources, entry, filter))
-        .map((entry) => ({ index: entry.head.index, json: jsonOf(sources, entry, filter) }));
+      const written: WrittenEntry[] = [];
+      await eachInSlices(chunk.commands.keys().drop(Math.max(0, from - chunk.first)), (row) => {
+        const entry = all[row] ?? readEntry(chunk, row, sources.reader);
+        all[row] = entry;
+        if (passes(entry, filter) && passesTyped(sources, entry, filter))
+          written.push({ index: entry.head.index, json: jsonOf(sources, entry, filter) });
+      });
+      return written;
     },
   };
 }

@@ -12,7 +12,7 @@ import { type ApplierOptions, type OpenApplier, openApplier, startEmpty } from "
 import { createHashRequests } from "../../cluster/replica/state-hashes.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
-import { lastOf, type Segment } from "../../wire/entries.ts";
+import { lastOf, type Segment, sliceSegment } from "../../wire/entries.ts";
 import type { ClientId, Genesis, LogIndex, SnapshotManifest } from "../../wire/types.ts";
 import { checkpointEntries } from "../limits.ts";
 import { logOfResults } from "./replica-log.ts";
@@ -25,10 +25,10 @@ export type ReplicaState = {
   /** The highest request of this client that has taken effect; 0 if none has. */
   readonly highestRequest: (client: ClientId) => number;
   /**
-   * Applies entries that follow the last one. Returns the outcome of each; undefined for a repeat of an earlier command. Throws if the
-   * state then differs from the one that validators agree on.
+   * Applies entries that follow the last one: at least one, and no more once `performance.now()` has reached `until`. Returns the outcome
+   * of each; undefined for a repeat of an earlier command. Throws if the state then differs from the one that validators agree on.
    */
-  readonly apply: (segment: Segment) => (Uint8Array | undefined)[];
+  readonly apply: (segment: Segment, until: number) => (Uint8Array | undefined)[];
   /** To be called when no more entries wait: checkpoints are encoded then. */
   readonly idle: () => void;
   /** Hash of the state in hex, as `juno status` shows it for nodes. */
@@ -101,11 +101,15 @@ export function openReplicaState(options: Options): ReplicaState {
     machine,
     appliedIndex: () => state.appliedIndex,
     highestRequest: (client) => state.clients.get(client)?.window.highest ?? 0,
-    apply: (segment) => {
+    apply: (segment, until) => {
       outcomes = new Map();
-      receive(state, { kind: "replay", segments: [segment] });
       const found: (Uint8Array | undefined)[] = [];
-      for (let index = segment.first; index <= lastOf(segment); index++) found.push(outcomes.get(index));
+      for (let index = segment.first; index <= lastOf(segment); index++) {
+        // One at a time: a single call may take longer than thousands of others.
+        receive(state, { kind: "replay", segments: [sliceSegment(segment, index, index)] });
+        found.push(outcomes.get(index));
+        if (performance.now() >= until) break;
+      }
       return found;
     },
     idle: () => void receive(state, { kind: "drained" }),

@@ -73,8 +73,8 @@ type Own = Omit<Replica, "close" | "progress" | "newest" | "hasState" | "onNews"
   failure: string | undefined;
 };
 
-/** Entries that are applied between two readings of the clock. */
-const entriesPerLook = 16;
+/** Entries that are applied between two checks of the gathered chunk's size. */
+const pieceEntriesMax = 16;
 
 /** Throws one line that says what to correct if a file or an address cannot be used. */
 export function openReplica(options: Options): Replica {
@@ -156,7 +156,7 @@ function work(own: Own): void {
   if (own.isClosed || own.failure !== undefined) return;
   try {
     const until = performance.now() + applyMs;
-    do applyNext(own);
+    do applyNext(own, until);
     while (own.waiting.length > 0 && performance.now() < until);
     if (own.waiting.length === 0 && own.follower !== undefined) own.state.idle();
   } catch (error) {
@@ -177,16 +177,17 @@ function fail(own: Own, error: unknown): void {
   ring(own);
 }
 
-function applyNext(own: Own): void {
+function applyNext(own: Own, until: number): void {
   const next = own.waiting.shift() ?? nextStored(own);
   if (next === undefined) {
     own.follower ??= follow(own);
     return;
   }
   const { segment } = next;
-  const end = Math.min(lastOf(segment), segment.first + entriesPerLook - 1) as LogIndex;
+  const limit = Math.min(lastOf(segment), segment.first + pieceEntriesMax - 1) as LogIndex;
+  const outcomes = own.state.apply(sliceSegment(segment, segment.first, limit), until);
+  const end = (segment.first + outcomes.length - 1) as LogIndex;
   const piece = sliceSegment(segment, segment.first, end);
-  const outcomes = own.state.apply(piece);
   const isLast = end === lastOf(segment);
   if (!isLast) {
     const rest = sliceSegment(segment, (end + 1) as LogIndex, lastOf(segment));

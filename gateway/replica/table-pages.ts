@@ -23,7 +23,7 @@ import type { Table } from "../../hopper/run/table.ts";
 import type { Contracts } from "../../state-machine/contracts.ts";
 import { jsonOfBytes, splitTable } from "../../state-machine/typed-call.ts";
 import type { Checked } from "../../wire/types.ts";
-import { applyMs, pageBytesMax, rowsLookedMax } from "../limits.ts";
+import { applyMs, pageBytesMax, rowsLookedMax, turnBytesMax } from "../limits.ts";
 
 export type FoundTable = {
   readonly machine: Machine;
@@ -166,7 +166,7 @@ function scanSlice({ table }: FoundTable, scan: Scan): void {
     if (shown !== undefined && scan.conditions.every((holds) => holds(shown))) scan.rows.push(shown);
     // No key lies between this one and itself with a zero byte added.
     scan.from = `${row.bytes}\0`;
-    if (++scan.looked > scan.limit && performance.now() > until) return;
+    if ((++scan.looked > scan.limit || scan.letters > turnBytesMax) && performance.now() > until) return;
   }
   scan.from = undefined;
 }

@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { because } from "../../cluster/files/because.ts";
 import type { Checked } from "../../wire/types.ts";
-import { bodyDepthMax, bodyPartsMax, objectMembersMax } from "../limits.ts";
+import { bodyDepthMax, bodyItemsMax, bodyPartsMax, objectMembersMax, strayNamesMax } from "../limits.ts";
 import { flawOfStray, tidyMembers } from "./stray-members.ts";
 
 export type Shape = Readonly<Record<string, z.ZodType>>;
@@ -39,7 +39,10 @@ export function parameterChecker<S extends Shape>(
   const names = [...forms.keys()];
   return (given) => {
     const texts = new Map<string, string>();
+    let count = 0;
     for (const [name, text] of given) {
+      if (++count > strayNamesMax)
+        return { ok: false, reason: `the address has more than ${strayNamesMax} parameters` };
       const stray = forms.has(name) ? undefined : flawOfStray(name, names, body);
       if (stray !== undefined) return { ok: false, reason: `the parameter ${name} ${stray}` };
       if (forms.has(name) && !texts.has(name)) texts.set(name, text);
@@ -92,11 +95,13 @@ function flawOfStructure(text: string): string | undefined {
   const outer: number[] = [];
   let members = 0;
   let parts = 0;
+  let items = 0;
   let isInText = false;
   for (let at = 0; at < text.length; at++) {
     const letter = text[at];
     if (letter === '"') isInText = !isInText;
     else if (isInText) at += letter === "\\" ? 1 : 0;
+    else if (letter === "," && ++items >= bodyItemsMax) return `the body has more than ${bodyItemsMax} items; split it`;
     else if (letter === "]" || letter === "}") members = outer.pop() ?? 0;
     else if ((letter === ":" || letter === "[" || letter === "{") && ++parts > bodyPartsMax)
       return `the body has more than ${bodyPartsMax} objects, arrays and members; split it`;

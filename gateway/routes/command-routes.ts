@@ -23,12 +23,12 @@ import {
 } from "../commands/keyed-commands.ts";
 import type { GivenCommand } from "../commands/read-command.ts";
 import type { ProveResult } from "../commands/receipts.ts";
-import { inSlices } from "../in-slices.ts";
 import { batchCommandsMax, keyCharactersMax, waitDefault } from "../limits.ts";
 import { waitFor } from "../wait-for.ts";
 import type { Flaw } from "./check-request.ts";
 import { type Answer, type Call, json, type RawCall, type Route, route } from "./route.ts";
 import { batchResultSchema, commandSchema, receiptParameter, waitParameter } from "./schemas.ts";
+import { withList } from "./with-list.ts";
 
 type Parts = Sender & { readonly prove: ProveResult };
 
@@ -127,9 +127,14 @@ async function start(
   if (key === undefined) return submit(parts, { given, signal });
   if (key === "" || key.length > keyCharactersMax)
     return notSent("malformed", `an Idempotency-Key has 1 to ${keyCharactersMax} characters`);
-  const started = await submit(parts, { given, signal, keyed: { key, bytes } });
-  if (!("code" in started) || started.effect === "never") return started;
-  return { ...started, results: await resultsOf(parts.commands, submissionOf(parts.commands, key)?.sent ?? []) };
+  return submit(parts, { given, signal, keyed: { key, bytes } });
+}
+
+/** Has the results of an earlier request with the same key. */
+async function refusalOf(commands: Commands, { headers }: Call, failure: Failure): Promise<Answer> {
+  const answer = failureAnswer(failure);
+  if (failure.effect === "never") return answer;
+  return withResults(answer, commands, submissionOf(commands, keyOf(headers) ?? "")?.sent ?? []);
 }
 
 async function sendOne(parts: Parts, call: Call<{ wait: number; receipt: number }, GivenCommand>): Promise<Answer> {
@@ -137,7 +142,7 @@ async function sendOne(parts: Parts, call: Call<{ wait: number; receipt: number 
   using hold = new DisposableStack();
   if (call.query.receipt === 1) hold.use(commands.client.holdNumbers());
   const started = await start(parts, call, [call.body]);
-  if ("code" in started) return failureAnswer(started);
+  if ("code" in started) return refusalOf(commands, call, started);
   const [sent] = started.sent;
   if (sent === undefined) throw new Error("assert: a submission has a command");
   const proving = call.query.receipt === 1 ? proveWhenSettled(parts, sent, hold.move()) : undefined;
@@ -168,27 +173,20 @@ async function sendBatch(parts: Parts, call: Call<{ wait: number }>, given: read
   const started = await start(parts, call, given);
   if ("code" in started) {
     const { command, detail } = started;
-    return failureAnswer({ ...started, detail: command === undefined ? detail : `command ${command}: ${detail}` });
+    const placed = command === undefined ? detail : `command ${command}: ${detail}`;
+    return refusalOf(parts.commands, call, { ...started, detail: placed });
   }
   await waitForResults(parts.commands, started, call.query.wait * 1000, call.signal);
   const sent = given.map((_, position) => started.sent[position]);
   const failure = sent.find((one) => one?.failure !== undefined)?.failure;
   if (failure !== undefined && effectOf(started) === "never") return failureAnswer(failure);
-  if (failure !== undefined)
-    return failureAnswer({ ...failure, effect: "unknown", results: await resultsOf(parts.commands, sent) });
+  if (failure !== undefined) return withResults(failureAnswer({ ...failure, effect: "unknown" }), parts.commands, sent);
   const isDone = sent.every((one) => one?.receipt !== undefined);
-  const pieces: string[] = [];
-  for await (const one of inSlices(sent)) pieces.push(JSON.stringify(stateOf(parts.commands, one)));
-  return { status: isDone ? 200 : 202, type: "application/json", content: `{"results":[${pieces.join(",")}]}\n` };
+  return withResults(json({}, isDone ? 200 : 202), parts.commands, sent);
 }
 
-async function resultsOf(
-  commands: Commands,
-  sent: readonly (Sent | undefined)[],
-): Promise<readonly (Result | Pending)[]> {
-  const results: (Result | Pending)[] = [];
-  for await (const one of inSlices(sent)) results.push(stateOf(commands, one));
-  return results;
+function withResults(answer: Answer, commands: Commands, sent: readonly (Sent | undefined)[]): Promise<Answer> {
+  return withList(answer, "results", sent, (one) => JSON.stringify(stateOf(commands, one)));
 }
 
 function stateOf({ client }: Commands, sent: Sent | undefined): Result | Pending {

@@ -15,6 +15,7 @@ import { findTable, namesOfRow } from "../replica/table-pages.ts";
 import { problem } from "./problems.ts";
 import { type Answer, type Call, json, type Route, route, type Values } from "./route.ts";
 import { base64, entrySchema, problemAnswer } from "./schemas.ts";
+import { withList } from "./with-list.ts";
 
 /** `origin` is the last index that a recovered cluster took over. */
 type Parts = {
@@ -182,10 +183,7 @@ async function pageAnswer(parts: Parts, call: Call<Values<typeof paging>>): Prom
     : readPage(parts, start, filter, call));
   // Entries may have been pruned while the page was read.
   if (next < replica.results.first) return gone(replica.results.first);
-  return {
-    ...json(undefined),
-    content: `{"entries":[${page.join(",")}],"last":${replica.results.last},"next":${next}}\n`,
-  };
+  return withList(json({ last: replica.results.last, next }), "entries", page, String);
 }
 
 type Page = { readonly page: readonly string[]; readonly next: number };
@@ -206,7 +204,9 @@ async function readNewest(
   ) {
     const chunk = results.chunkAt(results.lastCommandBefore(before) as LogIndex);
     if (chunk === undefined) break;
-    const found = entries.write(chunk, 0, filter).flatMap(({ index, json: text }) => (index < before ? text : []));
+    const found = (await entries.write(chunk, 0, filter)).flatMap(({ index, json: text }) =>
+      index < before ? text : [],
+    );
     page.unshift(...found);
     bytes += found.reduce((sum, { length }) => sum + length, 0);
     before = chunk.first;
@@ -225,7 +225,7 @@ async function readPage(
   while (!signal.aborted && next >= replica.results.first) {
     const chunk = chunkFrom(replica, next, filter);
     if (chunk === undefined) return { page, next: Math.max(next, replica.results.last + 1) };
-    for (const entry of entries.write(chunk, next, filter)) {
+    for (const entry of await entries.write(chunk, next, filter)) {
       bytes += entry.json.length;
       if (page.push(entry.json) === query.limit || bytes > pageBytesMax) return { page, next: entry.index + 1 };
     }
@@ -296,7 +296,7 @@ async function* events(
       if (chunk === undefined) next = Math.max(next, results.last + 1);
       let text = "";
       if (chunk !== undefined) {
-        text = entries.write(chunk, next, filter).map(form.event).join("");
+        text = (await entries.write(chunk, next, filter)).map(form.event).join("");
         next = lastIndexOf(chunk) + 1;
         await nextTurn();
       } else if (performance.now() - sentAt >= aliveMs) text = form.alive(results.last);

@@ -3,13 +3,15 @@
  * was understood. SWIFT messages and queries of the ledger are not among them.
  */
 import { z } from "zod";
-import { detailOf, type Failure, resultOf } from "../commands/command-answers.ts";
+import { showOutcome } from "../../client/shown-outcome.ts";
+import { detailOf, type Failure } from "../commands/command-answers.ts";
 import type { Sent } from "../commands/commands.ts";
 import { findCommand, type Sender, submit, waitForResults } from "../commands/keyed-commands.ts";
 import { inSlices } from "../in-slices.ts";
-import { underWayMax, waitMax } from "../limits.ts";
+import { bodyBytesMax, pollBytesMax, underWayMax, waitMax } from "../limits.ts";
 import { checkText } from "./check-request.ts";
-import { json, plainText, type Route, route } from "./route.ts";
+import { type Answer, json, plainText, type Route, route } from "./route.ts";
+import { withList } from "./with-list.ts";
 
 const account = z.string().regex(/^\s*\S+\s*$/, "expected a name without blanks");
 const amount = z.union([z.string(), z.number()]).describe("A number, or a fraction such as 3%2.");
@@ -32,7 +34,8 @@ const polled = z.object({
 type Submitted = z.output<typeof submitted>;
 
 export function oldRoutes(sender: Sender): readonly Route[] {
-  const one = (payload: z.output<typeof anyPayload>, signal: AbortSignal) => send(sender, [commandOf(payload)], signal);
+  const one = (payload: z.output<typeof anyPayload>, signal: AbortSignal) =>
+    send(sender, [commandOf(payload)], signal).then(json);
   return [
     route({
       id: "oldHopper",
@@ -54,7 +57,7 @@ export function oldRoutes(sender: Sender): readonly Route[] {
     oldRoute(
       { id: "oldBatch", path: "cmd/batch", summary: "Sends several of these payloads, each as JSON text" },
       z.object({ cmds: z.array(z.string()).min(1).max(underWayMax) }),
-      ({ cmds }, signal) => sendBatch(sender, cmds, signal),
+      ({ cmds }, signal) => sendBatch(sender, cmds, signal).then(json),
     ),
     oldRoute(
       {
@@ -64,11 +67,7 @@ export function oldRoutes(sender: Sender): readonly Route[] {
         answer: z.union([z.object({ results: z.array(polled) }), submitted]),
       },
       z.object({ cmdids: z.array(z.union([z.string(), z.number()])) }),
-      async ({ cmdids }) => {
-        const results: object[] = [];
-        for await (const id of inSlices(cmdids)) if (id !== "") results.push(poll(sender, String(id)));
-        return { results };
-      },
+      ({ cmdids }) => pollAll(sender, cmdids),
     ),
   ];
 }
@@ -76,7 +75,7 @@ export function oldRoutes(sender: Sender): readonly Route[] {
 function oldRoute<Payload>(
   { id, path, summary, answer = submitted }: Pick<Route, "id" | "path" | "summary"> & { readonly answer?: z.ZodType },
   payload: z.ZodType<Payload>,
-  handle: (payload: Payload, signal: AbortSignal) => Promise<object>,
+  handle: (payload: Payload, signal: AbortSignal) => Promise<Answer>,
 ): Route {
   return route({
     id,
@@ -86,15 +85,18 @@ function oldRoute<Payload>(
     body: { about: "`digest` is ignored.", schema: z.object({ payload }), parse: parseExactly },
     answers: { 200: { about: "With the status `Failure`, nothing was sent.", schema: answer } },
     onMalformed: async ({ reason }) => json(malformed(reason)),
-    handle: async ({ body, signal }) => json(await handle(body.payload, signal)),
+    handle: ({ body, signal }) => handle(body.payload, signal),
   });
 }
 
 /** Rewrites each decimal `amount` as a fraction before the text is parsed, which would round it: 1.25 is 125%100. */
 function parseExactly(text: string): unknown {
   const decimal = /(?<!\\)"amount"\s*:\s*(-?\d+)(?:\.(\d+))?(?:[eE]([-+]?\d{1,3}))?(?=\s*[,}])/g;
+  let zeros = 0;
   const exact = text.replace(decimal, (_, whole: string, part = "", exponent = "0") => {
     const places = part.length - Number(exponent);
+    zeros += Math.abs(places);
+    if (zeros > bodyBytesMax) throw new RangeError("the amounts have too many digits");
     return `"amount":"${whole}${part}${"0".repeat(Math.max(0, -places))}%1${"0".repeat(Math.max(0, places))}"`;
   });
   return JSON.parse(exact);
@@ -148,12 +150,25 @@ function malformed(reason: string): Submitted {
   return { status: "Failure", cmdid: "", message: `Malformed input, could not decode input JSON. ${reason}` };
 }
 
+async function pollAll(sender: Sender, ids: readonly (string | number)[]): Promise<Answer> {
+  const texts: string[] = [];
+  let letters = 0;
+  for await (const id of inSlices(ids.filter((one) => one !== ""))) {
+    const text = JSON.stringify(poll(sender, String(id)));
+    letters += text.length;
+    if (letters > pollBytesMax)
+      return json({ status: "Failure", cmdid: "", message: `the results are too large; poll ${texts.length} at most` });
+    texts.push(text);
+  }
+  return withList(json({}), "results", texts, String);
+}
+
 function poll({ commands }: Sender, cmdid: string): z.output<typeof polled> {
   const [, client, request] = /^(\d+)-(\d+)$/.exec(cmdid) ?? [];
   const sent = findCommand(commands, Number(client), Number(request));
   if (sent?.receipt !== undefined) {
-    const { index, text } = resultOf(commands.client.id, sent.receipt);
-    return { status: "ACCEPTED", cmdid, logidx: index, message: "", payload: text };
+    const { index, outcome } = sent.receipt;
+    return { status: "ACCEPTED", cmdid, logidx: index, message: "", payload: showOutcome(outcome).text };
   }
   const message = sent === undefined ? "unknown command" : sent.failure && detailOf(sent.failure);
   return {
@@ -170,5 +185,5 @@ async function textOf(sender: Sender, text: string, signal: AbortSignal): Promis
   if ("code" in sent) return detailOf(sent);
   return sent.receipt === undefined
     ? `request ${sent.request} may still take effect`
-    : resultOf(sender.commands.client.id, sent.receipt).text;
+    : showOutcome(sent.receipt.outcome).text;
 }

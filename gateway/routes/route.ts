@@ -14,9 +14,11 @@
  *     });
  */
 import type { IncomingHttpHeaders } from "node:http";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { z } from "zod";
 import { type Answer, plainText } from "../../cluster/http/server.ts";
 import type { Effect } from "../../sdk/types.ts";
+import { turnBytesMax } from "../limits.ts";
 import { type BodyForm, checkBody, type Flaw, parameterChecker, type Shape } from "./check-request.ts";
 import { problem } from "./problems.ts";
 
@@ -92,7 +94,7 @@ export function route<Query extends Shape, Body, Params extends Shape>({
   const checkQuery = parameterChecker(description.query, description.body?.schema);
   return {
     ...description,
-    handle: (call) => {
+    handle: async (call) => {
       const { headers, bytes, signal } = call;
       const params = checkParams(Object.entries(call.params));
       if (!params.ok) return onMalformed(params, call);
@@ -100,6 +102,7 @@ export function route<Query extends Shape, Body, Params extends Shape>({
       if (!query.ok) return onMalformed(query, call);
       const body = checkBody(description.body, bytes, headers["content-type"]);
       if (!body.ok) return onMalformed(body, call);
+      if (bytes.length > turnBytesMax) await nextTurn();
       return handle({ params: params.value, query: query.value, body: body.value, headers, bytes, signal });
     },
   };

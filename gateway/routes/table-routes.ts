@@ -7,6 +7,7 @@ import { findTable, readPage } from "../replica/table-pages.ts";
 import { problem } from "./problems.ts";
 import { json, type Route, route } from "./route.ts";
 import { anyObject, jsonValueSchema } from "./schemas.ts";
+import { withList } from "./with-list.ts";
 
 const pageSchema = z.object({
   index: z.int(),
@@ -41,7 +42,9 @@ export function tableRoutes(replica: Replica & Freshness): readonly Route[] {
           const found = findTable(machine.contracts, params.table);
           if (!found.ok) return problem("not-found", found.reason);
           const page = await readPage(found.value, query, appliedIndex);
-          return page.ok ? json(page.value) : problem("malformed", page.reason);
+          if (!page.ok) return problem("malformed", page.reason);
+          const { rows, ...rest } = page.value;
+          return withList(json(rest), "rows", rows, JSON.stringify);
         }),
     }),
   ];

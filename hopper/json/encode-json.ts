@@ -16,30 +16,33 @@ import { fractionLettersMax, readFraction, readInteger, readTime } from "./scala
 /** Bytes are strings of characters below 256. A reason begins with the place of the mistake. */
 export type Encoded<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly reason: string };
 
-/** `place` has the name of the whole value, and then the field or position at each level. */
-type Walk = { readonly shapes: NamedShapes; readonly place: (string | number)[] };
+/** `place` has the name of the whole value, and then the field or position at each level. `room` is in bytes. */
+type Walk = { readonly shapes: NamedShapes; readonly place: (string | number)[]; room: number };
 
 class Mismatch extends Error {}
 
 /** CBOR's major types. */
 const major = { whole: 0, bytes: 2, array: 4 } as const;
 const reasonLettersMax = 500;
+/** `payloadBytesMax` of the wire. Larger arguments cannot be sent, so their encoding ends early. */
+export const argumentsBytesMax: number = 64 * 1024;
 
 /** The bytes of each argument of a command, from an object with a member for each parameter. */
 export function encodeArguments(module: ModuleInterface, command: string, args: unknown): Encoded<readonly string[]> {
   const params = module.commands.find(({ name }) => name === command)?.params;
-  if (params !== undefined) return walking(module.shapes, "args", (walk) => writeFields(walk, args, params));
+  if (params !== undefined)
+    return walking(module.shapes, "args", argumentsBytesMax, (walk) => writeFields(walk, args, params));
   const reason = `command: ${module.path} has no command ${JSON.stringify(command)}; it has ${namesOf(module.commands)}`;
   return { ok: false, reason: cutAfter(reasonLettersMax, reason) };
 }
 
 /** The bytes of one value. `name` stands for it in a reason. */
 export function encodeJson(json: unknown, shape: Shape, shapes: NamedShapes, name: string): Encoded<string> {
-  return walking(shapes, name, (walk) => write(walk, json, shape));
+  return walking(shapes, name, Number.POSITIVE_INFINITY, (walk) => write(walk, json, shape));
 }
 
-function walking<T>(shapes: NamedShapes, name: string, act: (walk: Walk) => T): Encoded<T> {
-  const walk: Walk = { shapes, place: [name] };
+function walking<T>(shapes: NamedShapes, name: string, room: number, act: (walk: Walk) => T): Encoded<T> {
+  const walk: Walk = { shapes, place: [name], room };
   try {
     return { ok: true, value: act(walk) };
   } catch (error) {
@@ -112,7 +115,10 @@ function write(walk: Walk, json: unknown, shape: Shape): string {
 function writePart(walk: Walk, part: string | number, json: unknown, shape: Shape): string {
   // A level of a map takes two places: the pair, and its side.
   if (walk.place.push(part) > 2 * limits.valueNesting + 2) throw new Mismatch("nested too deeply");
+  const { room } = walk;
   const bytes = write(walk, json, shape);
+  walk.room = room - bytes.length;
+  if (walk.room < 0) throw new Mismatch(`a command has at most ${argumentsBytesMax} bytes`);
   walk.place.pop();
   return bytes;
 }

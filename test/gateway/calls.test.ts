@@ -54,6 +54,7 @@ const keyOf = (owner: string) => `key("${owner.slice("key:".length)}")`;
 const usd = `Unit(${keyOf(principal(0))}, "USD")`;
 const purseOf = (name: string) => `get purse[${usd}, Account(${keyOf(principal(0))}, "${name}")].amount`;
 const balanceOf = async (name: string) => (await ledger.query("std/money", purseOf(name))).value;
+const endless = "for a in range(10000), s = 0 { for b in range(1000), r = s { r + 1 } }";
 const read = async (path: string) => JSON.parse(await (await fetch(url + path)).text());
 
 async function post(path: string, body: unknown, key?: string) {
@@ -140,6 +141,7 @@ test.serial("a module can be called as soon as it is published, also in Hopper's
   const sources = {
     lib: "pub fn twice (n : Nat) -> Nat = 2 * n",
     till: "use lib (twice)\ncommand double (n : Nat) = twice(n)",
+    heavy: `command spin () = ${endless}\ncommand echo (xs : List(Nat)) = range(14000)`,
   };
   await client.sendAll(
     Object.entries(sources).map(([path, text]) =>
@@ -295,16 +297,24 @@ test.serial("no request keeps the gateway from others for 100 ms", async (t) => 
   const commands = Array.from({ length: 1000 }, (_, i) => ({
     call: i % 2 === 0 ? pay(principal(1), `many ${i}`) : written(`${i}`),
   }));
-  const endless = "for a in range(1000), s = 0 { for b in range(1000), r = s { r + 1 } }";
   const members = Object.fromEntries(Array.from({ length: 70_000 }, (_, i) => [`m${i}`, 0]));
+  const heavy = (command: string, args: object) => ({ call: { module: "heavy", command, args, gas: 5e6 } });
+  const echoes = { commands: Array(100).fill(heavy("echo", { xs: [] })) };
+  const echo = await post("/v1/commands", echoes.commands[0]);
   for (const [name, path, body, status] of [
+    ["long calls", "/v1/batch?wait=60", { commands: Array(16).fill(heavy("spin", {})) }, 200],
+    ["large results", "/v1/batch?wait=60", echoes, 200],
+    ["large results", "/v1/commands", "ObserveAccounts", 409],
+    ["poll", "/api/juno/v1/poll", { payload: { cmdids: Array(20_000).fill(`1-${echo.request}`) } }, 200],
+    ["list", "/v1/commands", heavy("echo", { xs: Array(100_000).fill(1) }), 400],
+    ["longer list", "/v1/commands", heavy("echo", { xs: Array(500_000).fill(1) }), 400],
     ["batch", "/v1/batch?wait=60", { commands }, 200],
     ["batch", "/v1/batch?wait=60", { commands }, 200],
     ["argument", "/v1/commands", { call: written(endless) }, 400],
     ["query", "/v1/query", { module: "std/money", expression: endless }, 200],
     ["members", "/v1/commands", { call: { ...pay("", ""), args: members } }, 400],
     ["objects", "/v1/commands", { call: { ...pay("", ""), args: { n: Array(330_000).fill({}) } } }, 400],
-    ["numbers", "/v1/commands", { call: { ...pay("", ""), args: { n: Array(200_000).fill(1) } } }, 400],
+    ["numbers", "/v1/commands", { call: { ...pay("", ""), args: { n: Array(100_000).fill(1) } } }, 400],
     ["items", "/v1/batch", { commands: Array(29_000).fill(0) }, 400],
     ["mistakes", "/v1/commands", { call: { ...pay("", ""), expect: Array(29_000).fill({}) } }, 400],
     [
@@ -321,8 +331,11 @@ test.serial("no request keeps the gateway from others for 100 ms", async (t) => 
     };
     const ms = await longestTurnMs(async () => {
       const answer = await fetch(url + path, request);
-      const text = await answer.text();
+      // In pieces: this thread is the gateway's too.
+      let text = "";
+      for await (const piece of answer.body ?? []) text ||= Buffer.from(piece).toString();
       t.is(answer.status, status, name);
+      await balanceOf("main");
       if (request.body.includes(endless)) t.regex(text, /Gas/);
     });
     t.log(`${name}: ${ms.toFixed(0)} ms`);

@@ -78,7 +78,7 @@ test("entries before the first stored one are gone, and the answer names the fir
   const routes = logRoutes({
     replica: { results, progress, written: { index: 0 }, onNews: () => () => undefined },
     contracts: keyedLedger(3).machine.contracts,
-    entries: { write: ({ first }) => [{ index: first, json: String(first) }] },
+    entries: { write: async ({ first }) => [{ index: first, json: String(first) }] },
   });
   const ask = async (path: string, from: number) => {
     const call = { params: { index: String(from) }, headers: {}, bytes: new Uint8Array(0) };

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { encodeCall } from "../../../client/contracts/encode-call.ts";
 import { checkSource } from "../../../client/contracts/known-modules.ts";
 import { interfaceOfModule } from "../../../client/contracts/written-call.ts";
-import { encodeArguments, encodeJson } from "../../../hopper/json/encode-json.ts";
+import { argumentsBytesMax, encodeArguments, encodeJson } from "../../../hopper/json/encode-json.ts";
 import { readValue } from "../../../hopper/json/read-value.ts";
 import { readFraction, readInteger, readTime } from "../../../hopper/json/scalars.ts";
 import { encode } from "../../../hopper/run/canonical.ts";
@@ -13,6 +13,7 @@ import { makeValue } from "../../../hopper/tools/make-value.ts";
 import { fieldsFromJson } from "../../../sdk/native-values.ts";
 import { showTypedCall } from "../../../state-machine/typed-call.ts";
 import { typedAnswer, typedOutcome } from "../../../state-machine/typed-outcome.ts";
+import { payloadBytesMax } from "../../../wire/limits.ts";
 import { accepted, reasonOf } from "../../cluster/reason-of.ts";
 import { keyedLedger, publish, standard } from "../../state-machine/keyed-ledger.ts";
 
@@ -188,4 +189,12 @@ test("from rules 3 on, an upgrade cannot give the arguments of signed and logged
 
 test("a typed event of another version keeps its fields", (t) => {
   t.deepEqual(fieldsFromJson({ n: "1", former: "2" }, shown.events[0].fields, shown.shapes), { n: 1n, former: "2" });
+});
+
+test("the encoding of arguments ends where no command has room for them", (t) => {
+  t.is(argumentsBytesMax, payloadBytesMax);
+  // The heads of the two texts have four bytes.
+  const withBytes = (bytes: number) => encodeArguments(shown, "note", { memo: "m".repeat(bytes - 4), again: "" });
+  t.true(withBytes(argumentsBytesMax).ok);
+  t.is(reasonOf(withBytes(argumentsBytesMax + 1)), "args.again: a command has at most 65536 bytes");
 });
