@@ -5,10 +5,13 @@ import { connect } from "../../client/client.ts";
 import { bodyBytesMax, underWayMax } from "../../gateway/limits.ts";
 import { testClient } from "../client/test-cluster.ts";
 
+import { eventually } from "../e2e/cluster-processes.ts";
 import { gatewayTo, jsonIn } from "./running-gateway.ts";
 
 test("a command's result, a refused command, mistyped ones, a batch; one liar of four changes nothing", async (t) => {
   const { post, ask } = await gatewayTo(t, ["honest", "honest", "honest", "lying"]);
+  // These validators send no log, so the replica becomes ready only while it is empty.
+  await eventually("the replica", async () => (await ask("GET", "/v1/modules")).status === 200 || undefined);
   const created = await post("/v1/commands", "CreateAccount Acct1\n");
   t.is(created.status, 200);
   const { request, nodes, ...rest } = jsonIn(created);
