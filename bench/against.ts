@@ -2,30 +2,35 @@
  * Compares this checkout with another one: clusters of both run at the same time and get their commands in turn, so that load from
  * other processes affects both alike. A machine may be half as fast an hour later; the ratio hardly changes.
  *
- * Loads bench-cluster.ts, measure-flood.ts and measure-one-by-one.ts of the other checkout: renaming them ends comparisons with older versions.
+ * Each side runs its own nodes and its own client (client/client.ts), and calls go as ready bytes.
  */
+
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
 import { balancedTimes, type TransfersJob, type TransferTimes } from "./harness/against-transfers.ts";
-import type { BenchCluster } from "./harness/bench-cluster.ts";
+import { type BenchCluster, startLoadedCluster } from "./harness/bench-cluster.ts";
+import type { WorkloadFlags } from "./harness/flags.ts";
+import { isCheckout, moduleFile, ownRoot } from "./harness/installation.ts";
+import { measureFlood, measureOneByOne, type Target } from "./harness/measure-flood.ts";
 import { askProcess } from "./harness/measuring-process.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { commitOf } from "./harness/setup.ts";
+import { busiestDuring, serialThreads, threadsObstacle } from "./harness/thread-times.ts";
+import { demoOf, settingsOf, type Workload, workloadOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import type { Row } from "./report/series.ts";
 
-export type AgainstFlags = CommonFlags & { readonly checkout: string; readonly nodes: number };
+export type AgainstFlags = CommonFlags & WorkloadFlags & { readonly checkout: string; readonly nodes: number };
 
 /**
  * In each run: `commands` in each flood, `alone` one at a time, `blocks` of a thousand transfers. Runs are many and short, because other
- * processes' load changes within seconds. The warm-ups are those of `first`.
+ * processes' load changes within seconds. `warmUp` commands of each kind of flood run first.
  */
-const full = { runs: 100, commands: 2000, alone: 40, blocks: 3, accounts: 10_000, warmUp: 40_000, warmUpAlone: 8000 };
-const quick = { runs: 2, commands: 500, alone: 20, blocks: 2, accounts: 1000, warmUp: 500, warmUpAlone: 20 };
+const full = { runs: 20, commands: 2000, alone: 40, blocks: 3, coins: 10_000, warmUp: 20_000, warmUpAlone: 2000 };
+const quick = { runs: 2, commands: 500, alone: 20, blocks: 2, coins: 1000, warmUp: 500, warmUpAlone: 20 };
 
-const transfersPart = fileURLToPath(new URL("harness/against-transfers.ts", import.meta.url));
+const transfersPart = moduleFile("bench/harness/against-transfers");
 
 export const againstBenchmark: Benchmark<AgainstFlags> = { name: "against", measure, pictures };
 
@@ -33,39 +38,57 @@ export const againstBenchmark: Benchmark<AgainstFlags> = { name: "against", meas
 type Side = "this" | "other";
 type Checkouts = Readonly<Record<Side, string>>;
 type Figure = { readonly metric: string; readonly unit: string; readonly value: number };
-/** Measures one run of one side. */
-type Measure = () => Promise<readonly Figure[]>;
 
 async function measure(flags: AgainstFlags, session: Session): Promise<Measured> {
   const sizes: Sizes = { ...(flags.quick ? quick : full), nodes: flags.nodes };
   const runs = flags.runs ?? sizes.runs;
   const other = resolve(flags.checkout);
   requireCheckout(other);
-  const checkouts = { this: fileURLToPath(new URL("..", import.meta.url)), other };
-  const rows = [
-    ...(await measureClusters(checkouts, sizes, runs, session)),
-    ...(await measureMachines(checkouts, sizes, { runs, seed: flags.seed }, session)),
-  ];
-  const commits = { this: commitOf(checkouts.this), other: commitOf(other) };
+  const checkouts = { this: ownRoot, other };
+  const workload = workloadOf(flags);
+  const isAll = flags.workload === undefined;
+  const rows: Row[] = [];
+  for (const one of isAll ? [demoOf(1), workload] : [workload])
+    rows.push(...(await measureClusters(checkouts, one, { ...sizes, runs }, session)));
+  if (isAll && isCheckout) rows.push(...(await measureMachines(checkouts, sizes, { runs, seed: flags.seed }, session)));
+  const commits = { this: isCheckout ? commitOf(ownRoot) : "unknown", other: commitOf(other) };
   const notes = [
     `this: commit ${commits.this}; other: commit ${commits.other}. Both ran at the same time and were measured in turn; ratios are of neighbouring runs.`,
   ];
-  return { settings: { ...sizes, runs, other: commits.other }, rows, samples: [], errors: [], notes };
+  return {
+    settings: { ...settingsOf(workload), ...sizes, runs, other: commits.other },
+    rows,
+    samples: [],
+    errors: [],
+    notes,
+  };
 }
 
-async function measureClusters(checkouts: Checkouts, sizes: Sizes, runs: number, session: Session): Promise<Row[]> {
-  await using ours = await clusterOf(checkouts.this, sizes, session);
-  await using theirs = await clusterOf(checkouts.other, sizes, session);
-  session.say("warming up both clusters");
+async function measureClusters(
+  checkouts: Checkouts,
+  workload: Workload,
+  sizes: Sizes,
+  session: Session,
+): Promise<Row[]> {
+  const { nodes, runs } = sizes;
+  const isDemo = workload.name === "demo";
+  const layout = isDemo ? undefined : "spread";
+  session.say(`starting both clusters for ${workload.name}`);
+  await using ours = await startLoadedCluster({ nodes, layout, checkout: checkouts.this }, workload, session);
+  await using theirs = await startLoadedCluster({ nodes, layout, checkout: checkouts.other }, workload, session);
   // In turn as well: otherwise the cluster that warms up last answers a few percent faster.
-  for (let part = 0; part < warmUpParts; part++)
-    for (const one of session.random.shuffled([ours, theirs])) await one.warmUp(1 / warmUpParts);
+  for (let part = 0; part < warmUpParts; part++) {
+    for (const one of session.random.shuffled([ours, theirs])) {
+      for (const batched of [true, false]) await measureFlood(one, { batched, count: sizes.warmUp / warmUpParts });
+      if (isDemo) await measureOneByOne(one, sizes.warmUpAlone / warmUpParts);
+    }
+  }
   const rows: Row[] = [];
   const bar = session.bar("runs", runs);
   for (let run = 1; run <= runs; run++) {
     const figures: Partial<Record<Side, readonly Figure[]>> = {};
     for (const side of session.random.shuffled(["this", "other"] as const))
-      figures[side] = await (side === "this" ? ours : theirs).measure();
+      figures[side] = await (isDemo ? measureDemo : measureContracts)(side === "this" ? ours : theirs, sizes);
     rows.push(...rowsOf(run, figures.this ?? [], figures.other ?? []));
     bar(run);
   }
@@ -75,7 +98,7 @@ async function measureClusters(checkouts: Checkouts, sizes: Sizes, runs: number,
 /** Transfers of std/coin by both contract machines, in a process for each order of making them. */
 async function measureMachines(
   checkouts: Checkouts,
-  { accounts, blocks }: Sizes,
+  { coins: accounts, blocks }: Sizes,
   { runs, seed }: { readonly runs: number; readonly seed: number },
   { say, signal }: Session,
 ): Promise<Row[]> {
@@ -98,7 +121,7 @@ async function measureMachines(
 }
 
 function requireCheckout(checkout: string): void {
-  const lacks = ["bench", "hopper/std/coin.hop"].find((path) => !existsSync(join(checkout, path)));
+  const lacks = ["client/client.ts", "hopper/std/coin.hop"].find((path) => !existsSync(join(checkout, path)));
   if (lacks !== undefined) throw new Error(`${checkout} is no checkout of Juno to compare with: it has no ${lacks}`);
   if (!existsSync(join(checkout, "node_modules")))
     throw new Error(`${checkout} has no packages: run npm ci there first`);
@@ -122,49 +145,35 @@ const warmUpParts = 10;
 
 type Sizes = typeof full & { readonly nodes: number };
 
-type MeasuredCluster = AsyncDisposable & {
-  /** Does this share of the warm-up. */
-  readonly warmUp: (share: number) => Promise<void>;
-  readonly measure: Measure;
-};
+async function measureDemo(cluster: Target, { commands, alone }: Sizes): Promise<Figure[]> {
+  const batch = await measureFlood(cluster, { batched: true, count: commands });
+  const many = await measureFlood(cluster, { batched: false, count: commands });
+  const lone = await measureOneByOne(cluster, alone);
+  return [
+    { metric: "CPU of all nodes, batch", unit: "µs/command", value: batch.cpuUsPerCommand },
+    { metric: "CPU of all nodes, many", unit: "µs/command", value: many.cpuUsPerCommand },
+    { metric: "CPU of all nodes, one at a time", unit: "µs/command", value: lone.cpuUsPerCommand },
+    { metric: "one command at a time, p50", unit: "ms", value: lone.p50Ms },
+  ];
+}
 
-/** Starts a cluster of a checkout, with that checkout's own client. */
-async function clusterOf(
-  checkout: string,
-  { nodes, commands, alone, warmUp, warmUpAlone }: Sizes,
-  { engine, signal }: Session,
-): Promise<MeasuredCluster> {
-  const harness = existsSync(join(checkout, "bench/harness")) ? "bench/harness" : "bench";
-  const load = (name: string) => import(pathToFileURL(join(checkout, harness, name)).href);
-  const { startBenchCluster }: typeof import("./harness/bench-cluster.ts") = await load("bench-cluster.ts");
-  const { measureFlood, openAccounts }: typeof import("./harness/measure-flood.ts") = await load("measure-flood.ts");
-  const { measureOneByOne }: typeof import("./harness/measure-one-by-one.ts") = await load("measure-one-by-one.ts");
-  const cluster: BenchCluster = await startBenchCluster({ nodes, engine, signal });
-  try {
-    const client = await cluster.client();
-    await openAccounts(client, cluster.signal);
-    const warmUpPart = async (share: number): Promise<void> => {
-      for (const batched of [true, false]) await measureFlood(cluster, client, { batched, count: warmUp * share });
-      await measureOneByOne(cluster, client, warmUpAlone * share);
-    };
-    const measureOnce: Measure = async () => {
-      const batch = await measureFlood(cluster, client, { batched: true, count: commands });
-      const many = await measureFlood(cluster, client, { batched: false, count: commands });
-      const lone = await measureOneByOne(cluster, client, alone);
-      const error = batch.error ?? many.error ?? lone.error;
-      if (error !== undefined) throw new Error(`${checkout}: ${error}`);
-      return [
-        { metric: "CPU of all nodes, batch", unit: "µs/command", value: batch.cpuUsPerCommand },
-        { metric: "CPU of all nodes, many", unit: "µs/command", value: many.cpuUsPerCommand },
-        { metric: "CPU of all nodes, one at a time", unit: "µs/command", value: lone.cpuUsPerCommand },
-        { metric: "one command at a time, p50", unit: "ms", value: lone.p50Ms },
-      ];
-    };
-    return { warmUp: warmUpPart, measure: measureOnce, [Symbol.asyncDispose]: cluster.stop };
-  } catch (error) {
-    await cluster.stop();
-    throw error;
+/** In the layout `spread`, where the busiest thread limits a node that has enough cores. */
+async function measureContracts(cluster: BenchCluster & Target, { commands }: Sizes): Promise<Figure[]> {
+  const pids = threadsObstacle() === undefined ? (await cluster.statuses()).map(({ pid }) => pid) : [];
+  const figures: Figure[] = [];
+  for (const batched of [true, false]) {
+    const { result, us } = await busiestDuring(pids, () => measureFlood(cluster, { batched, count: commands }));
+    const add = (what: string, value: number) =>
+      figures.push({
+        metric: `${cluster.driver.workload.name}: ${what}, ${batched ? "batch" : "many"}`,
+        unit: "µs/command",
+        value,
+      });
+    add("CPU of all nodes", result.cpuUsPerCommand);
+    if (pids.length > 0)
+      add("busiest single thread", Math.max(...serialThreads.map((name) => us[name])) / result.commands);
   }
+  return figures;
 }
 
 function pictures({ setup, settings, summary }: RunFile): Picture[] {

@@ -1,11 +1,17 @@
-/** `juno bench all`: every benchmark with its defaults into one folder, as docs/performance.md shows them. */
-import type { Context } from "../cli/context.ts";
+/** `juno bench all`: every figure of docs/performance.md into one folder, in sizes that take 20 minutes on two cores. */
+import { type Context, fail } from "../cli/context.ts";
+import { exitCodes } from "../cli/exit-codes.ts";
+import { listenToStopSignals } from "../cluster/ops/launch/stop-signals.ts";
+import { againstBenchmark } from "./against.ts";
+import { checkBenchmark } from "./check.ts";
 import { coresBenchmark } from "./cores.ts";
 import { firstBenchmark } from "./first.ts";
 import { floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
-import { type CommonFlags, outFolder, runBenchmark } from "./harness/session.ts";
+import { type PartName, partNames } from "./harness/flags.ts";
+import { type Benchmark, type CommonFlags, outFolder, runBenchmark } from "./harness/session.ts";
 import { hopperBenchmark } from "./hopper.ts";
+import { hostsBenchmark } from "./hosts.ts";
 import { latencyBenchmark } from "./latency.ts";
 import { microBenchmark } from "./micro.ts";
 import { peersBenchmark } from "./peers.ts";
@@ -13,21 +19,55 @@ import { recoveryBenchmark } from "./recovery.ts";
 import { scalingBenchmark } from "./scaling.ts";
 import { throughputBenchmark } from "./throughput.ts";
 
-export async function all(context: Context, flags: CommonFlags): Promise<void> {
-  const common = { ...flags, out: outFolder(flags.out, "all", new Date().toISOString()) };
+export type AllFlags = CommonFlags & { readonly against?: string; readonly only?: readonly PartName[] };
+
+export async function all(context: Context, { against, only = partNames, ...flags }: AllFlags): Promise<void> {
+  const parts = partsOf(context, { ...flags, out: outFolder(flags.out, "all", new Date().toISOString()) }, against);
+  const signals = listenToStopSignals();
+  const failed: PartName[] = [];
+  for (const name of only) {
+    if (signals.stop.aborted) break;
+    const startedAt = performance.now();
+    if (!(await parts[name]())) failed.push(name);
+    context.process.stderr.write(`all: ${name} took ${Math.round((performance.now() - startedAt) / 1000)} s\n`);
+  }
+  signals.dispose();
+  if (failed.length > 0)
+    fail(context, exitCodes.failed, `all: some parts failed; repeat them with --only ${failed.join(",")}`);
+}
+
+/** Each part resolves with false if it fails. */
+function partsOf(
+  context: Context,
+  common: CommonFlags,
+  against: string | undefined,
+): Record<PartName, () => Promise<boolean>> {
+  /** `sizes` replace the benchmark's defaults, except in the quick form. */
+  const part =
+    <Flags extends CommonFlags>(
+      benchmark: Benchmark<Flags>,
+      flags: NoInfer<Flags>,
+      sizes: Partial<NoInfer<Flags>> = {},
+    ) =>
+    () =>
+      runBenchmark(context, benchmark, common.quick ? flags : { ...sizes, ...flags });
   const onFour = { ...common, nodes: 4 };
-  // Stops at the first benchmark that fails or is stopped, since the set would be incomplete.
-  void (
-    (await runBenchmark(context, microBenchmark, common)) &&
-    (await runBenchmark(context, hopperBenchmark, common)) &&
-    (await runBenchmark(context, gasBenchmark, common)) &&
-    (await runBenchmark(context, firstBenchmark, onFour)) &&
-    (await runBenchmark(context, throughputBenchmark, common)) &&
-    (await runBenchmark(context, coresBenchmark, onFour)) &&
-    (await runBenchmark(context, floodBenchmark, { ...onFour, batched: false, every: 100 })) &&
-    (await runBenchmark(context, latencyBenchmark, onFour)) &&
-    (await runBenchmark(context, recoveryBenchmark, { ...onFour, rate: 500 })) &&
-    (await runBenchmark(context, peersBenchmark, common)) &&
-    (await runBenchmark(context, scalingBenchmark, { ...common, check: true }))
-  );
+  const rates = [100, 500, 1000, 2000, 3000, 4000, 6000, 8000];
+  return {
+    peers: part(peersBenchmark, common),
+    check: part(checkBenchmark, common),
+    against:
+      against === undefined ? async () => true : part(againstBenchmark, { ...onFour, checkout: against }, { runs: 9 }),
+    hosts: part(hostsBenchmark, onFour),
+    cores: part(coresBenchmark, onFour, { runs: 3, seconds: 1, commands: 4000 }),
+    throughput: part(throughputBenchmark, { ...common, workload: "demo" }, { nodes: [4, 7, 10, 16], runs: 2 }),
+    latency: part(latencyBenchmark, onFour, { rates, seconds: 3, runs: 1 }),
+    flood: part(floodBenchmark, { ...onFour, batched: false, every: 100 }, { runs: 1 }),
+    recovery: part(recoveryBenchmark, { ...onFour, rate: 500 }, { runs: 3 }),
+    first: part(firstBenchmark, onFour),
+    hopper: part(hopperBenchmark, common, { runs: 5 }),
+    micro: part(microBenchmark, common, { runs: 3, ms: 100 }),
+    gas: part(gasBenchmark, common, { runs: 3 }),
+    scaling: part(scalingBenchmark, { ...common, check: true }, { runs: 1 }),
+  };
 }

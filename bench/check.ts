@@ -1,21 +1,28 @@
 /** `juno bench check`: fails if a ratio leaves its bounds, but never because the machine is slow. */
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
-import { judge, readBounds, renderVerdicts } from "./harness/judge.ts";
-import { measureRatios } from "./harness/ratios.ts";
-import { type CommonFlags, openSession } from "./harness/session.ts";
+import { type RatioGroupName, ratioGroupNames } from "./harness/flags.ts";
+import { boundsFile, judge, type Ratio, readBounds, renderVerdicts } from "./harness/judge.ts";
+import { quickGroups, ratioGroups } from "./harness/ratios/groups.ts";
+import { type Benchmark, type CommonFlags, openSession, type Session } from "./harness/session.ts";
 import { placement, readSetup, setupLine } from "./harness/setup.ts";
+import type { Measured } from "./report/run-file.ts";
+import { type Row, summarize } from "./report/series.ts";
 
 export type CheckFlags = Pick<CommonFlags, "runs" | "engine" | "seed" | "json" | "quick"> & {
   readonly bounds?: string;
   readonly commands?: number;
+  readonly only?: readonly RatioGroupName[];
 };
 
-const full = { runs: 5, commands: 5000, alone: 100, ms: 300, full: true };
-const quick = { runs: 5, commands: 4000, alone: 40, ms: 100, full: false };
+const full = { runs: 5, commands: 5000, alone: 100, ms: 300, warmUps: 4 };
+const quick = { runs: 5, commands: 4000, alone: 40, ms: 100, warmUps: 3 };
+
+/** The ratios as a run file, for `juno bench all`. */
+export const checkBenchmark: Benchmark<CheckFlags> = { name: "check", measure, pictures: () => [] };
 
 export async function check(context: Context, flags: CheckFlags): Promise<void> {
-  const bounds = readBounds(flags.bounds ?? new URL("bounds.json", import.meta.url));
+  const bounds = readBounds(flags.bounds ?? boundsFile);
   if (!bounds.ok) {
     fail(context, exitCodes.usage, bounds.reason);
     return;
@@ -23,14 +30,54 @@ export async function check(context: Context, flags: CheckFlags): Promise<void> 
   await openSession(context, "check", flags, async (session) => {
     const setup = readSetup(session.engine, flags.seed);
     session.say(`${setupLine(setup)}; ${placement(setup.cores)}`);
-    const base = flags.quick ? quick : full;
-    const { runs = base.runs, commands = base.commands } = flags;
-    const ratios = await measureRatios(session, { ...base, runs, commands });
-    const verdicts = judge(ratios, bounds.value);
+    const { rows, errors } = await measure(flags, session);
+    session.endBar();
+    const verdicts = judge(ratiosOf(rows, flags), bounds.value);
     const { stdout } = context.process;
     stdout.write(flags.json ? `${JSON.stringify({ setup, verdicts })}\n` : renderVerdicts(verdicts));
-    if (verdicts.every(({ kept }) => kept)) return true;
-    context.process.exitCode = exitCodes.failed;
-    return false;
+    for (const error of errors) fail(context, exitCodes.failed, `check: ${error}`);
+    if (!verdicts.every(({ kept }) => kept)) context.process.exitCode = exitCodes.failed;
+    return true;
   });
+}
+
+/** A group that fails becomes an error, and the others are still measured. */
+async function measure(flags: CheckFlags, session: Session): Promise<Measured> {
+  const base = flags.quick ? quick : full;
+  const sizes = { ...base, runs: flags.runs ?? base.runs, commands: flags.commands ?? base.commands };
+  const rows: Row[] = [];
+  const errors: string[] = [];
+  for (const name of flags.only ?? ratioGroupNames) {
+    if (reasonToSkip(name, flags) !== undefined) continue;
+    const group = ratioGroups[name];
+    const startedAt = performance.now();
+    try {
+      const values = await group.measure(session, sizes);
+      for (const [i, metric] of group.names.entries()) {
+        const same = { series: "", xName: "", x: "", metric, unit: "times" };
+        rows.push(...(values[i] ?? []).map((value, run) => ({ ...same, run: run + 1, value })));
+      }
+    } catch (error) {
+      session.signal.throwIfAborted();
+      errors.push(`${name}: ${error instanceof Error ? error.message : String(error)}`);
+    }
+    session.say(`${name} took ${Math.round((performance.now() - startedAt) / 1000)} s`);
+  }
+  return { settings: sizes, rows, samples: [], errors, notes: [] };
+}
+
+function reasonToSkip(name: RatioGroupName, { only, quick: isQuick }: CheckFlags): string | undefined {
+  if (only === undefined && isQuick && !quickGroups.includes(name)) return "not in the quick form";
+  return ratioGroups[name].obstacle?.();
+}
+
+function ratiosOf(rows: readonly Row[], flags: CheckFlags): Ratio[] {
+  const summary = summarize(rows);
+  return (flags.only ?? ratioGroupNames).flatMap((group) =>
+    ratioGroups[group].names.map((name): Ratio => {
+      const found = summary.find(({ metric }) => metric === name);
+      if (found === undefined) return { name, skipped: reasonToSkip(group, flags) ?? "its measurement failed" };
+      return { name, median: found.median, min: found.min, max: found.max };
+    }),
+  );
 }

@@ -1,29 +1,45 @@
 /**
  * Scaling with cores: the verifier pool alone and a whole cluster on 1 to all cores. The controls are the ideal line and as many
- * independent processes, which show what the machine allows.
+ * independent processes, which show what the machine allows. Each thread's time for a command gives the ceiling for any number of cores.
  */
-import { fileURLToPath } from "node:url";
+
 import type { EngineName } from "../pools/engine.ts";
-import { aloneSeries, type CoresFigure, type CoresJob, poolSeries } from "./harness/cores-part.ts";
+import { startLoadedCluster } from "./harness/bench-cluster.ts";
+import {
+  aloneSeries,
+  batchingName,
+  type ClusterSizes,
+  type CoresFigure,
+  type CoresJob,
+  poolSeries,
+} from "./harness/cores-part.ts";
 import { coreCounts, usableProcessors } from "./harness/cpu-mask.ts";
+import type { WorkloadFlags } from "./harness/flags.ts";
+import { moduleFile } from "./harness/installation.ts";
+import { measureFlood } from "./harness/measure-flood.ts";
 import { askProcess } from "./harness/measuring-process.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
-import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
+import { busiestDuring, serialThreads } from "./harness/thread-times.ts";
+import { settingsOf, type Workload, workloadOf, workloadTitle } from "./harness/workloads.ts";
+import { barPanel, type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric, type Row } from "./report/series.ts";
+import { threadNames } from "./scaling/model.ts";
 
-export type CoresFlags = CommonFlags & {
-  readonly nodes: number;
-  readonly cores?: readonly number[];
-  readonly commands?: number;
-  readonly seconds?: number;
-};
+export type CoresFlags = CommonFlags &
+  WorkloadFlags & {
+    readonly nodes: number;
+    readonly cores?: readonly number[];
+    readonly commands?: number;
+    readonly seconds?: number;
+  };
 
-const full = { commands: 5000, seconds: 3, runs: 5 };
-const quick = { commands: 1000, seconds: 1, runs: 1 };
+/** A node needs some 40,000 commands until V8 has compiled its hot paths: `warmUp` of each of the two kinds of flood. */
+const full = { commands: 5000, seconds: 3, runs: 5, warmUp: 20_000 };
+const quick = { commands: 1000, seconds: 1, runs: 1, warmUp: 1000 };
 /** Time for all independent processes to start and warm up. */
 const startMs = 1500;
-const part = fileURLToPath(new URL("harness/cores-part.ts", import.meta.url));
+const part = moduleFile("bench/harness/cores-part");
 
 export const coresBenchmark: Benchmark<CoresFlags> = { name: "cores", measure, pictures };
 
@@ -45,17 +61,27 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured | 
   const { nodes } = flags;
   const { engine, signal } = session;
   const rows: Row[] = [];
-  const bar = session.bar("measurements", runs * counts.length * 3);
+  const workload = workloadOf(flags);
+  const sizes = { commands, runs, warmUp: base.warmUp };
+  // A warm cluster takes long to make, so one for each number of cores serves all runs.
+  const clusters = new Map<number, readonly CoresFigure[]>();
+  for (const count of session.random.shuffled(counts)) {
+    session.say(`a cluster on ${count} of ${processors.length} cores`);
+    clusters.set(
+      count,
+      await runOn(processors.slice(0, count), { part: "cluster", engine, nodes, workload, sizes }, signal),
+    );
+  }
+  const bar = session.bar("measurements", runs * counts.length * 2);
   let done = 0;
   for (let run = 1; run <= runs; run++) {
     const rates = new Map<number, CoresFigure[]>();
     for (const count of session.random.shuffled(counts)) {
       const mask = processors.slice(0, count);
-      const figures: CoresFigure[] = [];
+      const figures = (clusters.get(count) ?? []).filter((figure) => figure.run === run);
       for (const measured of session.random.shuffled([
         () => runOn(mask, { part: "pool", engine, threads: count, seconds }, signal),
         () => runAlone(mask, engine, seconds, signal),
-        () => runOn(mask, { part: "cluster", engine, nodes, commands }, signal),
       ])) {
         figures.push(...(await measured()));
         bar(++done);
@@ -65,13 +91,50 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured | 
     }
     rows.push(...rowsOf(rates, run));
   }
-  const settings = { nodes, cores: counts, commands, seconds, runs };
+  rows.push(...(await measureThreads(nodes, workload, sizes, session)));
+  const settings = { ...settingsOf(workload), nodes, cores: counts, seconds, ...sizes };
   const notes = [
     "nodes and client share the cores of each measurement; speed-up is relative to the fewest cores of the same run.",
     "the pool has as many threads as cores; the thread that feeds it takes a little of one.",
     "independent processes check the same signatures, one process on each core, without a pool: their sum is what the machine allows.",
+    "threads are those of the layout spread, each on the node where it is busiest; the ceiling is a second divided by the time of the busiest serial one.",
   ];
   return { settings, rows, samples: [], errors: [], notes };
+}
+
+const threadMetric = "time of a thread";
+
+/** Each thread's processor time for a command in the layout `spread`, and the rate that the busiest serial one allows. */
+async function measureThreads(
+  nodes: number,
+  workload: Workload,
+  sizes: ClusterSizes,
+  session: Session,
+): Promise<Row[]> {
+  session.say("a cluster with a thread for each actor");
+  await using cluster = await startLoadedCluster({ nodes, layout: "spread" }, workload, session);
+  const pids = (await cluster.statuses()).map(({ pid }) => pid);
+  for (const batched of [true, false]) await measureFlood(cluster, { batched, count: sizes.warmUp });
+  const rows: Row[] = [];
+  for (let run = 1; run <= sizes.runs; run++) {
+    for (const batched of [true, false]) {
+      const { result, us } = await busiestDuring(pids, () => measureFlood(cluster, { batched, count: sizes.commands }));
+      const same = { series: batchingName(batched), run };
+      const ceiling = (1e6 * result.commands) / Math.max(...serialThreads.map((thread) => us[thread]));
+      rows.push(
+        ...threadNames.map((x) => ({
+          ...same,
+          xName: "thread",
+          x,
+          metric: threadMetric,
+          unit: "µs/command",
+          value: us[x] / result.commands,
+        })),
+        { ...same, xName: "", x: "", metric: "ceiling", unit: "commands/s", value: ceiling },
+      );
+    }
+  }
+  return rows;
 }
 
 /** Runs one measurement on these processors. */
@@ -157,5 +220,12 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
     ],
   });
   const panels = [speedUp, rates("Signatures checked", "signatures/s"), rates("Whole cluster", "commands/s")];
-  return [picture("cores", setup, "Scaling with cores", panels)];
+  const threads = ofMetric(summary, "ceiling").map(({ series, median }) =>
+    barPanel(
+      `${series}: ceiling ${Math.round(median).toLocaleString("en")}/s`,
+      ofMetric(summary, threadMetric).filter((one) => one.series === series),
+      ({ x }) => (serialThreads.some((name) => name === x) ? String(x) : `${x} (parallel)`),
+    ),
+  );
+  return [picture("cores", setup, `Scaling with cores: ${workloadTitle(settings)}`, [...panels, ...threads], 3)];
 }

@@ -1,8 +1,9 @@
-/** `juno bench first`: floods and latency of one cluster, in two minutes. */
-import { startBenchCluster } from "./harness/bench-cluster.ts";
-import { measureFlood, openAccounts } from "./harness/measure-flood.ts";
-import { measureOneByOne } from "./harness/measure-one-by-one.ts";
+/** `juno bench first`: floods and latency of the demo on one cluster, in two minutes. */
+
+import { startLoadedCluster } from "./harness/bench-cluster.ts";
+import { measureFlood, measureOneByOne } from "./harness/measure-flood.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { demoOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import type { Row } from "./report/series.ts";
@@ -29,25 +30,16 @@ async function measure(flags: FirstFlags, session: Session): Promise<Measured> {
   const runs = flags.runs ?? base.runs;
   const alone = Math.min(base.alone, commands);
   const rows: Row[] = [];
-  const errors: string[] = [];
-  const { engine, signal } = session;
-  await using cluster = await startBenchCluster({
-    nodes,
-    engine,
-    ...(flags.threads === undefined ? {} : { threads: flags.threads }),
-    signal,
-  });
-  const client = await cluster.client();
-  await openAccounts(client, cluster.signal);
+  await using cluster = await startLoadedCluster({ nodes, threads: flags.threads }, demoOf(1), session);
   const { warmUp, warmUpAlone } = base;
   const bar = session.bar("commands", 2 * warmUp + warmUpAlone + runs * (2 * commands + alone));
   let before = 0;
   const progress = (done: number) => bar(before + done);
   for (const batched of [true, false]) {
-    await measureFlood(cluster, client, { batched, count: warmUp }, progress);
+    await measureFlood(cluster, { batched, count: warmUp }, progress);
     before += warmUp;
   }
-  await measureOneByOne(cluster, client, warmUpAlone, progress);
+  await measureOneByOne(cluster, warmUpAlone, progress);
   before += warmUpAlone;
   const addRow = (run: number, metric: string, unit: string, value: number) =>
     rows.push({ series: "", xName: "", x: "", run, metric, unit, value });
@@ -56,23 +48,21 @@ async function measure(flags: FirstFlags, session: Session): Promise<Measured> {
     // Interleaved and shuffled, so that load from other processes affects all kinds alike.
     for (const kind of session.random.shuffled(["batch", "many", "alone"] as const)) {
       if (kind === "alone") {
-        const figures = await measureOneByOne(cluster, client, alone, progress);
+        const figures = await measureOneByOne(cluster, alone, progress);
         before += alone;
         addRow(run, "one command at a time, p50", "ms", figures.p50Ms);
         addRow(run, "one command at a time, p99", "ms", figures.p99Ms);
         addRow(run, "CPU of all nodes, one at a time", "µs/command", figures.cpuUsPerCommand);
-        if (figures.error !== undefined) errors.push(figures.error);
         continue;
       }
-      const figures = await measureFlood(cluster, client, { batched: kind === "batch", count: commands }, progress);
+      const figures = await measureFlood(cluster, { batched: kind === "batch", count: commands }, progress);
       before += commands;
       addRow(run, `${kind} test:${commands}`, "commands/s", figures.commandsPerSecond);
       addRow(run, `CPU of all nodes, ${kind}`, "µs/command", figures.cpuUsPerCommand);
-      if (figures.error !== undefined) errors.push(figures.error);
     }
   }
   rows.sort((a, b) => order(a.metric) - order(b.metric));
-  return { settings: { nodes, commands, runs, alone, warmUp, warmUpAlone }, rows, samples: [], errors, notes: [] };
+  return { settings: { nodes, commands, runs, alone, warmUp, warmUpAlone }, rows, samples: [], errors: [], notes: [] };
 }
 
 const metricsInOrder = [

@@ -1,20 +1,24 @@
 /** `juno bench flood`: batch sizes, queues and memory of the nodes during a long flood. */
+
 import type { NodeStatus } from "../cluster/status/node-status.ts";
-import { startBenchCluster } from "./harness/bench-cluster.ts";
-import { measureFlood, openAccounts } from "./harness/measure-flood.ts";
+import { startLoadedCluster } from "./harness/bench-cluster.ts";
+import type { WorkloadFlags } from "./harness/flags.ts";
+import { measureFlood } from "./harness/measure-flood.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { electionsIn, peakMemoryMiB, type Sample, watchNodes } from "./harness/watch-nodes.ts";
+import { settingsOf, workloadOf, workloadTitle } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, samplePoints } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import type { Row } from "./report/series.ts";
 
-export type FloodFlags = CommonFlags & {
-  readonly nodes: number;
-  readonly commands?: number;
-  readonly batched: boolean;
-  readonly every: number;
-  readonly threads?: number;
-};
+export type FloodFlags = CommonFlags &
+  WorkloadFlags & {
+    readonly nodes: number;
+    readonly commands?: number;
+    readonly batched: boolean;
+    readonly every: number;
+    readonly threads?: number;
+  };
 
 const full = { commands: 50_000, runs: 3 };
 const quick = { commands: 5000, runs: 1 };
@@ -29,22 +33,17 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
   const runs = flags.runs ?? base.runs;
   const rows: Row[] = [];
   const samples: Row[] = [];
-  const errors: string[] = [];
+  const workload = workloadOf(flags);
   const bar = session.bar("commands", runs * commands);
   for (let run = 1; run <= runs; run++) {
-    const { engine, signal } = session;
-    const threads = flags.threads === undefined ? {} : { threads: flags.threads };
     // A new cluster for each run, whose memory and log come from this flood alone.
-    await using cluster = await startBenchCluster({ nodes, engine, ...threads, signal });
-    const client = await cluster.client();
-    await openAccounts(client, cluster.signal);
-    await measureFlood(cluster, client, { batched, count: warmUp });
+    await using cluster = await startLoadedCluster({ nodes, threads: flags.threads }, workload, session);
+    await measureFlood(cluster, { batched, count: warmUp });
     const watch = watchNodes(cluster, every);
     const startedAt = performance.now();
     const progress = (done: number) => bar((run - 1) * commands + done);
-    const figures = await measureFlood(cluster, client, { batched, count: commands }, progress).finally(watch.stop);
+    const figures = await measureFlood(cluster, { batched, count: commands }, progress).finally(watch.stop);
     const seen = await watch.samples;
-    if (figures.error !== undefined) errors.push(`run ${run}: ${figures.error}`);
     const shifted = seen.map(({ atMs, statuses }) => ({ atMs: atMs - startedAt, statuses }));
     samples.push(...sampleRows(shifted, run));
     const row = (metric: string, unit: string, value: number) =>
@@ -58,9 +57,9 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
       `run ${run} of ${runs}: ${Math.round(figures.commandsPerSecond)}/s, p99 ${figures.p99Ms.toFixed(0)} ms`,
     );
   }
-  const settings = { nodes, commands, runs, batched, every, warmUp };
+  const settings = { ...settingsOf(workload), nodes, commands, runs, batched, every, warmUp };
   const notes = ["a batch is what the leader appends and sends at once: entries by segments of its log."];
-  return { settings, rows, samples, errors, notes };
+  return { settings, rows, samples, errors: [], notes };
 }
 
 /** The samples as rows: queue depths of the fullest node, memory, and the leader's throughput, batches and syncs. */
@@ -147,7 +146,7 @@ function pictures({ setup, settings, samples }: RunFile): Picture[] {
     marks: queues.marks.map((mark) => ({ ...mark, points: mark.points.filter(({ series }) => fullest.has(series)) })),
   };
   const kind = settings.batched === true ? "batched" : "single";
-  const title = `A flood of ${settings.commands} ${kind} commands, ${settings.nodes} nodes`;
+  const title = `A flood of ${settings.commands} ${kind} commands, ${settings.nodes} nodes: ${workloadTitle(settings)}`;
   return [
     picture(
       "flood",

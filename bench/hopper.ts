@@ -1,79 +1,75 @@
 /**
- * `juno bench hopper`: transfers of std/coin a second on one core, diffs as canonical bytes included, by evaluator and number of accounts.
- *
- * A run lasts `roundMs` and consists of blocks of a thousand transfers between random accounts. It gives two figures: all transfers by
- * processor time, and the fastest block by wall-clock time, which no other process interrupted.
+ * `juno bench hopper`: transfers a second in a node's state machine, on one core, by number of accounts. A transfer is one call of
+ * `StateMachine.apply`: it decodes the command, runs it, unpacks and packs rows, and prints the outcome.
  */
-import { fileURLToPath } from "node:url";
+import { startBenchMachine, startMoneyMachine } from "./harness/bench-machine.ts";
+import { payloadOf, transferCall } from "./harness/money-accounts.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
-import { type Block, transfersOf } from "./harness/transfers.ts";
+import { requireOk } from "./harness/workloads.ts";
 import { yieldToSignals } from "./harness/yield-to-signals.ts";
-import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
+import { barPanel, type Picture, picture } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
-import { ofMetric, type Row } from "./report/series.ts";
+import type { Row } from "./report/series.ts";
 
 export type HopperFlags = CommonFlags & { readonly accounts?: readonly number[] };
 
-const full = { accounts: [1000, 10_000, 100_000, 1_000_000], runs: 9 };
-const quick = { accounts: [1000], runs: 2 };
-const evaluators = ["compiled", "reference"] as const;
-const roundMs = 300;
-const checkout = fileURLToPath(new URL("..", import.meta.url));
-const byCpu = "transfers by processor time";
-const fastest = "transfers in the fastest block";
+/** A run has `blocks` of transfers; V8 still compiles hot paths during the `warmUps`. */
+const full = { accounts: [1000, 10_000, 100_000], runs: 9, warmUps: 5, blocks: 10 };
+const quick = { accounts: [1000], runs: 2, warmUps: 1, blocks: 2 };
+const blockTransfers = 1000;
+const metric = "transfers by processor time";
+
+/** Prepares a transfer, and returns the function that applies it. */
+type Prepare = () => () => Uint8Array;
 
 export const hopperBenchmark: Benchmark<HopperFlags> = { name: "hopper", measure, pictures };
 
 async function measure(flags: HopperFlags, session: Session): Promise<Measured> {
-  const base = flags.quick ? quick : full;
+  const { warmUps, blocks, ...base } = flags.quick ? quick : full;
   const { accounts = base.accounts, runs = base.runs } = flags;
-  const bar = session.bar("measurements", runs * accounts.length * evaluators.length);
+  const bar = session.bar("machines", accounts.length + 1);
   const rows: Row[] = [];
-  let done = 0;
-  for (const size of accounts) {
-    // One machine at a time: the time that garbage collection spends on its rows belongs to the figure.
-    for (const evaluator of evaluators) {
-      const block = await transfersOf(checkout, evaluator, size, session);
-      for (let i = 1; i <= runs; i++) {
-        await yieldToSignals(session.signal);
-        for (const [metric, value] of Object.entries(measureRound(block))) {
-          rows.push({ series: evaluator, xName: "accounts", x: size, run: i, metric, unit: "transfers/s", value });
-        }
-        bar(++done);
-      }
+  const measureMachine = async (x: string, prepare: Prepare): Promise<void> => {
+    for (let run = 1 - warmUps; run <= runs; run++) {
+      const value = await rateOf(prepare, blocks, session.signal);
+      if (run > 0) rows.push({ series: "transfers", xName: "state", x, run, metric, unit: "transfers/s", value });
     }
+    bar(rows.length / runs);
+  };
+  // One machine at a time: the time that garbage collection spends on its rows belongs to the figure.
+  for (const count of accounts) {
+    const machine = await startMoneyMachine(count, session.signal);
+    await measureMachine(`std/money, ${count.toLocaleString("en")} accounts`, () => {
+      const owner = session.random.below(machine.accounts.owners.length);
+      const payload = payloadOf(transferCall(machine.accounts, owner, session.random));
+      return () => machine.apply(payload, owner);
+    });
   }
+  const applyDemo = startBenchMachine();
+  await measureMachine("demo, 2 accounts", () => applyDemo);
   const notes = [
-    `one thread; diffs as canonical bytes; without decoding of arguments and without signatures; ${roundMs} ms a run.`,
+    "one thread, from a command's bytes to its outcome's, without signatures; transfers of std/money are between random accounts.",
     "processor time includes V8's own threads, which compile and collect garbage.",
   ];
-  return { settings: { accounts, runs, evaluators }, rows, samples: [], errors: [], notes };
+  return { settings: { accounts, runs, transfers: blocks * blockTransfers }, rows, samples: [], errors: [], notes };
 }
 
-function measureRound({ transfers: blockTransfers, run }: Block): Readonly<Record<string, number>> {
-  const before = process.cpuUsage();
-  const end = performance.now() + roundMs;
-  let leastMs = Number.POSITIVE_INFINITY;
-  let transfers = 0;
-  for (let now = performance.now(); now < end; ) {
-    run();
-    transfers += blockTransfers;
-    const after = performance.now();
-    leastMs = Math.min(leastMs, after - now);
-    now = after;
+async function rateOf(prepare: Prepare, blocks: number, signal: AbortSignal): Promise<number> {
+  let us = 0;
+  for (let block = 0; block < blocks; block++) {
+    await yieldToSignals(signal);
+    const transfers = Array.from({ length: blockTransfers }, prepare);
+    const before = process.cpuUsage();
+    for (const apply of transfers) requireOk({ outcome: apply() });
+    const { user, system } = process.cpuUsage(before);
+    us += user + system;
   }
-  const { user, system } = process.cpuUsage(before);
-  return { [byCpu]: (transfers / (user + system)) * 1_000_000, [fastest]: (blockTransfers / leastMs) * 1000 };
+  return (blocks * blockTransfers * 1e6) / us;
 }
 
 function pictures({ setup, settings, summary }: RunFile): Picture[] {
-  const panels = [byCpu, fastest].map(
-    (metric): Panel => ({
-      title: metric,
-      x: { title: "accounts", scale: "log", values: [settings.accounts ?? []].flat().map(Number) },
-      y: { title: "transfers/s" },
-      marks: [{ kind: "line", dots: true, points: pointsOf(ofMetric(summary, metric)) }],
-    }),
-  );
-  return [picture("hopper", setup, `Transfers of std/coin on one core (median of ${settings.runs} runs)`, panels)];
+  const panel = barPanel("From a command's bytes to its outcome's", summary, ({ x }) => String(x));
+  return [
+    picture("hopper", setup, `Transfers in the state machine, on one core (median of ${settings.runs} runs)`, [panel]),
+  ];
 }

@@ -2,21 +2,25 @@
  * `juno bench latency`: latency by load, in an open loop at fixed rates until the cluster saturates. A latency counts from when its
  * command was due (see open-loop.ts).
  */
-import { type BenchCluster, startBenchCluster } from "./harness/bench-cluster.ts";
+
+import { startLoadedCluster } from "./harness/bench-cluster.ts";
+import type { WorkloadFlags } from "./harness/flags.ts";
 import { createLatencyHistogram, percentileCurve, percentileMs, recordMs, reportedPercentiles } from "./harness/hdr.ts";
-import { measureFlood, openAccounts } from "./harness/measure-flood.ts";
+import { measureFlood, type Target } from "./harness/measure-flood.ts";
 import { type OpenLoop, runOpenLoop } from "./harness/open-loop.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { settingsOf, workloadOf, workloadTitle } from "./harness/workloads.ts";
 import { type Panel, type Picture, type Point, picture, pointsOf, samplePoints } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric, type Row, summarize } from "./report/series.ts";
 
-export type LatencyFlags = CommonFlags & {
-  readonly nodes: number;
-  readonly rates?: readonly number[];
-  readonly seconds?: number;
-  readonly threads?: number;
-};
+export type LatencyFlags = CommonFlags &
+  WorkloadFlags & {
+    readonly nodes: number;
+    readonly rates?: readonly number[];
+    readonly seconds?: number;
+    readonly threads?: number;
+  };
 
 const full = { rates: [50, 100, 200, 500, 1000, 2000, 3000, 4000, 6000, 8000, 12_000, 16_000], seconds: 5, runs: 3 };
 const quick = { rates: [50, 500, 2000], seconds: 2, runs: 1 };
@@ -32,6 +36,7 @@ const saturatedMax = 2;
 const drainSeconds = 10;
 /** Unrecorded time at the start of each rate, for the cluster to adapt to it. */
 const warmUpSeconds = 1;
+const warmUpMax = 30_000;
 const seriesName = "open loop";
 
 export const latencyBenchmark: Benchmark<LatencyFlags> = { name: "latency", measure, pictures };
@@ -57,12 +62,10 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
   const rows: Row[] = [];
   const samples: Row[] = [];
   const errors: string[] = [];
-  const { engine, signal } = session;
-  const threads = flags.threads === undefined ? {} : { threads: flags.threads };
-  await using cluster = await startBenchCluster({ nodes, engine, ...threads, signal });
-  const client = await cluster.client();
-  await openAccounts(client, cluster.signal);
-  for (const batched of [true, false]) await measureFlood(cluster, client, { batched, count: 1000 });
+  const workload = workloadOf(flags);
+  await using cluster = await startLoadedCluster({ nodes, threads: flags.threads }, workload, session);
+  // As many as the highest rate sends in two seconds.
+  await measureFlood(cluster, { batched: false, count: Math.min(warmUpMax, 2 * Math.max(...rates)) });
   const bar = session.bar("seconds", runs * rates.length * (seconds + warmUpSeconds));
   let before = 0;
   let saturated: number[] = [];
@@ -73,7 +76,7 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
     for (const rate of run === 1 ? wanted : session.random.shuffled(wanted)) {
       if (rate > highest) continue;
       const progress = (done: number) => bar(Math.round(before + done));
-      const figures = await measureRate(cluster, client, rate, seconds, progress);
+      const figures = await measureRate(cluster, rate, seconds, progress);
       before += seconds + warmUpSeconds;
       saturated = figures.saturated ? [...saturated, rate] : [];
       if (run === 1 && saturated.length >= saturatedMax) highest = rate;
@@ -82,22 +85,31 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
       session.say(`run ${run} of ${runs}, ${rate}/s: ${line(figures)}`);
     }
   }
-  const settings = { nodes, rates, seconds, runs, warmUpSeconds, drainSeconds, answeredPartMin, p99MsMax };
+  const settings = {
+    ...settingsOf(workload),
+    nodes,
+    rates,
+    seconds,
+    runs,
+    warmUpSeconds,
+    drainSeconds,
+    answeredPartMin,
+    p99MsMax,
+  };
   return { settings, rows, samples, errors, notes: notesOf(rows) };
 }
 
 async function measureRate(
-  cluster: BenchCluster,
-  client: Parameters<typeof runOpenLoop>[0],
+  cluster: Target,
   rate: number,
   seconds: number,
   progress: (doneSeconds: number) => void,
 ): Promise<Figures> {
-  const { signal } = cluster;
+  const { signal, driver } = cluster;
   const onProgress = (offset: number) => (sent: number) => progress(offset + sent / rate);
-  await runOpenLoop(client, { rate, seconds: warmUpSeconds, drainSeconds, signal, onProgress: onProgress(0) });
+  await runOpenLoop(driver, { rate, seconds: warmUpSeconds, drainSeconds, signal, onProgress: onProgress(0) });
   const cpuBefore = await cluster.cpuMs();
-  const loop = await runOpenLoop(client, {
+  const loop = await runOpenLoop(driver, {
     rate,
     seconds,
     drainSeconds,
@@ -105,6 +117,8 @@ async function measureRate(
     onProgress: onProgress(warmUpSeconds),
   });
   const cpuMs = (await cluster.cpuMs()) - cpuBefore;
+  // Queued behind the unanswered commands, which would otherwise delay the next rate.
+  if (loop.unanswered.length > 0) await measureFlood(cluster, { batched: false, count: driver.workload.keys });
   return figuresOf(loop, rate, seconds, cpuMs);
 }
 
@@ -184,10 +198,10 @@ function pictures({ setup, settings, summary, samples }: RunFile): Picture[] {
     y: { title: "ms from when due", scale: "log" },
     marks: [{ kind: "line", dots: false, points: inverse(samplePoints(samples.filter(({ run }) => run === 1))) }],
   };
-  const title = `Latency against load: ${settings.nodes} nodes, open loop, no coordinated omission`;
+  const title = `Latency by load, ${settings.nodes} nodes: ${workloadTitle(settings)}`;
   return [
     picture("latency", setup, title, [hockey, offered]),
-    picture("latency-percentiles", setup, `${title}: HDR percentiles`, [percentiles]),
+    picture("latency-percentiles", setup, title, [percentiles]),
   ];
 }
 

@@ -1,9 +1,11 @@
 /** `juno bench recovery`: throughput after the leader is killed under steady load, and the time without commits. */
+
 import { setTimeout as sleep } from "node:timers/promises";
-import { type BenchCluster, startBenchCluster } from "./harness/bench-cluster.ts";
-import { measureFlood, openAccounts } from "./harness/measure-flood.ts";
+import { type BenchCluster, startLoadedCluster } from "./harness/bench-cluster.ts";
+import { measureFlood } from "./harness/measure-flood.ts";
 import { type Answer, type OpenLoop, runOpenLoop } from "./harness/open-loop.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { demoOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, samplePoints } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import type { Row } from "./report/series.ts";
@@ -14,7 +16,7 @@ export type RecoveryFlags = CommonFlags & {
   readonly threads?: number;
 };
 
-const full = { runs: 5, secondsBefore: 3, secondsAfter: 8 };
+const full = { runs: 5, secondsBefore: 2, secondsAfter: 3 };
 /** An election may take longer than `secondsAfter`; late answers are waited for in any case. */
 const quick = { runs: 1, secondsBefore: 1, secondsAfter: 3 };
 const binMs = 50;
@@ -46,27 +48,8 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
   const errors: string[] = [];
   const bar = session.bar("commands", runs * seconds * rate);
   for (let run = 1; run <= runs; run++) {
-    const { engine, signal } = session;
-    const threads = flags.threads === undefined ? {} : { threads: flags.threads };
-    await using cluster = await startBenchCluster({ nodes, engine, ...threads, signal });
-    const client = await cluster.client();
-    await openAccounts(client, cluster.signal);
-    await measureFlood(cluster, client, { batched: false, count: 500 });
-    let killed: Promise<number> | undefined;
-    const loop = await runOpenLoop(client, {
-      rate,
-      seconds,
-      drainSeconds,
-      signal: cluster.signal,
-      onProgress: (sent) => bar((run - 1) * seconds * rate + sent),
-      onStart: () => {
-        killed = killLeaderAfter(cluster, base.secondsBefore * 1000);
-        // Its error is reported below; a cancelled measurement does not wait for it.
-        killed.catch(() => undefined);
-      },
-    });
-    if (killed === undefined) throw new Error("the loop did not start");
-    const killedMs = (await killed) - loop.startedAt;
+    const onProgress = (sent: number): void => bar((run - 1) * seconds * rate + sent);
+    const { loop, killedMs } = await endLeader({ ...base, ...flags, by: "SIGKILL", onProgress }, session);
     const recovery = recoveryOf(loop.answers, killedMs);
     if (recovery === undefined || loop.unanswered.length > 0 || loop.refused > 0) {
       errors.push(`run ${run}: ${errorOf(loop)}`);
@@ -82,13 +65,33 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
     session.say(`run ${run} of ${runs}: gap ${Math.round(recovery.gapMs)} ms`);
   }
   const settings = { nodes, rate, runs, secondsBefore: base.secondsBefore, secondsAfter: base.secondsAfter, binMs };
-  const notes = ["most of the gap is the election timeout (1 to 2 s by default), which is random."];
-  return { settings, rows, samples, errors, notes };
+  return { settings, rows, samples, errors, notes: [] };
 }
 
-async function killLeaderAfter(cluster: BenchCluster, ms: number): Promise<number> {
-  await sleep(ms, undefined, { signal: cluster.signal });
-  return cluster.kill(await cluster.leader());
+type LeaderEnd = Pick<RecoveryFlags, "nodes" | "rate" | "threads"> & {
+  readonly by: "SIGKILL" | "SIGTERM";
+  readonly secondsBefore: number;
+  readonly secondsAfter: number;
+  readonly onProgress: (sent: number) => void;
+};
+
+/** Starts a cluster, and ends its leader under a steady load; `killedMs` counts from the start of the loop. */
+export async function endLeader(end: LeaderEnd, session: Session): Promise<{ loop: OpenLoop; killedMs: number }> {
+  const { nodes, rate, threads, secondsBefore, secondsAfter, onProgress } = end;
+  await using cluster = await startLoadedCluster({ nodes, threads }, demoOf(1), session);
+  const { driver, signal } = cluster;
+  await measureFlood(cluster, { batched: false, count: 500 });
+  const killed = killLeaderAfter(cluster, end);
+  // Its error is reported below; a cancelled measurement does not wait for it.
+  killed.catch(() => undefined);
+  const seconds = secondsBefore + secondsAfter;
+  const loop = await runOpenLoop(driver, { rate, seconds, drainSeconds, signal, onProgress });
+  return { loop, killedMs: (await killed) - loop.startedAt };
+}
+
+async function killLeaderAfter(cluster: BenchCluster, { secondsBefore, by }: LeaderEnd): Promise<number> {
+  await sleep(secondsBefore * 1000, undefined, { signal: cluster.signal });
+  return cluster.kill(await cluster.leader(), by);
 }
 
 /** Undefined if no command that was due after the kill was answered. */

@@ -1,16 +1,20 @@
 /** `juno bench throughput`: throughput by cluster size, for client batching and leader batching, as the original Juno's README plots it. */
-import { startBenchCluster } from "./harness/bench-cluster.ts";
-import { measureFlood, openAccounts } from "./harness/measure-flood.ts";
+
+import { startLoadedCluster } from "./harness/bench-cluster.ts";
+import type { WorkloadFlags } from "./harness/flags.ts";
+import { measureFlood } from "./harness/measure-flood.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { settingsOf, workloadOf, workloadTitle } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric, type Row } from "./report/series.ts";
 
-export type ThroughputFlags = CommonFlags & {
-  readonly nodes?: readonly number[];
-  readonly commands?: number;
-  readonly threads?: number;
-};
+export type ThroughputFlags = CommonFlags &
+  WorkloadFlags & {
+    readonly nodes?: readonly number[];
+    readonly commands?: number;
+    readonly threads?: number;
+  };
 
 /** `warmUp` commands of each kind run before the first measured one, so that V8 has compiled most hot paths. */
 const full = { nodes: [4, 7, 10, 13, 16, 20], commands: 5000, runs: 5, warmUp: 10_000 };
@@ -27,7 +31,7 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
   const runs = flags.runs ?? base.runs;
   const warmUp = Math.min(2 * commands, base.warmUp);
   const rows: Row[] = [];
-  const errors: string[] = [];
+  const workload = workloadOf(flags);
   const bar = session.bar("commands", runs * sizes.length * 2 * (warmUp + commands));
   let before = 0;
   const progress = (done: number) => bar(before + done);
@@ -35,38 +39,30 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
   // at the same time share the processors.
   for (let run = 1; run <= runs; run++) {
     for (const nodes of session.random.shuffled(sizes)) {
-      await using cluster = await startBenchCluster({
-        nodes,
-        engine: session.engine,
-        ...(flags.threads === undefined ? {} : { threads: flags.threads }),
-        signal: session.signal,
-      });
-      const client = await cluster.client();
-      await openAccounts(client, cluster.signal);
+      await using cluster = await startLoadedCluster({ nodes, threads: flags.threads }, workload, session);
       for (const batched of [true, false]) {
-        await measureFlood(cluster, client, { batched, count: warmUp }, progress);
+        await measureFlood(cluster, { batched, count: warmUp }, progress);
         before += warmUp;
       }
       const rates: string[] = [];
       for (const kind of session.random.shuffled(["batched", "single"] as const)) {
-        const figures = await measureFlood(cluster, client, { batched: kind === "batched", count: commands }, progress);
+        const figures = await measureFlood(cluster, { batched: kind === "batched", count: commands }, progress);
         before += commands;
-        const { commandsPerSecond, cpuUsPerCommand, p50Ms, p99Ms, error } = figures;
+        const { commandsPerSecond, cpuUsPerCommand, p50Ms, p99Ms } = figures;
         const row = (metric: string, unit: string, value: number) =>
           rows.push({ series: seriesNames[kind], xName: "nodes", x: nodes, run, metric, unit, value });
         row("throughput", "commands/s", commandsPerSecond);
         row("CPU per command and node", "µs", cpuUsPerCommand / nodes);
         row("latency p50 in the flood", "ms", p50Ms);
         row("latency p99 in the flood", "ms", p99Ms);
-        if (error !== undefined) errors.push(`${nodes} nodes, run ${run}, ${kind}: ${error}`);
         rates.push(`${kind} ${Math.round(commandsPerSecond)}/s`);
       }
       session.say(`run ${run} of ${runs}, ${nodes} nodes: ${rates.join(", ")}`);
     }
   }
   rows.sort((a, b) => a.metric.localeCompare(b.metric) || a.series.localeCompare(b.series) || a.run - b.run);
-  const settings = { nodes: sizes, commands, runs, warmUp };
-  return { settings, rows, samples: [], errors, notes: notesFor(sizes) };
+  const settings = { ...settingsOf(workload), nodes: sizes, commands, runs, warmUp };
+  return { settings, rows, samples: [], errors: [], notes: notesFor(sizes) };
 }
 
 function notesFor(sizes: readonly number[]): string[] {
@@ -86,7 +82,7 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
     y: { title: unit },
     marks: [{ kind: "line", dots: true, points: pointsOf(ofMetric(summary, metric)) }],
   });
-  const title = `Throughput against cluster size (floods of ${settings.commands}; median of ${settings.runs}, least to greatest)`;
+  const title = `Throughput by cluster size: ${workloadTitle(settings)}`;
   return [
     picture("throughput", setup, title, [
       panel("Throughput", "throughput", "commands/s"),

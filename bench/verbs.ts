@@ -1,4 +1,5 @@
 /** `juno bench`: all its verbs, and the flags of those that compare. Each benchmark is loaded when its verb runs. */
+
 import { buildApplication, buildCommand, buildRouteMap, type Command, run } from "@stricli/core";
 import type { Context } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
@@ -6,19 +7,30 @@ import { textOf } from "../cli/flags.ts";
 import type { RunBench } from "../cli/verbs/bench.ts";
 import { junoVersion } from "../cluster/version.ts";
 import type { AgainstFlags } from "./against.ts";
+import type { AllFlags } from "./all.ts";
 import type { CheckFlags } from "./check.ts";
 import {
+  clusterCommand,
   coresCommand,
   firstCommand,
   floodCommand,
+  hostsCommand,
   latencyCommand,
   recoveryCommand,
   scalingCommand,
   throughputCommand,
 } from "./harness/cluster-commands.ts";
-import { commandsFlag, commonFlags, nodesFlag } from "./harness/flags.ts";
+import {
+  commandsFlag,
+  commonFlags,
+  namesFlag,
+  nodesFlag,
+  partNames,
+  ratioGroupNames,
+  workloadFlags,
+} from "./harness/flags.ts";
 import { gasCommand, hopperCommand, microCommand } from "./harness/part-commands.ts";
-import type { CommonFlags } from "./harness/session.ts";
+import type { PeersFlags } from "./peers.ts";
 
 const checkCommand = buildCommand<CheckFlags, [], Context>({
   loader: async () => {
@@ -36,17 +48,21 @@ const checkCommand = buildCommand<CheckFlags, [], Context>({
         placeholder: "file",
         optional: true,
       },
+      only: namesFlag("Only these groups of ratios", ratioGroupNames),
       runs: commonFlags.runs,
-      commands: commandsFlag("5000, or 2000 with --quick"),
+      commands: commandsFlag("5000, or 4000 with --quick"),
       engine: commonFlags.engine,
       seed: commonFlags.seed,
       json: { ...commonFlags.json, brief: "Print setup, ratios and bounds as JSON" },
-      quick: { ...commonFlags.quick, brief: "The form for CI, under a minute" },
+      quick: { ...commonFlags.quick, brief: "The form for CI: the steady ratios, in about a minute" },
     },
   },
   docs: {
     brief: "Compare ratios of one run with their bounds; exits with 1 if one is broken",
-    customUsage: [{ input: "--quick", brief: "as CI does" }],
+    customUsage: [
+      { input: "--quick", brief: "as CI does" },
+      { input: "--only library,queries", brief: "two groups" },
+    ],
     fullDescription: "Both sides of a ratio are measured in the same run, so a slow machine does not fail it.",
   },
 });
@@ -80,7 +96,12 @@ const againstCommand: Command<Context> = buildCommand<Omit<AgainstFlags, "checko
     };
   },
   parameters: {
-    flags: { nodes: nodesFlag, ...commonFlags },
+    flags: {
+      nodes: nodesFlag,
+      ...workloadFlags,
+      workload: { ...workloadFlags.workload, brief: "Only this load (the demo's from one key, then money)" },
+      ...commonFlags,
+    },
     aliases: { n: "nodes" },
     positional: {
       kind: "tuple",
@@ -93,31 +114,53 @@ const againstCommand: Command<Context> = buildCommand<Omit<AgainstFlags, "checko
   },
 });
 
-const peersCommand: Command<Context> = buildCommand<CommonFlags, [], Context>({
+const peersCommand: Command<Context> = buildCommand<PeersFlags, [], Context>({
   loader: async () => {
     const { peers } = await import("./peers.ts");
-    return async function (this: Context, flags: CommonFlags): Promise<void> {
+    return async function (this: Context, flags: PeersFlags): Promise<void> {
       await peers(this, flags);
     };
   },
-  parameters: { flags: commonFlags },
+  parameters: {
+    flags: {
+      ...workloadFlags,
+      workload: {
+        ...workloadFlags.workload,
+        brief: "Only this load from many keys (money, the demo, and the demo from one key)",
+      },
+      keys: { ...workloadFlags.keys, brief: "Clients of Juno, and connections to etcd (256)" },
+      ...commonFlags,
+    },
+  },
   docs: {
     brief: "Juno next to etcd: four members each, with the same loads in turn",
     customUsage: [{ input: "--runs 5", brief: "needs etcd on PATH (Debian: apt-get install etcd-server)" }],
   },
 });
 
-const allCommand: Command<Context> = buildCommand<CommonFlags, [], Context>({
+const allCommand: Command<Context> = buildCommand<AllFlags, [], Context>({
   loader: async () => {
     const { all } = await import("./all.ts");
-    return async function (this: Context, flags: CommonFlags): Promise<void> {
+    return async function (this: Context, flags: AllFlags): Promise<void> {
       await all(this, flags);
     };
   },
-  parameters: { flags: commonFlags },
+  parameters: {
+    flags: {
+      against: {
+        kind: "parsed",
+        parse: textOf,
+        brief: "Also compare with this checkout",
+        placeholder: "checkout",
+        optional: true,
+      },
+      only: namesFlag("Only these parts", partNames),
+      ...commonFlags,
+    },
+  },
   docs: {
-    brief: "Every benchmark into one folder",
-    customUsage: [{ input: "--out docs/benchmarks", brief: "what docs/performance.md shows; an hour" }],
+    brief: "Every benchmark into one folder; goes on after one that fails",
+    customUsage: [{ input: "--out docs/benchmarks", brief: "what docs/performance.md shows; 20 minutes" }],
   },
 });
 
@@ -128,6 +171,8 @@ type Verb =
   | "flood"
   | "latency"
   | "recovery"
+  | "hosts"
+  | "cluster"
   | "micro"
   | "gas"
   | "hopper"
@@ -146,6 +191,8 @@ const routes = buildRouteMap<Verb, Context>({
     flood: floodCommand,
     latency: latencyCommand,
     recovery: recoveryCommand,
+    hosts: hostsCommand,
+    cluster: clusterCommand,
     micro: microCommand,
     gas: gasCommand,
     hopper: hopperCommand,
@@ -159,7 +206,7 @@ const routes = buildRouteMap<Verb, Context>({
   docs: {
     brief: "Measure Juno on this machine",
     fullDescription: [
-      "Each verb starts its own clusters in temporary folders, and writes figures as JSON and CSV and pictures as SVG and PNG.",
+      "Each verb but `cluster` starts its own clusters in temporary folders. It writes figures as JSON and CSV and pictures as SVG and PNG.",
       "Example:  juno bench first --quick",
       "          juno bench throughput --nodes 4,7,10 --runs 3",
     ].join("\n"),

@@ -106,7 +106,8 @@ async function clientOf(file: string): Promise<JunoClient> {
 
 const sendOptions: readonly string[] = ["signal", "onSigned", "receipt"];
 
-function ledgerOf(client: JunoClient): Ledger {
+/** The ledger over a client that is connected already. */
+export function ledgerOf(client: JunoClient): Ledger {
   const known = createKnownModules((path) => publishedModules(client, { path }));
   const send = async (command: Command, options?: SendOptions & ReceiptOption): Promise<Result> => {
     refuseStrays(options ?? {}, sendOptions);

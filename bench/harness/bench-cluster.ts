@@ -1,28 +1,51 @@
 /** Starts clusters to measure: real node processes on the loopback, in a temporary folder that is removed with them. */
-import { type ChildProcess, spawn } from "node:child_process";
+
+import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
-import { connect, type JunoClient } from "../../client/client.ts";
+import { pathToFileURL } from "node:url";
+import { promisify } from "node:util";
 import { readClientConfig } from "../../cluster/client-config.ts";
-import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
-import { readClientIdentity } from "../../cluster/identity.ts";
+import { type ClusterLayout, findCluster } from "../../cluster/files/cluster-layout.ts";
+import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
+import { readKeyFile } from "../../cluster/files/key-file.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { nodeEnvironment } from "../../cluster/ops/launch/node-environment.ts";
 import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
+import type { Layout } from "../../cluster/threads/layout.ts";
 import type { EngineName } from "../../pools/engine.ts";
+import type { Checked } from "../../wire/types.ts";
+import { junoEntry, moduleFile, ownRoot } from "./installation.ts";
+import type { Target } from "./measure-flood.ts";
+import { ownerOf } from "./money-accounts.ts";
+import type { Session } from "./session.ts";
+import { type Sender, startDriver, type Workload } from "./workloads.ts";
+
+export type Host = { readonly address: string; readonly enter: readonly string[] };
 
 export type BenchClusterOptions = {
   /** 1 to 32. */
   readonly nodes: number;
   readonly engine: EngineName;
   /** Verifying threads of each node; as `juno init` chooses unless given. */
-  readonly threads?: number;
+  readonly threads?: number | undefined;
+  /** 1 unless given. */
+  readonly clients?: number;
+  /** Adds the configuration of a gateway, and one more client for it. */
+  readonly gateway?: boolean;
+  /** As each node chooses unless given. */
+  readonly layout?: Layout | undefined;
+  /** Runs the nodes and clients of this checkout, with rules that have std/money if it knows them. */
+  readonly checkout?: string;
+  /** For each node its address, and the command that enters its network. */
+  readonly hosts?: readonly Host[];
+  /** May change the cluster's files before the nodes start. */
+  readonly prepare?: (layout: ClusterLayout) => Promise<void>;
   /** Stops waiting for the cluster to start; the caller must stop a started cluster in any case. */
   readonly signal: AbortSignal;
 };
@@ -31,58 +54,86 @@ export type BenchCluster = AsyncDisposable & {
   readonly layout: ClusterLayout;
   /** Aborts when the measurement is cancelled, or when a node ends by itself; the reason says which. */
   readonly signal: AbortSignal;
-  /** Connects a new client, which closes with the cluster at the latest. */
-  readonly client: () => Promise<JunoClient>;
+  /** Connects the first `count` clients, once; they close with the cluster at the latest. */
+  readonly senders: (count: number) => Promise<Sender[]>;
   /** Status of all running nodes; rejects if one does not answer within 10 s. */
   readonly statuses: () => Promise<NodeStatus[]>;
   /** Processor milliseconds of all running nodes, since their start. */
   readonly cpuMs: () => Promise<number>;
   /** Waits for a leader that most nodes follow. */
   readonly leader: () => Promise<number>;
-  /** Kills a node by SIGKILL; returns the time of the signal, on the clock of `performance.now`. */
-  readonly kill: (node: number) => number;
+  /** Sends a node a signal that ends it; returns the time of the signal, on the clock of `performance.now`. */
+  readonly kill: (node: number, by: "SIGKILL" | "SIGTERM") => number;
   /** Stops all processes and removes the folder; may be called again. */
   readonly stop: () => Promise<void>;
 };
 
-const entry = fileURLToPath(new URL("../../cli/juno.ts", import.meta.url));
 const leaderWithinMs = 120_000;
 /** A node that takes longer to stop is killed. */
 const stopMs = 10_000;
 
 /** Creates and starts a cluster, and waits for its leader; cleans up if that fails. */
 export async function startBenchCluster(options: BenchClusterOptions): Promise<BenchCluster> {
-  const { nodes, engine, threads, signal } = options;
-  signal.throwIfAborted();
+  options.signal.throwIfAborted();
+  await using cleaning = new AsyncDisposableStack();
   const dir = mkdtempSync(join(tmpdir(), "juno-bench-"));
-  const made = await initCluster({
-    dir,
-    nodes,
-    clients: 1,
-    basePort: 0,
-    engine,
-    ...(threads === undefined ? {} : { threads }),
-  });
-  if (!made.ok) {
-    rmSync(dir, { recursive: true, force: true });
-    throw new Error(made.reason);
-  }
-  const cluster = runCluster(made.value, signal);
-  try {
-    await cluster.leader();
-    return cluster;
-  } catch (error) {
-    await cluster.stop();
-    throw error;
-  }
+  cleaning.defer(() => rmSync(dir, { recursive: true, force: true }));
+  const layout = mustHave(await initFiles(dir, options));
+  await options.prepare?.(layout);
+  const cluster = cleaning.use(runCluster(layout, options));
+  await cluster.leader();
+  // Clusters of version 0.2 begin with rules 1; version 0.1 reports none.
+  if (options.checkout !== undefined && (await cluster.statuses()).some(({ rules }) => rules === 1))
+    await runJuno(options, ["rules", "2", "--dir", dir]);
+  cleaning.move();
+  return cluster;
 }
 
-function runCluster(layout: ClusterLayout, given: AbortSignal): BenchCluster {
+/** Starts a cluster with a client for each key of the workload, and prepares its ledger. */
+export async function startLoadedCluster(
+  options: Omit<BenchClusterOptions, "clients" | "engine" | "signal">,
+  workload: Workload,
+  { engine, signal, random }: Pick<Session, "engine" | "signal" | "random">,
+): Promise<BenchCluster & Target> {
+  await using cleaning = new AsyncDisposableStack();
+  const cluster = cleaning.use(await startBenchCluster({ ...options, clients: workload.keys, engine, signal }));
+  const senders = await cluster.senders(workload.keys);
+  const driver = await startDriver(senders, workload, { ...options, random, signal: cluster.signal });
+  cleaning.move();
+  return { ...cluster, driver };
+}
+
+async function initFiles(dir: string, options: BenchClusterOptions): Promise<Checked<ClusterLayout>> {
+  const { nodes, clients = 1, engine, threads, gateway = false, hosts, checkout = ownRoot } = options;
+  if (checkout === ownRoot) {
+    const where = hosts === undefined ? { basePort: 0 } : { hosts: hosts.map(({ address }) => address) };
+    return initCluster({ dir, nodes, clients, engine, gateway, ...where, ...(threads !== undefined && { threads }) });
+  }
+  const flags = Object.entries({ dir, nodes, clients, engine, "base-port": 0 });
+  await runJuno(options, ["init", ...flags.flatMap(([name, value]) => [`--${name}`, String(value)])]);
+  return findCluster(dir);
+}
+
+async function runJuno({ checkout, signal }: BenchClusterOptions, args: readonly string[]): Promise<void> {
+  const env = environmentWithoutSettings();
+  await promisify(execFile)(process.execPath, [junoEntry(checkout), ...args], { signal, env });
+}
+
+export function mustHave<Value>(outcome: Checked<Value>): Value {
+  if (!outcome.ok) throw new Error(outcome.reason);
+  return outcome.value;
+}
+
+function runCluster(layout: ClusterLayout, options: BenchClusterOptions): BenchCluster {
+  const { signal: given, checkout, hosts } = options;
+  const threads = options.layout === undefined ? [] : ["--set", `threads.layout=${options.layout}`];
   const broken = new AbortController();
   const signal = AbortSignal.any([given, broken.signal]);
   /** Undefined for a node that was killed on purpose. */
   const children: (ChildProcess | undefined)[] = layout.nodes.map((node, id) => {
-    const child = spawnNode(node.config, join(layout.dir, `${node.name}.log`));
+    const command = [...(hosts?.[id]?.enter ?? []), process.execPath, junoEntry(checkout), "start"];
+    const flags = ["--config", node.config, "--set", "log.level=warn", ...threads];
+    const child = spawnLogged([...command, ...flags], join(layout.dir, `${node.name}.log`));
     child.once("exit", (code, by) => {
       if (children[id] === undefined || stopping !== undefined || given.aborted) return;
       const last = readFileSync(join(layout.dir, `${node.name}.log`), "utf8")
@@ -94,7 +145,8 @@ function runCluster(layout: ClusterLayout, given: AbortSignal): BenchCluster {
     child.once("error", (error) => broken.abort(error));
     return child;
   });
-  const clients: JunoClient[] = [];
+  const started = children.filter((child) => child !== undefined);
+  const senders: Sender[] = [];
   let stopping: Promise<void> | undefined;
 
   function statuses(): Promise<NodeStatus[]> {
@@ -109,8 +161,8 @@ function runCluster(layout: ClusterLayout, given: AbortSignal): BenchCluster {
   }
 
   async function stop(): Promise<void> {
-    await Promise.all(clients.map((client) => client.close()));
-    await Promise.all(children.map(async (child) => child !== undefined && (await endChild(child))));
+    await Promise.all(senders.map(({ client }) => client.close()));
+    await Promise.all(started.map(endChild));
     rmSync(layout.dir, { recursive: true, force: true });
   }
 
@@ -121,19 +173,18 @@ function runCluster(layout: ClusterLayout, given: AbortSignal): BenchCluster {
   return {
     layout,
     signal,
-    client: async () => {
-      const client = await connectClient(layout);
-      clients.push(client);
-      return client;
+    senders: async (count) => {
+      senders.push(...(await connectSenders(layout, count, { checkout })));
+      return senders;
     },
     statuses,
     cpuMs: async () => (await statuses()).reduce((sum, { cpuMs }) => sum + cpuMs, 0),
     leader: () => untilLed(statuses, signal),
-    kill: (node) => {
+    kill: (node, by) => {
       const child = children[node];
       if (child === undefined) throw new Error(`node ${node} does not run`);
       children[node] = undefined;
-      child.kill("SIGKILL");
+      child.kill(by);
       return performance.now();
     },
     stop: stopOnce,
@@ -166,12 +217,12 @@ export function environmentWithoutSettings(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("JUNO_")));
 }
 
-function spawnNode(config: string, logFile: string): ChildProcess {
+/** Starts a node or a gateway, whose messages go to a file. */
+export function spawnLogged([program = "", ...args]: readonly string[], logFile: string): ChildProcess {
   const log = openSync(logFile, "a");
   try {
-    const args = [entry, "start", "--config", config, "--set", "log.level=warn"];
     // Nodes stop when this pipe closes, also if this process dies.
-    return spawn(process.execPath, args, {
+    return spawn(program, args, {
       stdio: ["pipe", "ignore", log],
       env: { ...nodeEnvironment, ...environmentWithoutSettings(), ...launchedMark },
     });
@@ -190,13 +241,27 @@ export async function endChild(child: ChildProcess): Promise<void> {
   clearTimeout(late);
 }
 
-/** Connects the cluster's first client; `openMax` replaces its limit of commands under way. */
-export async function connectClient(layout: ClusterLayout, openMax?: number): Promise<JunoClient> {
-  const config = readClientConfig(layout.clients[0]?.config ?? "", {}, {});
-  if (!config.ok) throw new Error(config.reason);
-  const identity = readClientIdentity(config.value);
-  if (!identity.ok) throw new Error(identity.reason);
-  const { genesis, secretSeed } = identity.value;
+/**
+ * Connects a cluster's first clients; `openMax` replaces their limit of commands under way. Reads the genesis once, since checking all its
+ * keys for each of hundreds of clients takes many seconds.
+ */
+export async function connectSenders(
+  layout: ClusterLayout,
+  count: number,
+  { checkout, openMax }: { readonly checkout?: string | undefined; readonly openMax?: number | undefined },
+): Promise<Sender[]> {
+  const file = pathToFileURL(moduleFile("client/client", checkout));
+  const { connect }: typeof import("../../client/client.ts") = await import(file.href);
+  const { genesis } = mustHave(readGenesisFile(layout.genesis));
   const limits = openMax === undefined ? {} : { requestsMax: openMax };
-  return connect({ genesis, client: config.value.client.id, secretSeed, urls: config.value.nodes, limits });
+  return Promise.all(
+    layout.clients.slice(0, count).map(async ({ config }) => {
+      const { client, nodes: urls } = mustHave(readClientConfig(config, {}, {}));
+      const { publicKey, secretSeed } = mustHave(readKeyFile(client.key));
+      return {
+        client: await connect({ genesis, client: client.id, secretSeed, urls, limits }),
+        owner: ownerOf(publicKey),
+      };
+    }),
+  );
 }

@@ -1,15 +1,29 @@
 /** The verbs of `juno bench` that measure whole clusters, with their flags. */
+
 import { buildCommand, type Command } from "@stricli/core";
 import type { Context } from "../../cli/context.ts";
-import { wholeNumberIn } from "../../cli/flags.ts";
+import { textOf, wholeNumberIn } from "../../cli/flags.ts";
+import type { ClusterFlags } from "../cluster.ts";
 import type { CoresFlags } from "../cores.ts";
 import type { FirstFlags } from "../first.ts";
 import type { FloodFlags } from "../flood.ts";
+import type { HostsFlags } from "../hosts.ts";
 import type { LatencyFlags } from "../latency.ts";
 import type { RecoveryFlags } from "../recovery.ts";
 import type { ScalingFlags } from "../scaling.ts";
 import type { ThroughputFlags } from "../throughput.ts";
-import { commandsFlag, commonFlags, listFlag, nodesFlag, nodesMax, secondsFlag, threadsFlag } from "./flags.ts";
+import {
+  commandsFlag,
+  commonFlags,
+  countFlag,
+  listFlag,
+  nodesFlag,
+  nodesMax,
+  secondsFlag,
+  threadsFlag,
+  toggle,
+  workloadFlags,
+} from "./flags.ts";
 import { loaderOf } from "./load-benchmark.ts";
 
 export const firstCommand: Command<Context> = buildCommand<FirstFlags, [], Context>({
@@ -19,7 +33,7 @@ export const firstCommand: Command<Context> = buildCommand<FirstFlags, [], Conte
     aliases: { n: "nodes" },
   },
   docs: {
-    brief: "First figures of one cluster: floods, latency, processor time",
+    brief: "First figures of the demo: floods, latency, processor time",
     customUsage: [{ input: "--nodes 4 --commands 5000 --runs 5", brief: "the defaults; some two minutes" }],
   },
 });
@@ -30,6 +44,7 @@ export const throughputCommand: Command<Context> = buildCommand<ThroughputFlags,
     flags: {
       nodes: listFlag("Sizes of clusters (4,7,10,13,16,20)", 1, nodesMax),
       commands: commandsFlag("5000"),
+      ...workloadFlags,
       threads: threadsFlag,
       ...commonFlags,
     },
@@ -49,12 +64,13 @@ export const coresCommand: Command<Context> = buildCommand<CoresFlags, [], Conte
       cores: listFlag("How many cores (1, 2, 3, 4, 8, ... and all)", 1, 1024),
       commands: commandsFlag("5000"),
       seconds: secondsFlag("Seconds for the verifier pool on each number of cores (3)"),
+      ...workloadFlags,
       ...commonFlags,
     },
     aliases: { n: "nodes" },
   },
   docs: {
-    brief: "Speed-up of the verifier pool and of a whole cluster, on 1 to all cores",
+    brief: "Speed-up on 1 to all cores, each thread's time for a command, and the ceiling that follows",
     customUsage: [{ input: "--cores 1,2,4 --seconds 5", brief: "needs taskset of util-linux" }],
   },
 });
@@ -65,6 +81,7 @@ export const floodCommand: Command<Context> = buildCommand<FloodFlags, [], Conte
     flags: {
       nodes: nodesFlag,
       commands: commandsFlag("50000"),
+      ...workloadFlags,
       batched: {
         kind: "boolean",
         brief: "Send client batches, not single commands",
@@ -96,6 +113,7 @@ export const latencyCommand: Command<Context> = buildCommand<LatencyFlags, [], C
       nodes: nodesFlag,
       rates: listFlag("Offered commands per second, up to the first saturating rate (50 to 16000)", 1, 1_000_000),
       seconds: secondsFlag("Seconds at each rate (5)"),
+      ...workloadFlags,
       threads: threadsFlag,
       ...commonFlags,
     },
@@ -130,6 +148,58 @@ export const recoveryCommand: Command<Context> = buildCommand<RecoveryFlags, [],
   },
 });
 
+export const hostsCommand: Command<Context> = buildCommand<HostsFlags, [], Context>({
+  loader: loaderOf<HostsFlags>(async () => (await import("../hosts.ts")).hostsBenchmark),
+  parameters: {
+    flags: {
+      nodes: nodesFlag,
+      mbit: countFlag("Megabits a second of each node's link (10, 100 and 1000 in turn)", 1, 10_000),
+      delay: countFlag("Milliseconds one way (0, 5 and 40 in turn)", 0, 200),
+      commands: commandsFlag("4000"),
+      ...workloadFlags,
+      workload: { ...workloadFlags.workload, brief: "Only this load (the demo's from one key, then money)" },
+      accounts: { ...workloadFlags.accounts, brief: "Accounts of std/money (2000)" },
+      ...commonFlags,
+    },
+    aliases: { n: "nodes" },
+  },
+  docs: {
+    brief: "Floods, latency and elections of nodes in network namespaces, over limited and delayed links",
+    customUsage: [{ input: "--mbit 10 --delay 20", brief: "needs Linux, root and iproute2" }],
+  },
+});
+
+export const clusterCommand: Command<Context> = buildCommand<ClusterFlags, string[], Context>({
+  loader: async () => {
+    const { cluster } = await import("../cluster.ts");
+    return async function (this: Context, flags: ClusterFlags, ...paths: string[]): Promise<void> {
+      await cluster(this, flags, paths);
+    };
+  },
+  parameters: {
+    flags: {
+      commands: commandsFlag("5000"),
+      ...workloadFlags,
+      keys: { ...workloadFlags.keys, brief: "How many of the clients send (all)" },
+      yes: toggle("Write to the ledger without asking"),
+      ...commonFlags,
+    },
+    positional: {
+      kind: "array",
+      minimum: 1,
+      parameter: {
+        brief: "A client's config.toml, or a cluster's folder for its clients",
+        parse: textOf,
+        placeholder: "client",
+      },
+    },
+  },
+  docs: {
+    brief: "Floods and latency of a running cluster; says first what it will write to its ledger",
+    customUsage: [{ input: "juno-data --accounts 1000", brief: "as the clients in that folder" }],
+  },
+});
+
 export const scalingCommand: Command<Context> = buildCommand<ScalingFlags, [], Context>({
   loader: loaderOf<ScalingFlags>(async () => (await import("../scaling.ts")).scalingBenchmark),
   parameters: {
@@ -145,6 +215,6 @@ export const scalingCommand: Command<Context> = buildCommand<ScalingFlags, [], C
   },
   docs: {
     brief: "Predictions for 4 to 64 machines, by a cost model fitted to small clusters",
-    customUsage: [{ input: "--check", brief: "with the errors in docs/performance.md; some four minutes" }],
+    customUsage: [{ input: "--check", brief: "with the model's errors; some four minutes" }],
   },
 });

@@ -2,21 +2,33 @@
  * One measurement of `juno bench cores`, in its own process: the process's CPU mask then applies to all its threads and to the nodes it
  * starts. Takes the job as JSON and prints the figures as JSON.
  */
+
 import { type EngineName, loadEngine } from "../../pools/engine.ts";
 import { startPiscinaVerifier } from "../../pools/piscina-verifier.ts";
 import type { BatchVerdict } from "../../pools/signature-batch.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";
-import { startBenchCluster } from "./bench-cluster.ts";
-import { measureFlood, openAccounts } from "./measure-flood.ts";
+import { startLoadedCluster } from "./bench-cluster.ts";
+import { measureFlood } from "./measure-flood.ts";
 import { answerJob } from "./measuring-process.ts";
+import { createRandom } from "./random.ts";
 import { commandBatch } from "./signed-commands.ts";
+import type { Workload } from "./workloads.ts";
 import { yieldToSignals } from "./yield-to-signals.ts";
 
 export type CoresJob =
   | { readonly part: "pool"; readonly engine: EngineName; readonly threads: number; readonly seconds: number }
   /** `from` is when to measure, in milliseconds since 1970, so that independent processes work at the same time. */
   | { readonly part: "alone"; readonly engine: EngineName; readonly from: number; readonly seconds: number }
-  | { readonly part: "cluster"; readonly engine: EngineName; readonly nodes: number; readonly commands: number };
+  | {
+      readonly part: "cluster";
+      readonly engine: EngineName;
+      readonly nodes: number;
+      readonly workload: Workload;
+      readonly sizes: ClusterSizes;
+    };
+
+/** `warmUp` commands of each kind of flood run first; then each of the `runs` gives its own figures. */
+export type ClusterSizes = { readonly commands: number; readonly warmUp: number; readonly runs: number };
 
 export type CoresFigure = {
   readonly series: string;
@@ -24,6 +36,8 @@ export type CoresFigure = {
   readonly value: number;
   /** Processor microseconds of the whole process for each signature. */
   readonly cpuUs?: number;
+  /** Of a cluster, which is measured several times. */
+  readonly run?: number;
 };
 
 export const poolSeries = "verifier pool";
@@ -116,21 +130,26 @@ function countValid({ valid }: BatchVerdict): number {
 }
 
 async function measureCluster(
-  { engine, nodes, commands }: CoresJob & { part: "cluster" },
+  { engine, nodes, workload, sizes }: CoresJob & { part: "cluster" },
   signal: AbortSignal,
 ): Promise<CoresFigure[]> {
-  await using cluster = await startBenchCluster({ engine, nodes, signal });
-  const client = await cluster.client();
-  await openAccounts(client, cluster.signal);
+  await using cluster = await startLoadedCluster({ nodes }, workload, { engine, signal, random: createRandom(1) });
+  for (const batched of [true, false]) await measureFlood(cluster, { batched, count: sizes.warmUp });
   const figures: CoresFigure[] = [];
-  for (const count of [Math.min(1000, commands), commands]) {
-    figures.length = 0;
+  for (let run = 1; run <= sizes.runs; run++) {
     for (const batched of [true, false]) {
-      const { commandsPerSecond, error } = await measureFlood(cluster, client, { batched, count });
-      if (error !== undefined) throw new Error(error);
-      const series = `${nodes} nodes, ${batched ? "client batching" : "leader batching"}`;
-      figures.push({ series, unit: "commands/s", value: commandsPerSecond });
+      const { commandsPerSecond } = await measureFlood(cluster, { batched, count: sizes.commands });
+      figures.push({
+        series: `${nodes} nodes, ${batchingName(batched)}`,
+        unit: "commands/s",
+        value: commandsPerSecond,
+        run,
+      });
     }
   }
   return figures;
+}
+
+export function batchingName(batched: boolean): string {
+  return batched ? "client batching" : "leader batching";
 }

@@ -13,9 +13,11 @@ export type EtcdStatus = { readonly member: string /** "0" without a leader. */;
 /** The tag of a field that holds bytes, text or a message. */
 const tagOf = (field: number): number => (field << 3) | 2;
 
+export const putPath = "/etcdserverpb.KV/Put";
+
 /** Stores one key. */
 export async function put(session: ClientHttp2Session, one: Put): Promise<void> {
-  await call(session, "/etcdserverpb.KV/Put", encodePut(one));
+  await call(session, putPath, encodePut(one));
 }
 
 /** Stores several different keys in one transaction. */
@@ -26,6 +28,14 @@ export async function putAll(session: ClientHttp2Session, puts: readonly Put[]):
 /** Asks a member for its id, and for that of the leader it follows. */
 export async function readEtcdStatus(session: ClientHttp2Session): Promise<EtcdStatus> {
   return decodeStatus(await call(session, "/etcdserverpb.Maintenance/Status", new Uint8Array()));
+}
+
+/** The number of writes that a member has applied, plus one: header = 1, with revision = 3. */
+export async function readRevision(session: ClientHttp2Session): Promise<number> {
+  const { header } = fieldsOf(await call(session, "/etcdserverpb.Maintenance/Status", new Uint8Array()), {
+    1: "header",
+  });
+  return Number(fieldsOf(header instanceof Uint8Array ? header : new Uint8Array(), { 3: "revision" }).revision);
 }
 
 /** A `PutRequest`: key = 1, value = 2. */
@@ -86,7 +96,7 @@ function call(session: ClientHttp2Session, path: string, message: Uint8Array): P
 }
 
 /** The message after a byte for "not compressed" and its length. */
-function frameOf(message: Uint8Array): Buffer {
+export function frameOf(message: Uint8Array): Buffer {
   const frame = Buffer.alloc(prefixBytes + message.length);
   frame.writeUInt32BE(message.length, 1);
   frame.set(message, prefixBytes);

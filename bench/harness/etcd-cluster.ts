@@ -9,13 +9,15 @@ import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import type { Checked } from "../../wire/types.ts";
 import { endChild } from "./bench-cluster.ts";
 import { readEtcdStatus } from "./etcd-calls.ts";
-import { readThreadTimes } from "./thread-times.ts";
+import { processUs } from "./thread-times.ts";
 
 export type EtcdCluster = AsyncDisposable & {
   /** Aborts when the measurement is cancelled, or when a member ends by itself; the reason says which. */
   readonly signal: AbortSignal;
   /** Waits for a leader that all members follow, and returns the connection to it, which stays open. */
   readonly leader: () => Promise<ClientHttp2Session>;
+  /** The same for its URL. */
+  readonly leaderUrl: () => Promise<string>;
   /** Processor milliseconds of all members since their start. Linux only. */
   readonly cpuMs: () => number;
 };
@@ -64,7 +66,11 @@ export async function startEtcdCluster(size: number, given: AbortSignal): Promis
     }
     const leader = () => untilLed(members, signal);
     await leader();
-    return { signal, leader, cpuMs: () => cpuMsOf(members), [Symbol.asyncDispose]: stop };
+    const leaderUrl = async (): Promise<string> => {
+      const session = await leader();
+      return members.find((member) => member.session === session)?.url ?? "";
+    };
+    return { signal, leader, leaderUrl, cpuMs: () => cpuMsOf(members), [Symbol.asyncDispose]: stop };
   } catch (error) {
     await stop();
     throw error;
@@ -132,6 +138,6 @@ function sessionOf(member: Member): ClientHttp2Session {
 }
 
 function cpuMsOf(members: readonly Member[]): number {
-  const us = members.flatMap(({ process: { pid } }) => (pid === undefined ? [] : Object.values(readThreadTimes(pid))));
+  const us = members.flatMap(({ process: { pid } }) => (pid === undefined ? [] : processUs(pid)));
   return us.reduce((sum, one) => sum + one, 0) / 1000;
 }

@@ -54,6 +54,81 @@ export const threadsFlag: Parsed<number> & Optional = countFlag(
   256,
 );
 
+/** Transfers of std/money, queries of its balances, or the demo's transfer between two accounts. */
+export const workloadNames = ["money", "balances", "demo"] as const;
+export type WorkloadName = (typeof workloadNames)[number];
+
+export type WorkloadFlags = { readonly workload?: WorkloadName; readonly keys?: number; readonly accounts?: number };
+
+export const workloadFlags: {
+  readonly workload: {
+    readonly kind: "enum";
+    readonly values: readonly WorkloadName[];
+    readonly brief: string;
+  } & Optional;
+  readonly keys: Parsed<number> & Optional;
+  readonly accounts: Parsed<number> & Optional;
+} = {
+  workload: {
+    kind: "enum",
+    values: workloadNames,
+    brief: "Transfers of std/money, queries of its balances, or the demo's transfer (money)",
+    optional: true,
+  },
+  keys: countFlag("Clients that send, each with its own key (256; for the demo 1)", 1, 1000),
+  accounts: countFlag("Accounts of std/money (100000)", 2, 10_000_000),
+};
+
+export const ratioGroupNames = [
+  "engines",
+  "keys",
+  "batching",
+  "size",
+  "clients",
+  "library",
+  "gateway",
+  "money",
+  "signed",
+  "queries",
+  "leader",
+  "links",
+  "flood",
+] as const;
+export type RatioGroupName = (typeof ratioGroupNames)[number];
+
+/** The parts of `juno bench all`, in its order. */
+export const partNames = [
+  "peers",
+  "check",
+  "against",
+  "hosts",
+  "cores",
+  "throughput",
+  "latency",
+  "flood",
+  "recovery",
+  "first",
+  "hopper",
+  "micro",
+  "gas",
+  "scaling",
+] as const;
+export type PartName = (typeof partNames)[number];
+
+/** A list of some of these names, such as `a,c`. */
+export function namesFlag<Name extends string>(
+  brief: string,
+  names: readonly Name[],
+): Parsed<readonly Name[]> & Optional {
+  const parse = (text: string): Name[] => {
+    const given = text.split(",").map((part) => part.trim());
+    const found = names.filter((name) => given.includes(name));
+    if (found.length === given.length) return found;
+    throw new RangeError(`must name some of ${names.join(", ")}, each once`);
+  };
+  return { kind: "parsed", parse, brief: `${brief}: ${names.join(", ")}`, placeholder: "list", optional: true };
+}
+
 type Toggle = {
   readonly kind: "boolean";
   readonly brief: string;
@@ -61,7 +136,7 @@ type Toggle = {
   readonly withNegated: false;
 };
 
-const toggle = (brief: string): Toggle => ({ kind: "boolean", brief, default: false, withNegated: false });
+export const toggle = (brief: string): Toggle => ({ kind: "boolean", brief, default: false, withNegated: false });
 
 export const commonFlags: {
   readonly runs: Parsed<number> & Optional;
@@ -85,7 +160,8 @@ export const commonFlags: {
   out: {
     kind: "parsed",
     parse: textOf,
-    brief: "Folder for figures and pictures; bench/results/VERB-TIME of the checkout unless given",
+    brief:
+      "Folder for figures and pictures; VERB-TIME in bench/results of a checkout, else in ./juno-bench, unless given",
     placeholder: "folder",
     optional: true,
   },

@@ -15,6 +15,8 @@ export type Ratio = { readonly name: string } & (
 
 export type Verdict = { readonly ratio: Ratio; readonly bound: Bound; readonly kept: boolean };
 
+export const boundsFile: URL = new URL("../bounds.json", import.meta.url);
+
 const boundsSchema = {
   type: "object",
   additionalProperties: {
@@ -64,6 +66,6 @@ export function renderVerdicts(verdicts: readonly Verdict[]): string {
   ].join("\n");
 }
 
-function boundText({ min, max }: Bound): string {
+export function boundText({ min, max }: Bound): string {
   return [min === undefined ? "" : `>= ${min}`, max === undefined ? "" : `<= ${max}`].filter(Boolean).join(" and ");
 }

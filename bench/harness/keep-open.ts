@@ -9,23 +9,26 @@ export type Load = {
 };
 
 export type LoadFigures = {
+  readonly commands: number;
   readonly commandsPerSecond: number;
   /** Milliseconds from a message's send to its answer. */
   readonly p50Ms: number;
+  readonly p99Ms: number;
 };
 
 /** A load without an answer for this long is given up. */
-const silenceMs = 60_000;
+export const silenceMs = 60_000;
 
 /**
- * Sends `count` commands, rounded up to whole messages; `send` resolves with a message's answer. Rejects if a message fails, the signal
- * aborts, or no message is answered for `silenceMs`.
+ * Sends `count` commands, rounded up to whole messages; `send` gets one of the `open` places, and resolves with a message's answer.
+ * Rejects if a message fails, the signal aborts, or no message is answered for `silenceMs`.
  */
 export async function keepOpen(
   { open, perMessage }: Load,
   count: number,
-  send: (commands: number) => Promise<void>,
+  send: (commands: number, place: number) => Promise<void>,
   signal: AbortSignal,
+  onProgress: (done: number) => void = () => undefined,
 ): Promise<LoadFigures> {
   signal.throwIfAborted();
   const messages = Math.ceil(count / perMessage);
@@ -36,20 +39,24 @@ export async function keepOpen(
   const tooSilent = (): void => stopped.reject(new Error(`no command was answered for ${silenceMs / 1000} s`));
   const timer = setTimeout(tooSilent, silenceMs);
   let left = messages;
-  const sendInTurn = async (): Promise<void> => {
+  let commands = 0;
+  const sendInTurn = async (_: unknown, place: number): Promise<void> => {
     while (left > 0) {
       left--;
       const sentAt = performance.now();
-      await send(perMessage);
+      await send(perMessage, place);
       recordMs(latencies, performance.now() - sentAt);
       timer.refresh();
+      commands += perMessage;
+      onProgress(Math.min(commands, count));
     }
   };
   const startedAt = performance.now();
   try {
     await Promise.race([Promise.all(Array.from({ length: open }, sendInTurn)), stopped.promise]);
     const seconds = (performance.now() - startedAt) / 1000;
-    return { commandsPerSecond: (messages * perMessage) / seconds, p50Ms: percentileMs(latencies, 50) };
+    const [p50Ms, p99Ms] = [percentileMs(latencies, 50), percentileMs(latencies, 99)];
+    return { commands, commandsPerSecond: commands / seconds, p50Ms, p99Ms };
   } finally {
     left = 0;
     clearTimeout(timer);

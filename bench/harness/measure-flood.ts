@@ -1,61 +1,82 @@
 /** Floods a cluster and measures rate, latency, and the nodes' processor time. */
-
-import type { JunoClient } from "../../client/client.ts";
 import { runFlood } from "../../client/flood.ts";
-import type { BenchCluster } from "./bench-cluster.ts";
+import { keepOpen, type Load, type LoadFigures, silenceMs } from "./keep-open.ts";
+import { at, type Driver } from "./workloads.ts";
 
-export type FloodFigures = {
-  readonly commandsPerSecond: number;
-  readonly seconds: number;
-  /** Milliseconds from a command's send to f+1 equal answers, under the flood. */
-  readonly p50Ms: number;
-  readonly p99Ms: number;
-  /** Processor microseconds of all nodes together, for each command. */
-  readonly cpuUsPerCommand: number;
-  /** The reason why these figures must not be used. */
-  readonly error: string | undefined;
+/** A cluster under a workload. */
+export type Target = {
+  readonly driver: Driver;
+  /** Aborts when the measurement is cancelled, or when a node ends. */
+  readonly signal: AbortSignal;
+  /** Processor milliseconds of all nodes, since their start. */
+  readonly cpuMs: () => Promise<number>;
 };
 
-/** A flood without an answer for this long is given up. */
-const silenceMs = 60_000;
+export type FloodFigures = LoadFigures & {
+  /** Processor microseconds of all nodes together, for each command. */
+  readonly cpuUsPerCommand: number;
+};
 
-/** Creates the two accounts that floods transfer between, with money for days of transfers. */
-export async function openAccounts(client: JunoClient, signal: AbortSignal): Promise<void> {
-  for (const command of ["CreateAccount Acct1", "CreateAccount Acct2", "AdjustAccount Acct1 1000000000%1"]) {
-    await client.send(command, { signal });
-  }
+type Progress = (done: number) => void;
+
+/** Messages under way in a flood, or one for each key if there are more keys. */
+const openMin = 256;
+/** With `openMin` messages, half of what one client may have under way. */
+const batchCommands = 16;
+
+/** Rejects if a command is refused, the measurement is cancelled, a node ends, or no command is answered for `silenceMs`. */
+export function measureFlood(
+  target: Target,
+  { batched, count }: { readonly batched: boolean; readonly count: number },
+  onProgress: Progress = () => undefined,
+): Promise<FloodFigures> {
+  const { name, keys } = target.driver.workload;
+  if (name === "demo" && keys === 1) return withCpu(target, () => floodAsPrompt(target, batched, count, onProgress));
+  const load = { open: Math.max(openMin, keys), perMessage: batched ? batchCommands : 1 };
+  return measureLoad(target, load, count, onProgress);
 }
 
-/** Rejects if the measurement is cancelled, a node ends, or no command is answered for `silenceMs`. */
-export async function measureFlood(
-  cluster: BenchCluster,
-  client: JunoClient,
-  flood: { readonly batched: boolean; readonly count: number },
-  onProgress: (done: number) => void = () => undefined,
-): Promise<FloodFigures> {
-  const cpuBefore = await cluster.cpuMs();
+/** Sends each command after the answer to the one before: the latency of a single client. Processor time includes heartbeats. */
+export function measureOneByOne(target: Target, count: number, onProgress?: Progress): Promise<FloodFigures> {
+  return measureLoad(target, { open: 1, perMessage: 1 }, count, onProgress);
+}
+
+/** The keys share the messages under way. */
+export function measureLoad(target: Target, load: Load, count: number, onProgress?: Progress): Promise<FloodFigures> {
+  const { driver, signal } = target;
+  return withCpu(target, () =>
+    keepOpen(load, count, (commands, key) => driver.send(key, commands), signal, onProgress),
+  );
+}
+
+async function withCpu({ cpuMs }: Target, work: () => Promise<LoadFigures>): Promise<FloodFigures> {
+  const before = await cpuMs();
+  const figures = await work();
+  return { ...figures, cpuUsPerCommand: (((await cpuMs()) - before) * 1000) / figures.commands };
+}
+
+/** `batch test:N` and `many test:N` of the prompt, which keep as many commands under way as the client allows. */
+async function floodAsPrompt(
+  target: Target,
+  batched: boolean,
+  count: number,
+  onProgress: Progress,
+): Promise<LoadFigures> {
   const silence = new AbortController();
-  const tooSilent = () => silence.abort(new Error(`no command was answered for ${silenceMs / 1000} s`));
-  const timer = setTimeout(tooSilent, silenceMs);
-  const signal = AbortSignal.any([cluster.signal, silence.signal]);
+  const timer = setTimeout(
+    () => silence.abort(new Error(`no command was answered for ${silenceMs / 1000} s`)),
+    silenceMs,
+  );
+  const signal = AbortSignal.any([target.signal, silence.signal]);
   try {
-    const report = await runFlood(client, flood, signal, (done) => {
+    const report = await runFlood(at(target.driver.senders, 0).client, { batched, count }, signal, (done) => {
       // Once for a hundred answers, so that it costs nothing measurable.
       if (done % 100 === 0) timer.refresh();
       onProgress(done);
     });
-    const cpuMs = (await cluster.cpuMs()) - cpuBefore;
-    const { count, seconds, p50Ms, p99Ms, failed, firstFailure } = report;
-    const error =
-      failed > 0 ? `${failed} of ${count} commands were refused, the first with: ${firstFailure}` : undefined;
-    return {
-      commandsPerSecond: count / seconds,
-      seconds,
-      p50Ms,
-      p99Ms,
-      cpuUsPerCommand: (cpuMs * 1000) / count,
-      error,
-    };
+    const { seconds, p50Ms, p99Ms, failed, firstFailure } = report;
+    if (failed > 0) throw new Error(`${failed} of ${count} commands were refused, the first with: ${firstFailure}`);
+    return { commands: count, commandsPerSecond: count / seconds, p50Ms, p99Ms };
   } catch (error) {
     // If the signal ended the flood, its reason says more than the client's error about pending commands.
     signal.throwIfAborted();

@@ -17,6 +17,7 @@ import { encodeEnvelope, encodeSigned, open } from "../../wire/envelope.ts";
 import { hintBytes } from "../../wire/hints.ts";
 import type { Body, ClientId, Digest, Genesis, LogIndex, NodeId, RequestId, Term } from "../../wire/types.ts";
 import { startBenchMachine } from "./bench-machine.ts";
+import { moduleFile } from "./installation.ts";
 import { benchCluster, benchPayload, commandBatch, signedCommand } from "./signed-commands.ts";
 
 /** One measurement; a call of `run` does the named operation `count` times. */
@@ -116,7 +117,7 @@ function stateMachineTask(): MicroTask {
 
 function startHop(): { tasks: MicroTask[]; close: () => Promise<void> } {
   const { port1, port2 } = new MessageChannel();
-  const entry = new URL("./echo-thread.ts", import.meta.url);
+  const entry = moduleFile("bench/harness/echo-thread");
   const worker = new Worker(entry, { workerData: { port: port2 }, transferList: [port2], name: "bench/echo" });
   const own = threadPort(port1);
   const waiting: (() => void)[] = [];

@@ -1,7 +1,9 @@
-/** A separate network for a measurement: a Linux namespace whose loopback counts its bytes and can be limited to a rate. */
+/** Separate networks for measurements: a Linux namespace whose loopback counts its bytes and can be limited, or several hosts on a bridge. */
+
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import type { Checked } from "../../wire/types.ts";
+import type { Host } from "./bench-cluster.ts";
 
 export type NetworkNamespace = Disposable & {
   readonly name: string;
@@ -40,6 +42,55 @@ export function makeNetworkNamespace(rateMbit?: number): Checked<NetworkNamespac
     return { ok: false, reason: failure };
   }
   return { ok: true, value: { name, enter, remove, [Symbol.dispose]: remove } };
+}
+
+/** Why namespaces with limited links cannot be made here, if they cannot. */
+export function namespacesObstacle(): string | undefined {
+  const made = makeHosts(1, 1);
+  if (!made.ok) return made.reason;
+  made.value[Symbol.dispose]();
+  return undefined;
+}
+
+export type Hosts = Disposable & { readonly bridge: NetworkNamespace; readonly hosts: readonly Host[] };
+
+/** These addresses exist inside the namespaces only, which have no way out. */
+const subnet = "10.77.0";
+export const bridgeAddress: string = `${subnet}.254`;
+
+/** Creates a namespace with a bridge, and `count` more that each reach it over a link of `rateMbit` in each direction. */
+export function makeHosts(count: number, rateMbit: number): Checked<Hosts> {
+  using all = new DisposableStack();
+  const first = makeNetworkNamespace();
+  if (!first.ok) return first;
+  const bridge = all.use(first.value);
+  // Lets a millisecond pass at once, but at least ten packets; the queue holds 50 ms, as a switch's might.
+  const limit = `root tbf rate ${rateMbit}mbit burst ${Math.max(15_000, rateMbit * 125)} latency 50ms`;
+  const steps = [
+    `ip -n ${bridge.name} link add name hub up type bridge`,
+    `ip -n ${bridge.name} addr add ${bridgeAddress}/24 dev hub`,
+  ];
+  const hosts: Host[] = [];
+  for (let id = 0; id < count; id++) {
+    const next = makeNetworkNamespace();
+    if (!next.ok) return next;
+    const { name, enter } = all.use(next.value);
+    const address = `${subnet}.${id + 1}`;
+    hosts.push({ address, enter });
+    steps.push(
+      `ip -n ${bridge.name} link add name port${id} up master hub type veth peer name eth0 netns ${name}`,
+      `ip -n ${name} addr add ${address}/24 dev eth0`,
+      `ip -n ${name} link set eth0 up`,
+      `tc -n ${name} qdisc add dev eth0 ${limit}`,
+      `tc -n ${bridge.name} qdisc add dev port${id} ${limit}`,
+    );
+  }
+  for (const step of steps) {
+    const reason = runStep(step.split(" "));
+    if (reason !== undefined) return { ok: false, reason };
+  }
+  const kept = all.move();
+  return { ok: true, value: { bridge, hosts, [Symbol.dispose]: () => kept.dispose() } };
 }
 
 /** Runs a command; returns the reason if it fails. */

@@ -4,10 +4,9 @@
  * A latency counts from when its command was due, not from when it was sent. A stall of the cluster, the client or this loop therefore
  * counts for every command that it delays (no coordinated omission).
  */
+
 import { setTimeout as sleep } from "node:timers/promises";
-import type { JunoClient } from "../../client/client.ts";
-import { floodCommand } from "../../client/flood.ts";
-import { saysOk } from "../../state-machine/outcome-bytes.ts";
+import type { Driver } from "./workloads.ts";
 
 /** The number of commands due after `elapsedMs`; the first is due at 0. */
 export function dueCount(rate: number, elapsedMs: number): number {
@@ -49,49 +48,39 @@ export type OpenLoopOptions = {
   readonly drainSeconds: number;
   readonly signal: AbortSignal;
   readonly onProgress?: (sent: number) => void;
-  /** Called at the start, for events that follow the loop's clock. */
-  readonly onStart?: (startedAt: number) => void;
 };
 
-/** Runs the loop to its end; rejects if the signal aborts. */
-export async function runOpenLoop(client: JunoClient, options: OpenLoopOptions): Promise<OpenLoop> {
+/** Runs the loop to its end; rejects if the signal aborts. Unanswered commands stay under way. */
+export async function runOpenLoop(driver: Driver, options: OpenLoopOptions): Promise<OpenLoop> {
   const { rate, seconds, drainSeconds, signal } = options;
   const total = Math.round(rate * seconds);
   const answers: Answer[] = [];
   const open = new Set<number>();
   const lateMs: number[] = [];
-  const payload = new TextEncoder().encode(floodCommand);
-  const over = new AbortController();
-  const either = AbortSignal.any([signal, over.signal]);
   let refused = 0;
   let sent = 0;
   let onAllAnswered = (): void => undefined;
   const startedAt = performance.now();
   const elapsed = (): number => performance.now() - startedAt;
-  options.onStart?.(startedAt);
 
-  function recordAnswer(number: number, outcome: Uint8Array): void {
+  function recordAnswer(number: number, isOk: boolean): void {
     answers.push({ dueMs: dueAt(rate, number), answeredMs: elapsed() });
     open.delete(number);
-    if (!saysOk(outcome)) refused++;
+    if (!isOk) refused++;
     if (open.size === 0 && sent === total) onAllAnswered();
   }
 
-  /** Sends all commands that are due now, each in its own message. */
+  /** Sends all commands that are due now, each in its own message, with the keys in turn. */
   function sendDue(): void {
     const until = Math.min(total, dueCount(rate, elapsed()));
-    if (until <= sent) return;
-    const first = sent;
-    const payloads = Array.from({ length: until - first }, () => payload);
-    for (let number = first; number < until; number++) {
+    while (sent < until) {
+      const number = sent++;
       open.add(number);
       lateMs.push(elapsed() - dueAt(rate, number));
-    }
-    sent = until;
-    const receipts = client.sendMany(payloads, { signal: either });
-    for (const [place, receipt] of receipts.entries()) {
-      // Unanswered commands stay in `open`.
-      receipt.then(({ outcome }) => recordAnswer(first + place, outcome)).catch(() => undefined);
+      driver.send(number, 1).then(
+        () => recordAnswer(number, true),
+        () => recordAnswer(number, false),
+      );
     }
   }
 
@@ -112,11 +101,9 @@ export async function runOpenLoop(client: JunoClient, options: OpenLoopOptions):
     ]);
     waited.abort();
     const unanswered = [...open].map((number) => dueAt(rate, number));
-    return { startedAt, sent, answers, unanswered, lateMs, endedMs: elapsed(), refused };
+    return { startedAt, sent, answers: [...answers], unanswered, lateMs, endedMs: elapsed(), refused };
   } catch (error) {
     signal.throwIfAborted();
     throw error;
-  } finally {
-    over.abort(new Error("the measurement is over"));
   }
 }

@@ -37,12 +37,12 @@ export const hopperCommand: Command<Context> = buildCommand<HopperFlags, [], Con
   loader: loaderOf<HopperFlags>(async () => (await import("../hopper.ts")).hopperBenchmark),
   parameters: {
     flags: {
-      accounts: listFlag("Numbers of accounts (1000,10000,100000,1000000)", 2, 10_000_000),
+      accounts: listFlag("Numbers of accounts (1000,10000,100000)", 2, 10_000_000),
       ...commonFlags,
     },
   },
   docs: {
-    brief: "Transfers of std/coin per second on one core, by evaluator and number of accounts",
+    brief: "Transfers per second in a node's state machine, from bytes to outcome, by number of accounts",
     customUsage: [{ input: "--accounts 10000", brief: "some ten seconds" }],
   },
 });

@@ -1,7 +1,8 @@
 /** Runs one benchmark: reads the setup, shows progress, writes files and pictures, and cleans up after Ctrl-C. */
-import { rmSync } from "node:fs";
+
+import { rmSync, writeFileSync } from "node:fs";
+import { findPackageJSON } from "node:module";
 import { join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 import { type Context, fail } from "../../cli/context.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
 import { createProgress, type Progress, progressLine } from "../../cli/progress.ts";
@@ -13,6 +14,7 @@ import { writeFiguresPage } from "../report/figures-page.ts";
 import { renderResult } from "../report/result-table.ts";
 import { type Measured, type RunFile, runFileOf, writeRunFile } from "../report/run-file.ts";
 import { writePages } from "../report/write-pages.ts";
+import { isCheckout, ownRoot } from "./installation.ts";
 import { createRandom, type Random } from "./random.ts";
 import { readSetup } from "./setup.ts";
 
@@ -42,30 +44,36 @@ export type Session = {
 
 export type Benchmark<Flags extends CommonFlags> = {
   readonly name: string;
+  /** Where nodes and clients run, unless all are on this machine. */
+  readonly placed?: string;
   /** Undefined if the benchmark cannot run on this machine; it has printed the reason. */
   readonly measure: (flags: Flags, session: Session) => Promise<Measured | undefined>;
   /** Pictures depend on the run file only. */
   readonly pictures: (file: RunFile) => readonly Picture[];
 };
 
-/** Measures, writes, draws and prints; sets the exit code. Returns false if a following benchmark must not start. */
+/** Measures, writes, draws and prints; sets the exit code. Returns false after an error or Ctrl-C. */
 export function runBenchmark<Flags extends CommonFlags>(
   context: Context,
   benchmark: Benchmark<Flags>,
   flags: Flags,
 ): Promise<boolean> {
-  const { name, measure, pictures } = benchmark;
+  const { name, placed, measure, pictures } = benchmark;
   return openSession(context, name, flags, async (session) => {
-    const setup = readSetup(session.engine, flags.seed);
+    const setup = { ...readSetup(session.engine, flags.seed), ...(placed !== undefined && { placed }) };
     session.say(`${name}: ${setup.placed}; load before ${setup.load}`);
     const measured = await measure(flags, session);
     session.endBar();
     if (measured === undefined) return true;
-    const file = runFileOf(name, setup, measured);
+    const file = runFileOf(
+      name,
+      setup,
+      flags.quick ? { ...measured, settings: { ...measured.settings, quick: true } } : measured,
+    );
     const folder = outFolder(flags.out, name, setup.startedAt);
     const written = [
       ...writeRunFile(folder, file),
-      ...(await drawAll(folder, pictures, file)),
+      ...(await drawAll(folder, pictures, file, session.say)),
       writeFiguresPage(folder),
       ...writePages(folder),
     ];
@@ -137,6 +145,7 @@ export async function drawAll(
   folder: string,
   pictures: (file: RunFile) => readonly Picture[],
   file: RunFile,
+  say: (line: string) => void = () => undefined,
 ): Promise<string[]> {
   const wanted = pictures(file);
   if (file.errors.length > 0) {
@@ -145,18 +154,37 @@ export async function drawAll(
     }
     return [];
   }
-  // Loaded on demand: it takes half a second, and 100 MB of development packages.
+  if (wanted.length === 0) return [];
+  if (!drawingPackages.every(isInstalled)) {
+    say(`For pictures as SVG and PNG: npm install ${drawingPackages.join(" ")}`);
+    return wanted.map(({ name, spec }) => {
+      const path = join(folder, `${name}.vl.json`);
+      writeFileSync(path, `${JSON.stringify(spec)}\n`);
+      return path;
+    });
+  }
   const { drawPicture } = await import("../report/draw-picture.ts");
   const written: string[] = [];
   for (const picture of wanted) written.push(...(await drawPicture(folder, picture)));
   return written;
 }
 
-/** `out`, or `bench/results/NAME-TIME` of the checkout. */
+/** The package does not depend on them: they are larger than all that a node needs, and take half a second to load. */
+const drawingPackages: readonly string[] = ["vega", "vega-lite", "@resvg/resvg-js", "dejavu-fonts-ttf"];
+
+function isInstalled(name: string): boolean {
+  try {
+    return findPackageJSON(name, import.meta.url) !== undefined;
+  } catch {
+    return false;
+  }
+}
+
+/** `out`, or `NAME-TIME` in `bench/results` of the checkout; for the package, in `juno-bench` of the current folder. */
 export function outFolder(out: string | undefined, name: string, startedAt: string): string {
   if (out !== undefined) return resolve(out);
   const time = startedAt.slice(0, 19).replaceAll(/[-:]/g, "").replace("T", "-");
-  return join(fileURLToPath(new URL("../results", import.meta.url)), `${name}-${time}`);
+  return join(isCheckout ? join(ownRoot, "bench", "results") : resolve("juno-bench"), `${name}-${time}`);
 }
 
 function reasonOf(error: unknown): string {

@@ -1,10 +1,12 @@
 /** Reads the setup of a measurement: machine, versions and commit. */
+
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { availableParallelism, cpus, loadavg, release, totalmem, type } from "node:os";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import { junoVersion } from "../../cluster/version.ts";
 import type { EngineName } from "../../pools/engine.ts";
+import { isCheckout, ownRoot } from "./installation.ts";
 
 export type Setup = {
   readonly cpu: string;
@@ -32,8 +34,6 @@ export type Setup = {
   readonly packages: Readonly<Record<string, string>>;
 };
 
-const checkout = fileURLToPath(new URL("../..", import.meta.url));
-
 /** Reads the setup of this machine and checkout, now. */
 export function readSetup(engine: EngineName, seed: number): Setup {
   const cores = availableParallelism();
@@ -45,9 +45,12 @@ export function readSetup(engine: EngineName, seed: number): Setup {
     system: `${type()} ${release()}`,
     node: process.version,
     juno: junoVersion(),
-    commit: commitOf(checkout),
-    // Benchmarks write into docs, which does not change what they measure.
-    dirty: (git(checkout, "status", "--porcelain", "--untracked-files=no", "--", ".", ":!docs") ?? "") !== "",
+    // The package may be installed inside the repository of another project.
+    commit: isCheckout ? commitOf(ownRoot) : "unknown",
+    // Benchmarks write into the pages, which does not change what they measure.
+    dirty:
+      isCheckout &&
+      (git(ownRoot, "status", "--porcelain", "--untracked-files=no", "--", ".", ":!docs", ":!README.md") ?? "") !== "",
     engine,
     seed,
     startedAt: new Date().toISOString(),
@@ -64,9 +67,9 @@ export function placement(cores: number): string {
 }
 
 /** The setup in one line, for a picture's subtitle. */
-export function setupLine({ cpu, cores, node, engine, commit, dirty }: Setup): string {
+export function setupLine({ cpu, cores, node, engine, commit, dirty, juno }: Setup): string {
   const mark = dirty ? " with changes" : "";
-  return `${cpu}, ${cores} ${cores === 1 ? "core" : "cores"}, Node ${node.slice(1)}, engine ${engine}, commit ${commit}${mark}`;
+  return `${cpu}, ${cores} ${cores === 1 ? "core" : "cores"}, Node ${node.slice(1)}, engine ${engine}, ${commit === "unknown" ? `Juno ${juno}, ` : ""}commit ${commit}${mark}`;
 }
 
 /** The setup as text, one fact a line. */
@@ -118,7 +121,7 @@ function git(folder: string, ...args: readonly string[]): string | undefined {
 }
 
 function packages(): Record<string, string> {
-  const content: unknown = JSON.parse(readFileSync(new URL("../../package.json", import.meta.url), "utf8"));
+  const content: unknown = JSON.parse(readFileSync(join(ownRoot, isCheckout ? "" : "..", "package.json"), "utf8"));
   const { dependencies } = Object(content);
   return Object.fromEntries(Object.entries(Object(dependencies)).map(([name, version]) => [name, String(version)]));
 }

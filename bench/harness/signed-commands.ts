@@ -1,6 +1,6 @@
 /** Makes real signed commands of a few clients, single or as a batch for the verifier. */
 import type { Engine } from "../../pools/engine.ts";
-import { generateKeyPair } from "../../pools/public-key.ts";
+import { generateKeyPair, type KeyPair } from "../../pools/public-key.ts";
 import type { SignatureBatch } from "../../pools/signature-batch.ts";
 import { SignatureBatchBuilder } from "../../pools/signature-batch-builder.ts";
 import { encodeEnvelope, encodeSigned, open } from "../../wire/envelope.ts";
@@ -11,7 +11,7 @@ export const benchPayload: Uint8Array = new TextEncoder().encode("transfer(Acct1
 
 /** Few clients sign many commands, as in a permissioned ledger. */
 const clientCount = 4;
-const clientKeys = Array.from({ length: clientCount }, () => generateKeyPair());
+const clientKeys: KeyPair[] = [];
 
 /** One signed command in its envelope; `request` counts from 1. Within one process, equal arguments give equal bytes. */
 export function signedCommand(engine: Pick<Engine, "sign">, client: number, request: number): Uint8Array {
@@ -26,10 +26,11 @@ export function commandBatch(
   count: number,
   leaves: boolean,
   memory: "shared" | "own",
+  keys: number = clientCount,
 ): SignatureBatch {
   const builder = new SignatureBatchBuilder(memory);
   for (let number = 0; number < count; number++) {
-    const client = number % clientCount;
+    const client = number % keys;
     const frame = signedCommand(engine, client, number + 1);
     const opened = open(frame, benchCluster);
     if (!opened.ok) throw new Error(opened.reason);
@@ -43,8 +44,7 @@ export function commandBatch(
   return builder.build().batch;
 }
 
-function keyOf(client: number): ReturnType<typeof generateKeyPair> {
-  const key = clientKeys[client];
-  if (key === undefined) throw new Error(`no key of client ${client}`);
-  return key;
+function keyOf(client: number): KeyPair {
+  clientKeys[client] ??= generateKeyPair();
+  return clientKeys[client];
 }

@@ -4,11 +4,15 @@
  * It delays both directions of each connection, and keeps bytes in order. It does not delay the opening of a connection, lose bytes, or
  * reorder packets.
  */
+
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
+import { parseAddress } from "../../transport/address.ts";
 
 export type SlowLinkOptions = {
   readonly target: { readonly host: string; readonly port: number };
+  /** Where it listens; the loopback unless given. */
+  readonly host?: string;
   /** One way. */
   readonly delayMs: number;
   /** Of each direction of each connection; no limit unless given. */
@@ -16,7 +20,7 @@ export type SlowLinkOptions = {
 };
 
 export type SlowLink = AsyncDisposable & {
-  /** Port on the loopback that leads to the target. */
+  /** The port that leads to the target. */
   readonly port: number;
   /** Closes all connections and stops listening. */
   readonly close: () => Promise<void>;
@@ -41,13 +45,20 @@ export async function startSlowLink(options: SlowLinkOptions): Promise<SlowLink>
       holdBack(socket, other, options);
     }
   });
-  server.listen({ host: "127.0.0.1", port: 0 });
+  server.listen({ host: options.host ?? "127.0.0.1", port: 0 });
   await once(server, "listening");
   const close = async (): Promise<void> => {
     for (const socket of sockets) socket.destroy();
     await new Promise<void>((resolve) => server.close(() => resolve()));
   };
   return { port: portOf(server), close, [Symbol.asyncDispose]: close };
+}
+
+/** Throws for a URL that is not `tcp://`. */
+export function tcpTarget(url: string): SlowLinkOptions["target"] {
+  const parsed = parseAddress(url);
+  if (!parsed.ok || parsed.address.scheme !== "tcp") throw new Error(`${url}: only tcp can be relayed`);
+  return parsed.address;
 }
 
 function portOf(server: Server): number {

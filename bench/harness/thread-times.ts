@@ -1,5 +1,5 @@
 /** Reads a node's processor time by thread, as Linux counts it. */
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { byThread, type ThreadName, threadNames } from "../scaling/model.ts";
 
 export type ThreadTimes = Readonly<Record<ThreadName, number>>;
@@ -24,6 +24,32 @@ export function readThreadTimes(pid: number): ThreadTimes {
     }
   }
   return us;
+}
+
+/** Microseconds of all threads of a process. */
+export function processUs(pid: number): number {
+  return Object.values(readThreadTimes(pid)).reduce((sum, us) => sum + us, 0);
+}
+
+/** Why the times of threads cannot be read here, if they cannot. */
+export function threadsObstacle(): string | undefined {
+  return existsSync("/proc/self/schedstat") ? undefined : "the processor time of threads needs Linux";
+}
+
+/** Threads that do their work in order, so that more cores do not help them. */
+export const serialThreads: readonly ThreadName[] = threadNames.filter(
+  (name) => name !== "verifier" && name !== "other",
+);
+
+/** Microseconds that each thread runs during `work`, on the node where that thread is busiest. */
+export async function busiestDuring<Result>(
+  pids: readonly number[],
+  work: () => Promise<Result>,
+): Promise<{ readonly result: Result; readonly us: ThreadTimes }> {
+  const before = pids.map((pid) => ({ pid, us: readThreadTimes(pid) }));
+  const result = await work();
+  const spans = before.map(({ pid, us }) => timesBetween(us, readThreadTimes(pid)));
+  return { result, us: byThread((thread) => Math.max(...spans.map((span) => span[thread]))) };
 }
 
 /** The thread with this name, which may be cut off. */

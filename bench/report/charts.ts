@@ -82,6 +82,17 @@ export function pointsOf(summaries: readonly Summary[]): Point[] {
   return summaries.map(({ series, x, median, min, max }) => ({ series, x, y: median, min, max }));
 }
 
+/** A bar for each summary, named by its x and its series unless `nameOf` says otherwise. */
+export function barPanel(
+  title: string,
+  summaries: readonly Summary[],
+  nameOf: (summary: Summary) => string = ({ series, x }) => `${x}: ${series}`,
+): Panel {
+  const axis = { title: summaries[0]?.unit ?? "" };
+  const points = pointsOf(summaries.map((one) => ({ ...one, series: nameOf(one) })));
+  return { title, width: 260, height: 22 * points.length, x: axis, y: axis, marks: [{ kind: "bar", points }] };
+}
+
 /** Each row as a point. */
 export function samplePoints(rows: readonly Row[]): Point[] {
   return rows.map(({ series, x, value }) => ({ series, x, y: value }));

@@ -20,6 +20,9 @@ export const pageOrder: readonly string[] = [
   "scaling",
   "against",
   "peers",
+  "check",
+  "hosts",
+  "cluster",
 ];
 
 /** Writes `figures.md` from the run files in the folder; returns its path. */

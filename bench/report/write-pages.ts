@@ -5,9 +5,10 @@
  *
  * A benchmark whose files go to that folder does the same when it ends.
  */
+
 import { existsSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { ownRoot } from "../harness/installation.ts";
 import { setupLine } from "../harness/setup.ts";
 import { scalingBlocks } from "../scaling/tables.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
@@ -15,12 +16,11 @@ import { shown, titleOf } from "./result-table.ts";
 import type { RunFile } from "./run-file.ts";
 import { ofMetric, type Summary } from "./series.ts";
 
-const checkout = fileURLToPath(new URL("../..", import.meta.url));
 /** The run files that the pages show. */
-export const publishedFolder: string = join(checkout, "docs", "benchmarks");
+export const publishedFolder: string = join(ownRoot, "docs", "benchmarks");
 /** Pages that may have blocks. */
 export const pages: readonly string[] = ["README.md", "docs/performance.md", "docs/hopper/machine.md"].map((name) =>
-  join(checkout, name),
+  join(ownRoot, name),
 );
 
 if (import.meta.main) {

@@ -1,8 +1,8 @@
 /** Starts a cluster to measure with adjusted configurations and, if asked, slow links between its nodes. */
+
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import type { JunoClient } from "../../client/client.ts";
 import { type NodeConfig, readNodeConfig, renderNodeConfig } from "../../cluster/node-config.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
@@ -10,10 +10,10 @@ import { type Supervisor, supervise } from "../../cluster/ops/launch/supervisor.
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import type { EngineName } from "../../pools/engine.ts";
-import { parseAddress } from "../../transport/address.ts";
-import type { Checked } from "../../wire/types.ts";
-import { connectClient, environmentWithoutSettings, untilLed } from "../harness/bench-cluster.ts";
-import { type SlowLink, startSlowLink } from "../harness/slow-link.ts";
+import { connectSenders, environmentWithoutSettings, mustHave, untilLed } from "../harness/bench-cluster.ts";
+import { junoEntry } from "../harness/installation.ts";
+import { type SlowLink, startSlowLink, tcpTarget } from "../harness/slow-link.ts";
+import { at } from "../harness/workloads.ts";
 
 export type ShapedClusterOptions = {
   readonly nodes: number;
@@ -35,7 +35,6 @@ export type ShapedCluster = AsyncDisposable & {
   readonly statuses: () => Promise<NodeStatus[]>;
 };
 
-const entry = fileURLToPath(new URL("../../cli/juno.ts", import.meta.url));
 const stopMs = 10_000;
 /** A crashed node ends the measurement, so it must not restart. */
 const noRestart = { firstMs: 3_600_000, maxMs: 3_600_000, recoveredMs: 3_600_000 };
@@ -65,7 +64,7 @@ export async function startShapedCluster(options: ShapedClusterOptions): Promise
     for (const node of nodesRunning) node.stop();
     await Promise.all(nodesRunning.map(({ down }) => down));
   });
-  const client = cleaning.use(await connectClient(layout, openMax));
+  const client = cleaning.use(at(await connectSenders(layout, 1, { openMax }), 0).client);
   const statuses = (): Promise<NodeStatus[]> =>
     Promise.all(layout.nodes.map(async (node) => mustHave(await readStatus(join(node.dir, "data"), 10_000, "brief"))));
   await untilLed(statuses, signal);
@@ -73,23 +72,12 @@ export async function startShapedCluster(options: ShapedClusterOptions): Promise
   return { client, signal, statuses, [Symbol.asyncDispose]: () => whole.disposeAsync() };
 }
 
-function mustHave<Value>(outcome: Checked<Value>): Value {
-  if (!outcome.ok) throw new Error(outcome.reason);
-  return outcome.value;
-}
-
-function tcpTarget(url: string): { host: string; port: number } {
-  const parsed = parseAddress(url);
-  if (!parsed.ok || parsed.address.scheme !== "tcp") throw new Error(`${url}: only tcp can be relayed`);
-  return parsed.address;
-}
-
 function startNode(name: string, config: string, broken: AbortController): Supervisor {
   let last = "";
   const fail = ({ how }: { readonly how: string }) =>
     broken.abort(new Error(`${name} ended by itself (${how}): ${last}`));
   const command = {
-    args: [entry, "start", "--config", config],
+    args: [junoEntry(), "start", "--config", config],
     env: environmentWithoutSettings(),
     backOff: noRestart,
     stopMs,

@@ -1,10 +1,10 @@
 /** Measures a cluster in its own process, inside `network` if there is one. */
-import { fileURLToPath } from "node:url";
+import { moduleFile } from "../harness/installation.ts";
 import { askProcess } from "../harness/measuring-process.ts";
 import type { NetworkNamespace } from "../harness/network-namespace.ts";
 import type { ShapedFigures, ShapedJob } from "./shaped-run.ts";
 
-const part = fileURLToPath(new URL("shaped-run.ts", import.meta.url));
+const part = moduleFile("bench/scaling/shaped-run");
 
 /** Rejects with the reason if the measurement fails or is cancelled. */
 export function runShapedProcess(

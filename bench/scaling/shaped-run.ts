@@ -2,16 +2,17 @@
  * Measures one cluster: processor time by thread for batches of chosen sizes, a flood, and single commands. Runs as its own process, so
  * that it can be inside a network namespace: takes the job as JSON and prints the figures as JSON.
  */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { floodCommand, runFlood } from "../../client/flood.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import type { Layout } from "../../cluster/threads/layout.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import { createLatencyHistogram, percentileMs, recordMs } from "../harness/hdr.ts";
-import { openAccounts } from "../harness/measure-flood.ts";
 import { answerJob } from "../harness/measuring-process.ts";
 import { loopbackBytes } from "../harness/network-namespace.ts";
 import { readThreadTimes, type ThreadTimes, timesBetween } from "../harness/thread-times.ts";
+import { openDemoAccounts } from "../harness/workloads.ts";
 import { byThread, type Sample, threadNames } from "./model.ts";
 import { type ShapedCluster, startShapedCluster } from "./shaped-cluster.ts";
 
@@ -82,7 +83,7 @@ export async function runShaped(job: ShapedJob, given: AbortSignal): Promise<Sha
     signal: given,
   });
   const { client, signal } = cluster;
-  await openAccounts(client, signal);
+  await openDemoAccounts(client, signal);
   for (const batched of [true, false]) {
     await runFlood(client, { batched, count: Math.max(job.flood, warmUpMin) }, signal, () => undefined);
   }

@@ -5,7 +5,8 @@ import test from "ava";
 import { rowsOf } from "../../bench/cores.ts";
 import { coreCounts, processorsOf } from "../../bench/harness/cpu-mask.ts";
 import { listIn } from "../../bench/harness/flags.ts";
-import { judge, type Ratio, readBounds, renderVerdicts } from "../../bench/harness/judge.ts";
+import { boundsFile, judge, type Ratio, readBounds, renderVerdicts } from "../../bench/harness/judge.ts";
+import { ratioGroups } from "../../bench/harness/ratios/groups.ts";
 
 const spread = (name: string, median: number): Ratio => ({ name, median, min: median, max: median });
 const bounds = { a: { min: 2, why: "a must be fast" }, b: { max: 4, why: "b must be small" } };
@@ -44,6 +45,12 @@ test("the stored bounds are valid, and an invalid file is refused by name", (t) 
     t.true(!read.ok && read.reason.startsWith(file), text);
   }
   t.false(readBounds(join(folder, "none")).ok);
+});
+
+test("the stored bounds are those of the ratios that are measured", (t) => {
+  const stored = readBounds(boundsFile);
+  const names = Object.values(ratioGroups).flatMap((group) => group.names);
+  t.deepEqual(stored.ok && Object.keys(stored.value).sort(), names.sort());
 });
 
 test("lists of processors and of counts", (t) => {

@@ -43,7 +43,7 @@ test("messages for etcd have its field numbers", (t) => {
 });
 
 test("a put is as long as Juno's command, and no transaction has a key twice", (t) => {
-  const puts = Array.from({ length: 128 }, nextPut);
+  const puts = Array.from({ length: 128 }, () => nextPut(floodCommand.length));
   t.true(puts.every(({ key, value }) => key.length + value.length === floodCommand.length));
   t.is(new Set(puts.map(({ key }) => key)).size, 128);
 });

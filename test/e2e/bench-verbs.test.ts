@@ -1,12 +1,16 @@
 /** Runs each verb of `juno bench` in its quickest form, and checks its files and figures. */
+
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import test, { type ExecutionContext } from "ava";
 import { findEtcd } from "../../bench/harness/etcd-cluster.ts";
+import { hasH2load } from "../../bench/harness/h2load.ts";
 import type { Verdict } from "../../bench/harness/judge.ts";
+import { ratioGroups } from "../../bench/harness/ratios/groups.ts";
 import type { Setup } from "../../bench/harness/setup.ts";
+import { serialThreads, threadsObstacle } from "../../bench/harness/thread-times.ts";
 import type { RunFile } from "../../bench/report/run-file.ts";
 import type { Row } from "../../bench/report/series.ts";
 import { threadNames, workKinds } from "../../bench/scaling/model.ts";
@@ -87,8 +91,10 @@ test.serial("first, and a comparison of its runs", async (t) => {
 test.serial("against another checkout, here the same one", async (t) => {
   const folders = benchFolders(t);
   const root = fileURLToPath(new URL("../..", import.meta.url));
-  const { rows, settings } = await measured(t, `against ${root} --quick --nodes 1 --runs 1`, { folders });
-  t.like(settings, { nodes: 1, runs: 1, accounts: 1000 });
+  const { rows, settings } = await measured(t, `against ${root} --quick --nodes 1 --runs 1 --keys 2 --accounts 10`, {
+    folders,
+  });
+  t.like(settings, { nodes: 1, runs: 1, keys: 2, accounts: 10 });
   const metrics = new Set(rows.map(({ metric }) => metric));
   t.deepEqual(
     [...metrics],
@@ -97,6 +103,10 @@ test.serial("against another checkout, here the same one", async (t) => {
       "CPU of all nodes, many",
       "CPU of all nodes, one at a time",
       "one command at a time, p50",
+      ...["batch", "many"].flatMap((kind) => [
+        `money: CPU of all nodes, ${kind}`,
+        ...(threadsObstacle() === undefined ? [`money: busiest single thread, ${kind}`] : []),
+      ]),
       "transfer of std/coin, 1000 accounts",
     ],
   );
@@ -107,16 +117,16 @@ test.serial("against another checkout, here the same one", async (t) => {
   }
   const none = await runBenchHere(folders, ["against", folders.out, "--quick"]);
   t.is(none.code, 1);
-  t.regex(none.stderr, /is no checkout of Juno to compare with: it has no bench/);
+  t.regex(none.stderr, /is no checkout of Juno to compare with: it has no client\/client\.ts/);
 });
 
 const inEtcd = findEtcd().ok ? test.serial : test.serial.skip;
 
 inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)", async (t) => {
-  const { rows, settings, notes } = await measured(t, "peers --quick --runs 1");
+  const { rows, settings, notes } = await measured(t, "peers --quick --runs 1 --keys 2 --accounts 10");
   t.like(settings, { nodes: 4, runs: 1, commands: 1280 });
   const loads = new Set(rows.map(({ x }) => x));
-  t.is(loads.size, 3);
+  t.is(loads.size, 5);
   for (const load of loads) {
     const own = rows.filter(({ x }) => x === load);
     for (const metric of ["rate", "latency p50", "CPU of all members", "CPU of the client"]) {
@@ -125,11 +135,21 @@ inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)
       isNear(t, oneOf(own, "Juno / etcd", metric), juno / etcd);
     }
   }
+  if (hasH2load()) {
+    const many = rows.filter(({ x }) => x === "std/money, 2 clients");
+    isNear(
+      t,
+      oneOf(many, "Juno / etcd by h2load"),
+      oneOf(many, "rate", "Juno") / oneOf(many, "rate", "etcd by h2load"),
+    );
+  }
   t.regex(notes.join("\n"), /etcd tolerates crash faults only, and checks no client's signature/);
 });
 
 test.serial("throughput", async (t) => {
-  const { rows } = await measured(t, "throughput --nodes 1 --commands 50 --runs 1");
+  const line = "throughput --nodes 1 --commands 50 --runs 1 --keys 3 --accounts 7";
+  const { rows, settings } = await measured(t, line);
+  t.like(settings, { workload: "money", keys: 3, accounts: 7 });
   for (const series of ["client batching (batch test)", "leader batching (many test)"]) {
     t.true(oneOf(rows, "throughput", series) > 0 && oneOf(rows, "CPU per command and node", series) > 0);
     t.true(oneOf(rows, "latency p50 in the flood", series) <= oneOf(rows, "latency p99 in the flood", series));
@@ -140,7 +160,7 @@ test.serial("throughput", async (t) => {
 test.serial("cores", async (t) => {
   const folders = benchFolders(t);
   const cores = Math.min(2, availableParallelism());
-  const line = `cores --nodes 1 --cores ${cores} --commands 50 --runs 1 --seconds 1`;
+  const line = `cores --quick --workload demo --nodes 1 --cores ${cores} --commands 50 --runs 1 --seconds 1`;
   const probe = await runBenchHere(folders, ["cores", "--cores", "1025"]);
   if (existsSync("/proc/self/status") && !probe.stderr.includes("skipped")) {
     const { rows, settings } = await measured(t, line, { folders });
@@ -159,11 +179,18 @@ test.serial("cores", async (t) => {
     t.true(poolUs < 2 * aloneUs, `${poolUs} µs in the pool and ${aloneUs} alone: the same checks`);
     const ratio = oneOf(rows, "rate", "verifier pool") / oneOf(rows, "rate", "independent processes");
     isNear(t, oneOf(rows, "rate / independent processes"), ratio);
+    const threads = new Map(valuesOf(rows, "time of a thread", "client batching"));
+    t.true(serialThreads.every((name) => (threads.get(name) ?? 0) > 0));
+    const busiestUs = Math.max(...serialThreads.map((name) => threads.get(name) ?? 0));
+    isNear(t, oneOf(rows, "ceiling", "client batching"), 1e6 / busiestUs);
   }
 });
 
 test.serial("flood", async (t) => {
-  const { rows, samples, settings } = await measured(t, "flood --nodes 1 --commands 500 --runs 1 --every 50");
+  const { rows, samples, settings } = await measured(
+    t,
+    "flood --nodes 1 --commands 500 --runs 1 --every 50 --workload demo",
+  );
   t.like(settings, { nodes: 1, commands: 500, runs: 1, every: 50, batched: false });
   t.true(oneOf(rows, "throughput") > 0 && oneOf(rows, "latency p50") <= oneOf(rows, "latency p99"));
   const memory = rowsOf(samples, "memory", "largest node");
@@ -181,7 +208,7 @@ test.serial("flood", async (t) => {
 
 // These two mostly wait, so they run in parallel, as processes.
 test("latency", async (t) => {
-  const line = "latency --nodes 1 --rates 50,100 --seconds 1 --runs 1";
+  const line = "latency --nodes 1 --rates 50,100 --seconds 1 --runs 1 --workload balances --keys 2 --accounts 10";
   const { rows, samples } = await measured(t, line, { pictures: ["latency", "latency-percentiles"], run: runBench });
   for (const rate of [50, 100]) {
     const at = rows.filter(({ x }) => x === rate);
@@ -268,16 +295,12 @@ test.serial("scaling", async (t) => {
 test.serial("hopper", async (t) => {
   const { rows, settings } = await measured(t, "hopper --quick --accounts 100,1000");
   t.like(settings, { accounts: [100, 1000], runs: 2 });
-  for (const metric of ["transfers by processor time", "transfers in the fastest block"]) {
-    for (const evaluator of ["compiled", "reference"]) {
-      const found = valuesOf(rows, metric, evaluator);
-      t.deepEqual(
-        found.map(([accounts]) => accounts),
-        [100, 100, 1000, 1000],
-      );
-      t.true(found.every(([, value]) => value > 0 && Number.isFinite(value)));
-    }
-  }
+  const found = valuesOf(rows, "transfers by processor time");
+  t.deepEqual(
+    [...new Set(found.map(([state]) => state))],
+    ["std/money, 100 accounts", "std/money, 1,000 accounts", "demo, 2 accounts"],
+  );
+  t.true(found.length === 6 && found.every(([, value]) => value > 0 && Number.isFinite(value)));
 });
 
 test.serial("check exits with 1 if a ratio leaves its bounds, and names only that one", async (t) => {
@@ -287,12 +310,16 @@ test.serial("check exits with 1 if a ratio leaves its bounds, and names only tha
   const wide = names.map((name) => [name, { [name === broken ? "max" : "min"]: 0, why: `of ${name}` }] as const);
   const own = join(folders.temporary, "..", "bounds.json");
   writeFileSync(own, JSON.stringify(Object.fromEntries(wide)));
-  const flags = ["--quick", "--runs", "1", "--commands", "100", "--json", "--bounds", own];
+  const only = ["engines", "batching", "library"] as const;
+  const flags = ["--quick", "--runs", "1", "--commands", "100", "--only", only.join(), "--json", "--bounds", own];
   const { code, stdout, stderr } = await runBenchHere(folders, ["check", ...flags]);
   t.is(code, 1, stderr);
   const { setup, verdicts }: { readonly setup: Setup; readonly verdicts: readonly Verdict[] } = JSON.parse(stdout);
   t.is(setup.node, process.version);
-  t.deepEqual(verdicts.map(({ ratio }) => ratio.name).sort(), names.sort());
+  t.deepEqual(
+    verdicts.map(({ ratio }) => ratio.name),
+    only.flatMap((group) => ratioGroups[group].names),
+  );
   t.deepEqual(
     verdicts.filter(({ kept }) => !kept).map(({ ratio }) => ratio.name),
     [broken],

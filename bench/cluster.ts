@@ -1,0 +1,139 @@
+/** `juno bench cluster`: drives a running cluster as the clients whose configurations it gets. Its commands stay in that ledger. */
+import { statSync } from "node:fs";
+import { confirm } from "../cli/confirm.ts";
+import { type Context, fail } from "../cli/context.ts";
+import { exitCodes } from "../cli/exit-codes.ts";
+import { openClientOf } from "../client/open-client.ts";
+import { readClientConfig } from "../cluster/client-config.ts";
+import { findMembers } from "../cluster/files/cluster-layout.ts";
+import { readKeyFile } from "../cluster/files/key-file.ts";
+import { readGatewayConfig } from "../cluster/gateway-config.ts";
+import { readClientIdentity } from "../cluster/identity.ts";
+import { mustHave } from "./harness/bench-cluster.ts";
+import type { WorkloadFlags } from "./harness/flags.ts";
+import { commandsSent, measureFromOutside, type OutsideSizes } from "./harness/measure-from-outside.ts";
+import { ownerOf } from "./harness/money-accounts.ts";
+import { type CommonFlags, runBenchmark, type Session } from "./harness/session.ts";
+import {
+  at,
+  preparationOf,
+  type Sender,
+  settingsOf,
+  startDriver,
+  type Workload,
+  workloadOf,
+  workloadTitle,
+} from "./harness/workloads.ts";
+import { barPanel, type Picture, picture } from "./report/charts.ts";
+import type { Measured, RunFile } from "./report/run-file.ts";
+import { ofMetric } from "./report/series.ts";
+
+export type ClusterFlags = CommonFlags & WorkloadFlags & { readonly commands?: number; readonly yes: boolean };
+
+type Plan = {
+  /** The configurations of the clients that send. */
+  readonly files: readonly string[];
+  readonly name: string;
+  readonly urls: readonly string[];
+  readonly workload: Workload;
+  readonly sizes: OutsideSizes;
+};
+
+const full = { commands: 5000, alone: 100, runs: 3, warmUp: 10_000 };
+const quick = { commands: 200, alone: 10, runs: 1, warmUp: 0 };
+const answerWithinMs = 15_000;
+
+/** Connects to nothing before the user has agreed. */
+export async function cluster(context: Context, flags: ClusterFlags, paths: readonly string[]): Promise<void> {
+  let plan: Plan;
+  try {
+    plan = planOf(flags, paths);
+  } catch (error) {
+    return fail(context, exitCodes.usage, `cluster: ${error instanceof Error ? error.message : String(error)}`);
+  }
+  const { stdin, stderr } = context.process;
+  stderr.write(announcement(plan));
+  if (!flags.yes && !(stdin.isTTY === true && (await confirm("Go on?", context.process))))
+    return fail(context, exitCodes.usage, "Nothing was sent. To agree without this question, add --yes");
+  const placed = `clients on this machine, nodes of "${plan.name}" wherever they run`;
+  const measure = (_: ClusterFlags, session: Session) => measurePlan(plan, session);
+  await runBenchmark(context, { name: "cluster", placed, measure, pictures }, flags);
+}
+
+function planOf(flags: ClusterFlags, paths: readonly string[]): Plan {
+  const given = paths.flatMap(configsAt);
+  const configs = given.map((file) => mustHave(readClientConfig(file, {}, {})));
+  if (given.length === 0)
+    throw new Error(`${paths.join(", ")}: no client has a folder here; name a client's config.toml`);
+  if (new Set(configs.map(({ client }) => client.id)).size < given.length)
+    throw new Error("two configurations have the same client's id; name each client once, and all of one cluster");
+  const { keys = given.length } = flags;
+  if (keys > given.length) throw new Error(`--keys ${keys}: only ${given.length} clients are given; name more`);
+  const base = flags.quick ? quick : full;
+  const first = at(configs, 0);
+  const names = configs.map(({ client }) => client.genesis);
+  const founded = [...new Set(names)].map((file) => mustHave(readClientIdentity(at(configs, names.indexOf(file)))));
+  if (new Set(founded.map(({ clusterId }) => clusterId.join())).size > 1)
+    throw new Error("the clients belong to different clusters; name those of one");
+  return {
+    files: given.slice(0, keys),
+    name: at(founded, 0).genesis.name,
+    urls: first.nodes.map(({ url }) => url),
+    workload: workloadOf({ ...flags, keys }),
+    sizes: { ...base, commands: flags.commands ?? base.commands, runs: flags.runs ?? base.runs },
+  };
+}
+
+/** A file itself; of a cluster's folder, all clients but the gateway's, whose key is in use. */
+function configsAt(path: string): string[] {
+  if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return [path];
+  const { clients, gateway } = mustHave(findMembers(path));
+  const its = readGatewayConfig(gateway, {}, {});
+  return clients.map(({ config }) => config).filter((file) => !its.ok || file !== its.value.gateway.client);
+}
+
+function announcement({ name, urls, workload, sizes }: Plan): string {
+  const count = commandsSent(sizes, workload).toLocaleString("en");
+  const transfers = workload.name === "balances" ? [] : [`up to ${count} transfers between these accounts`];
+  return [
+    `This writes to the ledger of "${name}" at ${urls.join(", ")}, and it cannot be undone:`,
+    ...[...preparationOf(workload), ...transfers].map((line) => `  - ${line}`),
+    `It measures ${workloadTitle(settingsOf(workload))}. Other clients wait longer meanwhile, and no other program may use these keys.`,
+    "",
+  ].join("\n");
+}
+
+async function measurePlan({ files, name, urls, workload, sizes }: Plan, session: Session): Promise<Measured> {
+  await using opened = new AsyncDisposableStack();
+  const senders: Sender[] = [];
+  for (const file of files) {
+    session.signal.throwIfAborted();
+    const client = opened.use(mustHave(await openClientOf(file, {})).client);
+    const { publicKey } = mustHave(readKeyFile(mustHave(readClientConfig(file, {}, {})).client.key));
+    senders.push({ client, owner: ownerOf(publicKey) });
+  }
+  const signal = AbortSignal.any([session.signal, AbortSignal.timeout(answerWithinMs)]);
+  await at(senders, 0)
+    .client.query("demo/juno\n0", { signal })
+    .catch(() => {
+      throw new Error(`no answer within ${answerWithinMs / 1000} s from ${urls.join(", ")}; start the cluster first`);
+    });
+  const driver = await startDriver(senders, workload, session);
+  const rows = await measureFromOutside(driver, sizes, session, session.bar("runs", sizes.runs));
+  const notes = ["processor, cores and version are those of the clients' machine."];
+  return {
+    settings: { cluster: name, nodes: urls.length, ...settingsOf(workload), ...sizes },
+    rows,
+    samples: [],
+    errors: [],
+    notes,
+  };
+}
+
+function pictures({ setup, settings, summary }: RunFile): Picture[] {
+  const panels = [
+    barPanel("Rate", ofMetric(summary, "rate")),
+    barPanel("Latency, p50", ofMetric(summary, "latency p50")),
+  ];
+  return [picture("cluster", setup, `Cluster ${settings.cluster}: ${workloadTitle(settings)}`, panels)];
+}

@@ -1,0 +1,22 @@
+/** Finds the files of this installation: a checkout, or the compiled `dist/` of the package. */
+import { existsSync } from "node:fs";
+import { extname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+/** The folder that holds `bench/`, `cli/` and `hopper/`. */
+export const ownRoot: string = fileURLToPath(new URL("../..", import.meta.url));
+
+const extension = extname(import.meta.filename);
+
+export const isCheckout: boolean = extension === ".ts";
+
+/** The file of a module such as `cli/juno`, here or in another checkout. */
+export function moduleFile(name: string, root: string = ownRoot): string {
+  return join(root, `${name}${root === ownRoot ? extension : ".ts"}`);
+}
+
+/** The `juno` command, which version 0.1 has in `client/`. */
+export function junoEntry(root: string = ownRoot): string {
+  const entry = moduleFile("cli/juno", root);
+  return existsSync(entry) ? entry : moduleFile("client/juno", root);
+}

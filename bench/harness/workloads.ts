@@ -1,0 +1,189 @@
+/**
+ * What benchmarks send: each workload prepares a ledger, and gives a driver that sends its commands.
+ *
+ *     const workload = workloadOf(flags);
+ *     const driver = await startDriver(await cluster.senders(workload.keys), workload, session);
+ *     await driver.send(0, 1);
+ */
+import type { JunoClient } from "../../client/client.ts";
+import { floodCommand } from "../../client/flood.ts";
+import { ledgerOf } from "../../client/ledger.ts";
+import { showOutcome } from "../../client/shown-outcome.ts";
+import { saysOk } from "../../state-machine/outcome-bytes.ts";
+import type { Settings } from "../report/run-file.ts";
+import type { WorkloadFlags, WorkloadName } from "./flags.ts";
+import { ownRoot } from "./installation.ts";
+import {
+  type Accounts,
+  balanceExpression,
+  moneyPath,
+  openerPath,
+  openingCommands,
+  payloadOf,
+  publication,
+  transferCall,
+  unitCode,
+} from "./money-accounts.ts";
+import type { Random } from "./random.ts";
+
+export type Workload = { readonly name: WorkloadName; readonly keys: number; readonly accounts: number };
+
+/** A connected client, and the hash of its key in hex. */
+export type Sender = { readonly client: JunoClient; readonly owner: string };
+
+export type Driver = {
+  readonly workload: Workload;
+  readonly senders: readonly Sender[];
+  /** Sends `count` commands in one message, with the key of this number modulo the keys. Rejects if one is refused. */
+  readonly send: (key: number, count: number) => Promise<void>;
+};
+
+export type DriverOptions = {
+  readonly random: Random;
+  readonly signal: AbortSignal;
+  /**
+   * The checkout whose nodes and clients run, if versions are compared. Calls then go as ready bytes, since the libraries of older versions
+   * take no values.
+   */
+  readonly checkout?: string;
+};
+
+const standard = { keys: 256, accounts: 100_000 };
+const quick = { keys: 8, accounts: 1000 };
+const demoAccounts = 2;
+
+/** The standard load unless flags say otherwise; throws if they contradict each other. */
+export function workloadOf(flags: WorkloadFlags & { readonly quick: boolean }): Workload {
+  const { workload: name = "money" } = flags;
+  if (name === "demo") {
+    if (flags.accounts !== undefined) throw new Error("the demo has two accounts; leave out --accounts");
+    return { name, keys: flags.keys ?? 1, accounts: demoAccounts };
+  }
+  const base = flags.quick ? quick : standard;
+  const { accounts = Math.max(base.accounts, flags.keys ?? 0), keys = Math.min(base.keys, accounts) } = flags;
+  if (accounts < keys) throw new Error(`each key needs an account; take --accounts ${keys} or more`);
+  return { name, keys, accounts };
+}
+
+export function demoOf(keys: number): Workload {
+  return { name: "demo", keys, accounts: demoAccounts };
+}
+
+export function settingsOf({ name, keys, accounts }: Workload): Settings {
+  return { workload: name, keys, accounts };
+}
+
+/** The workload of a run, for titles. Run files before version 0.3 name none. */
+export function workloadTitle({ workload = "demo", keys = 1, accounts }: Settings): string {
+  const from = `${keys} ${keys === 1 ? "key" : "keys"}`;
+  if (workload === "demo") return `the demo's transfers from ${from}`;
+  const what = workload === "money" ? "transfers of std/money among" : "balances of";
+  return `${what} ${Number(accounts).toLocaleString("en")} accounts from ${from}`;
+}
+
+/** What `startDriver` leaves in a ledger. */
+export function preparationOf({ name, accounts }: Workload): string[] {
+  if (name === "demo")
+    return ["the demo's accounts Acct1 and Acct2, unless they exist, and 1,000,000,000 more in Acct1"];
+  return [
+    `the modules ${moneyPath} and ${openerPath}, unless they are published`,
+    `${(accounts + 1).toLocaleString("en")} accounts of ${moneyPath} in the unit ${unitCode}, which the first client issues`,
+  ];
+}
+
+/** Prepares the ledger for a workload, which uses the first of the senders. */
+export async function startDriver(all: readonly Sender[], workload: Workload, options: DriverOptions): Promise<Driver> {
+  const senders = all.slice(0, workload.keys);
+  const { client } = at(senders, 0);
+  if (workload.name === "demo") {
+    await openDemoAccounts(client, options.signal);
+    return { workload, senders, send: (key, count) => sendDemo(at(senders, key).client, count) };
+  }
+  const accounts = { owners: senders.map(({ owner }) => owner), count: workload.accounts };
+  await openMoneyAccounts(client, accounts, options);
+  const sendOf = workload.name === "money" ? transfersOf : balancesOf;
+  const sends = await Promise.all(senders.map((sender, key) => sendOf(sender.client, key, accounts, options)));
+  return { workload, senders, send: (key, count) => at(sends, key)(count) };
+}
+
+/** Creates the two accounts that the demo transfers between, with money for days of transfers. */
+export async function openDemoAccounts(client: JunoClient, signal: AbortSignal): Promise<void> {
+  // A cluster may have them already.
+  for (const name of ["Acct1", "Acct2"]) await client.send(`CreateAccount ${name}`, { signal });
+  requireOk(await client.send("AdjustAccount Acct1 1000000000%1", { signal }));
+}
+
+/** `client` has the key of the first owner. */
+export async function openMoneyAccounts(
+  client: JunoClient,
+  accounts: Accounts,
+  { signal, checkout = ownRoot }: Omit<DriverOptions, "random">,
+): Promise<void> {
+  for (const path of [moneyPath, openerPath] as const) {
+    const isPublished = saysOk((await client.query(`${path}\n0`, { signal })).outcome);
+    if (!isPublished) requireOk(await client.send(publication(path, checkout), { signal }));
+  }
+  const [issue = "", ...openings] = openingCommands(accounts);
+  requireOk(await client.send(issue, { signal }));
+  // A few at a time: each keeps the applier busy for milliseconds, and has a large outcome.
+  for (let first = 0; first < openings.length; first += openingsAtOnce) {
+    const some = openings.slice(first, first + openingsAtOnce);
+    for (const receipt of await Promise.all(client.sendBatch(some, { signal }))) requireOk(receipt);
+  }
+}
+
+const openingsAtOnce = 4;
+
+type Send = (count: number) => Promise<void>;
+
+async function transfersOf(client: JunoClient, key: number, accounts: Accounts, options: DriverOptions): Promise<Send> {
+  const calls = (count: number) => Array.from({ length: count }, () => transferCall(accounts, key, options.random));
+  if (options.checkout !== undefined) return (count) => sendPayloads(client, calls(count).map(payloadOf));
+  const ledger = ledgerOf(client);
+  const send: Send = async (count) => {
+    if (count === 1) return void (await ledger.send(at(calls(1), 0)));
+    const refused = (await ledger.sendAll(calls(count))).find(({ ok }) => !ok);
+    if (refused !== undefined) throw new Error(`a command was refused: ${refused.text}`);
+  };
+  // A ledger's first call checks the module, which must not count as a command's time.
+  await ledger.send(at(calls(1), 0), { signal: options.signal });
+  return send;
+}
+
+async function balancesOf(client: JunoClient, _: number, accounts: Accounts, { random }: DriverOptions): Promise<Send> {
+  const ledger = ledgerOf(client);
+  const ask = async (): Promise<void> => {
+    const { ok, text } = await ledger.query(moneyPath, balanceExpression(accounts, random.below(accounts.count)));
+    if (!ok) throw new Error(`a query was refused: ${text}`);
+  };
+  return async (count) => void (await Promise.all(Array.from({ length: count }, ask)));
+}
+
+const demoPayload = new TextEncoder().encode(floodCommand);
+
+function sendDemo(client: JunoClient, count: number): Promise<void> {
+  return sendPayloads(client, Array<Uint8Array>(count).fill(demoPayload));
+}
+
+/** Sends commands in one message; rejects if one is refused. */
+export async function sendPayloads(client: JunoClient, payloads: readonly Uint8Array[]): Promise<void> {
+  let refusal: string | undefined;
+  await client.flood(payloads, {
+    batched: payloads.length > 1,
+    onReceipt: ({ outcome }) => {
+      if (!saysOk(outcome)) refusal ??= showOutcome(outcome).text;
+    },
+  });
+  if (refusal !== undefined) throw new Error(`a command was refused: ${refusal}`);
+}
+
+export function requireOk({ outcome }: { readonly outcome: Uint8Array }): void {
+  if (!saysOk(outcome)) throw new Error(`a command was refused: ${showOutcome(outcome).text}`);
+}
+
+/** The item at a place modulo the length. */
+export function at<Item>(items: readonly Item[], place: number): Item {
+  const item = items[place % items.length];
+  if (item === undefined) throw new Error("assert: the list has items");
+  return item;
+}

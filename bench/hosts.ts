@@ -1,0 +1,71 @@
+/** `juno bench hosts`: a cluster whose nodes are hosts in network namespaces, over limited and delayed links. */
+import type { WorkloadFlags } from "./harness/flags.ts";
+import { measureOnHosts, type Network } from "./harness/hosts-part.ts";
+import { namespacesObstacle } from "./harness/network-namespace.ts";
+import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { demoOf, settingsOf, workloadOf } from "./harness/workloads.ts";
+import { barPanel, type Picture, picture } from "./report/charts.ts";
+import type { Measured, RunFile } from "./report/run-file.ts";
+import { ofMetric, type Row } from "./report/series.ts";
+
+export type HostsFlags = CommonFlags &
+  WorkloadFlags & {
+    readonly nodes: number;
+    readonly mbit?: number;
+    readonly delay?: number;
+    readonly commands?: number;
+  };
+
+const networks: readonly Network[] = [
+  { mbit: 10, delayMs: 0 },
+  { mbit: 100, delayMs: 5 },
+  { mbit: 1000, delayMs: 40 },
+];
+/** Few accounts, since the outcomes of opening them pass the narrow links too. */
+const full = { commands: 4000, alone: 10, runs: 1, warmUp: 1000, accounts: 2000 };
+const quick = { commands: 200, alone: 3, runs: 1, warmUp: 0, accounts: 100 };
+
+export const hostsBenchmark: Benchmark<HostsFlags> = { name: "hosts", measure, pictures };
+
+async function measure(flags: HostsFlags, session: Session): Promise<Measured | undefined> {
+  const obstacle = namespacesObstacle();
+  if (obstacle !== undefined) {
+    session.say(`hosts: skipped, since ${obstacle}`);
+    return undefined;
+  }
+  const { accounts, ...base } = flags.quick ? quick : full;
+  const { nodes, mbit, delay, runs = base.runs, commands = base.commands } = flags;
+  const sizes = { ...base, runs, commands };
+  const workload = workloadOf(
+    flags.workload === "demo" ? flags : { accounts: Math.max(accounts, flags.keys ?? 0), ...flags },
+  );
+  const workloads = flags.workload === undefined ? [demoOf(1), workload] : [workload];
+  const isChosen = mbit !== undefined || delay !== undefined;
+  const rows: Row[] = [];
+  for (const network of isChosen ? [{ mbit: mbit ?? 1000, delayMs: delay ?? 0 }] : networks) {
+    const x = `${network.mbit} Mbit/s, ${network.delayMs} ms`;
+    session.say(`${x} one way`);
+    const figures = await measureOnHosts({ nodes, network, workloads, sizes }, session);
+    rows.push(...figures.rows.map((row) => ({ ...row, series: `${row.series}, ${row.x}`, xName: "links", x })), {
+      series: "",
+      xName: "links",
+      x,
+      run: 1,
+      metric: "elections",
+      unit: "terms",
+      value: figures.elections,
+    });
+  }
+  const notes = [
+    "each node's link has this rate in each direction; the clients' is not limited. All hosts share this machine's processors.",
+    "relays in the clients' process delay every connection, one way by the time given; they lose nothing.",
+  ];
+  return { settings: { ...settingsOf(workload), nodes, ...sizes }, rows, samples: [], errors: [], notes };
+}
+
+function pictures({ setup, settings, summary }: RunFile): Picture[] {
+  const of = (metric: string, isAlone: boolean) =>
+    ofMetric(summary, metric).filter(({ series }) => series.endsWith("one at a time") === isAlone);
+  const panels = [barPanel("Floods", of("rate", false)), barPanel("A command alone, p50", of("latency p50", true))];
+  return [picture("hosts", setup, `${settings.nodes} hosts in network namespaces`, panels)];
+}
