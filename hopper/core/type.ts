@@ -187,7 +187,7 @@ export function settleKinds(types: readonly DataType[]): void {
   for (let changed = true; changed; ) {
     changed = false;
     for (const data of types) {
-      for (const { fields } of data.constructors) extraStep((data.params.length + 1) * (2 * fields.length + 1));
+      for (const { fields } of data.constructors) extraStep(8 * (data.params.length + 1) * (2 * fields.length + 1));
       const kind = (bound: (i: number) => Kind): Kind =>
         data.constructors
           .flatMap((c) => c.fields)

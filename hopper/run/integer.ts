@@ -61,6 +61,20 @@ function bitsOf(x: bigint): number {
   return 8 * bytesOf(x);
 }
 
+/** Digits are dropped in groups of this many, so that few powers of ten are cached. */
+const digitGroup = 512;
+const powersOfTen: bigint[] = [];
+
+/** x in decimal, or its first digits, which are more than `count`. Printing all of a long number takes milliseconds. */
+export function firstDigits(x: Int, count: number): string {
+  if (typeof x === "number") return String(x);
+  // Each limb below the highest adds more than 19 digits.
+  const groups = Math.floor((19 * (limbs(x) - 1) - count) / digitGroup);
+  if (groups <= 0) return String(x);
+  powersOfTen[groups] ??= BigInt(`1${"0".repeat(groups * digitGroup)}`);
+  return String(x / powersOfTen[groups]);
+}
+
 /** Has to be called before multiplying: the product may be too large to compute. */
 function refuseHuge(a: Int, b: Int): void {
   if ((limbs(a) + limbs(b)) * 64 > limits.integerBits * 2) fault("TooLarge");

@@ -1,6 +1,7 @@
 /** Prints values by their shapes, in the notation of Hopper. */
 import type { NamedShape, Shape } from "../ir/ir.ts";
 import { hasDeepKey, postpone, withDeepKeys } from "./deep-keys.ts";
+import { firstDigits } from "./integer.ts";
 import { bytesAtOnce, textOf } from "./utf8.ts";
 import {
   type Bytes,
@@ -61,7 +62,7 @@ function write(page: Page, value: Value, shape: Shape): void {
   switch (shape.of) {
     case "Rat": {
       const { n, d } = value as Rat;
-      page.text += `${n}%${d}`;
+      page.text += `${firstDigits(n, page.most)}%${firstDigits(d, page.most)}`;
       return;
     }
     case "Text":
@@ -97,7 +98,7 @@ function write(page: Page, value: Value, shape: Shape): void {
       return;
     }
     default:
-      page.text += String(value);
+      page.text += typeof value === "bigint" ? firstDigits(value, page.most) : String(value);
   }
 }
 

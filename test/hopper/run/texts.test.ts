@@ -5,6 +5,7 @@ import { checkModule } from "../../../hopper/check/module.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { createMachine, execute, type Outcome } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
+import { cutAfter, showUpTo } from "../../../hopper/run/show.ts";
 import { decodeUtf8 } from "../../../hopper/run/utf8.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { hold } from "../../state-machine/demo/hold.ts";
@@ -124,5 +125,18 @@ test("decodes texts longer than one slice", (t) => {
     t.is(ours(new TextEncoder().encode(ascii)), ascii);
     const wide = "😀".repeat(length);
     t.is(ours(new TextEncoder().encode(wide)), wide);
+  }
+});
+
+test("a long number is shown like its whole text cut short", (t) => {
+  for (const digits of [17, 600, 620, 1200, 19_000]) {
+    const power = 10n ** BigInt(digits);
+    for (const n of [power - 1n, power, -power, 1n - power, power / 7n, 1n << BigInt(64 * Math.ceil(digits / 19))]) {
+      for (const most of [24, 80, digits - 512, digits, digits + 1].filter((one) => one > 0)) {
+        const cut = (text: string) => ({ text: cutAfter(most, text), whole: text.length <= most });
+        t.deepEqual(showUpTo(most, n, { of: "Int" }, []), cut(`${n}`));
+        t.deepEqual(showUpTo(most, { n: 1, d: n }, { of: "Rat" }, []), cut(`1%${n}`));
+      }
+    }
   }
 });

@@ -215,6 +215,14 @@ export const costlyCalls: Logs = {
       `data P = P(Bool)\ndata E = E(${list(3000, "P")})\npub fn one () -> E =\n  let p = P(true)\n  E(${list(3000, "p")})`,
       1,
     ),
+  "printing many long numbers": () => [
+    publish(
+      "a",
+      `${prelude}table t : Nat => Nat\ncommand go (n : Nat) =\n  let a = power(3, 15) + n\n  for i in range(250) { put t[i] = a }`,
+    ),
+    call("a", "go", 0),
+    call("a", "go", 1),
+  ],
   "splitting texts": () => evaluated('long("😀", 14)', 'textSplit(a, "")'),
   "reading numbers": () => evaluated('long("9", 14)', "readInt(a)"),
   "rounding a long quotient up": () => evaluated("power(3, 15)", "divUp(a, 7)"),
