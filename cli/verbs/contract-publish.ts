@@ -3,9 +3,11 @@
 import { withImports } from "../../client/contracts/written-call.ts";
 import { readSource, sourceFinder } from "../../client/find-source.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
+import type { CheckedModule } from "../../hopper/check/checked-module.ts";
 import { checkModule } from "../../hopper/check/module.ts";
 import { checkUpgrade } from "../../hopper/check/upgrade.ts";
 import { newestRules, rulesOf } from "../../hopper/ir/rules.ts";
+import { renewsStandard } from "../../hopper/ir/standard-versions.ts";
 import { createLibrary, loadModule, pathOf, type Source } from "../../hopper/tools/load-modules.ts";
 import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
 import { encodeContractCommand, type PlainCommand } from "../../state-machine/contract-command.ts";
@@ -77,7 +79,7 @@ function checkNext(known: Recheck, { file, path, text }: ModuleFile): Checked<st
   const { hash } = result.module;
   if (known.checked.has(hash)) return { ok: true, value: `this version of ${path} is published already` };
   const before = imports(path, null);
-  if (before?.core.authority === null && ![...withImports(before)].some((one) => known.stopped.has(one.hash)))
+  if (before?.core.authority === null && !mayAdminsReplace(known, before, result.module))
     return { ok: false, reason: `${file}: the published ${path} has no \`upgrade by\`, so nothing can follow it` };
   const flaws = before === undefined ? [] : checkUpgrade(before, result.module);
   if (flaws.length > 0) return { ok: false, reason: showDiagnostics(file, text, flaws) };
@@ -124,4 +126,9 @@ async function reportOldRules(context: Context, flags: SendFlags, modules: reado
       `${source.path} needs newer rules than rules ${rules}. See: ${commandLine("rules")}\n`,
     );
   }
+}
+
+function mayAdminsReplace(known: Recheck, before: CheckedModule, next: CheckedModule): boolean {
+  if (known.rules.number >= 3 && renewsStandard(before, next)) return true;
+  return [...withImports(before)].some((one) => known.stopped.has(one.hash));
 }

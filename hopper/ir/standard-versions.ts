@@ -70,7 +70,7 @@ export function imitatesStandard({ path, hash }: IrModule): boolean {
 }
 
 /** True if `old` is an earlier version of a standard module, and `next` is the newest one. */
-export function renewsStandard(old: IrModule, next: IrModule): boolean {
+export function renewsStandard(old: Pick<IrModule, "path" | "hash">, next: Pick<IrModule, "hash">): boolean {
   const [newest, ...earlier] = versions.get(old.path) ?? [];
   return next.hash === newest && earlier.includes(old.hash);
 }
