@@ -1,7 +1,7 @@
 /**
  * Catching up. A node that learns of a certificate for entries that it does not have fetches them from those who
  * signed. Every answer ends in a certificate, so its sender need not be trusted.
- * Source: docs/internals/consensus.md, Commit, Election.
+ * Source: docs/internals/catching-up.md, SYNC.
  */
 import type { Write } from "../../wire/durable.ts";
 import { type Entries, lastOf, type Segment } from "../../wire/entries.ts";
