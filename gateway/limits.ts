@@ -72,9 +72,9 @@ export const guestTickMs = 100;
 /** Entries that are stored together, and chunks of them that stay in memory for readers. */
 export const chunkEntriesMax = 256;
 export const chunksCachedMax = 32;
-/** A chunk ends with the entries that exceed this. It is stored in one turn, with an index of its rows: up to 60 ms at this size. */
-export const chunkBytesMax: number = 256 * 1024;
-export const cachedBytesMax: number = 64 * chunkBytesMax;
+/** A chunk ends with the entries that exceed this. */
+export const chunkBytesMax: number = 1024 * 1024;
+export const cachedBytesMax: number = 16 * chunkBytesMax;
 /** Entries that wait to be applied; the gateway asks the nodes for no more until there are fewer. */
 export const entriesWaitingMax = 4096;
 /** The replica applies entries for at most this long before other work has its turn. */

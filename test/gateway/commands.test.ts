@@ -4,7 +4,6 @@ import test from "ava";
 import { connect } from "../../client/client.ts";
 import { bodyBytesMax, underWayMax } from "../../gateway/limits.ts";
 import { testClient } from "../client/test-cluster.ts";
-
 import { eventually } from "../e2e/cluster-processes.ts";
 import { gatewayTo, jsonIn } from "./running-gateway.ts";
 
