@@ -12,6 +12,8 @@ export type History = {
   /** When each node was last seen down, by id. */
   readonly downAt: ReadonlyMap<number, number>;
   readonly timings: readonly Timing[];
+  /** The last one known: a view has none if its status comes late. */
+  readonly leader: number | undefined;
   readonly last: ClusterView | undefined;
 };
 
@@ -24,6 +26,7 @@ export const emptyHistory: History = {
   downAt: new Map(),
   timings: [],
   last: undefined,
+  leader: undefined,
 };
 
 /** Adds a view of the cluster, taken at `time`. */
@@ -39,10 +42,11 @@ export function advance(history: History, view: ClusterView, time: number): Hist
     times: [...history.times.slice(start), time],
     // Nodes share one status for a second: between two of them there is no new rate.
     rates: [...history.rates.slice(start), rate ?? history.rates.at(-1) ?? null],
-    marks: [...history.marks.filter((mark) => mark.time >= from), ...marksOf(last, view, time)],
+    marks: [...history.marks.filter((mark) => mark.time >= from), ...marksOf(history, view, time)],
     downAt,
     timings: addTiming(history.timings, view, time),
     last: view,
+    leader: view.leader?.id ?? history.leader,
   };
 }
 
@@ -60,7 +64,7 @@ function rateOf(last: ClusterView, view: ClusterView): number | undefined {
   return rates[0];
 }
 
-function marksOf(last: ClusterView | undefined, view: ClusterView, time: number): Mark[] {
+function marksOf({ last, leader: known }: History, view: ClusterView, time: number): Mark[] {
   if (last === undefined) return [];
   const marks: Mark[] = view.nodes.flatMap((node): Mark[] => {
     const before = last.nodes.find(({ id }) => id === node.id);
@@ -70,7 +74,6 @@ function marksOf(last: ClusterView | undefined, view: ClusterView, time: number)
     return hasEnded ? [{ time, text: `${node.name} down`, kind: "bad" }] : [];
   });
   const { leader } = view;
-  if (leader !== undefined && last.leader?.id !== leader.id)
-    marks.push({ time, text: `${leader.name} leads`, kind: "good" });
+  if (leader !== undefined && known !== leader.id) marks.push({ time, text: `${leader.name} leads`, kind: "good" });
   return marks;
 }
