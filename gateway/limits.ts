@@ -77,8 +77,10 @@ export const chunkBytesMax: number = 1024 * 1024;
 export const cachedBytesMax: number = 16 * chunkBytesMax;
 /** Entries that wait to be applied; the gateway asks the nodes for no more until there are fewer. */
 export const entriesWaitingMax = 4096;
-/** The replica applies entries for at most this long before other work has its turn. */
+/** The replica applies entries for this long before other work has its turn. */
 export const applyMs = 5;
+/** The processor time of its longest turn, while other work takes more than `applyMs`. */
+export const applyMsMax = 30;
 /** A body or a page of rows up to this size is dealt with in one turn. Entries between two turns would make a page short. */
 export const turnBytesMax: number = 128 * 1024;
 /** The default of nodes. If they use another interval, the gateway takes it from their checkpoints. */

@@ -9,7 +9,7 @@ import { type InForce, inForceAtFirst } from "../../wire/configuration.ts";
 import { commandAt, digestAt, lastOf, type Segment, sliceSegment } from "../../wire/entries.ts";
 import { clusterIdOf, originIndexOf } from "../../wire/genesis.ts";
 import type { Certificate, Digest, LogIndex, Term } from "../../wire/types.ts";
-import { aliveMs, applyMs, chunkBytesMax, chunkEntriesMax, entriesWaitingMax } from "../limits.ts";
+import { aliveMs, applyMs, applyMsMax, chunkBytesMax, chunkEntriesMax, entriesWaitingMax } from "../limits.ts";
 import { bytesOfChunk, type Chunk, lastIndexOf } from "./chunk.ts";
 import { segmentOf } from "./chunk-segment.ts";
 import { startPruningResults } from "./prune-results.ts";
@@ -147,17 +147,20 @@ function ring({ listeners }: Own): void {
 function wake(own: Own): void {
   if (own.isWorking) return;
   own.isWorking = true;
-  setImmediate(work, own);
+  setImmediate(work, own, performance.now());
 }
 
 /** Applies what waits for a few milliseconds, then lets other work have its turn. */
-function work(own: Own): void {
+function work(own: Own, wokenAt: number): void {
   own.isWorking = false;
   if (own.isClosed || own.failure !== undefined) return;
   try {
-    const until = performance.now() + applyMs;
-    do applyNext(own, until);
-    while (own.waiting.length > 0 && performance.now() < until);
+    // As long as the others had: with fixed slices, a flood through this gateway would leave its replica ever further behind.
+    const now = performance.now();
+    const until = now + Math.max(now - wokenAt, applyMs);
+    const lastUsedMs = usedMs() + applyMsMax;
+    do applyNext(own, Math.min(until, performance.now() + applyMs));
+    while (own.waiting.length > 0 && performance.now() < until && usedMs() < lastUsedMs);
     if (own.waiting.length === 0 && own.follower !== undefined) own.state.idle();
   } catch (error) {
     fail(own, error);
@@ -165,6 +168,12 @@ function work(own: Own): void {
   }
   own.follower?.setRoom(hasRoom(own));
   if (own.waiting.length > 0 || own.follower === undefined) wake(own);
+}
+
+/** This thread's processor time. */
+function usedMs(): number {
+  const { user, system } = process.threadCpuUsage();
+  return (user + system) / 1000;
 }
 
 function fail(own: Own, error: unknown): void {
