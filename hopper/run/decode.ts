@@ -246,7 +246,7 @@ function readArgument(source: Source, major: number): Int {
   if (low > 27) refuse("a form that is not canonical");
   if (low === 27) return readLong(source);
   let value = 0;
-  for (let left = 2 ** (low - 24); left > 0; left--) value = value * 256 + readByte(source);
+  for (let left = 1 << (low - 24); left > 0; left--) value = value * 256 + readByte(source);
   if (value < (leastArguments[low - 24] ?? 0)) refuse("not the shortest form");
   return value;
 }

@@ -23,18 +23,23 @@ export function postpone(write: Write): string {
 
 /** The result of `write` with all postponed keys in their places. It may end anywhere after `most` letters. */
 export function withDeepKeys(write: Write, most: number): string {
-  const open: (string | Write)[] = [write];
-  let text = "";
-  for (let next = open.pop(); next !== undefined && text.length <= most; next = open.pop()) {
-    if (typeof next === "string") {
-      text += next;
-      continue;
-    }
-    postponed = [];
-    const written = next();
-    const pieces = postponed.length === 0 ? [written] : written.split(mark);
-    for (let i = postponed.length; i > 0; i--) open.push(pieces[i] ?? "", postponed[i - 1] ?? "");
-    text += pieces[0] ?? "";
-  }
+  if (postponed.length > 0) postponed = [];
+  const first = write();
+  return postponed.length === 0 ? first : withPostponed(first, most);
+}
+
+function withPostponed(first: string, most: number): string {
+  const open: (string | Write)[] = [];
+  let text = beforeMarks(first, open);
+  for (let next = open.pop(); next !== undefined && text.length <= most; next = open.pop())
+    text += typeof next === "string" ? next : beforeMarks(next(), open);
   return text;
+}
+
+/** The text up to its first mark. All that follows goes to `open`, the last piece first. */
+function beforeMarks(written: string, open: (string | Write)[]): string {
+  const pieces = postponed.length === 0 ? [written] : written.split(mark);
+  for (let i = postponed.length; i > 0; i--) open.push(pieces[i] ?? "", postponed[i - 1] ?? "");
+  postponed = [];
+  return pieces[0] ?? "";
 }

@@ -36,8 +36,8 @@ export type Form = {
 
 export class Pages {
   readonly #pages: Page[] = [newPage("")];
-  /** Open rows by name. An object without a prototype finds a string in two thirds of the time of a Map. */
-  readonly #open: Record<string, Row> = Object.create(null);
+  /** Open rows by name. The keys of an object would be interned, which doubles the time of opening a row. */
+  readonly #open = new Map<string, Row>();
   readonly #form: Form;
   readonly #openRows: OpenRows;
   #size = 0;
@@ -67,7 +67,7 @@ export class Pages {
   }
 
   find(bytes: string, name: string): Row | undefined {
-    const row = this.#open[name];
+    const row = this.#open.get(name);
     if (row !== undefined) {
       if (this.#staged > 0) this.#pageOf(bytes);
       return row;
@@ -85,7 +85,7 @@ export class Pages {
   }
 
   #addOpen(page: Page, row: Row, name: string): Row {
-    this.#open[name] = row;
+    this.#open.set(name, row);
     page.open.push(row);
     page.openKeyBytes += row.bytes.length;
     this.#openRows.added(this, page, row);
@@ -105,7 +105,7 @@ export class Pages {
   remove(row: Row, name: string): void {
     const { bytes } = row;
     const page = this.#pageOf(bytes);
-    delete this.#open[name];
+    this.#open.delete(name);
     // Mostly the command has just looked it up in vain.
     page.open.splice(page.open.lastIndexOf(row), 1);
     page.openKeyBytes -= bytes.length;
@@ -168,7 +168,7 @@ export class Pages {
     }
     packRows(page, rows, this.#form.valueBytes);
     for (const { bytes } of rows) {
-      delete this.#open[this.#form.nameOf(bytes)];
+      this.#open.delete(this.#form.nameOf(bytes));
       page.openKeyBytes -= bytes.length;
     }
     page.open = page.open.slice(rows.length);

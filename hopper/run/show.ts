@@ -18,7 +18,8 @@ export type Shown = { readonly text: string; readonly whole: boolean };
 
 /** Cuts the text after `most` letters: names of constructors may be long, and values repeat them. */
 export function showUpTo(most: number, value: Value, shape: Shape, shapes: readonly NamedShape[]): Shown {
-  const text = withDeepKeys(() => written(most, value, shape, shapes), most);
+  const print = printerOf(shape, shapes);
+  const text = withDeepKeys(() => print(value, most), most);
   return { text: cutAfter(most, text), whole: text.length <= most };
 }
 
@@ -30,20 +31,12 @@ export function cutAfter(most: number, text: string): string {
   return `${text.slice(0, last >= 0xd800 && last <= 0xdbff ? most - 1 : most)}…`;
 }
 
-function written(most: number, value: Value, shape: Shape, shapes: readonly NamedShape[]): string {
-  const page: Page = { text: "", most, shapes };
-  write(page, value, shape);
-  return page.text;
-}
-
 /** A table's key as in a `get`: the parts of a tuple without parentheses. */
 export function showKeyUpTo(most: number, key: Value, shape: Shape, shapes: readonly NamedShape[]): Shown {
   const { text, whole } = showUpTo(most, key, shape, shapes);
   if (shape.of !== "tuple") return { text, whole };
   return { text: whole ? text.slice(1, -1) : text.slice(1), whole };
 }
-
-type Page = { text: string; readonly most: number; shapes: readonly NamedShape[] };
 
 /** Invisible, direction-changing and control characters: in a command's text they could hide what is next to them. */
 const deceiving = /[\x7f-\x9f\xad\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g;
@@ -58,122 +51,163 @@ function quoted(text: string, most: number): string {
   });
 }
 
-function write(page: Page, value: Value, shape: Shape): void {
+/** The first `room` letters are right, and the text is longer only if the whole text is. So a cut bounds the work. */
+type Printer = (value: Value, room: number) => string;
+
+const printers = new WeakMap<readonly NamedShape[], WeakMap<Shape | NamedShape, Printer>>();
+
+/** Built once, so that constant pieces are not joined again for every value. `shapes` never change. */
+function printerOf(shape: Shape, shapes: readonly NamedShape[]): Printer {
+  let known = printers.get(shapes);
+  if (known === undefined) {
+    known = new WeakMap();
+    printers.set(shapes, known);
+  }
+  const key = shape.of === "named" ? (shapes[shape.index] ?? shape) : shape;
+  let printer = known.get(key);
+  if (printer === undefined) {
+    printer = newPrinter(shape, shapes);
+    known.set(key, printer);
+  }
+  return printer;
+}
+
+/** Printers of parts are built for the first value: types may be far larger and deeper than any value. */
+function newPrinter(shape: Shape, shapes: readonly NamedShape[]): Printer {
   switch (shape.of) {
-    case "Rat": {
-      const { n, d } = value as Rat;
-      page.text += `${firstDigits(n, page.most)}%${firstDigits(d, page.most)}`;
-      return;
-    }
+    case "Rat":
+      return (value, room) => `${firstDigits((value as Rat).n, room)}%${firstDigits((value as Rat).d, room)}`;
     case "Text":
-      page.text += quoted(value as string, page.most);
-      return;
+      return (value, room) => quoted(value as string, room);
     case "Bytes":
     case "Id":
-      page.text += `0x"${hexOf({ bytes: (value as Bytes).bytes.slice(0, page.most) })}"`;
-      return;
+      return (value, room) => `0x"${hexOf({ bytes: (value as Bytes).bytes.slice(0, room) })}"`;
     case "Principal":
-      writePrincipal(page, value as Data);
-      return;
+      return printPrincipal;
     case "list":
-      writeAll(page, "[", (value as List).items, "]", (item) => write(page, item, shape.item));
-      return;
+      return (value, room) => printAll("[", (value as List).items, "]", room, printerOf(shape.item, shapes));
     case "map":
-      writeAll(page, "{", (value as Dictionary).entries, "}", (entry) => {
-        const { most, shapes } = page;
-        if (hasDeepKey(entry)) page.text += postpone(() => written(most, entry.key, shape.key, shapes));
-        else write(page, entry.key, shape.key);
-        page.text += ": ";
-        write(page, entry.value, shape.value);
-      });
-      return;
+      return (value, room) => {
+        const [printKey, print] = [printerOf(shape.key, shapes), printerOf(shape.value, shapes)];
+        return printAll("{", (value as Dictionary).entries, "}", room, (entry, left) => {
+          const key = hasDeepKey(entry) ? postpone(() => printKey(entry.key, left)) : printKey(entry.key, left);
+          return `${key}: ${print(entry.value, Math.max(0, left - key.length))}`;
+        });
+      };
     case "tuple":
-      writeAll(page, "(", shape.items, ")", (one, i) => write(page, fieldOf(value as Data, i), one));
-      return;
-    case "named":
-      writeConstructor(page, value as Data, page.shapes[shape.index]);
-      return;
-    case "function": {
-      writeFunction(page, value as Closure);
-      return;
+      return shape.items.length === 0 ? () => "()" : fieldsPrinter("(", shape.items, [], ")", shapes);
+    case "named": {
+      const constructors: Printer[] = [];
+      return (value, room) => {
+        const tag = (value as Data)[0];
+        constructors[tag] ??= constructorPrinter(shapes[shape.index]?.constructors[tag], shapes);
+        return constructors[tag](value, room);
+      };
     }
+    case "function":
+      return printFunction;
     default:
-      page.text += typeof value === "bigint" ? firstDigits(value, page.most) : String(value);
+      return (value, room) => (typeof value === "bigint" ? firstDigits(value, room) : String(value));
   }
 }
 
-/** Stops when the page is full. */
-function writeAll<T>(
-  page: Page,
+function printAll<T>(
   open: string,
   items: readonly T[],
   close: string,
-  one: (item: T, i: number) => void,
-): void {
-  page.text += open;
+  room: number,
+  print: (item: T, room: number, i: number) => string,
+): string {
+  let text = open;
   for (const [i, item] of items.entries()) {
-    if (page.text.length > page.most) return;
-    if (i > 0) page.text += ", ";
-    one(item, i);
+    if (i > 0) text += ", ";
+    if (text.length > room) return text;
+    text += print(item, room - text.length, i);
   }
-  page.text += close;
+  return text + close;
 }
 
-function fieldOf(value: Data, i: number): Value {
-  const field = value[i + 1];
-  if (field === undefined) throw new Error("assert: a value has the fields of its shape");
-  return field;
-}
-
-function writeConstructor(page: Page, value: Data, named: NamedShape | undefined): void {
-  const made = named?.constructors[value[0]];
+function constructorPrinter(
+  made: NamedShape["constructors"][number] | undefined,
+  shapes: readonly NamedShape[],
+): Printer {
   if (made === undefined) throw new Error("assert: a value has the constructors of its shape");
-  page.text += made.name;
-  const { fields, labels } = made;
-  if (fields.length === 0) return;
-  const plain = labels.includes(null);
-  writeAll(page, plain ? "(" : " { ", fields, plain ? ")" : " }", (shape, i) => {
-    if (!plain) page.text += `${labels[i]} = `;
-    write(page, fieldOf(value, i), shape);
+  const { name, fields, labels } = made;
+  if (fields.length === 0) return () => name;
+  if (labels.includes(null)) return fieldsPrinter(`${name}(`, fields, [], ")", shapes);
+  return fieldsPrinter(`${name} { `, fields, labels, " }", shapes);
+}
+
+function fieldsPrinter(
+  open: string,
+  fields: readonly Shape[],
+  labels: readonly (string | null)[],
+  close: string,
+  shapes: readonly NamedShape[],
+): Printer {
+  const parts: { readonly lead: string; readonly print: Printer }[] = [];
+  const partAt = (i: number) => ({
+    // Unlike `+`, `join` makes a flat text, which is faster to copy.
+    lead: [i === 0 ? open : ", ", labels[i] === undefined ? "" : `${labels[i]} = `].join(""),
+    print: printerOf(fields[i] ?? unitShape, shapes),
   });
+  return (value, room) => {
+    let text = "";
+    for (let i = 0; i < fields.length; i++) {
+      const field = (value as Data)[i + 1];
+      if (field === undefined) throw new Error("assert: a value has the fields of its shape");
+      const part = parts[i] ?? partAt(i);
+      parts[i] = part;
+      text += part.lead;
+      if (text.length > room) return text;
+      text += part.print(field, room - text.length);
+    }
+    return text + close;
+  };
 }
 
 /** Includes the version and the captured values, so that different functions look different. */
-function writeFunction(page: Page, { module, index, captured }: Closure): void {
+function printFunction(value: Value, room: number): string {
+  const { module, index, captured } = value as Closure;
   const { ir } = module;
   const { name = "", stored } = ir.functions[index] ?? {};
   const [outer, ...inside] = name.split(", ");
   const version = `${ir.path}@${ir.hash.slice(0, 8)}`;
-  page.text += inside.length === 0 ? `<fn ${name} of ${version}` : `<fn ${index} in ${outer} of ${version}`;
-  if (captured.length > 0 && stored !== null && stored !== undefined) {
-    const { shapes } = page;
-    page.shapes = ir.shapes;
-    writeAll(page, ": ", captured, "", (one, i) => write(page, one, stored.captures[i] ?? unitShape));
-    page.shapes = shapes;
-  }
-  page.text += ">";
+  const start = inside.length === 0 ? `<fn ${name} of ${version}` : `<fn ${index} in ${outer} of ${version}`;
+  if (captured.length === 0 || stored === null || stored === undefined) return `${start}>`;
+  return printAll(`${start}: `, captured, ">", room, (one, left, i) =>
+    printerOf(stored.captures[i] ?? unitShape, ir.shapes)(one, left),
+  );
 }
 
 const unitShape: Shape = { of: "tuple", items: [] };
 
-function writePrincipal(page: Page, [tag, first, second]: Data): void {
-  switch (tag) {
+function printPrincipal(value: Value, room: number): string {
+  const who = value as Data;
+  switch (who[0]) {
     case principal.key:
-      page.text += `key("${hexOf(first as Bytes)}")`;
-      return;
+      return printKey(who[1] as Bytes);
     case principal.atLeast:
-      page.text += `atLeast(${first}, `;
-      writeAll(page, "[", (second as List).items, "]", (who) => writePrincipal(page, who as Data));
-      page.text += ")";
-      return;
+      return printAll(`atLeast(${who[1]}, [`, (who[2] as List).items, "])", room, printPrincipal);
     case principal.module:
-      page.text += `module("${hexOf(first as Bytes)}")`;
-      return;
+      return `module("${hexOf(who[1] as Bytes)}")`;
     default:
-      page.text += "role(";
-      writePrincipal(page, first as Data);
-      page.text += `, ${quoted(second as string, page.most)})`;
+      return `role(${printPrincipal(who[1] as Data, room)}, ${quoted(who[2] as string, room)})`;
   }
+}
+
+/** Recently printed keys, placed by their first bits. An outcome names the same few keys again and again. */
+const printedKeys = new Array<{ readonly bytes: string; readonly text: string } | undefined>(4096).fill(undefined);
+
+function printKey(key: Bytes): string {
+  const { bytes } = key;
+  const place = (bytes.charCodeAt(0) * 256 + bytes.charCodeAt(1)) & (printedKeys.length - 1);
+  const known = printedKeys[place];
+  if (known?.bytes === bytes) return known.text;
+  const text = ['key("', hexOf(key), '")'].join("");
+  // A copy, since a slice would keep its whole command or row in memory.
+  printedKeys[place] = { bytes: [bytes.slice(0, 1), bytes.slice(1)].join(""), text };
+  return text;
 }
 
 const hexDigits = "0123456789abcdef";
