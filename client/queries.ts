@@ -62,6 +62,8 @@ type Round = {
   request: RequestId;
   frame: Uint8Array;
   readonly said: Map<NodeId, Said>;
+  /** The index that this round has asked for. */
+  asked: number;
   /** How far ahead the next round asks. */
   margin: number;
   timer: NodeJS.Timeout | undefined;
@@ -82,6 +84,8 @@ export type Queries = QueryParts & {
 const roundMs = 1000;
 /** How long the last f answers may take after the others. */
 const stragglerMs = 20;
+/** More entries than a cluster applies while a validator lets a query wait. */
+const marginMax = 65_536;
 
 export function createQueries(parts: QueryParts): Queries {
   const prefix = signedPrefix("queryResponse", parts.config.cluster);
@@ -104,6 +108,7 @@ export function ask(
     request: 0 as RequestId,
     frame: question,
     said: new Map(),
+    asked: 0,
     margin: 0,
     timer: undefined,
     resolve,
@@ -182,6 +187,7 @@ function beginRound(queries: Queries, round: Round, index: number): void {
   const { rounds, numbers, query, send } = queries;
   endRound(queries, round);
   round.request = numbers.next();
+  round.asked = index;
   round.said.clear();
   round.frame = query(round.request, index as LogIndex, round.question);
   rounds.set(round.request, round);
@@ -202,8 +208,9 @@ function beginNextRound(queries: Queries, round: Round): void {
   }
   const spread = reached - (reachedBy.at(-1) ?? reached);
   // Too far ahead, validators give up waiting; too near, it takes another round.
-  round.margin = Math.max(2 * round.margin, 2 * spread, 1);
-  const ahead = reachedBy.length === 0 ? 0 : reached + round.margin;
+  round.margin = reached < round.asked ? Math.ceil(round.margin / 4) : Math.max(2 * round.margin, 2 * spread, 1);
+  round.margin = Math.min(round.margin, marginMax);
+  const ahead = reachedBy.length === 0 ? 0 : Math.min(reached + round.margin, Number.MAX_SAFE_INTEGER);
   beginRound(queries, round, Math.max(round.atLeast, ahead));
 }
 

@@ -175,3 +175,19 @@ test("keeps eight queries open, and lets none wait for an index that never comes
   await t.throwsAsync(Promise.any(never));
   t.is(queries.rounds.size + queries.waiting.size, 0);
 });
+
+test("the index that is asked for stays near, however many rounds fail", async (t) => {
+  let applied = 10;
+  // They reach each index that is asked for, and disagree until the end.
+  const differing = ids.map((id) => ({ at: () => applied, said: () => Uint8Array.of(applied < 1e9 ? id : 0) }));
+  const { queries, asked } = setUp(t, differing);
+  const answer = ask(queries, question, { signal: AbortSignal.timeout(60_000) });
+  while ((asked[0]?.length ?? 0) < 80) {
+    const wanted = asked[0]?.at(-1) ?? 0;
+    t.true(wanted - applied <= 65_536);
+    applied = Math.max(applied, wanted);
+    await delay(1);
+  }
+  applied = 1e9;
+  t.deepEqual([...(await answer).outcome], [0]);
+});
