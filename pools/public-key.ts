@@ -1,6 +1,7 @@
 /** Public keys: validates keys of new members, and generates key pairs. */
 import { randomBytes } from "node:crypto";
 import { getPublicKey, Point } from "@noble/ed25519";
+import type { Engine } from "./engine.ts";
 // Sets the hash that getPublicKey needs.
 import "./noble.ts";
 
@@ -24,12 +25,18 @@ type KeyVerdict = { readonly ok: true } | { readonly ok: false; readonly reason:
 export function checkPublicKey(bytes: Uint8Array): KeyVerdict {
   if (bytes.length !== 32) return { ok: false, reason: `a public key has 32 bytes, not ${bytes.length}` };
   if (!isReduced(bytes)) return { ok: false, reason: "the public key is not encoded canonically: y is not below p" };
-  const point = decode(bytes);
-  if (point === undefined) return { ok: false, reason: "the public key is not a point of the curve" };
-  // This also covers the non-canonical encodings of x = 0 with a sign: their points, y = 1 and y = -1, are of small
-  // order.
-  if (point.isSmallOrder()) return { ok: false, reason: "the public key is of small order" };
+  if (!isPoint(bytes)) return { ok: false, reason: "the public key is not a point of the curve" };
+  if (hasSmallOrder(bytes)) return { ok: false, reason: "the public key is of small order" };
   return { ok: true };
+}
+
+/**
+ * Verifies under any key, such as an end user's: a key that `checkPublicKey` refuses verifies nothing. It takes no square root, since a
+ * key with a valid signature is a point.
+ */
+export function verifyUnderAnyKey({ verify }: Engine): Engine["verify"] {
+  return (signature, message, key) =>
+    key.length === 32 && isReduced(key) && !hasSmallOrder(key) && verify(signature, message, key);
 }
 
 /** Why these bytes cannot become a member's public key; undefined if they can. */
@@ -56,10 +63,25 @@ function isReduced(bytes: Uint8Array): boolean {
   return lowest < 0xed || high !== 0x7f || bytes.subarray(1, 31).some((byte) => byte !== 0xff);
 }
 
-function decode(bytes: Uint8Array): Point | undefined {
+/** y of the eight points of order 1, 2, 4 and 8, in little-endian order. */
+const smallOrderYs = [
+  "0100000000000000000000000000000000000000000000000000000000000000",
+  "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+  "0000000000000000000000000000000000000000000000000000000000000000",
+  "c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a",
+  "26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05",
+].map((hex) => Buffer.from(hex, "hex"));
+
+/** Ignores the sign of x, and so covers the non-canonical encodings of x = 0 too. */
+function hasSmallOrder(bytes: Uint8Array): boolean {
+  return smallOrderYs.some((y) => y.every((byte, i) => byte === ((bytes[i] ?? 0) & (i === 31 ? 0x7f : 0xff))));
+}
+
+function isPoint(bytes: Uint8Array): boolean {
   try {
-    return Point.fromBytes(bytes, true);
+    Point.fromBytes(bytes, true);
+    return true;
   } catch {
-    return undefined;
+    return false;
   }
 }

@@ -90,6 +90,11 @@ export function isContractCommand(payload: Uint8Array): boolean {
   return first >= lead.two && first <= lead.six;
 }
 
+/** False if a payload with this first byte is no signed command. */
+export function beginsSigned(first: number | undefined): boolean {
+  return first === lead.five;
+}
+
 export function encodeContractCommand(command: ContractCommand): Uint8Array {
   return bytesOfText(bytesOf(command));
 }

@@ -110,6 +110,8 @@ export type CommandContext = {
   readonly validator?: number | undefined;
   /** The keys that members no longer have, in the form of `signers`. */
   readonly retired?: ReadonlySet<string>;
+  /** For a signed command whose signatures were checked before: its `verifiedHash`. */
+  readonly verified?: Uint8Array | undefined;
 };
 
 const policyGas = 1_000_000;

@@ -8,8 +8,8 @@ import { bytesOfText, textOfBytes } from "../hopper/run/canonical.ts";
 import { hexOf } from "../hopper/run/show.ts";
 import type { Table } from "../hopper/run/table.ts";
 import type { Bytes } from "../hopper/run/value.ts";
-import { type SignedCommand, signingBytes } from "./contract-command.ts";
-import type { CommandContext, Contracts } from "./contracts.ts";
+import { decodeContractCommand, type SignedCommand, signingBytes } from "./contract-command.ts";
+import type { CommandContext, Contracts, SignatureCheck } from "./contracts.ts";
 import { failed, type Outcome } from "./outcome.ts";
 import { byKey } from "./show-outcome.ts";
 
@@ -24,6 +24,8 @@ const markHead = "\x58\x28";
 /** More than a command adds, so that the table shrinks again. */
 const marksRemovedMax = 2;
 
+const noBytes = new Uint8Array(0);
+
 /** By table: no mark expires before this index. It saves a search, and has no effect on the state. */
 const firstExpiry = new WeakMap<Table, number>();
 
@@ -31,7 +33,7 @@ const firstExpiry = new WeakMap<Table, number>();
 export function applySigned(
   contracts: Contracts,
   command: SignedCommand,
-  { index, signers }: CommandContext,
+  { index, signers, retired, verified }: CommandContext,
   run: (signers: ReadonlySet<string>) => Outcome,
 ): Outcome {
   const { machine, signatures } = contracts;
@@ -39,17 +41,17 @@ export function applySigned(
   const isBefore3 = machine.rules.number < 3;
   const refusal = refusalOf(command, index, isBefore3 ? keysMaxBefore3 : keysMax);
   if (refusal !== undefined) return failed(`Error: ${refusal}`);
-  const message = signingBytes(signatures.cluster, command);
-  const hash = { bytes: textOfBytes(machine.sha256(message)) };
+  const message = verified === undefined ? signingBytes(signatures.cluster, command) : noBytes;
+  const hash = { bytes: textOfBytes(verified ?? machine.sha256(message)) };
   if (spent.row(hash) !== undefined) return failed("Error: this command has run before");
   const mark = markOf(command.until, hash);
   const ranAt = spent.row(mark)?.value;
   if (ranAt !== undefined) return failed(`Error: this command has run before, at index ${ranAt}`);
-  const invalid = command.keys.findIndex(
-    (key, i) => !signatures.verify(bytesOfText(command.signatures[i] ?? ""), message, bytesOfText(key)),
+  const listed = command.keys.map((key) => textOfBytes(machine.sha256(bytesOfText(key))));
+  const invalid = listed.findIndex((signer, i) =>
+    verified === undefined ? !isValid(signatures, command, i, message) : retired?.has(signer),
   );
   if (invalid >= 0) return failed(`Error: the signature of key ${invalid + 1} is not valid for this command`);
-  const listed = command.keys.map((key) => textOfBytes(machine.sha256(bytesOfText(key))));
   if (isBefore3) {
     const outcome = run(new Set([...signers, ...listed]));
     return outcome.ok ? spend(spent, hash, command.until, outcome) : outcome;
@@ -57,6 +59,25 @@ export function applySigned(
   removeExpired(spent, index);
   firstExpiry.set(spent, Math.min(firstExpiry.get(spent) ?? 0, command.until));
   return spend(spent, mark, index, run(new Set(listed)));
+}
+
+/**
+ * The hash of what the keys have signed, if the payload is a signed command whose signatures are all valid. It needs no state, so any
+ * thread can compute it before the command's turn.
+ */
+export function verifiedHash(
+  signatures: SignatureCheck,
+  sha256: (bytes: Uint8Array) => Uint8Array,
+  payload: Uint8Array,
+): Uint8Array | undefined {
+  const command = decodeContractCommand(payload);
+  if (command?.kind !== "signed" || refusalOf(command, 0, keysMax) !== undefined) return undefined;
+  const message = signingBytes(signatures.cluster, command);
+  return command.keys.every((_, i) => isValid(signatures, command, i, message)) ? sha256(message) : undefined;
+}
+
+function isValid({ verify }: SignatureCheck, command: SignedCommand, i: number, message: Uint8Array): boolean {
+  return verify(bytesOfText(command.signatures[i] ?? ""), message, bytesOfText(command.keys[i] ?? ""));
 }
 
 function refusalOf({ until, keys, signatures }: SignedCommand, index: number, most: number): string | undefined {

@@ -45,8 +45,11 @@ export type StateMachineOptions = Members & {
 };
 
 export type StateMachine = {
-  /** Applies a client's command at a log index. The outcome's bytes are valid until the next call. Total. */
-  readonly apply: (payload: Uint8Array, client: number, index: number) => Uint8Array;
+  /**
+   * Applies a client's command at a log index. The outcome's bytes are valid until the next call. Total. `verified` is the result of
+   * `verifiedHash` for this payload: it saves time, and changes no outcome.
+   */
+  readonly apply: (payload: Uint8Array, client: number, index: number, verified?: Uint8Array) => Uint8Array;
   /** Other rules decide about commands from now on (see ir/rules.ts). */
   readonly changeRules: (rules: Rules) => void;
   /** Other members and keys are in force from now on. `replaced` are the keys whose owners have signed for a new one. */
@@ -122,7 +125,7 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
   let hash: Uint8Array | undefined;
   const needsTime = timeWatcher(modules);
 
-  function applyContract(payload: Uint8Array, client: number, index: number): Outcome {
+  function applyContract(payload: Uint8Array, client: number, index: number, verified?: Uint8Array): Outcome {
     if (present.demoRefusals.size > 0) present.demoRefusals.clear();
     const validator = present.members.validators.get(client);
     const outcome = applyContractCommand(contracts, payload, {
@@ -131,6 +134,7 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
       index,
       validator,
       retired: present.retired,
+      verified,
     });
     if (validator !== undefined && outcome.ok) {
       now = agreedTime(own.clocks, present.members.faulty);
@@ -142,10 +146,10 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
   return {
     contracts,
     now: () => now,
-    apply: (payload, client, index) => {
+    apply: (payload, client, index, verified) => {
       hash = undefined;
       home.openRows.trim();
-      if (isContractCommand(payload)) return encodeOutcomeInPlace(applyContract(payload, client, index));
+      if (isContractCommand(payload)) return encodeOutcomeInPlace(applyContract(payload, client, index, verified));
       const refusal = refusalOfDemo(contracts, present, client);
       return refusal === null ? runDemo(payload) : encodeOutcomeInPlace(refusal);
     },

@@ -2,11 +2,10 @@
 import { readFileSync } from "node:fs";
 import { afterCommitted } from "../../consensus/committed-change.ts";
 import { rulesOf } from "../../hopper/ir/rules.ts";
-import type { Engine } from "../../pools/engine.ts";
 import { nobleEngine } from "../../pools/noble.ts";
 import { oneVerdict } from "../../pools/one-verdict.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
-import { checkPublicKey } from "../../pools/public-key.ts";
+import { verifyUnderAnyKey } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeOutcomeInPlace } from "../../state-machine/outcome-bytes.ts";
 import { createStateMachine, type StateMachine } from "../../state-machine/state-machine.ts";
@@ -40,10 +39,7 @@ export function createNodeStateMachine(
   configuration: Configuration,
   state?: Uint8Array,
 ): NodeStateMachine {
-  const engine = oneVerdict(opensslEngine, nobleEngine);
-  // With a weak public key anyone can make a valid signature, so such keys verify nothing.
-  const verify: Engine["verify"] = (signature, message, key) =>
-    checkPublicKey(key).ok && engine.verify(signature, message, key);
+  const verify = verifyUnderAnyKey(oneVerdict(opensslEngine, nobleEngine));
   const machine = createStateMachine({
     sha256,
     demo: demoSource,
@@ -62,8 +58,8 @@ export function createNodeStateMachine(
     boundsStorage: () => present.rules >= 3,
     readOnly: () => present.readOnly,
     configuration: () => present,
-    apply: (payload, client, index) => {
-      if (!isChange(client)) return machine.apply(payload, client, index);
+    apply: (payload, client, index, verified) => {
+      if (!isChange(client)) return machine.apply(payload, client, index, verified);
       const command = { client: client as ClientId, payload };
       const next = afterCommitted(present, command, index as LogIndex);
       machine.changeMembers(membersOf(next), keysReplaced(present, command));

@@ -21,6 +21,7 @@ import { createHashRequests, type HashRequests } from "../replica/state-hashes.t
 import type { ApplierControl, Boot } from "./boot.ts";
 import { watchLongCommands } from "./long-commands.ts";
 import { askerOf } from "./node-asker.ts";
+import { createSignedPool, type SignedPool } from "./signed-pool.ts";
 
 /** How long results may wait here while more entries are applied. */
 const turnMs = 5;
@@ -38,6 +39,7 @@ type HostState = {
   readonly files: CheckpointFiles;
   readonly spill: ReturnType<typeof createScratchFile>;
   readonly hashes: HashRequests;
+  readonly signed: SignedPool;
   statementsTimer: NodeJS.Timeout | undefined;
 };
 
@@ -71,6 +73,7 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
     ),
     spill: createScratchFile(join(setup.dataFolder, "results")),
     hashes: createHashRequests((at) => shell.deliver({ kind: "hashState", at })),
+    signed: createSignedPool(setup, warn),
     statementsTimer: undefined,
   };
   return {
@@ -105,6 +108,7 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
       clearInterval(own.statementsTimer);
       shell.close();
       own.spill.close();
+      await own.signed.close();
     },
   };
 }
@@ -178,6 +182,7 @@ async function open(own: HostState): Promise<OpenApplier | undefined> {
 function ioOf(own: HostState, machine: NodeStateMachine): Omit<Io, "spill"> {
   return {
     machine,
+    verifyAhead: own.signed.verifyAhead,
     checkpoint: own.files.begin,
     hashState: own.hashes.begin,
     agreed: (index, reports) => {
