@@ -11,7 +11,7 @@ import { balancedTimes, type TransfersJob, type TransferTimes } from "./harness/
 import { type BenchCluster, startLoadedCluster } from "./harness/bench-cluster.ts";
 import type { WorkloadFlags } from "./harness/flags.ts";
 import { isCheckout, moduleFile, ownRoot } from "./harness/installation.ts";
-import { measureFlood, measureOneByOne, type Target } from "./harness/measure-flood.ts";
+import { measureFlood, measureOneByOne, type Target, warmUp, warmUpCommands } from "./harness/measure-flood.ts";
 import { askProcess } from "./harness/measuring-process.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { commitOf } from "./harness/setup.ts";
@@ -25,9 +25,17 @@ export type AgainstFlags = CommonFlags & WorkloadFlags & { readonly checkout: st
 
 /**
  * In each run: `commands` in each flood, `alone` one at a time, `blocks` of a thousand transfers. Runs are many and short, because other
- * processes' load changes within seconds. `warmUp` commands of each kind of flood run first.
+ * processes' load changes within seconds.
  */
-const full = { runs: 20, commands: 2000, alone: 40, blocks: 3, coins: 10_000, warmUp: 20_000, warmUpAlone: 2000 };
+const full = {
+  runs: 20,
+  commands: 2000,
+  alone: 40,
+  blocks: 3,
+  coins: 10_000,
+  warmUp: warmUpCommands,
+  warmUpAlone: 2000,
+};
 const quick = { runs: 2, commands: 500, alone: 20, blocks: 2, coins: 1000, warmUp: 500, warmUpAlone: 20 };
 
 const transfersPart = moduleFile("bench/harness/against-transfers");
@@ -79,7 +87,7 @@ async function measureClusters(
   // In turn as well: otherwise the cluster that warms up last answers a few percent faster.
   for (let part = 0; part < warmUpParts; part++) {
     for (const one of session.random.shuffled([ours, theirs])) {
-      for (const batched of [true, false]) await measureFlood(one, { batched, count: sizes.warmUp / warmUpParts });
+      await warmUp(one, sizes.warmUp / warmUpParts);
       if (isDemo) await measureOneByOne(one, sizes.warmUpAlone / warmUpParts);
     }
   }
@@ -141,7 +149,7 @@ function rowsOf(run: number, ours: readonly Figure[], theirs: readonly Figure[])
 }
 
 const ratio = "this / other";
-const warmUpParts = 10;
+const warmUpParts = 4;
 
 type Sizes = typeof full & { readonly nodes: number };
 

@@ -5,7 +5,6 @@ import { listenToStopSignals } from "../cluster/ops/launch/stop-signals.ts";
 import { againstBenchmark } from "./against.ts";
 import { checkBenchmark } from "./check.ts";
 import { coresBenchmark } from "./cores.ts";
-import { firstBenchmark } from "./first.ts";
 import { floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
 import { type PartName, partNames } from "./harness/flags.ts";
@@ -55,19 +54,18 @@ function partsOf(
   const rates = [100, 500, 1000, 2000, 3000, 4000, 6000, 8000];
   return {
     peers: part(peersBenchmark, common),
-    check: part(checkBenchmark, common),
+    check: part(checkBenchmark, common, { runs: 3, commands: 4000 }),
     against:
-      against === undefined ? async () => true : part(againstBenchmark, { ...onFour, checkout: against }, { runs: 9 }),
+      against === undefined ? async () => true : part(againstBenchmark, { ...onFour, checkout: against }, { runs: 5 }),
     hosts: part(hostsBenchmark, onFour),
-    cores: part(coresBenchmark, onFour, { runs: 3, seconds: 1, commands: 4000 }),
-    throughput: part(throughputBenchmark, { ...common, workload: "demo" }, { nodes: [4, 7, 10, 16], runs: 2 }),
+    cores: part(coresBenchmark, onFour, { runs: 3, seconds: 1, commands: 2000 }),
+    throughput: part(throughputBenchmark, { ...common, workload: "demo" }, { nodes: [4, 7, 10, 16], runs: 1 }),
     latency: part(latencyBenchmark, onFour, { rates, seconds: 3, runs: 1 }),
-    flood: part(floodBenchmark, { ...onFour, batched: false, every: 100 }, { runs: 1 }),
-    recovery: part(recoveryBenchmark, { ...onFour, rate: 500 }, { runs: 3 }),
-    first: part(firstBenchmark, onFour),
+    flood: part(floodBenchmark, { ...onFour, batched: false, every: 100 }, { runs: 1, commands: 20_000 }),
+    recovery: part(recoveryBenchmark, { ...onFour, rate: 500 }, { runs: 2 }),
     hopper: part(hopperBenchmark, common, { runs: 5 }),
     micro: part(microBenchmark, common, { runs: 3, ms: 100 }),
     gas: part(gasBenchmark, common, { runs: 3 }),
-    scaling: part(scalingBenchmark, { ...common, check: true }, { runs: 1 }),
+    scaling: part(scalingBenchmark, { ...common, check: true }, { runs: 1, fewChecks: true }),
   };
 }

@@ -15,7 +15,7 @@ export type CheckFlags = Pick<CommonFlags, "runs" | "engine" | "seed" | "json" |
   readonly only?: readonly RatioGroupName[];
 };
 
-const full = { runs: 5, commands: 5000, alone: 100, ms: 300, warmUps: 4 };
+const full = { runs: 5, commands: 5000, alone: 100, ms: 300, warmUps: 3 };
 const quick = { runs: 5, commands: 4000, alone: 40, ms: 100, warmUps: 3 };
 
 /** The ratios as a run file, for `juno bench all`. */

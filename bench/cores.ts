@@ -16,7 +16,7 @@ import {
 import { coreCounts, usableProcessors } from "./harness/cpu-mask.ts";
 import type { WorkloadFlags } from "./harness/flags.ts";
 import { moduleFile } from "./harness/installation.ts";
-import { measureFlood } from "./harness/measure-flood.ts";
+import { measureFlood, warmUp, warmUpCommands } from "./harness/measure-flood.ts";
 import { askProcess } from "./harness/measuring-process.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { busiestDuring, serialThreads } from "./harness/thread-times.ts";
@@ -34,8 +34,7 @@ export type CoresFlags = CommonFlags &
     readonly seconds?: number;
   };
 
-/** A node needs some 40,000 commands until V8 has compiled its hot paths: `warmUp` of each of the two kinds of flood. */
-const full = { commands: 5000, seconds: 3, runs: 5, warmUp: 20_000 };
+const full = { commands: 5000, seconds: 3, runs: 5, warmUp: warmUpCommands };
 const quick = { commands: 1000, seconds: 1, runs: 1, warmUp: 1000 };
 /** Time for all independent processes to start and warm up. */
 const startMs = 1500;
@@ -114,7 +113,7 @@ async function measureThreads(
   session.say("a cluster with a thread for each actor");
   await using cluster = await startLoadedCluster({ nodes, layout: "spread" }, workload, session);
   const pids = (await cluster.statuses()).map(({ pid }) => pid);
-  for (const batched of [true, false]) await measureFlood(cluster, { batched, count: sizes.warmUp });
+  await warmUp(cluster, sizes.warmUp);
   const rows: Row[] = [];
   for (let run = 1; run <= sizes.runs; run++) {
     for (const batched of [true, false]) {
@@ -130,7 +129,7 @@ async function measureThreads(
           unit: "µs/command",
           value: us[x] / result.commands,
         })),
-        { ...same, xName: "", x: "", metric: "ceiling", unit: "commands/s", value: ceiling },
+        { ...same, xName: "layout", x: "spread", metric: "ceiling", unit: "commands/s", value: ceiling },
       );
     }
   }

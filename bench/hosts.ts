@@ -22,7 +22,7 @@ const networks: readonly Network[] = [
   { mbit: 1000, delayMs: 40 },
 ];
 /** Few accounts, since the outcomes of opening them pass the narrow links too. */
-const full = { commands: 4000, alone: 10, runs: 1, warmUp: 1000, accounts: 2000 };
+const full = { commands: 3000, alone: 10, runs: 1, warmUp: 1000, accounts: 2000 };
 const quick = { commands: 200, alone: 3, runs: 1, warmUp: 0, accounts: 100 };
 
 export const hostsBenchmark: Benchmark<HostsFlags> = { name: "hosts", measure, pictures };

@@ -6,7 +6,7 @@
 import { startLoadedCluster } from "./harness/bench-cluster.ts";
 import type { WorkloadFlags } from "./harness/flags.ts";
 import { createLatencyHistogram, percentileCurve, percentileMs, recordMs, reportedPercentiles } from "./harness/hdr.ts";
-import { measureFlood, type Target } from "./harness/measure-flood.ts";
+import { measureFlood, type Target, warmUp, warmUpCommands } from "./harness/measure-flood.ts";
 import { type OpenLoop, runOpenLoop } from "./harness/open-loop.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { settingsOf, workloadOf, workloadTitle } from "./harness/workloads.ts";
@@ -36,7 +36,6 @@ const saturatedMax = 2;
 const drainSeconds = 10;
 /** Unrecorded time at the start of each rate, for the cluster to adapt to it. */
 const warmUpSeconds = 1;
-const warmUpMax = 30_000;
 const seriesName = "open loop";
 
 export const latencyBenchmark: Benchmark<LatencyFlags> = { name: "latency", measure, pictures };
@@ -64,8 +63,8 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
   const errors: string[] = [];
   const workload = workloadOf(flags);
   await using cluster = await startLoadedCluster({ nodes, threads: flags.threads }, workload, session);
-  // As many as the highest rate sends in two seconds.
-  await measureFlood(cluster, { batched: false, count: Math.min(warmUpMax, 2 * Math.max(...rates)) });
+  // Low rates alone would never warm a cluster up.
+  await warmUp(cluster, Math.min(warmUpCommands, 5 * Math.max(...rates)));
   const bar = session.bar("seconds", runs * rates.length * (seconds + warmUpSeconds));
   let before = 0;
   let saturated: number[] = [];

@@ -1,6 +1,7 @@
 /** `juno bench micro`: single parts on one thread, such as signature engines, codec, hashes, hops between threads, and the store. */
-import { Bench } from "tinybench";
+
 import { type EngineName, engineNames } from "../pools/engine.ts";
+import { isInstalled } from "./harness/installation.ts";
 import { type MicroTask, microTasks } from "./harness/micro-tasks.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { yieldToSignals } from "./harness/yield-to-signals.ts";
@@ -15,7 +16,11 @@ const quick = { sizes: [1, 64], ms: 40, runs: 1 };
 
 export const microBenchmark: Benchmark<MicroFlags> = { name: "micro", measure, pictures };
 
-async function measure(flags: MicroFlags, session: Session): Promise<Measured> {
+async function measure(flags: MicroFlags, session: Session): Promise<Measured | undefined> {
+  if (!isInstalled("tinybench")) {
+    session.say("micro: skipped, since it needs one more package: npm install tinybench");
+    return undefined;
+  }
   const base = flags.quick ? quick : full;
   const sizes = flags.sizes ?? base.sizes;
   const ms = flags.ms ?? base.ms;
@@ -58,6 +63,7 @@ async function measureMicro(
 
 /** The median over all calls within `ms` milliseconds, at least three. */
 export async function measureTask({ metric, run, before, count, unit }: MicroTask, ms: number): Promise<number> {
+  const { Bench } = await import("tinybench");
   const bench = new Bench({ time: ms, iterations: 3, warmupTime: ms / 4, warmupIterations: 1 });
   bench.add(metric, run, before === undefined ? {} : { beforeEach: before });
   await bench.run();

@@ -23,7 +23,7 @@ import { ofMetric, type Row } from "./report/series.ts";
 export type PeersFlags = CommonFlags & WorkloadFlags;
 
 /** In each run: `commands` of each load, or `alone` one at a time. Each load runs `warmUps` times first. */
-const full = { runs: 5, commands: 6400, alone: 400, warmUps: 3 };
+const full = { runs: 5, commands: 3840, alone: 400, warmUps: 3 };
 const quick = { runs: 2, commands: 1280, alone: 20, warmUps: 1 };
 type Sizes = typeof full;
 

@@ -1,4 +1,4 @@
-/** `juno bench scaling`: fits a cost model to clusters on this machine, and predicts larger clusters. See docs/performance.md. */
+/** `juno bench scaling`: fits a cost model to clusters on this machine, and predicts larger clusters. See docs/internals/scaling-model.md. */
 import { closeSync, fdatasyncSync, mkdtempSync, openSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -25,7 +25,11 @@ import { limitName, placeName, predictedFor, sites, threadShares } from "./scali
 import { predict } from "./scaling/prediction.ts";
 import { runShapedProcess } from "./scaling/shaped-process.ts";
 
-export type ScalingFlags = CommonFlags & { readonly check: boolean };
+export type ScalingFlags = CommonFlags & {
+  readonly check: boolean;
+  /** Checks with four nodes only, as the quick form does. */
+  readonly fewChecks?: boolean;
+};
 
 /** Batches of each size for some two seconds. */
 const waves = [
@@ -70,7 +74,7 @@ async function measure(flags: ScalingFlags, session: Session): Promise<Measured>
   const model = fitModel(samples);
   const syncMs = measureSync();
   const checks = flags.check
-    ? await checkModel(model, { syncMs, quick: flags.quick }, session)
+    ? await checkModel(model, { syncMs, quick: flags.quick || flags.fewChecks === true }, session)
     : { rows: [], notes: [] };
   const { rows, table } = predictions(model, syncMs);
   for (const line of table) say(line);

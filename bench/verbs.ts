@@ -159,7 +159,7 @@ const allCommand: Command<Context> = buildCommand<AllFlags, [], Context>({
     },
   },
   docs: {
-    brief: "Every benchmark into one folder; goes on after one that fails",
+    brief: "All published figures into one folder; goes on after one that fails",
     customUsage: [{ input: "--out docs/benchmarks", brief: "what docs/performance.md shows; 20 minutes" }],
   },
 });

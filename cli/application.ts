@@ -44,7 +44,7 @@ const benchCommand = buildCommand<object, [], Context>({
     await bench(this, []);
   },
   parameters: {},
-  docs: { brief: "Measure Juno on this machine (in a checkout)" },
+  docs: { brief: "Measure Juno on this machine, or a running cluster" },
 });
 
 const routes = buildRouteMap<

@@ -14,6 +14,10 @@ const tsc = join(dirname(createRequire(import.meta.url).resolve("typescript/pack
 const compile = (...flags) => execFileSync(process.execPath, [tsc, ...flags], { stdio: "inherit" });
 compile("-p", "tsconfig.build.json");
 
+// No program imports the benchmarks.
+for (const file of readdirSync(join("dist", "bench"), { recursive: true }))
+  if (file.endsWith(".d.ts")) rmSync(join("dist", "bench", file));
+
 const { browserFiles, bundle } = await import("../dist/gateway/console-bundle.js");
 mkdirSync(join("dist", "browser"));
 for (const name of browserFiles) writeFileSync(join("dist", "browser", name), await bundle(process.cwd(), name));
@@ -24,6 +28,8 @@ const others = [
   join("pools", "ed25519-batch.wasm"),
   join("pools", "entry-chain.wasm"),
   join("cluster", "ops", "dashboards"),
+  join("bench", "bounds.json"),
+  join("bench", "harness", "accounts.hop"),
 ];
 for (const file of [...data.map((one) => join("hopper", one)), ...others]) {
   cpSync(file, join("dist", file), { recursive: true });

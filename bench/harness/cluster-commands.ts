@@ -155,7 +155,7 @@ export const hostsCommand: Command<Context> = buildCommand<HostsFlags, [], Conte
       nodes: nodesFlag,
       mbit: countFlag("Megabits a second of each node's link (10, 100 and 1000 in turn)", 1, 10_000),
       delay: countFlag("Milliseconds one way (0, 5 and 40 in turn)", 0, 200),
-      commands: commandsFlag("4000"),
+      commands: commandsFlag("3000"),
       ...workloadFlags,
       workload: { ...workloadFlags.workload, brief: "Only this load (the demo's from one key, then money)" },
       accounts: { ...workloadFlags.accounts, brief: "Accounts of std/money (2000)" },
@@ -200,7 +200,7 @@ export const clusterCommand: Command<Context> = buildCommand<ClusterFlags, strin
   },
 });
 
-export const scalingCommand: Command<Context> = buildCommand<ScalingFlags, [], Context>({
+export const scalingCommand: Command<Context> = buildCommand<Omit<ScalingFlags, "fewChecks">, [], Context>({
   loader: loaderOf<ScalingFlags>(async () => (await import("../scaling.ts")).scalingBenchmark),
   parameters: {
     flags: {

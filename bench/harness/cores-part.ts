@@ -8,7 +8,7 @@ import { startPiscinaVerifier } from "../../pools/piscina-verifier.ts";
 import type { BatchVerdict } from "../../pools/signature-batch.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";
 import { startLoadedCluster } from "./bench-cluster.ts";
-import { measureFlood } from "./measure-flood.ts";
+import { measureFlood, warmUp } from "./measure-flood.ts";
 import { answerJob } from "./measuring-process.ts";
 import { createRandom } from "./random.ts";
 import { commandBatch } from "./signed-commands.ts";
@@ -27,7 +27,7 @@ export type CoresJob =
       readonly sizes: ClusterSizes;
     };
 
-/** `warmUp` commands of each kind of flood run first; then each of the `runs` gives its own figures. */
+/** `warmUp` commands run first; then each of the `runs` gives its own figures. */
 export type ClusterSizes = { readonly commands: number; readonly warmUp: number; readonly runs: number };
 
 export type CoresFigure = {
@@ -134,7 +134,7 @@ async function measureCluster(
   signal: AbortSignal,
 ): Promise<CoresFigure[]> {
   await using cluster = await startLoadedCluster({ nodes }, workload, { engine, signal, random: createRandom(1) });
-  for (const batched of [true, false]) await measureFlood(cluster, { batched, count: sizes.warmUp });
+  await warmUp(cluster, sizes.warmUp);
   const figures: CoresFigure[] = [];
   for (let run = 1; run <= sizes.runs; run++) {
     for (const batched of [true, false]) {

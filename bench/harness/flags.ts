@@ -107,7 +107,6 @@ export const partNames = [
   "latency",
   "flood",
   "recovery",
-  "first",
   "hopper",
   "micro",
   "gas",

@@ -1,5 +1,7 @@
 /** Finds the files of this installation: a checkout, or the compiled `dist/` of the package. */
+
 import { existsSync } from "node:fs";
+import { findPackageJSON } from "node:module";
 import { extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -19,4 +21,13 @@ export function moduleFile(name: string, root: string = ownRoot): string {
 export function junoEntry(root: string = ownRoot): string {
   const entry = moduleFile("cli/juno", root);
   return existsSync(entry) ? entry : moduleFile("client/juno", root);
+}
+
+/** Whether a package can be imported that a checkout has, but Juno's package does not depend on. */
+export function isInstalled(name: string): boolean {
+  try {
+    return findPackageJSON(name, import.meta.url) !== undefined;
+  } catch {
+    return false;
+  }
 }

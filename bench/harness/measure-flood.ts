@@ -36,6 +36,16 @@ export function measureFlood(
   return measureLoad(target, load, count, onProgress);
 }
 
+/** Commands until V8 has compiled a node's hot paths. */
+export const warmUpCommands = 40_000;
+
+/** Sends `count` commands of both kinds of flood, most of them in batches, which take less time. */
+export async function warmUp(target: Target, count: number): Promise<void> {
+  const singles = Math.ceil(count / 4);
+  await measureFlood(target, { batched: true, count: count - singles });
+  await measureFlood(target, { batched: false, count: singles });
+}
+
 /** Sends each command after the answer to the one before: the latency of a single client. Processor time includes heartbeats. */
 export function measureOneByOne(target: Target, count: number, onProgress?: Progress): Promise<FloodFigures> {
   return measureLoad(target, { open: 1, perMessage: 1 }, count, onProgress);

@@ -1,7 +1,6 @@
 /** Runs one benchmark: reads the setup, shows progress, writes files and pictures, and cleans up after Ctrl-C. */
 
 import { rmSync, writeFileSync } from "node:fs";
-import { findPackageJSON } from "node:module";
 import { join, resolve } from "node:path";
 import { type Context, fail } from "../../cli/context.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
@@ -14,7 +13,7 @@ import { writeFiguresPage } from "../report/figures-page.ts";
 import { renderResult } from "../report/result-table.ts";
 import { type Measured, type RunFile, runFileOf, writeRunFile } from "../report/run-file.ts";
 import { writePages } from "../report/write-pages.ts";
-import { isCheckout, ownRoot } from "./installation.ts";
+import { isCheckout, isInstalled, ownRoot } from "./installation.ts";
 import { createRandom, type Random } from "./random.ts";
 import { readSetup } from "./setup.ts";
 
@@ -171,14 +170,6 @@ export async function drawAll(
 
 /** The package does not depend on them: they are larger than all that a node needs, and take half a second to load. */
 const drawingPackages: readonly string[] = ["vega", "vega-lite", "@resvg/resvg-js", "dejavu-fonts-ttf"];
-
-function isInstalled(name: string): boolean {
-  try {
-    return findPackageJSON(name, import.meta.url) !== undefined;
-  } catch {
-    return false;
-  }
-}
 
 /** `out`, or `NAME-TIME` in `bench/results` of the checkout; for the package, in `juno-bench` of the current folder. */
 export function outFolder(out: string | undefined, name: string, startedAt: string): string {

@@ -3,14 +3,16 @@
  *
  * Usage: node bench/report/draw-published.ts
  */
+
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { againstBenchmark } from "../against.ts";
 import { coresBenchmark } from "../cores.ts";
-import { firstBenchmark } from "../first.ts";
 import { floodBenchmark } from "../flood.ts";
 import { gasBenchmark } from "../gas.ts";
 import { drawAll } from "../harness/session.ts";
 import { hopperBenchmark } from "../hopper.ts";
+import { hostsBenchmark } from "../hosts.ts";
 import { latencyBenchmark } from "../latency.ts";
 import { microBenchmark } from "../micro.ts";
 import { peersBenchmark } from "../peers.ts";
@@ -21,7 +23,8 @@ import type { RunFile } from "./run-file.ts";
 import { publishedFolder } from "./write-pages.ts";
 
 const benchmarks = [
-  firstBenchmark,
+  againstBenchmark,
+  hostsBenchmark,
   throughputBenchmark,
   latencyBenchmark,
   floodBenchmark,

@@ -6,10 +6,12 @@
  * A benchmark whose files go to that folder does the same when it ends.
  */
 
-import { existsSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { partNames } from "../harness/flags.ts";
 import { ownRoot } from "../harness/installation.ts";
-import { setupLine } from "../harness/setup.ts";
+import { boundsFile, boundText, judge, readBounds } from "../harness/judge.ts";
+import { workloadTitle } from "../harness/workloads.ts";
 import { scalingBlocks } from "../scaling/tables.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
 import { shown, titleOf } from "./result-table.ts";
@@ -19,9 +21,18 @@ import { ofMetric, type Summary } from "./series.ts";
 /** The run files that the pages show. */
 export const publishedFolder: string = join(ownRoot, "docs", "benchmarks");
 /** Pages that may have blocks. */
-export const pages: readonly string[] = ["README.md", "docs/performance.md", "docs/hopper/machine.md"].map((name) =>
-  join(ownRoot, name),
+export const pages: readonly string[] = ["README.md", "docs/performance.md", "docs/internals/scaling-model.md"].map(
+  (name) => join(ownRoot, name),
 );
+
+type Writers = Readonly<Record<string, (file: RunFile) => string>>;
+
+const ownBlocks: Readonly<Record<string, Writers>> = {
+  scaling: scalingBlocks,
+  check: { ratios: boundedRatios },
+  against: { ratios: versionRatios },
+  peers: { rates: peerRates },
+};
 
 if (import.meta.main) {
   for (const path of writePages(publishedFolder)) process.stdout.write(`${path}\n`);
@@ -38,23 +49,90 @@ export function writePages(folder: string): string[] {
   });
 }
 
-/** A block of a run file: `setup`, `medians` (all of them), the name of one metric, or one of `scalingBlocks`. */
-export function writeBlock(run: string, block: string): string {
-  const path = join(publishedFolder, `${run}.json`);
-  if (!existsSync(path)) throw new RangeError(`no run file ${path} for the block ${block}`);
+/**
+ * Blocks of a run file, joined by ` + `: `setup`, `medians` (all of them), `pictures`, the name of one metric, or one of `ownBlocks`. A part
+ * of `juno bench all` that has no run file yet gives a line that says so.
+ */
+export function writeBlock(run: string, blocks: string, folder: string = publishedFolder): string {
+  const path = join(folder, `${run}.json`);
+  if (!existsSync(path)) {
+    if (partNames.some((name) => name === run)) return `No run of \`juno bench ${run}\` is published.`;
+    throw new RangeError(`no run file ${path} for the block ${blocks}`);
+  }
   // Written by run-file.ts.
   const file = JSON.parse(readFileSync(path, "utf8")) as RunFile;
+  if (file.errors.length > 0 && file.summary.length === 0) return setup(file);
+  return blocks
+    .split(" + ")
+    .map((block) => (block === "pictures" ? pictures(run, folder) : blockOf(file, block)))
+    .filter((text) => text !== "")
+    .join("\n\n");
+}
+
+function blockOf(file: RunFile, block: string): string {
   if (block === "setup") return setup(file);
   if (block === "medians") return medians(file);
-  const writer = run === "scaling" ? scalingBlocks[block] : undefined;
+  const writer = ownBlocks[file.benchmark]?.[block];
   if (writer !== undefined) return writer(file);
   const summaries = ofMetric(file.summary, block);
-  if (summaries.length === 0) throw new RangeError(`no block ${block} of ${run}`);
+  if (summaries.length === 0) throw new RangeError(`no block ${block} of ${file.benchmark}`);
   return metricTable(summaries);
 }
 
-function setup({ setup: own }: RunFile): string {
-  return `Measured ${own.startedAt.slice(0, 10)}: ${setupLine(own)}; load of the machine before: ${own.load}.`;
+function setup({ setup: own, settings, errors }: RunFile): string {
+  const { cpu, cores, commit, dirty } = own;
+  return [
+    `Measured ${own.startedAt.slice(0, 10)}: ${cpu.replace(/ \(family .*/, "")}, ${cores} cores, commit ${commit}${dirty ? " with changes" : ""}.`,
+    ...(settings.workload === undefined ? [] : [`Load: ${workloadTitle(settings)}.`]),
+    ...(settings.quick === true ? ["**A quick run: not a result.**"] : []),
+    ...errors.slice(0, 1).map((error) => `**Incomplete: ${error}**`),
+  ].join(" ");
+}
+
+/** Links for a page in docs/. */
+function pictures(run: string, folder: string): string {
+  const names = readdirSync(folder).filter((name) => new RegExp(`^${run}(-\\w+)?\\.svg$`).test(name));
+  return names
+    .sort((a, b) => a.length - b.length)
+    .map((name) => `![Picture of juno bench ${run}](benchmarks/${name})`)
+    .join("\n");
+}
+
+function boundedRatios({ summary }: RunFile): string {
+  const bounds = readBounds(boundsFile);
+  if (!bounds.ok) throw new RangeError(bounds.reason);
+  const ratios = summary.map(({ metric: name, median, min, max }) => ({ name, median, min, max }));
+  const lines = judge(ratios, bounds.value).map(({ ratio, bound, kept }, i) => [
+    ratio.name,
+    shown(ratios[i]?.median ?? Number.NaN),
+    `${boundText(bound)}${kept ? "" : ": **not met**"}`,
+  ]);
+  return markdownTable([["ratio", "median", "bound"], ...lines]);
+}
+
+function versionRatios({ summary, settings }: RunFile): string {
+  const lines = [...Map.groupBy(summary, ({ metric }) => metric)].map(([metric, all]) => [
+    `${metric} (${all[0]?.unit})`,
+    ...all.map(({ median }) => shown(median)),
+  ]);
+  return markdownTable([["", "now", `commit ${settings.other}`, "ratio"], ...lines]);
+}
+
+/** Each system's rate; next to those of etcd, Juno's rate over it. */
+function peerRates({ summary }: RunFile): string {
+  const rates = ofMetric(summary, "rate");
+  const systems = [...new Set(rates.map(({ series }) => series))];
+  const cell = (load: Summary["x"], system: string): string => {
+    const rate = rates.find(({ x, series }) => x === load && series === system);
+    const ratio = ofMetric(summary, `Juno / ${system}`).find(({ x, series }) => x === load && series === "rate");
+    if (rate === undefined) return "-";
+    return ratio === undefined ? shown(rate.median) : `${shown(rate.median)} (${ratio.median.toFixed(2)})`;
+  };
+  const loads = [...new Set(rates.map(({ x }) => x))];
+  return markdownTable([
+    ["commands/s", ...systems.map((system) => (system === "etcd" ? "etcd from Node" : system))],
+    ...loads.map((load) => [String(load), ...systems.map((system) => cell(load, system))]),
+  ]);
 }
 
 function medians({ summary }: RunFile): string {
@@ -75,7 +153,7 @@ function metricTable(summaries: readonly Summary[]): string {
     return found === undefined ? "-" : shown(found.median);
   };
   return markdownTable([
-    [`${summaries[0]?.unit} by ${summaries[0]?.xName}`, ...series],
+    [`${summaries[0]?.unit} by ${summaries[0]?.xName}`, ...series.map((name) => name || (summaries[0]?.metric ?? ""))],
     ...xs.map((x) => [typeof x === "number" ? x.toLocaleString("en") : x, ...series.map((name) => medianAt(x, name))]),
   ]);
 }

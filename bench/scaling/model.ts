@@ -1,6 +1,6 @@
 /**
  * A cost model of a node: what a command, a batch and a vote cost each of its threads, fitted to measured runs.
- * scaling-prediction.ts predicts clusters with it; docs/performance.md explains the method.
+ * prediction.ts predicts clusters with it; docs/internals/scaling-model.md explains the method.
  */
 import { costOf, type Equation, fitCosts } from "./least-squares.ts";
 

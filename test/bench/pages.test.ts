@@ -1,10 +1,13 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import test from "ava";
+import { partNames } from "../../bench/harness/flags.ts";
 import { fillBlocks, markdownTable } from "../../bench/report/figure-blocks.ts";
-import type { RunFile } from "../../bench/report/run-file.ts";
+import { type RunFile, writeRunFile } from "../../bench/report/run-file.ts";
 import { pages, publishedFolder, writeBlock, writePages } from "../../bench/report/write-pages.ts";
 import { scalingBlocks } from "../../bench/scaling/tables.ts";
+import { sampleRun } from "./sample-run.ts";
 
 const fix = "the page differs from the run files in docs/benchmarks: npm run bench:pages";
 
@@ -19,20 +22,39 @@ for (const page of pages) {
   });
 }
 
-test("docs/performance.md shows every published picture, and has each block of the predictions once", (t) => {
-  const text = readFileSync(join(publishedFolder, "..", "performance.md"), "utf8");
-  const shown = Array.from(text.matchAll(/\]\(benchmarks\/([\w-]+\.svg)\)/g), ([, name]) => name);
+test("the pages show every published picture, every part of bench all, and each block of the predictions once", (t) => {
+  const text = pages.map((page) => readFileSync(page, "utf8")).join("\n");
+  const shown = Array.from(text.matchAll(/benchmarks\/([\w-]+\.svg)\)/g), ([, name]) => name);
   const drawn = readdirSync(publishedFolder).filter((name) => name.endsWith(".svg"));
   t.deepEqual(shown.sort(), drawn.sort());
   const named: string[] = [];
-  const bare = fillBlocks(text, (run, block) => {
-    named.push(`${run} ${block}`);
+  fillBlocks(text, (run, blocks) => {
+    named.push(...blocks.split(" + ").map((block) => `${run} ${block}`));
     return "";
   });
   const ofScaling = named.filter((name) => name.startsWith("scaling "));
   t.deepEqual(ofScaling.sort(), ["setup", ...Object.keys(scalingBlocks)].map((block) => `scaling ${block}`).sort());
-  const tables = bare.split("\n").filter((line) => line.startsWith("|---"));
-  t.is(tables.length, 2, "besides blocks there are only the tables of commands and of limits");
+  t.deepEqual(
+    partNames.filter((part) => !named.includes(`${part} setup`)),
+    [],
+    "each has its date",
+  );
+});
+
+test("a ratio beyond its bound, a quick run and a failed group are marked; a part without a run says so", (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  t.is(writeBlock("check", "ratios + setup", folder), "No run of `juno bench check` is published.");
+  const same = { series: "", xName: "", x: "", run: 1, unit: "times" };
+  const rows = [
+    { ...same, metric: "batched / one at a time", value: 99 },
+    { ...same, metric: "elections in a flood of 200,000", value: 1 },
+  ];
+  writeRunFile(folder, sampleRun("check", { rows, settings: { quick: true }, errors: ["links: no leader"] }));
+  const text = writeBlock("check", "ratios + setup", folder);
+  t.regex(text, /^\| batched \/ one at a time \| 99\.0 \| >= \d+ \|$/m);
+  t.regex(text, /^\| elections in a flood of 200,000 \| 1\.00 \| <= 0: \*\*not met\*\* \|$/m);
+  t.regex(text, /A quick run: not a result.*Incomplete: links: no leader/);
 });
 
 test("tables follow the run file", (t) => {
@@ -135,8 +157,8 @@ test("blocks are written again, the text around them stays, and a second time ch
 });
 
 test("blocks of any run: its setup, its medians, and one metric by x and series", (t) => {
-  t.regex(writeBlock("first", "setup"), /^Measured \d{4}-\d\d-\d\d: .* commit [0-9a-f]{10}/);
-  t.regex(writeBlock("first", "medians"), /^\| batch test:\d+ \| [\d,]+ commands\/s \| [\d,]+ to [\d,]+ \|$/m);
+  t.regex(writeBlock("flood", "setup"), /^Measured \d{4}-\d\d-\d\d: .* commit [0-9a-f]{10}/);
+  t.regex(writeBlock("flood", "medians"), /^\| throughput \| [\d,]+ commands\/s \| [\d,]+ to [\d,]+ \|$/m);
   const table = writeBlock("throughput", "throughput").split("\n");
   t.is(table[0], "| commands/s by nodes | client batching (batch test) | leader batching (many test) |");
   const { summary } = published("throughput");

@@ -1,10 +1,8 @@
 /** Small parts of benchmarks. */
-import { spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import test from "ava";
 import { gasBenchmark, outliers } from "../../bench/gas.ts";
 import { balancedTimes } from "../../bench/harness/against-transfers.ts";
@@ -21,22 +19,6 @@ test("the slower first machine of each process does not count for or against a c
   // The machine that is made first takes 20 % longer; this checkout takes half of the other's 8 µs.
   const { this: ours, other } = balancedTimes({ first: 4.8, second: 8 }, { first: 9.6, second: 4 });
   t.true(Math.abs(ours / other - 0.5) < 1e-9);
-});
-
-const root = fileURLToPath(new URL("../..", import.meta.url));
-
-// test/e2e/bench-verbs.test.ts and bench-stops.test.ts run it in a checkout.
-test("without its folder, as in the package, juno bench says that it needs a checkout", (t) => {
-  const copy = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
-  t.teardown(() => rmSync(copy, { recursive: true, force: true }));
-  cpSync(join(root, "cli"), join(copy, "cli"), { recursive: true });
-  for (const name of readdirSync(root)) {
-    if (name !== "cli" && name !== "bench") symlinkSync(join(root, name), join(copy, name));
-  }
-  const entry = join(copy, "cli", "juno.ts");
-  const { status, stderr } = spawnSync(process.execPath, [entry, "bench", "first"], { encoding: "utf8" });
-  t.is(status, 2);
-  t.is(stderr, "juno bench works in a checkout of the repository only; run it there: npm run juno -- bench\n");
 });
 
 // `juno bench gas` measures every entry of the cost table, and marks underpriced ones.

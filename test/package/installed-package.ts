@@ -25,12 +25,15 @@ export function installPackage(): InstalledPackage {
   const own = join(modules, "juno-bft");
   mkdirSync(own, { recursive: true });
   run("tar", ["-xzf", join(folder, packed), "-C", own, "--strip-components=1"]);
-  for (const name of dependencies()) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true });
-    symlinkSync(join(checkout, name), join(folder, name));
-  }
+  for (const name of dependencies()) linkPackage(folder, name);
   writeFileSync(join(folder, "package.json"), JSON.stringify({ type: "module" }));
   return { folder, own, remove: () => rmSync(folder, { recursive: true, force: true }) };
+}
+
+/** Installs one of the checkout's packages, such as `node_modules/zod`. */
+export function linkPackage(folder: string, name: string): void {
+  mkdirSync(dirname(join(folder, name)), { recursive: true });
+  symlinkSync(join(checkout, name), join(folder, name));
 }
 
 /** What `npm install` brings with the package, by the lockfile. */

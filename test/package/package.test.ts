@@ -16,7 +16,7 @@ import { eventually } from "../e2e/cluster-processes.ts";
 import { hasNginx, startNginx } from "../gateway/nginx.ts";
 import { checkReceipts, readLog, useContract } from "./console-tour.ts";
 import { blocksOf, follow, type Reader, stopAll } from "./follow-page.ts";
-import { installPackage } from "./installed-package.ts";
+import { installPackage, linkPackage } from "./installed-package.ts";
 
 const execute = promisify(execFile);
 const executablePath = "/usr/bin/chromium";
@@ -104,6 +104,21 @@ await ledger.close();
     at: 1,
     all: [true, false],
   });
+});
+
+test.serial("measures the running cluster once it may, and draws once the packages for that are there", async (t) => {
+  const juno = (...args: string[]) =>
+    execute(process.execPath, [join(own, "dist/cli/juno.js"), "bench", ...args], { cwd: reader.folder, env });
+  const line = ["cluster", "juno-data/client1/config.toml", "--quick", "--accounts", "10", "--commands", "20"];
+  const asked = await t.throwsAsync(juno(...line));
+  t.regex(asked.message, /This writes to the ledger .*\n.*bench\/accounts.*\n.* 11 accounts [\s\S]*Nothing was sent/);
+  const { stdout, stderr } = await juno(...line, "--yes", "--out", "figures");
+  t.regex(stdout, /^rate, money, sending singles +[\d,.]+ /m);
+  const [, packages = ""] = /For pictures as SVG and PNG: npm install (.*)/.exec(stderr) ?? [];
+  t.false(existsSync(join(reader.folder, "figures/cluster.svg")));
+  for (const name of packages.split(" ")) linkPackage(folder, join("node_modules", name));
+  await juno("hopper", "--quick", "--accounts", "10", "--runs", "1", "--out", "figures");
+  t.true(existsSync(join(reader.folder, "figures/hopper.png")));
 });
 
 test.serial(
