@@ -13,6 +13,7 @@ import type { WorkloadFlags } from "./harness/flags.ts";
 import { isCheckout, moduleFile, ownRoot } from "./harness/installation.ts";
 import { measureFlood, measureOneByOne, type Target, warmUp, warmUpCommands } from "./harness/measure-flood.ts";
 import { askProcess } from "./harness/measuring-process.ts";
+import { hasMoney } from "./harness/money-accounts.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { commitOf } from "./harness/setup.ts";
 import { busiestDuring, serialThreads, threadsObstacle } from "./harness/thread-times.ts";
@@ -56,7 +57,9 @@ async function measure(flags: AgainstFlags, session: Session): Promise<Measured>
   const workload = workloadOf(flags);
   const isAll = flags.workload === undefined;
   const rows: Row[] = [];
-  for (const one of isAll ? [demoOf(1), workload] : [workload])
+  const canRun = workload.name === "demo" || hasMoney(other);
+  if (!canRun && !isAll) throw new Error(`${other} has no std/money; take --workload demo`);
+  for (const one of [...(isAll ? [demoOf(1)] : []), ...(canRun ? [workload] : [])])
     rows.push(...(await measureClusters(checkouts, one, { ...sizes, runs }, session)));
   if (isAll && isCheckout) rows.push(...(await measureMachines(checkouts, sizes, { runs, seed: flags.seed }, session)));
   const commits = { this: isCheckout ? commitOf(ownRoot) : "unknown", other: commitOf(other) };

@@ -22,9 +22,9 @@ import { ofMetric, type Row } from "./report/series.ts";
 
 export type PeersFlags = CommonFlags & WorkloadFlags;
 
-/** In each run: `commands` of each load, or `alone` one at a time. Each load runs `warmUps` times first. */
-const full = { runs: 5, commands: 3840, alone: 400, warmUps: 3 };
-const quick = { runs: 2, commands: 1280, alone: 20, warmUps: 1 };
+/** In each run, each place of a load sends `singles` commands or `batches`; a load has at least `alone` commands. */
+const full = { runs: 5, singles: 15, batches: 3, alone: 400, warmUps: 3 };
+const quick = { runs: 2, singles: 3, batches: 1, alone: 20, warmUps: 1 };
 type Sizes = typeof full;
 
 const members = 4;
@@ -100,7 +100,7 @@ async function loadsOf(
   return [
     ...loads,
     { ...one, name: "demo, one client, 256 open", open: 256, perMessage: 1 },
-    { ...one, name: "demo, one client, 32 batches of 128 open", open: 32, perMessage: 128 },
+    { ...one, name: "demo, one client, batches of 128", open: 32, perMessage: 128 },
     { ...one, name: "demo, one at a time", open: 1, perMessage: 1 },
   ];
 }
@@ -117,7 +117,8 @@ async function measureInTurn(
   const bar = session.bar("runs", warmUps + runs);
   for (let run = 1 - warmUps; run <= runs; run++) {
     for (const load of session.random.shuffled(loads)) {
-      const count = Math.max(load.open, load.open === 1 ? sizes.alone : sizes.commands);
+      const { open, perMessage } = load;
+      const count = Math.max(sizes.alone, open * perMessage * (perMessage === 1 ? sizes.singles : sizes.batches));
       const measures = { Juno: measureJuno, etcd: measureEtcd, [byH2load]: measureByH2load };
       const names = (["Juno", "etcd", byH2load] as const).filter(
         (name) => name !== byH2load || (withH2load && run > 0 && load.perMessage === 1),

@@ -22,7 +22,7 @@ import type { EngineName } from "../../pools/engine.ts";
 import type { Checked } from "../../wire/types.ts";
 import { junoEntry, moduleFile, ownRoot } from "./installation.ts";
 import type { Target } from "./measure-flood.ts";
-import { ownerOf } from "./money-accounts.ts";
+import { hasMoney, ownerOf } from "./money-accounts.ts";
 import type { Session } from "./session.ts";
 import { type Sender, startDriver, type Workload } from "./workloads.ts";
 
@@ -82,8 +82,9 @@ export async function startBenchCluster(options: BenchClusterOptions): Promise<B
   await options.prepare?.(layout);
   const cluster = cleaning.use(runCluster(layout, options));
   await cluster.leader();
-  // Clusters of version 0.2 begin with rules 1; version 0.1 reports none.
-  if (options.checkout !== undefined && (await cluster.statuses()).some(({ rules }) => rules === 1))
+  // Clusters of version 0.2 begin with rules 1, and do not report their rules.
+  const needsRules = options.checkout !== undefined && hasMoney(options.checkout);
+  if (needsRules && (await cluster.statuses()).some(({ rules = 1 }) => rules === 1))
     await runJuno(options, ["rules", "2", "--dir", dir]);
   cleaning.move();
   return cluster;

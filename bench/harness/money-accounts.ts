@@ -1,6 +1,6 @@
 /** The accounts of std/money in a benchmark: the commands that open them, and random transfers and questions. */
 
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type ContractCall, encodeCall } from "../../client/contracts/encode-call.ts";
 import { checkSource } from "../../client/contracts/known-modules.ts";
@@ -41,6 +41,11 @@ const openerFile = join(ownRoot, "bench", "harness", "accounts.hop");
 
 export function ownerOf(publicKey: Uint8Array): string {
   return Buffer.from(sha256(publicKey)).toString("hex");
+}
+
+/** False for a checkout of version 0.1. */
+export function hasMoney(root: string): boolean {
+  return existsSync(join(root, "hopper", `${moneyPath}.hop`));
 }
 
 /** Publishes std/money as `root` has it, or the module that opens accounts. */

@@ -40,7 +40,8 @@ export async function startSlowLink(options: SlowLinkOptions): Promise<SlowLink>
     ] as const) {
       sockets.add(socket);
       // A broken connection breaks on the other side too, so that peers dial again as without a relay.
-      socket.on("error", () => other.resetAndDestroy());
+      // A reset fails on a socket that is shutting down, and its handle then keeps the process spinning at exit.
+      socket.on("error", () => (other.writableEnded || other.connecting ? other.destroy() : other.resetAndDestroy()));
       socket.once("close", () => sockets.delete(socket));
       holdBack(socket, other, options);
     }

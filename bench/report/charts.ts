@@ -108,7 +108,7 @@ function layersOf(mark: Mark, x: Axis, y: Axis): object[] {
   const several = new Set(mark.points.map(({ series }) => series)).size > 1;
   const color = { field: "series", type: "nominal", sort: null, ...(several ? {} : { legend: null }) };
   if (mark.kind === "bar") {
-    const named = { field: "series", type: "nominal", sort: null, axis: { title: null, labelLimit: 400 } };
+    const named = { field: "series", type: "nominal", sort: null, axis: { title: null, labelLimit: 520 } };
     const spread = { y: named, x: encode("min", y), x2: { field: "max" } };
     // A bar starts at zero, which a logarithmic axis does not have.
     const kind = y.scale === "log" ? { type: "point", filled: true, size: 70, opacity: 1 } : { type: "bar" };

@@ -124,7 +124,7 @@ const inEtcd = findEtcd().ok ? test.serial : test.serial.skip;
 
 inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)", async (t) => {
   const { rows, settings, notes } = await measured(t, "peers --quick --runs 1 --keys 2 --accounts 10");
-  t.like(settings, { nodes: 4, runs: 1, commands: 1280 });
+  t.like(settings, { nodes: 4, runs: 1, keys: 2, accounts: 10 });
   const loads = new Set(rows.map(({ x }) => x));
   t.is(loads.size, 5);
   for (const load of loads) {
