@@ -32,9 +32,8 @@ type Account = { readonly owner: string; readonly name: string };
 
 /** Enough for days of transfers of 1. */
 const balance = 1_000_000_000;
-/** Stays below the limits of a command's bytes and gas. */
-const openedAtOnce = 500;
-const openingGas = 5_000_000;
+/** About a millisecond of the applier. Larger commands count as long ones, after which a node changes its layout at its next start. */
+const openedAtOnce = 20;
 /** No benchmark reaches this log index. */
 const farIndex = 1_000_000_000;
 const openerFile = join(ownRoot, "bench", "harness", "accounts.hop");
@@ -63,7 +62,7 @@ export function openingCommands(accounts: Accounts): Uint8Array[] {
   for (let first = 0; first < accounts.count; first += openedAtOnce) {
     const length = Math.min(openedAtOnce, accounts.count - first);
     const all = Array.from({ length }, (_, i) => typed(accountAt(accounts, first + i)));
-    calls.push({ module: openerPath, command: "open", args: { u, from, all, n: balance }, gas: openingGas });
+    calls.push({ module: openerPath, command: "open", args: { u, from, all, n: balance } });
   }
   return calls.map(payloadOf);
 }

@@ -125,14 +125,14 @@ export async function openMoneyAccounts(
   }
   const [issue = "", ...openings] = openingCommands(accounts);
   requireOk(await client.send(issue, { signal }));
-  // A few at a time: each keeps the applier busy for milliseconds, and has a large outcome.
+  // In portions, since each has an outcome of kilobytes.
   for (let first = 0; first < openings.length; first += openingsAtOnce) {
     const some = openings.slice(first, first + openingsAtOnce);
     for (const receipt of await Promise.all(client.sendBatch(some, { signal }))) requireOk(receipt);
   }
 }
 
-const openingsAtOnce = 4;
+const openingsAtOnce = 100;
 
 type Send = (count: number) => Promise<void>;
 

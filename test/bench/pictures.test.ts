@@ -17,7 +17,7 @@ test("a picture has its labels, a mark for each median, a bar for each spread, a
   const [drawn] = throughputBenchmark.pictures(file);
   if (drawn === undefined) throw new Error("no picture");
   const svg = await renderSvg(drawn.spec);
-  for (const text of ["Throughput against cluster size", "commands/s", "nodes", "leader batching (many test)"]) {
+  for (const text of ["Throughput by cluster size", "commands/s", "nodes", "leader batching (many test)"]) {
     t.true(svg.includes(text), text);
   }
   t.true(svg.includes(`commit ${file.setup.commit}`));

@@ -8,6 +8,7 @@ import test, { type ExecutionContext } from "ava";
 import { findEtcd } from "../../bench/harness/etcd-cluster.ts";
 import { hasH2load } from "../../bench/harness/h2load.ts";
 import type { Verdict } from "../../bench/harness/judge.ts";
+import { namespacesObstacle } from "../../bench/harness/network-namespace.ts";
 import { ratioGroups } from "../../bench/harness/ratios/groups.ts";
 import type { Setup } from "../../bench/harness/setup.ts";
 import { serialThreads, threadsObstacle } from "../../bench/harness/thread-times.ts";
@@ -328,4 +329,22 @@ test.serial("check exits with 1 if a ratio leaves its bounds, and names only tha
   t.true(measuredRatios.length >= 6);
   for (const { name, median, min, max } of measuredRatios) t.true(min > 0 && min <= median && median <= max, name);
   leftNothing(t, folders);
+});
+
+const withHosts = namespacesObstacle() === undefined ? test.serial : test.serial.skip;
+
+withHosts("hosts: a command alone takes the link's delay both ways (needs root and iproute2)", async (t) => {
+  const line = "hosts --quick --nodes 1 --mbit 10 --delay 30 --workload demo --commands 20";
+  const { rows } = await measured(t, line);
+  t.true(oneOf(rows, "latency p50", "demo, one at a time") >= 60);
+  t.is(oneOf(rows, "elections"), 0);
+});
+
+test.serial("all goes on after a part that fails, and names it", async (t) => {
+  const folders = benchFolders(t);
+  const args = ["all", "--quick", "--runs", "1", "--only", "against,hopper", "--against", folders.temporary];
+  const { code, stderr } = await runBenchHere(folders, [...args, "--out", folders.out]);
+  t.is(code, 1);
+  t.regex(stderr, /repeat them with --only against\n$/);
+  readRunFile(t, folders.out, "hopper", ["hopper"]);
 });
