@@ -8,21 +8,22 @@ import { batchBytesMax } from "../wire/limits.ts";
 import { reasonStart } from "../wire/refusal.ts";
 import type { NodeId, RequestId } from "../wire/types.ts";
 import type { Identity } from "./identity.ts";
-import { ConflictingChanges, type Job, ReadOnly, RequestTaken, StillPending, TooOldToTell } from "./job.ts";
-import type { Agreement } from "./matching.ts";
-import { type Numbering, renewNumbers, renewNumbersAfterRest, whenNumbered } from "./numbering.ts";
-import { dropRequest, type Pending, roomFor } from "./pending.ts";
-import { chosenNode, type Preference } from "./preference.ts";
-import type { Retry } from "./retry.ts";
 import {
-  batchCommandsMax,
-  envelopeBytes,
-  type Held,
-  sendChunk,
-  sendSigned,
-  sign,
-  singlesPerTurn,
-} from "./send-chunk.ts";
+  ConflictingChanges,
+  type Job,
+  nextPayload,
+  ReadOnly,
+  RequestTaken,
+  type SignedCommand,
+  StillPending,
+  TooOldToTell,
+} from "./job.ts";
+import type { Agreement } from "./matching.ts";
+import { clockMicros } from "./next-number.ts";
+import { type Numbering, renewNumbers, renewNumbersAfterRest, whenNumbered } from "./numbering.ts";
+import { addEarlierRequest, addRequest, dropRequest, numberFor, type Pending, roomFor } from "./pending.ts";
+import { chosenNode, type Preference } from "./preference.ts";
+import { type Retry, startSilence } from "./retry.ts";
 
 type PumpParts = {
   readonly pending: Pending;
@@ -34,7 +35,7 @@ type PumpParts = {
 };
 
 /** The place of a command in its job, and how often the command was refused. */
-export type Owner = { readonly job: Job; readonly position: number; readonly refusals: number };
+type Owner = { readonly job: Job; readonly position: number; readonly refusals: number };
 
 export type Pump = PumpParts & {
   /** Jobs with payloads left; they take turns. */
@@ -50,6 +51,16 @@ export type Pump = PumpParts & {
   /** Why it accepts no more jobs. */
   stopReason: Error | undefined;
 };
+
+/** Commands of one batch; each batch also costs a signature. */
+const batchCommandsMax = 1000;
+/** Single commands signed in one turn: some 6 ms. */
+const singlesPerTurn = 256;
+/** Upper bound of what the envelope adds to a payload. */
+const envelopeBytes = 256;
+
+/** Signed commands that are sent once the caller's record of them is durable. */
+type Held = { readonly job: Job; readonly signed: readonly SignedCommand[]; readonly makeDurable: () => void };
 
 /** Numbers that a command may lose to other processes before its caller gets an error. */
 const refusalsMax = 20;
@@ -77,8 +88,29 @@ export function startJob(pump: Pump, job: Job, signal: AbortSignal | undefined):
   queueMicrotask(() => takeTurn(pump));
 }
 
+/**
+ * Sends a command again that this client has signed before, such as in a process that was killed, or in read-only mode. It takes effect at
+ * most once, since its bytes are the same. `job` has no payloads. If no validator is connected, the first ones get it when they are.
+ */
+export function passCommand(
+  pump: Pump,
+  job: Job,
+  { request, envelope }: { readonly request: RequestId; readonly envelope: Uint8Array },
+  signal: AbortSignal | undefined,
+): void {
+  const { pending, retry, owners, preference } = pump;
+  if (!addJob(pump, job, signal)) return;
+  const now = performance.now();
+  if (pending.requests.size === 0) startSilence(retry, now);
+  addEarlierRequest(pending, request, envelope, now);
+  owners.set(request, { job, position: 0, refusals: 0 });
+  job.openRequests++;
+  const node = chosenNode(preference);
+  if (node !== undefined) pump.send(node, envelope);
+}
+
 /** Lists a job, so that its signal or `stopPump` cancels it. False if that has happened already. */
-export function addJob(pump: Pump, job: Job, signal: AbortSignal | undefined): boolean {
+function addJob(pump: Pump, job: Job, signal: AbortSignal | undefined): boolean {
   const { stopReason } = pump;
   if (stopReason !== undefined || signal?.aborted === true) {
     job.onFailed(failureOf([], stopReason ?? signal?.reason));
@@ -149,6 +181,49 @@ function hasRoom({ pending }: Pump, job: Job): boolean {
     ? Math.min(batchCommandsMax, Math.floor(batchBytesMax / bytes), pending.limits.requestsMax)
     : 1;
   return pending.requests.size === 0 || roomFor(pending, bytes) >= Math.max(1, full);
+}
+
+/** Signs the job's next commands, and sends them unless they have to wait for `makeDurable`. */
+function sendChunk(pump: Pump, job: Job, node: NodeId): Omit<Held, "job" | "makeDurable"> & Partial<Held> {
+  const { pending } = pump;
+  const now = performance.now();
+  const signed: SignedCommand[] = [];
+  // Recording commands takes as long again as signing them, and the caller has other work too.
+  const countMax = job.batched && job.onSigned === undefined ? batchCommandsMax : singlesPerTurn;
+  const isSentAlone = !job.batched && job.onSigned === undefined;
+  let bytes = 0;
+  while (job.next !== undefined && signed.length < countMax) {
+    const reserve = job.next.length + envelopeBytes;
+    if (roomFor(pending, reserve) < 1 || (signed.length > 0 && bytes + reserve > batchBytesMax)) break;
+    const { payload, position } = nextPayload(job);
+    const command = sign(pump, { job, position, refusals: 0 }, payload, now);
+    job.openRequests++;
+    signed.push(command);
+    bytes += command.envelope.length;
+    // A frame that is not accepted counts as lost: the retry sends it again.
+    if (isSentAlone) pump.send(node, command.envelope);
+  }
+  if (signed.length === 0 || isSentAlone) return { signed };
+  const makeDurable = job.onSigned?.(signed);
+  if (makeDurable !== undefined) return { signed, makeDurable };
+  sendSigned(pump, job, signed, node);
+  return { signed };
+}
+
+function sendSigned({ identity, send }: Pump, { batched }: Job, signed: readonly SignedCommand[], node: NodeId): void {
+  if (batched) send(node, identity.batch(signed.map(({ envelope }) => envelope)));
+  else for (const { envelope } of signed) send(node, envelope);
+}
+
+/** Gives a command its number, and counts it as under way. */
+function sign(pump: Pump, owner: Owner, payload: Uint8Array, now: number): SignedCommand {
+  const { pending, retry, numbering, identity, owners } = pump;
+  if (pending.requests.size === 0) startSilence(retry, now);
+  const request = numberFor(pending, numbering.usedByCommands, clockMicros());
+  const envelope = identity.command(request, payload);
+  addRequest(pending, request, envelope, now);
+  owners.set(request, owner);
+  return { position: owner.position, request, envelope };
 }
 
 function sendHeld(pump: Pump, held: readonly Held[], node: NodeId): void {
