@@ -23,6 +23,7 @@
  */
 
 import { type Engine, type EngineName, loadEngine } from "../pools/engine.ts";
+import { publicKeyOf } from "../pools/public-key.ts";
 import { sha256 } from "../pools/sha256.ts";
 import type { Receipt as ProvingReceipt } from "../sdk/check-receipt.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
@@ -95,6 +96,8 @@ export type Payload = Uint8Array | string;
  */
 export type JunoClient = {
   readonly id: number;
+  /** The 32 bytes of the key with which this client signs. */
+  publicKey(): Uint8Array;
   send(payload: Payload, options?: SendOptions): Promise<Receipt>;
   /** Sends up to a thousand commands in each message. The receipts are in the order of the payloads. */
   sendBatch(payloads: readonly Payload[], options?: SendOptions): Promise<Receipt>[];
@@ -167,6 +170,7 @@ export async function connect(options: ConnectOptions): Promise<JunoClient> {
   const close = () => closeSession(session);
   return {
     id: client,
+    publicKey: () => publicKeyOf(secretSeed),
     async send(payload, sendOptions) {
       const [receipt] = await Promise.all(sendEach(session, [payload], false, sendOptions));
       if (receipt === undefined) throw new Error("a command without receipt");

@@ -11,6 +11,7 @@
 
 import { addAbortListener } from "node:events";
 import { toJson } from "../sdk/native-values.ts";
+import { principalOf } from "../sdk/sign-call.ts";
 import { refuseMisspelt, refuseStrays } from "../sdk/stray-names.ts";
 import { encodeContractCommand, type SignedCommand } from "../state-machine/contract-command.ts";
 import { demoPath } from "../state-machine/demo/front.ts";
@@ -81,6 +82,8 @@ export type Ledger = {
   call(module: string, call: string, options?: CallOptions): Promise<Result>;
   /** Reads the state of contracts, without an entry in the log: `query("std/coin", "get purse[...].amount")`. */
   query(module: string, expression: string, options?: AskOptions & ReceiptOption): Promise<QueryResult>;
+  /** This client's key as contracts see it: `key:HASH`. */
+  principal(): string;
   /** Connections, repeats, and validators whose answers differ from the agreed ones. */
   status(): ClientStatus;
   /** Closes the connections; commands under way reject with `StillPending`. */
@@ -140,6 +143,7 @@ export function ledgerOf(client: JunoClient): Ledger {
       const { ok, text } = showOutcome(outcome);
       return { ...answer, ok, text, ...typedAnswer({ ok, text }) };
     },
+    principal: () => principalOf(client.publicKey()),
     status: client.status,
     close: client.close,
     [Symbol.asyncDispose]: client.close,
