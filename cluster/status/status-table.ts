@@ -247,7 +247,9 @@ function prunings(rows: readonly StatusRow[]): string[] {
   const serving = rows.flatMap(({ status }) => (status === undefined || status.left !== undefined ? [] : [status]));
   const first = Math.min(...serving.map(({ logFrom = 1 }) => logFrom));
   if (first === 1 || first === Number.POSITIVE_INFINITY) return [];
-  return [`no node has the whole log: entries up to ${first - 1} are only in archives, so keep these`];
+  return [
+    `no node has the whole log: entries up to ${first - 1} are only in archives or a predecessor's ledger, so keep these`,
+  ];
 }
 
 /** Nodes with different hashes at the same index, which a ledger must never have. */

@@ -44,9 +44,9 @@ const section = (heading: string, language = "console") =>
 const answers = (url: string) =>
   eventually(url, async () => (await fetch(url).catch(() => undefined))?.ok || undefined);
 
-async function clusterIsUp() {
+async function clusterIsUp(file = config) {
   env.GATEWAY = await eventually("the gateway's address", async () =>
-    existsSync(config) ? /^listen = "(.*)"/m.exec(readFileSync(config, "utf8"))?.[1] : undefined,
+    existsSync(file) ? /^listen = "(.*)"/m.exec(readFileSync(file, "utf8"))?.[1] : undefined,
   );
   await answers(`${env.GATEWAY}/readyz`);
 }
@@ -196,6 +196,26 @@ withNginx("serves the console behind nginx, with TLS and a token, under a path",
 
 test.serial("ends at SIGTERM with exit code 0", async (t) => {
   t.is((await stopAll(reader)).at(-1), 0);
+});
+
+test.serial("runs the commands of getting started, and the README's program", async (t) => {
+  const [started, readme] = [join(own, "docs/getting-started.md"), join(own, "README.md")];
+  const newcomer: Reader = {
+    ...reader,
+    folder,
+    adapt: (command) =>
+      command
+        .replace(/ up -n 4$/, "$& --base-port 0")
+        .replace(/npm run (--silent )?juno --/, `node "${own}/dist/cli/juno.js"`)
+        .replace("npx node", "node")
+        .replace("localhost:10300", env.GATEWAY),
+  };
+  const isUp = () => clusterIsUp(join(folder, "juno-data/gateway/config.toml"));
+  await follow(t, newcomer, blocksOf(started, "console"), isUp);
+  await stopAll(newcomer);
+  writeFileSync(join(folder, "pay.mjs"), blocksOf(readme, "js").join(""));
+  await follow(t, newcomer, blocksOf(readme, "console"), isUp);
+  t.deepEqual(await stopAll(newcomer), [0]);
 });
 
 /** The files that the gateway's page names and that browsers may keep. */

@@ -198,7 +198,7 @@ test("a warning if no node has the whole log", (t) => {
   t.notRegex(renderStatusTable(rowsFrom(1, 501)), /whole log/);
   t.regex(
     renderStatusTable(rowsFrom(301, 501)),
-    /no node has the whole log: entries up to 300 are only in archives, so keep these$/,
+    /no node has the whole log: entries up to 300 are only in archives or a predecessor's ledger, so keep these$/,
   );
 });
 
