@@ -72,9 +72,11 @@ export async function sendOrPropose(
     fail(context, exitCodes.failed, written.reason);
     return;
   }
-  context.process.stdout.write(
-    `${out} needs the signatures of ${keys.length} keys. Next, as each of them: ${commandLine("contract", "sign", out)}\n`,
-  );
+  const needed =
+    keys.length === 1
+      ? "the signature of 1 key. Next, as that key"
+      : `the signatures of ${keys.length} keys. Next, as each of them`;
+  context.process.stdout.write(`${out} needs ${needed}: ${commandLine("contract", "sign", out)}\n`);
 }
 
 /** Shows a command and signs it with one key, after a confirmation if there is a terminal. */
