@@ -82,6 +82,15 @@ export const checkerMutants: readonly CheckerMutant[] = [
     flaw: /Unsound/,
     guarded: "WrongUnit",
   },
+  {
+    name: "stored-debt",
+    breaks: "an asset that is `once` can be stored",
+    file: "hopper/check/declare.ts",
+    find: "isOnce: node.isOnce",
+    replace: "isOnce: false",
+    family: "debts",
+    flaw: /WronglyAccepted/,
+  },
 ];
 
 /** Switches off the checker's rules for types' values, uses and privacy. */

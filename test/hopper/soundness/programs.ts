@@ -177,6 +177,80 @@ other => ${emptied(tape, { text: "other", sort })}
   return { source, params: [nat] };
 }
 
+/** Updates a record whose tokens' types name its other fields. */
+export function updateProgram(tape: Tape): Program {
+  const number = (): string => tape.one("x", "y", "box.k", "box.other");
+  const updates = tape.times(1, 2, () => {
+    const k = number();
+    const fields = tape.one(
+      `other = ${number()}`,
+      `other = ${k}`,
+      "other = box.k",
+      "k = box.k",
+      `k = ${k}`,
+      `k = ${k}, other = ${number()}`,
+      `t = mint(${k})`,
+      `k = ${k}, t = mint(${k})`,
+    );
+    // The update uses the box up, so its numbers are read before.
+    return `let (k, other) = (box.k, box.other)
+${tape.one("", `require box.k == ${k} else Differs`, `require ${number()} == ${number()} else Differs`)}
+let ${tape.below(8) < 7 ? "box" : "_"} = Box { ..box, ${fields.replaceAll("box.", "")} }
+${tape.one("", "put boxes[0] = box\nlet box = take boxes[0]")}`;
+  });
+  const source = `${head}asset Box = Box { k, other : Nat, t : Token(k) }
+table boxes : Nat => Box
+command go (x, y : Nat) =
+let box = Box(x, y, mint(x))
+${updates.join("\n")}
+let Box { k, t, .. } = box
+burn(k, t)
+`;
+  return { source, params: [nat, nat] };
+}
+
+/** Wraps a debt in other types, and tries each way in which a value can outlast its command. Only the debt's `once` forbids that. */
+export function debtProgram(tape: Tape): Judged {
+  const isOnce = tape.below(2) === 0;
+  const lines = [`asset Debt ${isOnce ? "once " : ""}= Debt(Nat)`, "data Box (A : Type) = Box(A)"];
+  let type = "Debt";
+  for (let layer = tape.below(4); layer > 0; layer--) {
+    const wrapped = tape.one("List(#)", "Maybe(#)", "(Nat, #)", "Box(#)", `Own${layer}`);
+    const own = `asset Own${layer} = ${tape.one("", `None${layer} | `)}Own${layer}(${type})`;
+    if (!wrapped.includes("#")) lines.splice(tape.below(lines.length + 1), 0, own);
+    type = wrapped.replace("#", type);
+  }
+  const use = tape.one(
+    `table t : Nat => ${type}`,
+    `fn stored {A : Asset} (a : A) -> A = a\nfn f (d : ${type}) -> ${type} = stored(d)`,
+  );
+  lines.splice(tape.below(lines.length + 1), 0, use);
+  return { source: `${head}${lines.join("\n")}\n`, isRight: !isOnce };
+}
+
+/** Reads a balance of another module around a change of it. Two readings are equal only if a `require` has compared them. */
+export function balanceProgram(tape: Tape): Program {
+  const read = (): string => `(get lib.funds[${tape.one("x", "y")}].amount or 0)`;
+  const number = (): string => tape.one("a", "b", read());
+  const lines = tape.times(4, 8, () =>
+    tape.one(
+      `lib.fund(${tape.one("x", "y")})`,
+      `let ${tape.one("a", "b")} = ${read()}`,
+      `require ${number()} == ${number()} else Differs`,
+      `burn(${number()}, mint(${number()}))${claimMark}`,
+    ),
+  );
+  const source = `${head}command go (x, y : Nat) =
+let a = ${read()}
+lib.fund(x)
+let b = ${read()}
+${lines.join("\n")}
+burn(a, mint(b))${claimMark}
+()
+`;
+  return { source, params: [nat, nat] };
+}
+
 /** Writes a number in a roundabout way, in each place where a type can stand. */
 export function spellingProgram(tape: Tape): Judged {
   const names = ["x.a", "x.b", "y.a", "y.b", "z"];

@@ -9,7 +9,16 @@ const first = Number(process.env.HOPPER_SEED ?? 1);
 const programs = Number(process.env.HOPPER_PROGRAMS ?? 40);
 const searchFile = "test/hopper/soundness/search.ts";
 
-for (const family of ["equalities", "assets", "spellings", "declarations", "upgrades"] as const) {
+for (const family of [
+  "equalities",
+  "assets",
+  "spellings",
+  "declarations",
+  "upgrades",
+  "updates",
+  "debts",
+  "balances",
+] as const) {
   test.serial(`generated ${family} show no fault of the checker`, (t) => {
     let sound = 0;
     for (let seed = first; seed < first + programs; seed++) {
@@ -44,8 +53,10 @@ test.serial("with the checker's rules switched off, guards stop every generated 
   const { trySeed } = await importWith<typeof search>(lenientChecker, searchFile);
   const faults = new Set<string | undefined>();
   for (let seed = first; seed < first + Math.max(40, programs); seed++) {
-    const tried = trySeed(seed % 4 === 0 ? "equalities" : "assets", seed);
-    if (typeof tried !== "string") faults.add(tried.guarded);
+    for (const family of [seed % 4 === 0 ? "equalities" : "assets", seed % 2 === 0 ? "updates" : "balances"] as const) {
+      const tried = trySeed(family, seed);
+      if (typeof tried !== "string") faults.add(tried.guarded);
+    }
   }
   t.deepEqual([...faults].sort(), ["AssetCopied", "AssetDropped", "WrongUnit"]);
 });

@@ -17,12 +17,15 @@ import { tapeOf } from "../run/smallest.ts";
 import { Tape } from "../run/tape.ts";
 import {
   assetProgram,
+  balanceProgram,
   claimMark,
+  debtProgram,
   declarationProgram,
   equalityProgram,
   type Judged,
   type Program,
   spellingProgram,
+  updateProgram,
   versionPrograms,
 } from "./programs.ts";
 import { argument, libSource } from "./values.ts";
@@ -35,7 +38,15 @@ export type Finding = {
   readonly guarded?: string | undefined;
 };
 export type Tried = Finding | "refused" | "sound";
-export type Family = "equalities" | "assets" | "spellings" | "declarations" | "upgrades";
+export type Family =
+  | "equalities"
+  | "assets"
+  | "spellings"
+  | "declarations"
+  | "upgrades"
+  | "updates"
+  | "debts"
+  | "balances";
 
 const families: Readonly<Record<Family, (tape: Tape) => Tried>> = {
   equalities: (tape) => tryProgram(tape, equalityProgram(tape), 16),
@@ -43,6 +54,9 @@ const families: Readonly<Record<Family, (tape: Tape) => Tried>> = {
   spellings: (tape) => tryVerdict(spellingProgram(tape)),
   declarations: (tape) => tryVerdict(declarationProgram(tape)),
   upgrades: tryUpgrades,
+  updates: (tape) => tryProgram(tape, updateProgram(tape), 8),
+  debts: (tape) => tryVerdict(debtProgram(tape)),
+  balances: (tape) => tryProgram(tape, balanceProgram(tape), 8),
 };
 
 export function trySeed(family: Family, seed: number): Tried {

@@ -28,6 +28,11 @@ pub fn second {A, B : Data} (p : (A, B)) -> B = match p { (_, b) => b }
 pub fn choose {A : Data} (n : Nat, a, b : A) -> A = if n == 0 then a else b
 pub fn last {A : Data} (xs : List(A), a : A) -> A = for x in xs, found = a { x }
 pub fn hash {A : Data} (a : A) -> Nat = if digest(a) < 0x"80" then 0 else 1
+asset Fund = Fund { amount : Nat }
+table funds : Nat => Fund
+pub proc fund (n : Nat) -> () writes funds =
+  let Fund(amount) = take funds[n] or Fund(0)
+  put funds[n] = Fund(if amount == 0 then 1 else 0)
 command balanced () = require (get alive[()] or 0) == 0 else LostToken
 `;
 
