@@ -1,5 +1,6 @@
 /** Functions in tables: a stored function runs later as it was created, with the same result on all nodes. */
 import test from "ava";
+import { rules3 } from "../../../hopper/ir/rules.ts";
 import { ownerKey, startNodes } from "./three-nodes.ts";
 
 /** Prices by rules that are kept as functions; each rule may hold the one before it. */
@@ -254,4 +255,24 @@ command hide () =
   t.is(given(nodes.call("behind", "alike", 2, 2).text), "true");
   t.is(given(nodes.call("behind", "alike", 2, 3).text), "false");
   t.regex(nodes.call("behind", "hide").text, /^Fault NotStorable/);
+});
+
+test("a function behind a type parameter has one digest, before and after it is stored, on all nodes", (t) => {
+  const nodes = startNodes(t, rules3);
+  const source = `${shop}table digests : Text => Bytes
+fn hash {A : Data} (a : A) -> Bytes = digest(a)
+command note (item : Text, tax : Rat, large : Nat) =
+  let before = get rules[item].price
+  let rule = Rule("taxed", (p, n) => before(Price(large, tax), n))
+  put rules[item] = rule
+  put digests[item] = hash(rule)
+command same (item : Text) = hash(get rules[item]) == get digests[item]
+`;
+  const published = nodes.publish(source);
+  t.true(published.ok, published.text);
+  nodes.call("shop", "open", "tea");
+  nodes.call("shop", "note", "tea", { n: 1, d: 5 }, 2n ** 70n);
+  t.is(given(nodes.call("shop", "same", "tea").text), "true");
+  t.true(nodes.publish(source.replace("fn plain", "fn first () -> Nat = 1\nfn plain")).ok);
+  t.is(given(nodes.call("shop", "same", "tea").text), "true");
 });

@@ -1,5 +1,6 @@
 /** Contracts three times over: compiled, by the reference evaluator, and restored from exported bytes after each command. */
 import type { ExecutionContext } from "ava";
+import { type Rules, rules1 } from "../../../hopper/ir/rules.ts";
 import { encode, textOfBytes } from "../../../hopper/run/canonical.ts";
 import { moduleNamed } from "../../../hopper/run/machine.ts";
 import type { Value } from "../../../hopper/run/value.ts";
@@ -27,10 +28,10 @@ export type Nodes = {
   readonly call: (module: string, command: string, ...args: readonly Value[]) => Outcome;
 };
 
-export function startNodes(t: ExecutionContext): Nodes {
-  const compiled = createContracts({ sha256, evaluator: "compiled", signatures });
-  const reference = createContracts({ sha256, evaluator: "reference", signatures });
-  let restored = createContracts({ sha256, signatures });
+export function startNodes(t: ExecutionContext, rules: Rules = rules1): Nodes {
+  const compiled = createContracts({ sha256, evaluator: "compiled", signatures, rules });
+  const reference = createContracts({ sha256, evaluator: "reference", signatures, rules });
+  let restored = createContracts({ sha256, signatures, rules });
   let steps = 0;
   const step = (command: ContractCommand): Outcome => {
     const bytes = encodeContractCommand(command);
@@ -45,7 +46,7 @@ export function startNodes(t: ExecutionContext): Nodes {
     t.deepEqual(exportContracts(reference), after);
     t.deepEqual(exportContracts(restored), after);
     const evaluator = steps++ % 2 === 0 ? "reference" : "compiled";
-    const read = importContracts(after, { sha256, signatures, evaluator });
+    const read = importContracts(after, { sha256, signatures, evaluator, rules });
     if (!read.ok) throw new Error(read.reason);
     restored = read.contracts;
     return first;
