@@ -24,6 +24,8 @@ export function adviceOn(want: Type, type: Type, facts: Facts): Details {
   if (want.kind === "data" && want.data === authData && b.startsWith("atLeast("))
     return { hint: `a command gets evidence of each signer with \`evidence(${a}) else NotSigned\`` };
   if (checkerRules() >= 3 && neverEqual(x, y)) return adviceOnUnequal(want, a, b);
+  // A module never signs, so a `require` cannot turn a signer's evidence into its own.
+  if (want.kind === "data" && want.data === authData && principalForm(x) === "self") return adviceOnUnequal(want, a, b);
   if (a === b) return { hint: `these are two values called ${a}: rename one` };
   return { hint: `if they are equal, put \`require ${a} == ${b} else …\` before this` };
 }
@@ -98,6 +100,7 @@ function difference(want: Type, type: Type, facts: Facts, depth = 0): readonly [
     return isValue(seen) ? (unlessStuck(() => normal(seen, facts).value) ?? seen) : seen;
   });
   if (x === undefined || y === undefined) return null;
+  if (checkerRules() >= 3 && x.kind === "data" && y.kind === "data" && !sameData(x.data, y.data)) return null;
   const isMade = x.kind === "made" && y.kind === "made" && isSameForm(x.by, y.by);
   if ((isValue(x) || isValue(y)) && !isMade) {
     const isSame = unlessStuck(() => unify(x, y, { facts, later: null }));

@@ -1,13 +1,25 @@
 /** The state of checking one body: locals, uses, and types still to be inferred. */
 
 import { extraItems, extraObjects } from "../core/budget.ts";
+import { checkerRules } from "../core/checker-rules.ts";
 import { anyKind, type Kind, kindFits, kindNames } from "../core/kind.ts";
 import type { Form } from "../core/module.ts";
 import { type Facts, noFacts } from "../core/normal.ts";
 import type { Span, Term } from "../core/term.ts";
-import { type Hole, kindOf, resolve, showType, type Type, type TypeParam, unit, wrong } from "../core/type.ts";
+import {
+  type Hole,
+  holdsAnywhere,
+  kindOf,
+  resolve,
+  showType,
+  type Type,
+  type TypeParam,
+  unit,
+  wrong,
+} from "../core/type.ts";
 import type { Expr } from "../syntax/tree.ts";
 import { adviceOn, adviceOnNamesakes } from "./advice.ts";
+import { adviceOnConversion } from "./advice-on-conversions.ts";
 import { close, type Fence, type Flow, forkFlow, type Local, meet, startFlow } from "./flow.ts";
 import type { Names } from "./names.ts";
 import { observer } from "./observer.ts";
@@ -94,7 +106,14 @@ export function check(body: Body, expr: Expr, want: Type): Term {
 export function expectType(body: Body, span: Span, want: Type, type: Type): void {
   const { report, facts, names } = body;
   const refuse = (): void => {
-    const details = adviceOnNamesakes(want, type) ?? (names.dependent === null ? {} : adviceOn(want, type, facts));
+    // An expected type that names a wrong argument would only repeat that error.
+    const isAfterError = checkerRules() >= 3 && report.found.length > body.errorsBefore;
+    if (isAfterError && holdsAnywhere(want, (part) => part.kind === "part" && resolve(part.of).kind === "wrong"))
+      return;
+    const details =
+      adviceOnConversion(want, type) ??
+      adviceOnNamesakes(want, type) ??
+      (names.dependent === null ? {} : adviceOn(want, type, facts));
     report.error("wrong-type", span, `this is ${withArticle(showType(type))}`, {
       expected: showType(want),
       ...details,

@@ -19,10 +19,12 @@ import {
   wrong,
 } from "../core/type.ts";
 import type { Expr, FieldNode } from "../syntax/tree.ts";
+import { adviceOnMissingName } from "./advice-on-conversions.ts";
 import { actElsewhere, type Body, findLocal, instantiate, type Typed } from "./body.ts";
 import { checkNamed, namesFrom, open } from "./named.ts";
 import { type FunctionEntry, findValue, nearest, qualifier } from "./names.ts";
 import { observer } from "./observer.ts";
+import { inferExtreme } from "./operator.ts";
 import { refusePrivate } from "./pattern.ts";
 import { inferUpdate } from "./record-update.ts";
 import { badMap } from "./types.ts";
@@ -73,12 +75,10 @@ function refuseCallee(body: Body, expr: Extract<Expr, { kind: "call" }>): boolea
   const message = isField
     ? `\`${to.of.kind === "name" ? to.of.name : ""}\` lets no one call \`${name}\``
     : `there is no \`${name}\` here`;
-  body.report.error(
-    "unknown-name",
-    to.span,
-    message,
-    near === null || isField ? {} : { hint: `did you mean ${near}?` },
-  );
+  const details = isField
+    ? { hint: "a module calls only the `pub fn`s and `pub proc`s of another one, never its commands" }
+    : (adviceOnMissingName(name) ?? (near === null ? {} : { hint: `did you mean ${near}?` }));
+  body.report.error("unknown-name", to.span, message, details);
   return true;
 }
 
@@ -94,7 +94,10 @@ function callFunction(
   want: Type | null,
 ): Typed {
   refuseForm(body, entry, expr.span);
-  const { signature } = entry;
+  const { signature, primitive, ref } = entry;
+  const [left, right] = expr.args;
+  if ((primitive === "min" || primitive === "max") && left && right && expr.args.length === 2)
+    return inferExtreme(body, primitive, { left, right, span: expr.span }, want);
   const types = instantiate(body, signature.typeParams, expr.span);
   const { types: params, given, holes } = open(body, signature.params, types, signature.result);
   const result = substitute(signature.result, given);
@@ -106,7 +109,6 @@ function callFunction(
         body.report.error("bad-key", expr.span, "the keys of a map contain no functions");
     });
   }
-  const { primitive, ref } = entry;
   if (primitive === "digest") refuseFunctionsIn(body, params[0] ?? wrong, expr.span);
   const term: Term =
     primitive === null
@@ -117,7 +119,7 @@ function callFunction(
   return { term, type: result };
 }
 
-/** The bytes of a function change with every version of its module. */
+/** The bytes of a function change with every version of its module. One behind a type parameter is not seen, and is hashed by them. */
 function refuseFunctionsIn({ report }: Body, type: Type, span: Span): void {
   report.whenKnown(type, () => {
     if (holdsAnywhere(type, (part) => part.kind === "arrow"))

@@ -16,10 +16,10 @@ import {
 } from "../core/type.ts";
 import type { BinaryOperator, Expr } from "../syntax/tree.ts";
 import { adviceOnNamesakes } from "./advice.ts";
+import { adviceOnOperands } from "./advice-on-conversions.ts";
 import { type Body, branches, check, type Typed } from "./body.ts";
 import { isLiteral, readLiteral } from "./literal.ts";
 import { observer } from "./observer.ts";
-import type { Details } from "./report.ts";
 import { unify } from "./unify.ts";
 import { assume } from "./values.ts";
 
@@ -42,7 +42,7 @@ export function inferBinary(body: Body, expr: Binary, want: Type | null): Typed 
     const isUnknown = x.kind === "hole";
     const details = isUnknown
       ? { hint: "write the type: `let f : (Nat) -> Nat = (x) => …`" }
-      : adviceOnOperands(operator, x, y);
+      : (adviceOnOperands(operator, x, y) ?? adviceOnNamesakes(x, y) ?? {});
     body.report.error(
       "wrong-operands",
       expr.span,
@@ -61,16 +61,29 @@ function ratio({ span }: Binary, ...durations: readonly Term[]): Typed {
   return { term: { kind: "primitive", name: "ratDiv", args, span }, type: base("Rat") };
 }
 
-function adviceOnOperands(operator: BinaryOperator, x: Type, y: Type): Details {
-  if (checkerRules() < 3) return {};
-  const names = [baseName(x), baseName(y)];
-  const isWhole = names.includes("Nat") || names.includes("Int");
-  if (operator === "/" && numeric(x, y) !== null)
-    return { hint: "say how to round, with `divDown` or `divUp` (`div` for an Int); or be exact: `rat(a) / rat(b)`" };
-  if (isWhole && names.includes("Rat")) return { hint: "`rat(n)` makes a fraction of a whole number" };
-  if (names.includes("Duration") && (isWhole || names.includes("Rat")))
-    return { hint: "`d / days(1)` makes a number of a duration, and `days(n)` a duration of a number" };
-  return adviceOnNamesakes(x, y) ?? {};
+/** `min` and `max` take the numbers, times and durations that `<` compares, and return their common type. */
+export function inferExtreme(
+  body: Body,
+  name: "min" | "max",
+  pair: Pick<Binary, "left" | "right" | "span">,
+  want: Type | null,
+): Typed {
+  const [left, right] = operands(body, { ...pair, kind: "binary", operator: "+" }, want);
+  if (resolve(left.type).kind === "hole" || resolve(right.type).kind === "hole") unify(left.type, right.type);
+  if (resolve(left.type).kind === "hole") unify(left.type, base("Nat"));
+  const [x, y] = [resolve(left.type), resolve(right.type)];
+  if (x.kind === "wrong" || y.kind === "wrong") return { term: left.term, type: wrong };
+  const common = numeric(x, y) ?? sameBase(x, y);
+  const family = families[common ?? ""];
+  if (common === null || (family !== "int" && family !== "rat")) {
+    const message = `\`${name}\` is not known between ${showType(x)} and ${showType(y)}`;
+    const expected = "two numbers, two times or two durations";
+    body.report.error("wrong-operands", pair.span, message, { expected, ...adviceOnOperands(null, x, y) });
+    return { term: left.term, type: wrong };
+  }
+  const primitive = family === "int" ? name : { min: "ratMin", max: "ratMax" }[name];
+  const args = [left.term, right.term];
+  return { term: { kind: "primitive", name: primitive, args, span: pair.span }, type: base(common) };
 }
 
 /** A literal adopts the type of the other operand. */

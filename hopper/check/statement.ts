@@ -63,9 +63,10 @@ function checkStatement(body: Body, statement: Statement): Wrap {
       const { term, type } = body.infer(body, statement.value, null);
       const found = resolve(type);
       if (!unify(found, unit)) {
-        const hint = mayCopy(kindOf(found))
-          ? "bind it with a let, or leave it out"
-          : "an asset cannot be dropped: bind it with a let";
+        const advice = isNegated(statement.value)
+          ? "a new line starts a new statement: to subtract, end the line before with the `-`"
+          : "bind it with a let, or leave it out";
+        const hint = mayCopy(kindOf(found)) ? advice : "an asset cannot be dropped: bind it with a let";
         body.report.error("unused-value", statement.span, `nothing takes this ${showType(found)}`, {
           expected: "()",
           hint,
@@ -74,6 +75,12 @@ function checkStatement(body: Body, statement: Statement): Wrap {
       return andThen(body, term, statement);
     }
   }
+}
+
+function isNegated(expr: Expr): boolean {
+  let first = expr;
+  while (first.kind === "binary") first = first.left;
+  return first.kind === "unary" && first.operator === "-";
 }
 
 /** The result `()` of a statement gets a level too, so that levels and binders stay in step. */

@@ -47,7 +47,8 @@ function findRow(body: Body, what: string, table: Name, keys: readonly Expr[], s
   const found = body.names.tables.get(table.name);
   if (found === undefined) {
     const near = nearest(table.name, body.names.tables.keys());
-    const hint = near === null ? "only tables of this module can be touched" : `did you mean ${near}?`;
+    const foreign = `a balance in an imported module's table is read as \`get MODULE.${table.name}[…].amount\``;
+    const hint = near === null ? `declare it with \`table\`; ${foreign}` : `did you mean ${near}?`;
     body.report.error("unknown-table", table.span, `there is no table \`${table.name}\` in this module`, { hint });
     for (const key of keys) body.infer(body, key, null);
     return null;

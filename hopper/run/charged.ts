@@ -137,3 +137,8 @@ export function intCompare(execution: Execution, a: Value, b: Value): number {
   execution.spend(add(execution.costs, a as Int, b as Int));
   return integer.compareInt(a as Int, b as Int);
 }
+
+export function ratCompare(execution: Execution, a: Value, b: Value): number {
+  execution.spend(rational.gasOfRat(execution.costs, a as Rat, b as Rat));
+  return rational.compareRat(a as Rat, b as Rat);
+}

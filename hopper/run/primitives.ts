@@ -14,6 +14,7 @@ import {
   onRat,
   onRats,
   type Primitive,
+  ratCompare,
   scalars,
   spendEqual,
   spendItems,
@@ -29,17 +30,7 @@ import * as integer from "./integer.ts";
 import { partPrimitives } from "./part-primitives.ts";
 import * as rational from "./rational.ts";
 import { codePoints, utf8, utf8Size } from "./utf8.ts";
-import {
-  type Bytes,
-  type Data,
-  type Dictionary,
-  type Int,
-  just,
-  type List,
-  nothing,
-  principal,
-  type Rat,
-} from "./value.ts";
+import { type Bytes, type Data, type Dictionary, type Int, just, type List, nothing, principal } from "./value.ts";
 
 const { add, multiply, divide, gcd } = integer.gasOf;
 
@@ -86,10 +77,7 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
   ["ratDenominator", onRat(({ d }) => d)],
   ["ratExactNat", onRat(({ n, d }) => (d === 1 && !integer.isNegative(n) ? just(n) : nothing))],
   ["ratRoundHalfEven", onRats("round", rational.roundHalfEven)],
-  ...comparisons("rat", (execution, a, b) => {
-    execution.spend(rational.gasOfRat(execution.costs, a as Rat, b as Rat));
-    return rational.compareRat(a as Rat, b as Rat);
-  }),
+  ...comparisons("rat", ratCompare),
   ["not", (_, a) => a !== true],
   [
     "equal",
@@ -248,6 +236,8 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
   ["divUp", onInts(divide, (n, d) => rational.ceilRat({ n, d }))],
   ["min", (execution, a, b) => (intCompare(execution, a, b) <= 0 ? a : b)],
   ["max", (execution, a, b) => (intCompare(execution, a, b) >= 0 ? a : b)],
+  ["ratMin", (execution, a, b) => (ratCompare(execution, a, b) <= 0 ? a : b)],
+  ["ratMax", (execution, a, b) => (ratCompare(execution, a, b) >= 0 ? a : b)],
   ["roundDown", onRat((a) => (integer.isNegative(a.n) ? fault("Negative") : rational.floorRat(a)))],
   ["roundUp", onRat((a) => (integer.isNegative(a.n) ? fault("Negative") : rational.ceilRat(a)))],
   ...partPrimitives,

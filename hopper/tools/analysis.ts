@@ -41,7 +41,9 @@ export function analyse(source: Source, find: FindSource): Analysis {
   const observed: Observed[] = [];
   const loaded = observingTypes(
     ({ locals }, span, { term, type }) => {
-      observed.push({ span, term, type, binder: term.kind === "local" ? locals[term.level]?.span : undefined });
+      const local = term.kind === "local" ? locals[term.level] : undefined;
+      // A record update binds the fields that it keeps at the place of `old`, which has its own type.
+      if (local?.name.startsWith("..") !== true) observed.push({ span, term, type, binder: local?.span });
     },
     () => loadModule(library, source),
   );

@@ -4,7 +4,8 @@ const advice: ReadonlyMap<string, string> = new Map([
   ["'", 'a text stands in "double quotes"'],
   ["`", 'a text stands in "double quotes"'],
   ['"', 'a text ends on its line; after a backslash stands ", \\, n or t'],
-  ["%", "a fraction is written without spaces, 1%3; a remainder is mod(a, b)"],
+  ["%", "a fraction is written without spaces, 1%3, and five per cent as 0.05; a remainder is `remainder(a, b)`"],
+  ["^", "there is no operator for powers: docs/hopper/finance.md has a function"],
   ["&", "and is `&&`"],
   ["|", "or is `||`"],
   ["return", "the last expression of a body is its result"],
@@ -19,8 +20,31 @@ const advice: ReadonlyMap<string, string> = new Map([
   ["=", "equality is `==`; a name is given by `let name = value`"],
 ]);
 
+/** The patterns match the token before, the token, and what is expected there, joined by blanks. */
+const adviceByPlace: readonly (readonly [RegExp, string])[] = [
+  [/^\{ \.\. an expression$/, "name the constructor: `Loan { ..old, owed = 0 }`"],
+  [/^[[,] \.\. an expression$/, "`++` joins lists: `[x] ++ xs`"],
+  [/^\d\S* \.\. /, "`range(n)` is the list from 0 to n - 1"],
+  [/^(for|,) \( a name$/, "give the tuple one name, and take it apart in the body: `let (a, b) = pair`"],
+  [/^\d\d T\d\d /, "a time has minutes and no seconds: 2026-01-31T09:30Z"],
+  [/^else ".* a name$/, "a fault is a name without quotes, such as `TooSmall`"],
+  [/ \{ `then`$/, "write `if condition then a else b`"],
+  [/ : `,` or `\}`$/, "a field gets its value with `=`"],
+  [/ \[ a new line$/, "an item of a list is `at(xs, i) else Fault`, and a row is `get table[key]`"],
+  [/^invariant /, "an invariant stands inside a `test`"],
+  [/ `else`$/, "`require` needs `else Fault`, and `if` needs an `else`, if only `else ()`"],
+];
+
+/** A token may have a megabyte, and the patterns need only its start. */
+const tokenLengthMax = 20;
+
 /** A hint for an error at the token `text`, after the token `before`, where `expected` is missing. */
 export function adviceFor(text: string, before?: string, expected = ""): string | undefined {
   if (text === "=" && !/else|then|`\)`|new line/.test(expected)) return undefined;
-  return (before !== undefined && /^[a-z]/.test(before) ? advice.get(before) : undefined) ?? advice.get(text);
+  const place = `${before?.slice(0, tokenLengthMax)} ${text.slice(0, tokenLengthMax)} ${expected}`;
+  return (
+    (before !== undefined && /^[a-z]/.test(before) ? advice.get(before) : undefined) ??
+    advice.get(text) ??
+    adviceByPlace.find(([pattern]) => pattern.test(place))?.[1]
+  );
 }

@@ -45,10 +45,10 @@ export function take(cursor: Cursor, text: string): boolean {
   return true;
 }
 
-export function refuse(cursor: Cursor, expected: string): never {
+export function refuse(cursor: Cursor, expected: string, advice?: string): never {
   const token = peek(cursor);
   const message = token.kind === "end" ? "the text ends here" : `\`${token.text}\` is not expected here`;
-  const hint = adviceFor(token.text, cursor.tokens[cursor.at - 1]?.text, expected);
+  const hint = advice ?? adviceFor(token.text, cursor.tokens[cursor.at - 1]?.text, expected);
   return stop(cursor, { code: "syntax", message, span: token.span, expected, ...(hint && { hint }), related: [] });
 }
 

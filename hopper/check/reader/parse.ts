@@ -125,6 +125,12 @@ function readDeclaration(cursor: Cursor): Declaration {
       expect(cursor, "(");
       const params = readParams(cursor, ")");
       const signer = take(cursor, "signed") && expect(cursor, "by") ? readExpr(cursor) : null;
+      if (signer !== null && is(cursor, ","))
+        refuse(
+          cursor,
+          "`=`",
+          "name one signer here, and get each other one's evidence with `evidence(p) else NotSigned`",
+        );
       expect(cursor, "=");
       return finish({ kind: "command", name, params, signer, body: readBody(cursor) });
     }

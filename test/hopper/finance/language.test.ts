@@ -40,6 +40,7 @@ test("built-in functions at their limits", (t) => {
     `date(${huge}, 1, 1) == Nothing && date(2026, 13, 1) == Nothing && date(2026, 1, 0) == Nothing`,
     `textSlice("äb", 1, ${huge}) == "b" && textSlice("ab", 2, 1) == ""`,
     `readInt("${huge}") == Just(${huge}) && readInt("") == Nothing && readInt("-0") == Just(0)`,
+    `min(${huge}%7, 1%3) == 1%3 && max(1, 2) - min(-1, 2) == 3 && max(days(1), hours(25)) == hours(25)`,
     `divUp(0, 3) == 0 && divUp(${huge}, ${huge} - 1) == 2`,
   ];
   t.deepEqual(failures(tested(`module a\n${checks(claims)}`)), []);
@@ -115,6 +116,26 @@ const refused: readonly (readonly [string, RegExp])[] = [
   ["fn f (u : Unit, a : Account) -> Nat = get money.purse[u, a].amount", /not-pure/],
   ["proc f (u : Unit, a : Account, c : Coin(u)) -> Nat = get money.purse[u, a].amount or c", /wrong-type/],
   ["fn f (n : Nat) -> Nat = n / 2", /hint: say how to round/],
+  ["fn f (n : Nat) -> Nat = mod(n, 2)", /hint: `divDown`, `remainder`/],
+  ["fn f (n : Nat) -> Rat = n", /hint: `rat\(n\)`/],
+  ["fn f (n : Nat, r : Rat) -> Rat = min(n, r)", /`min` is not known between Nat and Rat.*hint: `rat\(n\)`/s],
+  ["fn f (i : Int, n : Nat) -> Nat = min(n, i)", /this is an Int/],
+  ['fn f () -> Text = max("a", "b")', /expected: two numbers/],
+  ["fn f (t : Time) -> Bool = t > date(2026, 1, 1)", /hint: `… else Fault`/],
+  ["fn f (t : Time) -> Time = t + months(1)", /hint: .*addMonths/],
+  ["fn f (d : Duration) -> Duration = d / 2", /hint: count in a unit/],
+  ["fn f (a, b : Int) -> Int =\n let n = a\n - b * 2\n n", /hint: a new line starts a new statement/],
+  ["command f (u : Unit, a : Account) = get purse[u, a].amount", /hint: .*get MODULE\.purse/],
+  ["command f (u : Unit, a : Account) = money.transfer(u, a, a, 1)", /hint: .*never its commands/],
+  ["command f (u : Unit, a : Account) = pay(u, a, a, 1, evidence(a.owner))", /hint: `… else Fault`/],
+  ["fn f (u : Unit, c : List(Coin(u))) -> Coin(u) = c", /expected: Coin\(u\)\s*$/],
+  ["command f (u : Unit, p : Principal) signed by p = pay(u, p, main(p), 1, auth)", /expected: Account\s*$/],
+  ["command f (a, b : Principal) signed by a, b = ()", /hint: .*`evidence\(p\) else NotSigned`/],
+  ["fn f (a : Account) -> Account = { ..a, name = 1 }", /hint: name the constructor/],
+  ["fn f (xs : List(Nat)) -> List(Nat) = [1, ..xs]", /hint: `\+\+` joins lists/],
+  ["fn f () -> () = for (a, b) in [] { () }", /hint: give the tuple one name/],
+  ["fn f () -> Time = 2026-01-01T00:00:00Z", /hint: a time has minutes/],
+  ["fn f () -> () = { if true then () }", /hint: .*`else \(\)`/],
   ["proc f () -> Nat = f()", /hint: loop with a bound, which may use tables/],
   [
     "use std/coin\nfn f (u : List(coin.Unit)) -> List(Unit) = u",
@@ -127,6 +148,7 @@ const refused: readonly (readonly [string, RegExp])[] = [
     ["a", "atLeast(2, [a, b])"],
     ['role(a, "r")', "a"],
     ['key("k")', "self"],
+    ["a", "self"],
   ].map(
     ([signer, owner]) =>
       [

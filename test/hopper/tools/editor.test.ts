@@ -21,6 +21,8 @@ proc count (u : Unit) -> Nat = twice(get sold[u.code])
 command own (who : Principal) signed by who = money.main(auth.who)
 `;
 
+const toNat = "`divDown`, `remainder` and `roundDown` return a Nat; `nat(i) else Fault` converts any Int";
+
 withNeovim("an editor gets errors, types, definitions and formatting (needs nvim)", async (t) => {
   t.timeout(180_000);
   const { path, remove } = temporaryFolder();
@@ -44,7 +46,7 @@ withNeovim("an editor gets errors, types, definitions and formatting (needs nvim
       ["pub fn main (owner : Principal) -> Account", "money.hop:16"],
     ],
     formatted: "table sold : Text => Nat",
-    imported: [[5, 31, "this is an Int\nexpected: Nat"]],
+    imported: [[5, 31, `this is an Int\nexpected: Nat\nhint: ${toNat}`]],
   });
 });
 
@@ -52,6 +54,11 @@ const find = sourceFinder([{ file: "sums.hop", text: sums }]);
 
 test("a signer has its own type, though evidence is bound there", (t) => {
   t.is(hoverAt(analyse({ file: "shop.hop", text: shop }, find), shop.indexOf("who =")), "who : Principal");
+});
+
+test("the old value of a record update has its own type", (t) => {
+  const text = "module a\ndata R = R { m, n : Nat }\nfn f (old : R) -> R = R { ..old, n = 1 }\n";
+  t.is(hoverAt(analyse({ file: "a.hop", text }, find), text.indexOf("old,")), "old : R");
 });
 
 test("a text that is still being typed gets answers", (t) => {
