@@ -149,7 +149,7 @@ test("its kinds are those of the checker", (t) => {
   t.deepEqual(tableBelow("| kind | copied and dropped | stored and sent |"), known);
 });
 
-for (const name of ["reference.md", "comparison.md", "state-tests.md"]) {
+for (const name of ["reference.md", "comparison.md", "state-tests.md", "finance.md"]) {
   const blocks = Array.from(pageOf(name).matchAll(/^```hopper\n([\s\S]*?)^```/gm), ([, text = ""]) => text);
   test(`${name} has modules`, (t) => t.true(blocks.length > 0));
   for (const [i, text] of blocks.entries()) {
