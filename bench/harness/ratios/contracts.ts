@@ -27,7 +27,7 @@ const nodes = 4;
 const singles: Load = { open: 256, perMessage: 1 };
 const batches: Load = { open: 4, perMessage: 1000 };
 const queriesAtOnce = 50;
-/** More than an engine has tables for, so that a key is new to it as an end user's would be. */
+/** Each signs in turn, so a key rarely comes twice in a batch. */
 const endUsers = 2000;
 
 type Bank = { readonly cluster: BenchCluster; readonly sender: Sender; readonly accounts: Accounts };
@@ -129,7 +129,7 @@ export const signedRatios: RatioGroup = {
   measure: async (session, sizes) => {
     const { engine, signal, random } = session;
     await using cluster = await startBenchCluster({ nodes, engine, signal, layout: "spread" });
-    const count = Math.ceil(sizes.commands / 2);
+    const count = Math.ceil(sizes.commands / 4);
     const users = Array.from({ length: Math.min(endUsers, count) }, generateKeyPair);
     const owners = users.map(({ publicKey }) => ownerOf(publicKey));
     const { sender, accounts } = await openBank(cluster, 2 * (owners.length + 1), owners);
