@@ -8,9 +8,10 @@ import type { ChainPoint } from "../../wire/durable.ts";
 import { clusterIdOf, originIndexOf } from "../../wire/genesis.ts";
 import type { Digest, LogIndex } from "../../wire/types.ts";
 import type { Range } from "../backup/copy-log.ts";
-import { integerOf, openDatabase } from "../sqlite.ts";
+import { integerOf } from "../sqlite.ts";
 import { readBase } from "../store/base-row.ts";
 import { type AuditOptions, type AuditReport, audit } from "./audit.ts";
+import { openForAudit } from "./audit-source.ts";
 
 type Sound = Extract<AuditReport, { ok: true }>;
 
@@ -75,12 +76,15 @@ function inOrder(files: readonly string[], cluster: Digest): readonly string[] {
 /** Only for the order, so a file that cannot be read, or changes meanwhile, may come anywhere. */
 function rangeOf(file: string, cluster: Digest): { readonly first: number; readonly last: number } {
   try {
-    const db = openDatabase(file, "immutable");
+    // With its write-ahead log, which may hold the latest pruning.
+    const source = openForAudit(file);
+    if (!source.ok) return { first: 0, last: 0 };
+    const { db, close } = source.value;
     try {
       const last = integerOf(db.prepare("SELECT last_index FROM state").get()?.last_index);
       return { first: readBase(db, cluster)?.index ?? 0, last: last ?? 0 };
     } finally {
-      db.close();
+      close();
     }
   } catch {
     return { first: 0, last: 0 };

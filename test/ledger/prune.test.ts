@@ -141,3 +141,15 @@ test("an archive shrinks to the room on its disk, and none is begun without room
   const piece = archiveLog(file, cluster, at(Number(endWith(room))));
   t.true(piece !== undefined && piece.last < 4790 && statSync(piece.file).size < room);
 });
+
+test("an audit of a running node finds the entries that it has just archived", (t) => {
+  const file = join(folderFor(t), "ledger.sqlite");
+  const store = opened(file, { create: true });
+  t.teardown(store.close);
+  const commitOf = (append: Segment, i: number) => certificate("commit", 1, 10 * i + 10, headOf(append));
+  store.write(segments.slice(0, 2).map((append, i) => ({ append, commit: commitOf(append, i) })));
+  const archive = archiveLog(file, cluster, at(20));
+  t.is(store.prune(at(20)), at(20));
+  const report = auditOf(file, archive?.file ?? "");
+  t.deepEqual(report.ok && [report.first, report.committed, report.missing], [1, 20, []]);
+});
