@@ -4,11 +4,12 @@
  */
 import { createHmac } from "node:crypto";
 import { existsSync } from "node:fs";
-import type { Checked } from "../../../wire/types.ts";
+import type { Checked, Configuration, Member } from "../../../wire/types.ts";
 import { readClientConfig, renderClientConfig } from "../../client-config.ts";
 import type { ClusterLayout } from "../../files/cluster-layout.ts";
 import { mayStartEmpty, permitOf } from "../../files/first-start.ts";
 import { readKeyFile } from "../../files/key-file.ts";
+import { nextKeyFile, readNextKey } from "../../files/next-key.ts";
 import { readPrivateFile } from "../../files/private-file.ts";
 import { readTextFile } from "../../files/text-file.ts";
 import { readGatewayConfig, renderGatewayConfig } from "../../gateway-config.ts";
@@ -70,11 +71,11 @@ export function podFiles(layout: ClusterLayout): Checked<PodFiles> {
   const peerIds = [...new Set([...genesis.validators, ...present.value.nodes].map(({ id }) => id))];
   const nodes: NodeFiles[] = [];
   for (const { id, name, config } of present.value.nodes) {
-    const files = filesOfNode(config, peerIds, shared);
+    const files = filesOfNode(config, peerIds, shared, configuration);
     if (!files.ok) return files;
     nodes.push({ id, name, ...files.value });
   }
-  const gateway = existsSync(layout.gateway) ? filesOfGateway(layout.gateway, nodes, shared) : undefined;
+  const gateway = existsSync(layout.gateway) ? filesOfGateway(layout.gateway, nodes, shared, configuration) : undefined;
   if (gateway?.ok === false) return gateway;
   return { ok: true, value: { validatorCount: validators.length, nodes, gateway: gateway?.value } };
 }
@@ -83,14 +84,16 @@ function filesOfNode(
   file: string,
   peerIds: readonly number[],
   shared: Files,
+  { validators, standbys }: Configuration,
 ): Checked<Pick<NodeFiles, "files" | "permit">> {
   const read = readNodeConfig(file, {}, {});
   if (!read.ok) return read;
   const { node, tls, ...rest } = read.value;
   if (tls !== undefined) return refuseTls(file);
-  const key = readPrivateFile(node.key);
+  const keyFile = keyInForce(node, [...validators, ...standbys]);
+  const key = readPrivateFile(keyFile);
   if (!key.ok) return key;
-  const token = tokenOf(node.key);
+  const token = tokenOf(keyFile);
   if (!token.ok) return token;
   const config = renderNodeConfig({
     ...rest,
@@ -111,7 +114,12 @@ function filesOfNode(
   return { ok: true, value: { files, permit } };
 }
 
-function filesOfGateway(file: string, nodes: readonly NodeFiles[], shared: Files): Checked<Files> {
+function filesOfGateway(
+  file: string,
+  nodes: readonly NodeFiles[],
+  shared: Files,
+  { clients }: Configuration,
+): Checked<Files> {
   const read = readGatewayConfig(file, {}, {});
   if (!read.ok) return read;
   const { gateway } = read.value;
@@ -119,9 +127,10 @@ function filesOfGateway(file: string, nodes: readonly NodeFiles[], shared: Files
   if (!client.ok) return client;
   const { client: member, tls } = client.value;
   if (tls !== undefined || read.value.tls !== undefined) return refuseTls(file);
-  const key = readPrivateFile(member.key);
+  const keyFile = keyInForce(member, clients);
+  const key = readPrivateFile(keyFile);
   if (!key.ok) return key;
-  const token = tokenOf(member.key);
+  const token = tokenOf(keyFile);
   if (!token.ok) return token;
   const config = renderGatewayConfig({
     gateway: {
@@ -147,6 +156,12 @@ function filesOfGateway(file: string, nodes: readonly NodeFiles[], shared: Files
   };
   const tokens = nodes.map(({ id, files: own }) => [`node${id}-token`, own["http-token"] ?? ""] as const);
   return { ok: true, value: { ...files, ...Object.fromEntries(tokens) } };
+}
+
+/** After a rotation that other admins approved, the key in force can still be in the file of the next one. */
+function keyInForce({ id, key }: { readonly id: number; readonly key: string }, members: readonly Member[]): string {
+  const member = members.find((one) => one.id === id);
+  return member !== undefined && readNextKey(key, member.publicKey) !== undefined ? nextKeyFile(key) : key;
 }
 
 function refuseTls(file: string): Checked<never> {

@@ -95,8 +95,7 @@ test("the pods are those of the present members, and each passes the checks of a
   const { configuration: first, origin } = inForceAtFirst(genesis, clusterId);
   const [removed, rotated, ...others] = first.validators;
   if (removed === undefined || rotated === undefined || member === undefined) throw new Error("no members");
-  rmSync(join(layout.dir, "node1/key.pem"));
-  const { publicKey } = accepted(generateKeyFile(join(layout.dir, "node1/key.pem"), "node1"));
+  const { publicKey } = accepted(generateKeyFile(join(layout.dir, "node1/key.next.pem"), "node1"));
   const index = 9 as LogIndex;
   const validators = [{ ...rotated, publicKey }, ...others, member];
   const configuration = { ...first, index, validators, retired: [{ ...removed, role: "node", lastIndex: index }] };
