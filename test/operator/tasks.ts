@@ -44,6 +44,9 @@ export const tasks: Readonly<Record<string, Task>> = {
   restart: stopAll,
 };
 
+/** By how many validators a task makes the cluster grow; others leave its size. */
+export const growthOf: Readonly<Record<string, number>> = { add: 1, restore: 1, remove: -1 };
+
 async function add(machines: Machines, ...verb: readonly string[]): Promise<void> {
   const { name, card } = await makeCard(machines, ...verb, "--host", "127.0.0.1");
   await change(machines, "member", "add", card);
@@ -66,7 +69,6 @@ async function replace(machines: Machines, node: string): Promise<void> {
 }
 
 async function remove(machines: Machines, node: string): Promise<void> {
-  if (machines.validators.length <= 4) await add(machines, "member", "card");
   await change(machines, "member", "remove", node);
   machines.validators = machines.validators.filter((one) => one !== node);
   const isNeeded = (): boolean => machines.processes.get(node)?.output.includes("may be switched off") === false;
@@ -126,7 +128,8 @@ async function recover(machines: Machines, node: string): Promise<void> {
   const survivors = machines.validators.filter((one) => one !== node).slice(-2);
   const others = [...machines.dirs.keys()].filter((name) => !name.startsWith("node"));
   const [old, dir] = [gather(machines, [...survivors, ...others]), newFolder(machines)];
-  await juno(dir, ["recover", ...survivors.map((name) => join(old, name)), "--base-port", "0"]);
+  const size = String(machines.validators.length);
+  await juno(dir, ["recover", ...survivors.map((name) => join(old, name)), "-n", size, "--base-port", "0"]);
   distribute(machines, dir);
   for (const status of await Promise.all(machines.validators.map((name) => untilVoting(machines, name)))) {
     assert.equal(status.readOnly, "disaster");

@@ -20,7 +20,6 @@ import { backUp, tasks } from "./tasks.ts";
 export type Step = { readonly task: string; readonly down: "nobody" | "node" | "gateway" };
 
 const pauseMs = 300;
-const validatorsMax = 6;
 
 /** Resolves with the number of payments. `log` gets each step, and after a failure the end of each process's log. */
 export async function walk(
@@ -38,13 +37,10 @@ export async function walk(
     await pay(machines, 1);
     let paid = 1;
     for (const step of steps) {
-      const isFull = machines.validators.length === validatorsMax && ["add", "restore"].includes(step.task);
-      for (const one of isFull ? [{ ...step, task: "remove" }, step] : [step]) {
-        const node = random.pick(machines.validators);
-        log(`${one.task} (${node}), with ${one.down} down`);
-        paid = await takeStep(machines, one, node, paid);
-        await check(machines, paid, random.pick(machines.validators));
-      }
+      const node = random.pick(machines.validators);
+      log(`${step.task} (${node}), with ${step.down} down`);
+      paid = await takeStep(machines, step, node, paid);
+      await check(machines, paid, random.pick(machines.validators));
     }
     return paid;
   } catch (error) {
