@@ -32,9 +32,9 @@ const sections: SectionsOf<ClientSettings> = {
     kind: "table",
     about: "Who this client is.",
     settings: {
-      id: wholeNumber("Its id among the clients of the genesis.", { min: 0, max: idMax }),
-      name: shortName("Its name in the genesis, and in logs."),
-      genesis: path("The members of the cluster and their keys; the same file for all members.", {
+      id: wholeNumber("Its id among the clients, as in the genesis or on its card.", { min: 0, max: idMax }),
+      name: shortName("Its name among the members, and in logs."),
+      genesis: path("The members that the cluster began with; the same file for all members.", {
         fallback: "../genesis.json",
       }),
       key: path("Its private key; only its owner may read the file.", { fallback: "key.pem" }),

@@ -5,6 +5,8 @@
  *     const steps = stepsToRemove(current, "node", "node2");
  *     const next = steps.ok ? checkSteps(checks, current, steps.value) : steps;
  */
+import { flawOfName } from "../../cluster/files/member-name.ts";
+import { commandLine } from "../../cluster/juno-command.ts";
 import { approvalInput, type Change, encodeChange, type Put, type Role, type Step } from "../../wire/change.ts";
 import type { ChangeChecks } from "../../wire/change-members.ts";
 import { approversOf, changerIdOf, thresholdOf } from "../../wire/configuration.ts";
@@ -73,6 +75,8 @@ export function stepsToAdd(current: Configuration, given: readonly Put[], join: 
   const cards = withOwnNames(current, given);
   for (const [i, { role, member }] of cards.entries()) {
     if (member === undefined) return refuse("the card names no member");
+    const flaw = flawOfName(member.name);
+    if (flaw !== undefined) return refuse(`${flaw}: make the card again with another --name`);
     const kind = role === "standby" ? "node" : role;
     if (kind === "validator") return refuse(`the card of "${member.name}" replaces a key: give it to keys rotate`);
     const others = [...membersOf(current, kind as Kind), ...cards.slice(0, i).filter((one) => one.role === role)];
@@ -94,6 +98,21 @@ export function stepsToAdd(current: Configuration, given: readonly Put[], join: 
   const steps = cards.map((card): Step => ({ $case: "put", value: card }));
   const ids = cards.filter(({ role }) => role === "standby").map(({ member }) => member?.id ?? 0);
   return { ok: true, value: join && ids.length > 0 ? [...steps, joinStep(current, ids, [])] : steps };
+}
+
+/** Gives a member the key on its card. The card also has a role, a name and addresses, which must not undo later changes. */
+export function stepsToRotate(current: Configuration, card: Put): Checked<Step[]> {
+  const { role, member } = card;
+  const kind = role === "client" || role === "admin" ? role : "node";
+  const found = membersOf(current, kind).find((one) => one.member.id === member?.id);
+  if (found === undefined || member === undefined)
+    return refuse(`its ${kind} is no member; to add it: ${commandLine("member", "add")} CARD`);
+  const fields = ["name", "peers", "clients"] as const;
+  if (found.role === role && fields.every((field) => found.member[field] === member[field]))
+    return { ok: true, value: [{ $case: "put", value: card }] };
+  const { name } = found.member;
+  const again = commandLine("keys", "rotate", name);
+  return refuse(`${name} has another role, name or address by now. For a new card, on its machine: ${again}`);
 }
 
 /** A new node takes the place of `name`, which may be dead, as soon as it has the log. */

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { because } from "../../cluster/files/because.ts";
 import { configurationIn, readKnownConfiguration } from "../../cluster/files/known-configuration.ts";
 import { type MemberFolders, readMemberFolders } from "../../cluster/files/member-folders.ts";
+import { flawOfName } from "../../cluster/files/member-name.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
 import { type NewMember, newAdmin, newClient, newNode, removeFolder } from "../../cluster/ops/init/new-member.ts";
 import { findClusterTls, tlsPathsIn } from "../../cluster/tls/member-tls.ts";
@@ -78,8 +79,14 @@ export async function makeMember(
   kind: Kind,
   flags: Partial<NodeCardFlags>,
 ): Promise<Checked<NewMember>> {
+  const flaw = flags.name === undefined ? undefined : flawOfName(flags.name);
+  if (flaw !== undefined) return { ok: false, reason: flaw };
   const tls = findClusterTls(tlsPathsIn(folders));
   if (!tls.ok) return tls;
+  if (keysIn(folders).length === 0 && current.validators.some(({ peers }) => peers.startsWith("tls+tcp:"))) {
+    const files = "admin0/config.toml and admin0/tls/ca.pem of an admin, without its keys";
+    return { ok: false, reason: `${folders.dir}: the cluster uses TLS, and no file here says how; copy ${files}` };
+  }
   const site = { ...folders, tls: tls.value };
   const number = nextNumber(folders, current, kind);
   // Other machines may make cards at the same time, and know nothing of this one.

@@ -12,6 +12,7 @@ import { thresholdOf } from "../../wire/configuration.ts";
 import type { Member } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { visible } from "../print-data.ts";
 import { createProgress } from "../progress.ts";
 import { type FoundingFlags, nodesDefault } from "./init.ts";
 
@@ -31,7 +32,7 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
   const { verify } = await loadEngine("simd");
   const nodes = flags.nodes ?? flags.hosts?.length ?? nodesDefault;
   const { genesis, ...founding } = flags;
-  const onWarning = (text: string): void => void stderr.write(`warning: ${text}\n`);
+  const onWarning = (text: string): void => void stderr.write(`warning: ${visible(text)}\n`);
   const made = await recoverCluster({
     ...founding,
     ...old.value,

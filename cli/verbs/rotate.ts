@@ -15,7 +15,7 @@ import { type Checked, sameBytes } from "../../wire/types.ts";
 import { readCard, signCard, writeCard } from "../change/card.ts";
 import { approversIn, type FoundKey, keysIn, type Opened } from "../change/open-operator.ts";
 import { type ChangeFlags, runChange } from "../change/run-change.ts";
-import { membersOf } from "../change/steps.ts";
+import { membersOf, stepsToRotate } from "../change/steps.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 
@@ -59,10 +59,7 @@ async function rotateHere(
   adoptNextKey(found.key);
   writeKnownConfiguration(configurationIn(dirname(found.key)), folders.clusterId, next);
   context.process.stderr.write(`${found.key} has the new key; the old one is gone\n`);
-  if (flags.stolen && found.role !== "node")
-    context.process.stderr.write(
-      `To get back what the old key owns in contracts: ${commandLine("keys", "reclaim", found.name)}\n`,
-    );
+  if (flags.stolen && found.role !== "node") sayReclaim(context, found.name);
   if (found.role === "node") context.process.stderr.write(`${found.name} starts again with it by itself, if it runs\n`);
   return undefined;
 }
@@ -86,24 +83,22 @@ function passOn(context: Context, { dir }: RotateFlags, { clusterId }: MemberFol
 }
 
 async function rotateByCard(context: Context, flags: RotateFlags, file: string): Promise<void> {
-  let name = "";
+  let put: Put | undefined;
   const next = await runChange(context, flags, ({ folders, survey }) => {
     const card = readCard(file, folders.clusterId);
     if (!card.ok) return card;
-    const { role, member } = card.value;
-    const kind = role === "client" || role === "admin" ? role : "node";
-    const found = membersOf(survey.inForce.configuration, kind).find((one) => one.member.id === member?.id);
-    if (found === undefined || member === undefined)
-      return {
-        ok: false,
-        reason: `${file}: its ${kind} is no member; to add it: ${commandLine("member", "add", file)}`,
-      };
-    name = member.name;
-    const consent = flags.stolen ? new Uint8Array() : card.value.consent;
-    return { ok: true, value: [{ $case: "put", value: { ...card.value, consent } }] };
+    put = flags.stolen ? { ...card.value, consent: new Uint8Array() } : card.value;
+    const steps = stepsToRotate(survey.inForce.configuration, put);
+    return steps.ok ? steps : { ok: false, reason: `${file}: ${steps.reason}` };
   });
-  if (next !== undefined)
-    context.process.stderr.write(`On the machine of ${name}, its key.next.pem now takes the place of key.pem\n`);
+  if (next === undefined || put?.member === undefined) return;
+  const { role, member, consent } = put;
+  context.process.stderr.write(`On the machine of ${member.name}, its key.next.pem now takes the place of key.pem\n`);
+  if (consent.length === 0 && (role === "client" || role === "admin")) sayReclaim(context, member.name);
+}
+
+function sayReclaim({ process: { stderr } }: Context, name: string): void {
+  stderr.write(`To get back what the old key owns in contracts: ${commandLine("keys", "reclaim", name)}\n`);
 }
 
 function whyUnknown(folders: MemberFolders, name: string): string {

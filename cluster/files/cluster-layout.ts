@@ -1,9 +1,9 @@
 /** The paths of a cluster's files on one machine: `genesis.json`, `node0/config.toml`, `client0/config.toml`, ... */
 import { existsSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { parse } from "smol-toml";
 import type { Checked, Genesis } from "../../wire/types.ts";
 import { juno } from "../juno-command.ts";
+import { parseToml } from "../settings/read-settings.ts";
 import { because } from "./because.ts";
 import { readGenesisFile } from "./genesis-file.ts";
 import { configsIn } from "./member-folders.ts";
@@ -57,12 +57,16 @@ export function layoutOf(dir: string, genesis: Genesis): ClusterLayout {
 }
 
 /** Nodes and clients whose folders are here although the genesis does not list them: they joined later. */
-function laterMembers(dir: string, section: "node" | "client", known: readonly MemberFiles[]): MemberFiles[] {
-  return configsIn(dir).flatMap(({ file, section: its }) => {
-    if (its !== section || known.some(({ config }) => config === file)) return [];
-    const { id, name } = Object(parse(readTextFile(file))[section]);
-    return typeof id === "number" && typeof name === "string" ? [{ id, name, dir: dirname(file), config: file }] : [];
-  });
+function laterMembers(dir: string, section: "node" | "client", known: readonly MemberFiles[]): Checked<MemberFiles[]> {
+  const found: MemberFiles[] = [];
+  for (const { file, section: its } of configsIn(dir)) {
+    if (its !== section || known.some(({ config }) => config === file)) continue;
+    const parsed = parseToml({ file, text: readTextFile(file) });
+    if (!parsed.ok) return parsed;
+    const { id, name } = Object(parsed.value[section]);
+    if (typeof id === "number" && typeof name === "string") found.push({ id, name, dir: dirname(file), config: file });
+  }
+  return { ok: true, value: found };
 }
 
 /**
@@ -84,8 +88,12 @@ export function findMembers(dir: string): Checked<ClusterLayout> {
   if (!founding.ok) return founding;
   const layout = layoutOf(root, founding.value.genesis);
   const present = (members: readonly MemberFiles[]) => members.filter(({ config }) => existsSync(config));
-  const nodes = [...present(layout.nodes), ...laterMembers(root, "node", layout.nodes)];
-  const clients = [...present(layout.clients), ...laterMembers(root, "client", layout.clients)];
+  const laterNodes = laterMembers(root, "node", layout.nodes);
+  if (!laterNodes.ok) return laterNodes;
+  const laterClients = laterMembers(root, "client", layout.clients);
+  if (!laterClients.ok) return laterClients;
+  const nodes = [...present(layout.nodes), ...laterNodes.value];
+  const clients = [...present(layout.clients), ...laterClients.value];
   return { ok: true, value: { ...layout, nodes, clients, admins: present(layout.admins) } };
 }
 

@@ -79,12 +79,12 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
     kind: "table",
     about: "Who this node is.",
     settings: {
-      id: wholeNumber("Its id among the validators of the genesis.", { min: 0, max: idMax }),
-      name: shortName("Its name in the genesis, and in logs."),
+      id: wholeNumber("Its id among the nodes, as in the genesis or on its card.", { min: 0, max: idMax }),
+      name: shortName("Its name among the members, and in logs."),
       data: path("Its folder: log, votes, checkpoints, control socket. Never shared by two nodes.", {
         fallback: "data",
       }),
-      genesis: path("The members of the cluster and their keys; the same file for all members.", {
+      genesis: path("The members that the cluster began with; the same file for all members.", {
         fallback: "../genesis.json",
       }),
       key: path("Its private key; only its owner may read the file.", { fallback: "key.pem" }),

@@ -89,7 +89,7 @@ function refuse({ sources, flaws }: Reading): Checked<never> {
   return { ok: false, reason: flaws.map((flaw) => `${sources.file}: ${flaw}`).join("\n") };
 }
 
-function parseToml({ file, text }: Sources): Checked<Table> {
+export function parseToml({ file, text }: Pick<Sources, "file" | "text">): Checked<Table> {
   try {
     return { ok: true, value: parse(text) };
   } catch (error) {

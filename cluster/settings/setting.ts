@@ -90,9 +90,9 @@ export function path(
 
 /** Letters, digits, dot, dash and underscore: what is safe in a file name, a log line and on a terminal. */
 export const namePattern = "^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$";
+export const nameRule = "1 to 63 letters, digits, dots, dashes or underscores, with a letter or digit first";
 
 /** A short name. */
 export function shortName(about: string, more: { readonly fallback?: string } = {}): Setting<string> {
-  const expects = "1 to 63 letters, digits, dots, dashes or underscores, with a letter or digit first";
-  return { about, schema: { type: "string", pattern: namePattern }, expects, ...more };
+  return { about, schema: { type: "string", pattern: namePattern }, expects: nameRule, ...more };
 }

@@ -1,14 +1,16 @@
 /** Names, files and texts as people give them. */
 
-import { chmodSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { readCard, signCard, writeCard } from "../../cli/change/card.ts";
 import { describeChange } from "../../cli/change/describe.ts";
 import { waitingFor } from "../../cli/waiting-notice.ts";
 import { readPrivateFile } from "../../cluster/files/private-file.ts";
+import { successorMembers } from "../../cluster/ops/recover/successor-members.ts";
 import { generateKeyPair } from "../../pools/public-key.ts";
 import { configurationOf } from "../../wire/configuration.ts";
+import type { LogIndex } from "../../wire/types.ts";
 import { reasonOf } from "../cluster/reason-of.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
 import { cluster, genesis } from "../ledger/signed-cluster.ts";
@@ -25,6 +27,47 @@ test.serial("a name that a genesis cannot have is refused before anything is wri
     t.regex(stderr, /name must be 1 to 63 letters/);
     t.deepEqual([code, existsSync(dir)], [2, false]);
   }
+});
+
+test.serial("a new member's name is refused before its folder is made", async (t) => {
+  const root = temporaryFolder(t);
+  const dir = join(root, "cluster");
+  await runJunoHere(["init", "--dir", dir]);
+  const before = readdirSync(root, { recursive: true });
+  for (const [kind, name] of [
+    ["client", "My Shop"],
+    ["admin", "../ada"],
+    ["member", "a".repeat(64)],
+  ] as const) {
+    const host = kind === "member" ? ["--host", "127.0.0.1"] : [];
+    const { code, stderr } = await runJunoHere([kind, "card", "--name", name, ...host, "--dir", dir]);
+    t.regex(stderr, /must be 1 to 63 letters/);
+    t.is(code, 2);
+  }
+  t.deepEqual(readdirSync(root, { recursive: true }), before);
+});
+
+test("a successor renames members that could not have a folder of their own", (t) => {
+  const named = (...names: string[]) => names.map((name, id) => ({ id, name, publicKey: generateKeyPair().publicKey }));
+  const clients = named("My Shop", "node0", "ada", "gateway", "client0", "till");
+  const old = { ...configurationOf(genesis), clients, admins: named("ada") };
+  const { members, warnings } = successorMembers(old, 1 as LogIndex, { nodes: 1 });
+  const names = ["client0-2", "client1", "client2", "client3", "client0", "till"];
+  t.deepEqual(
+    members.clients,
+    clients.map((one, i) => ({ ...one, name: names[i] })),
+  );
+  t.deepEqual([members.admins, warnings.length], [old.admins, 4]);
+});
+
+test.serial("a damaged file of a member that joined later is named", async (t) => {
+  const dir = temporaryFolder(t);
+  await runJunoHere(["init", "--dir", dir]);
+  await runJunoHere(["client", "card", "--name", "shop", "--dir", dir]);
+  writeFileSync(join(dir, "shop/config.toml"), '[client]\nname = "shop');
+  const { code, stderr } = await runJunoHere(["export", "systemd", "--dir", dir, "--out", join(dir, "out")]);
+  t.regex(stderr, /^\S+shop.config\.toml:2:\d+: not TOML: .*\n$/);
+  t.is(code, 2);
 });
 
 test.serial("config check knows each kind of file in UTF-16", async (t) => {

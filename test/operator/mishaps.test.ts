@@ -153,6 +153,8 @@ test.serial("a payment that the gateway signed with its retired key takes effect
 test.serial("a successor from an old backup keeps settings, revocations and idempotency keys", async (t) => {
   await at("admin0", "client", "add", "till");
   const backup = await backUp(machines, "node0");
+  const bare = await juno(newFolder(machines), ["restore", backup, "--host", "127.0.0.1"], 2);
+  t.regex(bare.stderr, /uses TLS.* copy admin0.config.toml and admin0.tls.ca.pem/);
   await pay(machines, 2);
   await at("admin0", "client", "remove", "client0");
   await at("admin0", "readonly", "on", "disaster");

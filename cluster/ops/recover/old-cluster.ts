@@ -28,7 +28,7 @@ export type OldCluster = {
   /** The newest configuration that the operator's commands have stored next to the genesis. */
   readonly known: Configuration | undefined;
   readonly gateway: OldGateway | undefined;
-  /** Why members' files next to the genesis could not be read. */
+  /** Why members' files next to the genesis do not carry over. */
   readonly flaws: readonly string[];
 };
 
@@ -112,11 +112,13 @@ function membersIn(
   const nodes = [...survivors, ...filesOf("node").flatMap((file) => usable(readNodeConfig(file, env, {})))];
   const clients = filesOf("client").flatMap((file) => usable(readClientConfig(file, env, {})));
   const admins = filesOf("admin").flatMap((file) => usable(readAdminConfig(file, env, {})));
-  const [gateway] = filesOf("gateway")
+  const [gateway, ...more] = filesOf("gateway")
     .flatMap((file) => usable(readGatewayConfig(file, env, {})))
     .flatMap((config) =>
       usable(readClientConfig(config.gateway.client, env, {})).map(({ client }) => ({ config, client: client.id })),
     );
+  for (const { config } of more)
+    flaws.push(`only one gateway carries over, and not the one with ${config.gateway.data}`);
   const keys = [...clients.map(({ client }) => client.key), ...admins.map(({ admin }) => admin.key)]
     .flatMap((file) => [file, nextKeyFile(file)].filter(existsSync))
     .flatMap((file) => usable(readKeyFile(file)));

@@ -87,7 +87,8 @@ async function found(
     const before = state.configuration;
     const { index, hash } = history.end;
     const newest = newestMembers(options, before);
-    const { members, retired, keys } = successorMembers(newest, index, options);
+    const { members, retired, keys, warnings } = successorMembers(newest, index, options);
+    for (const warning of warnings) options.onWarning(warning);
     const checkpoint = join(scratch, "checkpoint");
     const cluster = clusterIdOf(sha256, options.genesis);
     const origin = { cluster, index, hash, root: new Uint8Array(32), rules: before.rules, retired };

@@ -2,6 +2,7 @@
 import { generateKeyPair, type KeyPair } from "../../../pools/public-key.ts";
 import { type Configuration, compareBytes, type Genesis, type LogIndex, type Member } from "../../../wire/types.ts";
 import { adminName, nodeName } from "../../files/cluster-layout.ts";
+import { flawOfName } from "../../files/member-name.ts";
 
 export type MemberChoices = {
   readonly nodes: number;
@@ -17,6 +18,8 @@ export type SuccessorMembers = {
   readonly retired: Configuration["retired"];
   /** Of the new validators and admins. */
   readonly keys: readonly KeyPair[];
+  /** A line for each member that gets another name. */
+  readonly warnings: readonly string[];
 };
 
 /** `index` is the last entry that the successor takes over. Throws an error of one line. */
@@ -53,7 +56,29 @@ export function successorMembers(old: Configuration, index: LogIndex, choices: M
     ...retire("client", old.clients),
     ...retire("admin", old.admins),
   ].sort((a, b) => compareBytes(a.publicKey, b.publicKey));
-  return { members: { validators, clients, admins, ...(threshold === 0 ? {} : { threshold }) }, retired, keys };
+  const { warnings, ...named } = withFolderNames(validators, { clients, admins });
+  return { members: { validators, ...named, ...(threshold === 0 ? {} : { threshold }) }, retired, keys, warnings };
+}
+
+type Others = Pick<Genesis, "clients" | "admins">;
+
+/** A running cluster accepts any name, but in a successor each member needs a valid one, and a folder of its own. */
+function withFolderNames(validators: readonly Member[], others: Others): Others & { readonly warnings: string[] } {
+  const given = new Set(["gateway", "genesis.json", "configuration.json", ...validators.map(({ name }) => name)]);
+  const old = new Set([...others.admins, ...others.clients].map(({ name }) => name));
+  const warnings: string[] = [];
+  const rename = (role: string, member: Member): Member => {
+    let { name } = member;
+    if (given.has(name) || flawOfName(name) !== undefined) {
+      name = `${role}${member.id}`;
+      for (let i = 2; given.has(name) || old.has(name); i++) name = `${role}${member.id}-${i}`;
+      warnings.push(`${role} ${JSON.stringify(member.name)} is called ${name} now: its config.toml needs that name`);
+    }
+    given.add(name);
+    return { ...member, name };
+  };
+  const admins = others.admins.map((one) => rename("admin", one));
+  return { admins, clients: others.clients.map((one) => rename("client", one)), warnings };
 }
 
 /** A new admin must not inherit the request numbers of an old one, which a thief may have used up. */

@@ -116,9 +116,24 @@ test("a rotated key needs its owner's consent to keep the owner's policies", (t)
   });
 });
 
+test("a card with a new key does not undo a later change of its member", (t) => {
+  const put = (role: Role, name: string) =>
+    signCard(cluster, role, { id: 1, name, peers: "", clients: "" }, keyOf("new"), keyOf("node1"));
+  const rotated = after(first, steps.stepsToRotate(first, put("validator", "node1")));
+  t.deepEqual(rotated.validators[1]?.publicKey, keyOf("new").publicKey);
+  const moved = after(first, steps.stepsToUpdate(first, "node1", { peers: "tcp://uno:1" }));
+  for (const made of [
+    steps.stepsToRotate(moved, put("validator", "node1")),
+    steps.stepsToRotate(first, put("standby", "node1")),
+    steps.stepsToRotate(first, put("validator", "node0")),
+  ])
+    t.regex(made.ok ? "" : made.reason, /by now\. For a new card, on its machine: juno keys rotate node1$/);
+});
+
 for (const [what, made, reason] of [
   ["a name with a typo", steps.stepsToRemove(first, "node", "nod2"), /known are node0, node1, node2, node3/],
   ["a name that is taken", steps.stepsToAdd(first, [card("client", "shop", 4)], true), /another --name/],
+  ["a name that no folder can have", steps.stepsToAdd(first, [card("client", "../x", 4)], true), /must be 1 to 63/],
   ["the promotion of a validator", steps.stepsToPromote(first, ["node1"]), /node1 is a validator already/],
 ] as const)
   test(`refused with a way out: ${what}`, (t) => t.regex(made.ok ? "" : made.reason, reason));
