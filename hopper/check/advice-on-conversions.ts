@@ -1,4 +1,4 @@
-/** Hints that name the built-in function or the form that an author was looking for. They take no steps of the checker's budget. */
+/** Hints that name the built-in function or the form that an author was looking for. There are none before rules 3, whose steps are fixed. */
 import { checkerRules } from "../core/checker-rules.ts";
 import { maybeData, resolve, type Type } from "../core/type.ts";
 import type { BinaryOperator } from "../syntax/tree.ts";
@@ -49,15 +49,17 @@ function nameOf(type: Type): string {
 }
 
 function hinted(hint: string | undefined): { readonly hint: string } | null {
-  return hint === undefined || checkerRules() < 3 ? null : { hint };
+  return hint === undefined ? null : { hint };
 }
 
 export function adviceOnConversion(want: Type, type: Type): { readonly hint: string } | null {
+  if (checkerRules() < 3) return null;
   const [found, wanted] = [nameOf(type), nameOf(want)];
   return hinted(found === "Maybe" && wanted !== "Maybe" ? unwrap : conversions.get(`${found} ${wanted}`));
 }
 
 export function adviceOnOperands(operator: BinaryOperator | null, x: Type, y: Type): { readonly hint: string } | null {
+  if (checkerRules() < 3) return null;
   const names = [nameOf(x), nameOf(y)];
   const wholes = names.filter((name) => name === "Nat" || name === "Int").length;
   const known = operations.get(names.join(` ${operator} `));
@@ -71,5 +73,5 @@ export function adviceOnOperands(operator: BinaryOperator | null, x: Type, y: Ty
 }
 
 export function adviceOnMissingName(name: string): { readonly hint: string } | null {
-  return hinted(missingNames.get(name));
+  return checkerRules() < 3 ? null : hinted(missingNames.get(name));
 }

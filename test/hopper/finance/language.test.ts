@@ -1,8 +1,12 @@
 /** The forms and built-in functions for finance, and the messages that lead to them. */
 import { readFileSync } from "node:fs";
 import test from "ava";
+import { adviceOnConversion, adviceOnOperands } from "../../../hopper/check/advice-on-conversions.ts";
 import { checkUpgrade } from "../../../hopper/check/upgrade.ts";
+import { budgetOf, withinBudget } from "../../../hopper/core/budget.ts";
 import { dateOfDay, dayMs } from "../../../hopper/core/calendar.ts";
+import { underRules } from "../../../hopper/core/checker-rules.ts";
+import { base } from "../../../hopper/core/type.ts";
 import { accepted, check } from "../check/modules.ts";
 import { errorsIn, failures, load, tested } from "./try-module.ts";
 
@@ -165,4 +169,13 @@ test("a result's type that names a value blocks no upgrade, and another type sti
   const flaws = (next: string, rules: number): number =>
     checkUpgrade(accepted(first, rules), accepted(next, rules)).length;
   t.deepEqual([flaws(second, 2), flaws(second, 3), flaws(first.replace("= tag(n)", "= n"), 3)], [1, 0, 1]);
+});
+
+test("hints take no steps under rules 2, where the steps decide an outcome", (t) => {
+  const [nat, rat] = [base("Nat"), base("Rat")];
+  const hints = () => [adviceOnConversion(rat, nat), adviceOnOperands("*", nat, rat)];
+  t.deepEqual(
+    underRules(2, () => withinBudget(hints, { ...budgetOf(2, false), steps: 0 })),
+    [null, null],
+  );
 });
