@@ -82,7 +82,7 @@ function isValid({ verify }: SignatureCheck, command: SignedCommand, i: number, 
 
 function refusalOf({ until, keys, signatures }: SignedCommand, index: number, most: number): string | undefined {
   if (keys.length === 0 || keys.length > most) return `a signed command has 1 to ${most} keys, not ${keys.length}`;
-  if (new Set(keys).size < keys.length) return "a key is listed twice";
+  if (keys.length > 1 && new Set(keys).size < keys.length) return "a key is listed twice";
   if (keys.length !== signatures.length) return `${keys.length} keys, but ${signatures.length} signatures`;
   return index > until ? `it was to run by log index ${until}, and this is ${index}` : undefined;
 }
@@ -96,9 +96,10 @@ function spend(spent: Table, mark: Bytes, value: number, outcome: Outcome): Outc
 }
 
 function markOf(until: number, hash: Bytes): Bytes {
-  const prefix = new Uint8Array(untilBytes);
-  new DataView(prefix.buffer).setBigUint64(0, BigInt(until));
-  return { bytes: textOfBytes(prefix) + hash.bytes };
+  let bytes = hash.bytes;
+  for (let i = 0, rest = until; i < untilBytes; i++, rest = Math.floor(rest / 256))
+    bytes = String.fromCharCode(rest & 0xff) + bytes;
+  return { bytes };
 }
 
 function removeExpired(spent: Table, index: number): void {

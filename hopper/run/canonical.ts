@@ -394,12 +394,27 @@ export function encodeFree(value: Value): string {
   return `\x82\x08${head(4, fields.length + 1)}${head(0, tag)}${fields.map(encodeFree).join("")}`;
 }
 
+/** By length: lists that are used again, since a call with a plain list takes half the time of one with a view. */
+const codeLists: number[][] = [];
+const listedBytesMax = 256;
+
 /** Bytes as a string of characters below 256. */
 export function textOfBytes(bytes: Uint8Array): string {
-  let text = "";
-  for (let at = 0; at < bytes.length; at += bytesAtOnce)
-    text += Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + bytesAtOnce));
-  return text;
+  return textOfRange(bytes, 0, bytes.length);
+}
+
+export function textOfRange(bytes: Uint8Array, start: number, end: number): string {
+  const length = end - start;
+  if (length > listedBytesMax) {
+    let text = "";
+    for (let at = start; at < end; at += bytesAtOnce)
+      text += Reflect.apply(String.fromCharCode, null, bytes.subarray(at, Math.min(end, at + bytesAtOnce)));
+    return text;
+  }
+  codeLists[length] ??= Array.from({ length }, () => 0);
+  const codes = codeLists[length];
+  for (let i = 0; i < length; i++) codes[i] = bytes[start + i] ?? 0;
+  return Reflect.apply(String.fromCharCode, null, codes);
 }
 
 export function bytesOfText(text: string): Uint8Array {

@@ -4,7 +4,7 @@
  *
  * A row that is taken out stays in its place, which it gets back if its length is still the same.
  */
-import { head, textOfBytes } from "./canonical.ts";
+import { head, textOfRange } from "./canonical.ts";
 import { afterHead, lengthAt, majorAt } from "./heads.ts";
 
 export type Packed = {
@@ -110,14 +110,14 @@ export function keyAt(packed: Packed, place: number): string {
   const { bytes } = packed;
   const at = startOf(packed, place) + 1;
   const start = afterHead(bytes, at);
-  return textOfBytes(bytes.subarray(start, start + lengthAt(bytes, at)));
+  return textOfRange(bytes, start, start + lengthAt(bytes, at));
 }
 
 export function valueAt(packed: Packed, place: number): string {
   const { bytes } = packed;
   const key = startOf(packed, place) + 1;
   const at = afterHead(bytes, key) + lengthAt(bytes, key);
-  return textOfBytes(bytes.subarray(afterHead(bytes, at), startOf(packed, place + 1)));
+  return textOfRange(bytes, afterHead(bytes, at), startOf(packed, place + 1));
 }
 
 /** Copies of the bytes of the rows from one place to another, without those that are taken out. */
