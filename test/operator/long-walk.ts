@@ -1,5 +1,6 @@
 /**
  * Walks through every ordered pair of tasks, in legs on new clusters: with and without TLS, with one and three admins.
+ * Some 190 steps, of about 20 s each on two busy cores.
  *
  *     node test/operator/long-walk.ts --seed 1 --minutes 60      --from LEG goes on, or repeats a failure
  */
