@@ -13,7 +13,10 @@ export type RetryLimits = {
   /** Milliseconds of silence before the first repeat; each further silent round doubles it, up to `maxMs`. */
   readonly minMs: number;
   readonly maxMs: number;
-  /** A command that has waited this long is shown to all validators, but at most one command in each such interval. */
+  /**
+   * A command that has waited this long is shown to all validators, but at most one command in each such interval. While answers
+   * usually take longer, so does this wait, up to `lateFactorMax` times.
+   */
   readonly lateMs: number;
   /** The most commands, and bytes of them, that one call of `dueRequests` returns. */
   readonly chunkRequestsMax: number;
@@ -34,6 +37,8 @@ export type Retry = {
   /** The newest request that was shown to all validators because it was late. */
   lateRequest: RequestId;
   lateAt: number;
+  /** A moving average of the time to an agreement, without requests that were shown to all validators. */
+  usualMs: number;
   /** Late requests that were shown to all validators and have no answer yet. */
   readonly shown: Set<RequestId>;
   /** Late requests in a row that the chosen validator was not the first to answer. */
@@ -42,6 +47,10 @@ export type Retry = {
 
 /** From this number on the chosen validator may be the reason. */
 const lateInRowMax = 4;
+/** A leader that delays all commands can make clients this much more patient, and no more. */
+const lateFactorMax = 4;
+/** The weight of the newest agreement in `usualMs`. */
+const newestWeight = 0.25;
 
 export function createRetry(limits: RetryLimits): Retry {
   const never = Number.NEGATIVE_INFINITY;
@@ -54,6 +63,7 @@ export function createRetry(limits: RetryLimits): Retry {
     isRoundDue: false,
     lateRequest: 0 as RequestId,
     lateAt: never,
+    usualMs: 0,
     shown: new Set(),
     lateInRow: 0,
   };
@@ -84,6 +94,8 @@ export function endSilence(retry: Retry, agreements: readonly Agreement[], now: 
     if (!retry.shown.delete(request)) isSilent = false;
   }
   if (isSilent) return;
+  const latencyMs = Math.min(now - (agreements[0]?.firstSentAt ?? now), lateFactorMax * retry.limits.lateMs);
+  retry.usualMs += newestWeight * (latencyMs - retry.usualMs);
   retry.quietSince = now;
   retry.silentRounds = 0;
   retry.round = [];
@@ -106,7 +118,8 @@ type Due = {
  * This does not count as a repeat.
  */
 export function lateRequest(retry: Retry, pending: Pending, now: number): RequestId | undefined {
-  const { lateMs } = retry.limits;
+  // Otherwise every client of a busy cluster would send each command to all validators.
+  const lateMs = Math.min(Math.max(retry.limits.lateMs, 2 * retry.usualMs), lateFactorMax * retry.limits.lateMs);
   if (now - retry.lateAt < lateMs) return undefined;
   for (const [id, { firstSentAt }] of pending.requests) {
     if (now - firstSentAt < lateMs) return undefined;

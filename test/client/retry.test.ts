@@ -181,3 +181,16 @@ test("commands that were lost together are all repeated, though late ones of the
   }
   t.deepEqual(dueAt(world, 2000), [4, 5, 6]);
 });
+
+test("a command is late after twice the usual time, and after a second at the latest", (t) => {
+  const lateAfter = (latencyMs: number) => {
+    const { retry, pending } = worldAt([[100, 100_000]]);
+    const agreement = { index: 1 as LogIndex, refused: undefined, outcome: new Uint8Array(0), nodes: [] };
+    for (let request = 1; request < 50; request++)
+      endSilence(retry, [{ ...agreement, request: id(request), firstSentAt: 0 }], latencyMs);
+    let waitedMs = 0;
+    while (lateRequest(retry, pending, 100_000 + waitedMs) === undefined) waitedMs += 50;
+    return waitedMs;
+  };
+  t.deepEqual([10, 300, 60_000].map(lateAfter), [250, 600, 1000]);
+});
