@@ -1,4 +1,5 @@
 /** Finds out whether a change is in force that has retired the key with which the command asked the nodes. */
+import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { readKeyFile } from "../../cluster/files/key-file.ts";
 import { checksFor } from "../../pools/change-checks.ts";
@@ -9,11 +10,14 @@ import type { Context } from "../context.ts";
 import { keysIn, type Opened, withOperator } from "./open-operator.ts";
 import { checkSteps } from "./steps.ts";
 
-/** Asks with the other keys in the folder; undefined if the change leaves none. Rejects with one line if it cannot tell. */
+const retryMs = 250;
+
+/** Asks with the other keys in the folder; undefined if the change leaves none. Rejects with one line if it cannot tell before `signal`. */
 export async function confirmChange(
   context: Context,
   { folders, survey }: Opened,
   change: Change,
+  signal: AbortSignal,
 ): Promise<InForce | undefined> {
   const steps = change.steps.flatMap(({ step }) => step ?? []);
   const expected = checkSteps(checksFor(folders.clusterId), survey.inForce.configuration, steps);
@@ -24,7 +28,10 @@ export async function confirmChange(
     return pair.ok && keys.has(textOfBytes(pair.value.publicKey));
   });
   if (!isLeft) return undefined;
-  const found = await withOperator(context, folders, async (opened) => opened.survey.inForce);
+  const ask = () => withOperator(context, folders, async (opened) => opened.survey.inForce);
+  let found = await ask();
+  // The only node may be starting again with its new key.
+  while (!found.ok && !signal.aborted) found = await pause(retryMs).then(ask);
   if (!found.ok) throw new Error(found.reason);
   if (!isDeepStrictEqual(keysOf(found.value.configuration), keys))
     throw new Error("other keys are in force than expected");

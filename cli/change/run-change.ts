@@ -129,7 +129,7 @@ async function send(
     const next = await operator
       .submit({ client: changerIdOf(signer.id), secretSeed: signer.secretSeed }, payload, signal)
       .catch((error: unknown) =>
-        error instanceof KeyRefused ? confirmChange(context, opened, change) : Promise.reject(error),
+        error instanceof KeyRefused ? confirmChange(context, opened, change, signal) : Promise.reject(error),
       );
     if (next === undefined) {
       context.process.stderr.write(

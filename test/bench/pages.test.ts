@@ -26,7 +26,7 @@ test("the pages show every published picture, every part of bench all, and each 
   const text = pages.map((page) => readFileSync(page, "utf8")).join("\n");
   const shown = Array.from(text.matchAll(/benchmarks\/([\w-]+\.svg)\)/g), ([, name]) => name);
   const drawn = readdirSync(publishedFolder).filter((name) => name.endsWith(".svg"));
-  t.deepEqual(shown.sort(), drawn.sort());
+  t.deepEqual([...new Set(shown)].sort(), drawn.sort());
   const named: string[] = [];
   fillBlocks(text, (run, blocks) => {
     named.push(...blocks.split(" + ").map((block) => `${run} ${block}`));

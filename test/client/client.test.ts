@@ -260,7 +260,8 @@ for (const batched of [true, false]) {
   });
 }
 
-test("commands of separate calls go out together", async (t) => {
+// Next to the other tests, the first command may take so long that the client asks for its numbers again.
+test.serial("commands of separate calls go out together", async (t) => {
   const { client } = await setUp(t, fourHonest);
   await client.send("CreateAccount Acct1");
   const receipts = Array.from({ length: 100 }, () => client.send("ObserveAccount Acct1"));
