@@ -4,7 +4,8 @@ import { matchesSchema } from "../../cluster/settings/matches-schema.ts";
 import type { Checked } from "../../wire/types.ts";
 import { renderTable, shown } from "../report/result-table.ts";
 
-export type Bound = { readonly min?: number; readonly max?: number; readonly why: string };
+/** `goal` is a lower maximum that is not reached, or not on every machine. Only `min` and `max` fail a check. */
+export type Bound = { readonly min?: number; readonly max?: number; readonly goal?: number; readonly why: string };
 export type Bounds = Readonly<Record<string, Bound>>;
 
 /** The spread over several runs, of which the median counts; or the reason for skipping it on this machine. */
@@ -21,7 +22,7 @@ const boundsSchema = {
   type: "object",
   additionalProperties: {
     type: "object",
-    properties: { min: { type: "number" }, max: { type: "number" }, why: { type: "string" } },
+    properties: { min: { type: "number" }, max: { type: "number" }, goal: { type: "number" }, why: { type: "string" } },
     required: ["why"],
     additionalProperties: false,
     minProperties: 2,
@@ -66,6 +67,7 @@ export function renderVerdicts(verdicts: readonly Verdict[]): string {
   ].join("\n");
 }
 
-export function boundText({ min, max }: Bound): string {
-  return [min === undefined ? "" : `>= ${min}`, max === undefined ? "" : `<= ${max}`].filter(Boolean).join(" and ");
+export function boundText({ min, max, goal }: Bound): string {
+  const limits = [min === undefined ? "" : `>= ${min}`, max === undefined ? "" : `<= ${max}`].filter(Boolean);
+  return `${limits.join(" and ")}${goal === undefined ? "" : `, goal ${goal}`}`;
 }

@@ -102,11 +102,11 @@ function boundedRatios({ summary }: RunFile): string {
   const bounds = readBounds(boundsFile);
   if (!bounds.ok) throw new RangeError(bounds.reason);
   const ratios = summary.map(({ metric: name, median, min, max }) => ({ name, median, min, max }));
-  const lines = judge(ratios, bounds.value).map(({ ratio, bound, kept }, i) => [
-    ratio.name,
-    shown(ratios[i]?.median ?? Number.NaN),
-    `${boundText(bound)}${kept ? "" : ": **not met**"}`,
-  ]);
+  const lines = judge(ratios, bounds.value).map(({ ratio, bound, kept }, i) => {
+    const median = ratios[i]?.median ?? Number.NaN;
+    const isMet = kept && median <= (bound.goal ?? median);
+    return [ratio.name, shown(median), `${boundText(bound)}${isMet ? "" : ": **not met**"}`];
+  });
   return markdownTable([["ratio", "median", "bound"], ...lines]);
 }
 

@@ -24,4 +24,4 @@ export const ratioGroups: Readonly<Record<RatioGroupName, RatioGroup>> = {
 };
 
 /** The groups of `--quick`: short, and steady on a busy machine. */
-export const quickGroups: readonly RatioGroupName[] = ["engines", "keys", "batching", "library", "signed"];
+export const quickGroups: readonly RatioGroupName[] = ["engines", "keys", "batching", "library"];
