@@ -6,7 +6,7 @@
  * Out   `results` to sender, one list for each client; `queryResponse` to sender and `queried` to receiver for each
  *       query; `charge` to receiver for repeats; `applied` to consensus, if it asks for progress
  * Owns  the state machine, request windows, results, queries, checkpoints
- * Rule  docs/internals/consensus.md, Clients, Checkpoints
+ * Rule  docs/internals/requests.md, Clients, Validators as clients
  */
 import type { RepeatedCommand } from "../consensus/protocol.ts";
 import type { Segment } from "../wire/entries.ts";

@@ -5,7 +5,7 @@
  *       `configured` from receiver and sender
  * Out   `replicated`, `committed`, `configured` to consensus; `certified` to receiver; `write` of evidence to log
  * Owns  the votes on each point above the commit index
- * Rule  docs/internals/consensus.md, Certify and Commit
+ * Rule  docs/internals/replication.md, Certify, Commit
  */
 import {
   count,

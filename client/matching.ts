@@ -5,7 +5,7 @@
  * In    frames, with the validator whose connection brought them
  * Out   agreements
  * Owns  the counts of refused frames, by reason
- * Rule  docs/internals/consensus.md, Clients
+ * Rule  docs/internals/requests.md, Clients
  */
 
 import { type Hash, leafHash } from "../wire/chain.ts";

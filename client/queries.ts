@@ -3,7 +3,7 @@
  * A round asks all validators for the same index; a validator that is past it answers with its current state. If no f+1
  * agree, the next round asks for an index that all of them have yet to reach.
  *
- * Rule  docs/internals/consensus.md, Queries
+ * Rule  docs/internals/requests.md, Queries
  */
 
 import { open } from "../wire/envelope.ts";

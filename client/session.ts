@@ -4,7 +4,7 @@
  * In    connections, frames and ticks
  * Out   commands, repeats and queries to validators; receipts to jobs
  * Owns  the requests under way
- * Rule  docs/internals/consensus.md, Clients
+ * Rule  docs/internals/requests.md, Clients
  */
 
 import { type Links, openLinks } from "../cluster/links.ts";

@@ -1,6 +1,6 @@
 /**
  * How a term begins and its leader is elected: candidates by rank, votes by lock. timeouts.ts has the step before.
- * Source: docs/internals/consensus.md, Election.
+ * Source: docs/internals/elections.md, Election.
  */
 import { endorsementsOf } from "../wire/certificate.ts";
 import {

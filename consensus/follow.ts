@@ -1,7 +1,7 @@
 /**
  * How a follower handles an AE. It accepts a leader only with proof of its election, and only entries that extend its
  * own log; it never takes back what it has acknowledged; and it keeps messages that prove a fault.
- * Source: docs/internals/consensus.md, Append.
+ * Source: docs/internals/replication.md, Append.
  */
 import type { Evidence, Write } from "../wire/durable.ts";
 import { digestAt, type Entries, lastOf, type Segment, sliceSegment } from "../wire/entries.ts";

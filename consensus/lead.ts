@@ -1,6 +1,6 @@
 /**
  * The leader's part: it opens its term, cuts batches from the waiting commands, keeps a window of them in flight, and
- * helps followers that lack entries. Source: docs/internals/consensus.md, Batching and pipelining.
+ * helps followers that lack entries. Source: docs/internals/batching.md, Batching and pipelining.
  */
 
 import { isConfigurationCommand } from "../wire/configuration.ts";

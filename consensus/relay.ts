@@ -1,4 +1,4 @@
-/** Relays clients' commands to the leader. Source: docs/internals/consensus.md, Clients. */
+/** Relays clients' commands to the leader. Source: docs/internals/requests.md, Clients. */
 import { gather, type Row } from "../wire/entries.ts";
 import type { NodeId } from "../wire/types.ts";
 import { bytesOf, oldestWaiting } from "./pacing/command-pool.ts";

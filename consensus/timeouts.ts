@@ -1,6 +1,6 @@
 /**
  * How nodes agree to begin a new term: each asks for it by a TO when it sees no progress or when enough others ask,
- * and Q TOs make a timeout certificate. Source: docs/internals/consensus.md, Election.
+ * and Q TOs make a timeout certificate. Source: docs/internals/elections.md, New terms.
  */
 import { endorsementsOf } from "../wire/certificate.ts";
 import type { NodeId, Signature, Term, Timeout, TimeoutCertificate } from "../wire/types.ts";

@@ -1,4 +1,4 @@
-/** `juno recover`: founds a successor of a cluster that has lost its quorum. */
+/** `juno recover`: creates a new cluster from one that has lost its quorum. */
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";

@@ -2,7 +2,7 @@
  * Holds a leader to the rules of batching: little work at a time, each entry once, and a turn for every client. One AE
  * proves no fault, since estimates differ and messages get lost. So a follower adds up the time in which any rule is
  * broken, and gives up a leader that keeps breaking them.
- * Source: docs/internals/consensus.md, Bounds that followers enforce.
+ * Source: docs/internals/batching.md, Bounds that followers enforce.
  */
 import { gather, lastOf, type Segment } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";

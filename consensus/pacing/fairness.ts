@@ -2,7 +2,7 @@
  * Detects a leader that leaves out a client's command. Leaders order each client's commands as they came, in turn with
  * other clients'. So only the oldest command of each client matters: if it stays the oldest for long while others are
  * ordered, it is left out. How many commands a client has waiting, and for how long, is the client's own doing.
- * Source: docs/internals/consensus.md, Election.
+ * Source: docs/internals/elections.md, New terms.
  */
 
 import type { Effect } from "../protocol.ts";

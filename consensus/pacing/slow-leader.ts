@@ -2,7 +2,7 @@
  * Detects slow leaders. Uncommitted work waits in turn for the leader, which has to order a command and show it to a
  * quorum, and for the validators' votes. The votes show how fast this cluster currently is, with its disks and
  * distances. A leader that makes work wait many times longer, most of the time, is given up.
- * Source: docs/internals/consensus.md, Slow leaders.
+ * Source: docs/internals/elections.md, Slow leaders.
  */
 import { gather, type Row } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";

@@ -10,7 +10,7 @@ import {
 } from "../../consensus/request-window.ts";
 import type { RequestId } from "../../wire/types.ts";
 
-/** The window as docs/internals/consensus.md has it: every id ever marked, and the highest. */
+/** The window as docs/internals/requests.md has it: every id ever marked, and the highest. */
 function model() {
   const marked = new Set<number>();
   let highest = 0;

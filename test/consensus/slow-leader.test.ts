@@ -1,4 +1,4 @@
-/** docs/internals/consensus.md, Slow leaders: one follower, and how long it waits for its leader and for votes. */
+/** docs/internals/elections.md, Slow leaders: one follower, and how long it waits for its leader and for votes. */
 import test from "ava";
 import type { State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";
