@@ -47,9 +47,14 @@ function verifyAhead(state: State, entries: Entries): ReturnType<SignedPool["ver
   const rows: number[] = [];
   for (let row = 0; row < count; row++) if (beginsSigned(data[payloadStarts[row] ?? 0])) rows.push(row);
   if (rows.length === 0 || state.stage === "ended") return undefined;
-  state.pool ??= startPool(state, entries);
+  try {
+    state.pool ??= startPool(state, entries);
+  } catch (error) {
+    // The system may refuse further threads.
+    fail(state, error);
+  }
   const { pool, stage, setup } = state;
-  if (stage !== "ready") return undefined;
+  if (pool === undefined || stage !== "ready") return undefined;
   // The threads take rows in turn, so that all of them work on those that the applier needs next.
   const threads = Math.min(setup.verifierThreads, Math.ceil(rows.length / rowsPerThreadMin));
   const tasks = Array.from({ length: threads }, (_, thread) =>
