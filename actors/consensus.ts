@@ -7,7 +7,7 @@
  * Out   `write`, `serve` to log; `send` to sender; `apply`, `repeat` to applier; `committedUpTo` to commit tracker and
  *       receiver; `credit`, `term` to receiver; `configured` to receiver and sender
  * Owns  term, vote, lock, role, the uncommitted log, the leader's batches and windows
- * Rule  docs/internals/consensus.md, all of it
+ * Rule  docs/internals/consensus.md, and the pages that it lists under Rules
  */
 
 import { knownIndex } from "../consensus/catch-up/sync.ts";

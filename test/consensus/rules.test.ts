@@ -1,4 +1,4 @@
-/** The rules of docs/internals/consensus.md, one test for each. */
+/** The rules that docs/internals/consensus.md lists, one test for each. */
 import test from "ava";
 import { requestWindowWidth } from "../../consensus/request-window.ts";
 import { step } from "../../consensus/step.ts";
