@@ -11,6 +11,8 @@ import { keysIn, type Opened, withOperator } from "./open-operator.ts";
 import { checkSteps } from "./steps.ts";
 
 const retryMs = 250;
+/** Longer than a node takes to start again with a small ledger. */
+const restartMsMax = 30_000;
 
 /** Asks with the other keys in the folder; undefined if the change leaves none. Rejects with one line if it cannot tell before `signal`. */
 export async function confirmChange(
@@ -31,7 +33,8 @@ export async function confirmChange(
   const ask = () => withOperator(context, folders, async (opened) => opened.survey.inForce);
   let found = await ask();
   // The only node may be starting again with its new key.
-  while (!found.ok && !signal.aborted) found = await pause(retryMs).then(ask);
+  const end = performance.now() + restartMsMax;
+  while (!found.ok && !signal.aborted && performance.now() < end) found = await pause(retryMs).then(ask);
   if (!found.ok) throw new Error(found.reason);
   if (!isDeepStrictEqual(keysOf(found.value.configuration), keys))
     throw new Error("other keys are in force than expected");

@@ -106,21 +106,6 @@ await ledger.close();
   });
 });
 
-test.serial("measures the running cluster once it may, and draws once the packages for that are there", async (t) => {
-  const juno = (...args: string[]) =>
-    execute(process.execPath, [join(own, "dist/cli/juno.js"), "bench", ...args], { cwd: reader.folder, env });
-  const line = ["cluster", "juno-data/client1/config.toml", "--quick", "--accounts", "10", "--commands", "20"];
-  const asked = await t.throwsAsync(juno(...line));
-  t.regex(asked.message, /This writes to the ledger .*\n.*bench\/accounts.*\n.* 11 accounts [\s\S]*Nothing was sent/);
-  const { stdout, stderr } = await juno(...line, "--yes", "--out", "figures");
-  t.regex(stdout, /^rate, money, sending singles +[\d,.]+ /m);
-  const [, packages = ""] = /For pictures as SVG and PNG: npm install (.*)/.exec(stderr) ?? [];
-  t.false(existsSync(join(reader.folder, "figures/cluster.svg")));
-  for (const name of packages.split(" ")) linkPackage(folder, join("node_modules", name));
-  await juno("hopper", "--quick", "--accounts", "10", "--runs", "1", "--out", "figures");
-  t.true(existsSync(join(reader.folder, "figures/hopper.png")));
-});
-
 test.serial(
   "type-checks programs in strict TypeScript, and refuses a call that does not fit the contract",
   async (t) => {
@@ -192,6 +177,22 @@ withNginx("serves the console behind nginx, with TLS and a token, under a path",
   await page.keyboard.press("Enter");
   await readLog(t, page);
   await checkReceipts(t, page, await useContract(t, page));
+});
+
+// After the console's tour, which expects the shop's entries and modules alone.
+test.serial("measures the running cluster once it may, and draws once the packages for that are there", async (t) => {
+  const juno = (...args: string[]) =>
+    execute(process.execPath, [join(own, "dist/cli/juno.js"), "bench", ...args], { cwd: reader.folder, env });
+  const line = ["cluster", "juno-data/client1/config.toml", "--quick", "--accounts", "10", "--commands", "20"];
+  const asked = await t.throwsAsync(juno(...line));
+  t.regex(asked.message, /This writes to the ledger .*\n.*bench\/accounts.*\n.* 11 accounts [\s\S]*Nothing was sent/);
+  const { stdout, stderr } = await juno(...line, "--yes", "--out", "figures");
+  t.regex(stdout, /^rate, money, sending singles +[\d,.]+ /m);
+  const [, packages = ""] = /For pictures as SVG and PNG: npm install (.*)/.exec(stderr) ?? [];
+  t.false(existsSync(join(reader.folder, "figures/cluster.svg")));
+  for (const name of packages.split(" ")) linkPackage(folder, join("node_modules", name));
+  await juno("hopper", "--quick", "--accounts", "10", "--runs", "1", "--out", "figures");
+  t.true(existsSync(join(reader.folder, "figures/hopper.png")));
 });
 
 test.serial("ends at SIGTERM with exit code 0", async (t) => {

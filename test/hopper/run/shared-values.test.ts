@@ -75,7 +75,7 @@ const named = builtInFunctions().map(
 );
 
 for (const [name, params] of [...operators, ...named]) {
-  test(`${name} does not change its arguments`, (t) => {
+  test(`${name}(${params.join(", ")}) does not change its arguments`, (t) => {
     const choices = params.reduce<readonly (readonly Value[])[]>(
       (before, type) => before.flatMap((args) => (samples[type] ?? []).map((one) => [...args, one])),
       [[]],
