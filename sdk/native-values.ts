@@ -1,7 +1,14 @@
 /** Converts between the JSON form of values and that of `juno hopper types`: whole numbers are bigints, and times are dates. */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { Shape } from "../hopper/ir/ir.ts";
-import { type Field, fieldsOf, type JsonValue, memberOf, type NamedShapes } from "../hopper/json/interface.ts";
+import {
+  type Field,
+  fieldsOf,
+  type JsonValue,
+  memberOf,
+  type NamedShapes,
+  setMember,
+} from "../hopper/json/interface.ts";
 
 /** A copy in which each bigint, `Date`, `Uint8Array` and `Map` has its JSON form. `T` has to allow both forms. */
 export function toJson<T>(value: T): T;
@@ -11,7 +18,9 @@ export function toJson(value: unknown): unknown {
   if (value instanceof Date) return String(value.getTime());
   if (value instanceof Uint8Array) return `0x${bytesToHex(value)}`;
   if (Array.isArray(value) || value instanceof Map) return [...value].map(toJson);
-  return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, toJson(member)]));
+  const members: Record<string, unknown> = {};
+  for (const name of Object.keys(value)) setMember(members, name, toJson(Reflect.get(value, name)));
+  return members;
 }
 
 /** A part of another shape stays as it is: the nodes shortened it, or it is of another version of its module. */

@@ -56,6 +56,8 @@ export type ValidatorCommand = ClockCommand | StateCommand;
 
 export type ContractCommand = PlainCommand | SignedCommand | ValidatorCommand;
 
+/** One array for all uses: encoders are cached by it. */
+const noShapes = [] as const;
 const number = { of: "Nat" } as const;
 const text = { of: "Text" } as const;
 const bytes = { of: "Bytes" } as const;
@@ -103,30 +105,30 @@ export function encodeContractCommand(command: ContractCommand): Uint8Array {
 export function signingBytes(cluster: Uint8Array, command: Omit<SignedCommand, "signatures">): Uint8Array {
   const { inner, until, keys } = command;
   const fields: Value[] = [signingTag, asBytes(textOfBytes(cluster)), asBytes(bytesOf(inner)), until, listOf(keys)];
-  return bytesOfText(encode([0, ...fields], signingShape, []));
+  return bytesOfText(encode([0, ...fields], signingShape, noShapes));
 }
 
 function bytesOf(command: ContractCommand): string {
   switch (command.kind) {
     case "publish":
-      return encode([0, tags.publish, command.path, command.source], publishShape, []);
+      return encode([0, tags.publish, command.path, command.source], publishShape, noShapes);
     case "clock":
-      return encode([0, tags.clock, command.time], clockShape, []);
+      return encode([0, tags.clock, command.time], clockShape, noShapes);
     case "state":
-      return encode([0, tags.state, command.index, command.format, asBytes(command.hash)], stateShape, []);
+      return encode([0, tags.state, command.index, command.format, asBytes(command.hash)], stateShape, noShapes);
     case "policy":
-      return encode([0, tags.policy, command.who, command.policy], policyShape, []);
+      return encode([0, tags.policy, command.who, command.policy], policyShape, noShapes);
     case "signed": {
       const { inner, until, keys, signatures } = command;
       const fields = [asBytes(bytesOf(inner)), until, listOf(keys), listOf(signatures)];
-      return encode([0, tags.signed, ...fields], signedShape, []);
+      return encode([0, tags.signed, ...fields], signedShape, noShapes);
     }
     case "call": {
       const { module, command: name, args, gasLimit } = command;
       const expect = command.expect.map(
         (one): Data => [0, one.table, asBytes(one.account), asBytes(one.unit), one.least],
       );
-      return encode([0, tags.call, module, name, listOf(args), gasLimit, { items: expect }], callShape, []);
+      return encode([0, tags.call, module, name, listOf(args), gasLimit, { items: expect }], callShape, noShapes);
     }
   }
 }
@@ -154,28 +156,28 @@ function commandOf(payload: string): ContractCommand | undefined {
 }
 
 function publishOf(payload: string): PlainCommand | undefined {
-  const read = decode(payload, publishShape, []);
+  const read = decode(payload, publishShape, noShapes);
   if (!read.ok) return undefined;
   const [, tag, path, source] = read.value as Data;
   return tag === tags.publish ? { kind: "publish", path: path as string, source: source as string } : undefined;
 }
 
 function policyOf(payload: string): PlainCommand | undefined {
-  const read = decode(payload, policyShape, []);
+  const read = decode(payload, policyShape, noShapes);
   if (!read.ok) return undefined;
   const [, tag, who, policy] = read.value as Data;
   return tag === tags.policy ? { kind: "policy", who: who as Data, policy: policy as Data } : undefined;
 }
 
 function clockOf(payload: string): ClockCommand | undefined {
-  const read = decode(payload, clockShape, []);
+  const read = decode(payload, clockShape, noShapes);
   if (!read.ok) return undefined;
   const [, tag, time] = read.value as Data;
   return tag === tags.clock && typeof time === "number" ? { kind: "clock", time } : undefined;
 }
 
 function stateOf(payload: string): StateCommand | undefined {
-  const read = decode(payload, stateShape, []);
+  const read = decode(payload, stateShape, noShapes);
   if (!read.ok) return undefined;
   const [, tag, index, format, hash] = read.value as Data;
   if (tag !== tags.state || typeof index !== "number" || typeof format !== "number") return undefined;
@@ -183,7 +185,7 @@ function stateOf(payload: string): StateCommand | undefined {
 }
 
 function callOf(payload: string): PlainCommand | undefined {
-  const read = decode(payload, callShape, []);
+  const read = decode(payload, callShape, noShapes);
   if (!read.ok) return undefined;
   const [, tag, module, command, args, gasLimit, expected] = read.value as Data;
   if (tag !== tags.call || typeof gasLimit !== "number") return undefined;
@@ -196,7 +198,7 @@ function callOf(payload: string): PlainCommand | undefined {
 }
 
 function signedOf(payload: string): SignedCommand | undefined {
-  const read = decode(payload, signedShape, []);
+  const read = decode(payload, signedShape, noShapes);
   if (!read.ok) return undefined;
   const [, tag, within, until, keys, signatures] = read.value as Data;
   if (tag !== tags.signed || typeof until !== "number") return undefined;

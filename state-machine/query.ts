@@ -4,10 +4,11 @@
  *
  *   question = path || line feed || expression        in UTF-8, such as "std/coin\nget purse[usd, alice]"
  */
-import { checkAddedCommand } from "../hopper/check/added-command.ts";
+import { addedCommandOffset, checkAddedCommand } from "../hopper/check/added-command.ts";
 import type { CheckedModule } from "../hopper/check/checked-module.ts";
 import { checkModule, type Imports } from "../hopper/check/module.ts";
 import type { IrCommand, IrModule } from "../hopper/ir/ir.ts";
+import { compileByForm, createForms, type Forms, type Learning } from "../hopper/lower/forms.ts";
 import { lowerAddedCommand, lowerWithinBudget } from "../hopper/lower/lower-module.ts";
 import { weight } from "../hopper/run/compare.ts";
 import type { Linked } from "../hopper/run/execution.ts";
@@ -57,45 +58,40 @@ export function answerQuestion(contracts: Contracts, question: Question, now: nu
 
 type Asked = { readonly linked: Linked; readonly command: IrCommand } | { readonly refused: string };
 
-/**
- * A cache of compiled questions, refused ones included, since clients often repeat them. An entry may hold a copy of its whole module,
- * some 50 bytes for each letter of the source.
- */
-const known = new WeakMap<Contracts, Map<string, { readonly asked: Asked; readonly letters: number }>>();
-const lettersMax = 1_000_000;
-/** Shorter ones count as this much, so there are at most 64 entries. */
-const lettersMin = lettersMax / 64;
+/** Clients often repeat questions, and more often their forms. */
+const known = new WeakMap<Contracts, Forms<Asked>>();
 
-function compiled(contracts: Contracts, published: Linked, expression: string): Asked {
-  const ofContracts = known.get(contracts) ?? new Map<string, { readonly asked: Asked; readonly letters: number }>();
-  known.set(contracts, ofContracts);
-  const { hash } = published.ir;
-  const name = `${contracts.machine.rules.number} ${hash} ${expression}`;
-  const before = ofContracts.get(name);
-  if (before !== undefined) return before.asked;
-  const asked = compile(contracts, published, expression);
-  const letters = (contracts.machine.modules.get(hash)?.source.length ?? 0) + expression.length;
-  ofContracts.set(name, { asked, letters: Math.max(lettersMin, letters) });
-  let sum = 0;
-  for (const one of ofContracts.values()) sum += one.letters;
-  for (const [oldest, one] of ofContracts) {
-    if (sum <= lettersMax) break;
-    sum -= one.letters;
-    ofContracts.delete(oldest);
-  }
-  return asked;
-}
-
-function compile(contracts: Contracts, published: Linked, expression: string): Asked {
+/** Valid until the next call. */
+function compiled(contracts: Contracts, published: Linked, text: string): Asked {
   const { machine, checked } = contracts;
-  const { path, hash } = published.ir;
+  const { hash } = published.ir;
   const { source } = machine.modules.get(hash) ?? {};
   const module = checked.get(hash);
   if (source === undefined || module === undefined) throw new Error("assert: a published module was checked");
-  const name = unused(source);
-  const head = `command ${name} () =\n  `;
-  const alone = compileAlone(machine, published, module, `${head}${expression}\n`);
-  if (alone !== undefined) return alone;
+  const forms = known.get(contracts) ?? createForms();
+  known.set(contracts, forms);
+  return compileByForm(forms, { scope: `${machine.rules.number} ${hash}`, text, rules: module.rules }, (learning) => {
+    const name = unused(source);
+    const parts = { published, module, source, name, head: `command ${name} () =\n  `, expression: text };
+    const alone = compileAlone(machine, parts, learning);
+    if (alone !== undefined) return { value: alone, isOfForm: true };
+    return { value: compileWithModule(contracts, parts), isOfForm: false, letters: source.length };
+  });
+}
+
+/** The expression becomes the body of the command `name`, which `head` declares. */
+type Parts = {
+  readonly published: Linked;
+  readonly module: CheckedModule;
+  readonly source: string;
+  readonly name: string;
+  readonly head: string;
+  readonly expression: string;
+};
+
+function compileWithModule(contracts: Contracts, { published, module, source, name, head, expression }: Parts): Asked {
+  const { machine } = contracts;
+  const { path } = published.ir;
   const before = `${source}\n${head}`;
   const text = `${before}${expression}\n`;
   const result = checkModule(text, path, importsOf(contracts, module), machine.rules.number);
@@ -119,14 +115,20 @@ function compile(contracts: Contracts, published: Linked, expression: string): A
  * Compiles the command without its module. Undefined where the answer depends on the whole text: for errors, for functions declared after
  * the expression, and for a function in the result, which is shown with the hash of that text.
  */
-function compileAlone(machine: Machine, published: Linked, module: CheckedModule, text: string): Asked | undefined {
+function compileAlone(
+  machine: Machine,
+  { published, module, head, expression }: Parts,
+  { check, constants }: Learning,
+): Asked | undefined {
   // All that checks under rules 1 means the same under rules 2. The rows of a stopped module are read by the rules that accepted it.
   const { number } = machine.rules;
   const hasItsChecker = module.rules === number || number === 2 || published.isStopped === true;
-  const checked = hasItsChecker ? checkAddedCommand(module, text, number) : undefined;
+  if (!hasItsChecker) return undefined;
+  const text = `${head}${expression}\n`;
+  const checked = check(addedCommandOffset + head.length, () => checkAddedCommand(module, text, number));
   if (checked === undefined) return undefined;
   renew(machine, published);
-  const ir = lowerAddedCommand(module, published.ir, checked, machine.rules);
+  const ir = lowerAddedCommand(module, published.ir, checked, machine.rules, constants);
   const command = ir?.commands.at(-1);
   return ir === null || command === undefined || command.withFunctions ? undefined : askedOf(published, ir, command);
 }

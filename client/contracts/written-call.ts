@@ -1,14 +1,16 @@
 /**
  * Reads calls and expectations in Hopper's notation, such as `transfer(usd, alice, bob, 5)`. Only the text is checked and evaluated, among
- * the names of a module that is prepared once.
+ * the names of a module that is prepared once. Texts that differ only in their literals are checked once.
  */
 import { addedCallOffset, checkAddedCall } from "../../hopper/check/added-command.ts";
+import type { CommandSignature } from "../../hopper/check/bodies.ts";
 import type { CheckedModule } from "../../hopper/check/checked-module.ts";
 import type { Diagnostic } from "../../hopper/check/report.ts";
-import type { Term } from "../../hopper/core/term.ts";
+import type { Ref } from "../../hopper/core/term.ts";
 import { partsOf } from "../../hopper/core/type.ts";
 import { newestRules, rulesOf } from "../../hopper/ir/rules.ts";
 import { interfaceOf, type ModuleInterface } from "../../hopper/json/interface.ts";
+import { compileByForm, createForms, type Forms, type Learning } from "../../hopper/lower/forms.ts";
 import { lowerAddedTerms, lowerModule } from "../../hopper/lower/lower-module.ts";
 import { encode } from "../../hopper/run/canonical.ts";
 import type { Linked } from "../../hopper/run/execution.ts";
@@ -25,7 +27,15 @@ import type { CallCommand } from "../../state-machine/typed-call.ts";
 import type { Checked } from "../../wire/types.ts";
 
 /** A module in a machine of its own, without rows. */
-type Prepared = { readonly machine: Machine; readonly linked: Linked; readonly interface: ModuleInterface };
+type Prepared = {
+  readonly machine: Machine;
+  readonly linked: Linked;
+  readonly interface: ModuleInterface;
+  readonly calls: Forms<Checked<CompiledCall>>;
+};
+
+/** `linked` has a function without parameters for each argument. */
+type CompiledCall = { readonly command: Ref; readonly linked: Linked; readonly functions: readonly number[] };
 
 const rules = rulesOf(newestRules);
 const prepared = new WeakMap<CheckedModule, Prepared>();
@@ -44,7 +54,7 @@ function prepare(module: CheckedModule): Prepared {
     addVersion(machine, link(machine, lowerModule(one, rules), one.hash, one.core.imports), "").linked;
   for (const used of withImports(module)) if (used !== module) install(used);
   const linked = install(module);
-  const made = { machine, linked, interface: interfaceOf(linked.ir, module.core) };
+  const made: Prepared = { machine, linked, interface: interfaceOf(linked.ir, module.core), calls: createForms() };
   prepared.set(module, made);
   return made;
 }
@@ -60,13 +70,13 @@ export function readWrittenCall(
   text: string,
   gas: number,
 ): Checked<Pick<CallCommand, "module" | "command" | "args">> {
-  const checked = checkAddedCall(module, text, module.core.commands);
-  if (!checked.ok) return refusal("call", text, checked.diagnostics);
+  const compiled = compileCall(module, "call", text, module.core.commands);
+  if (!compiled.ok) return compiled;
   const { linked } = prepare(module);
-  const { ir } = linked.modules.get(checked.command.hash ?? "") ?? linked;
-  const command = ir.commands[checked.command.index];
+  const { ir } = linked.modules.get(compiled.value.command.hash ?? "") ?? linked;
+  const command = ir.commands[compiled.value.command.index];
   if (command === undefined) throw new Error("assert: a checked call names a command");
-  return evaluate(module, checked.args, gas, (values) => {
+  return evaluate(module, compiled.value, gas, (values) => {
     const args = command.params.map(({ shape }, i) => encode(values[i] ?? unit, shape, ir.shapes));
     return { module: ir.path, command: command.name, args };
   });
@@ -91,13 +101,12 @@ export function readWrittenExpectation(module: CheckedModule, text: string, gas:
   if (table === undefined || declared === undefined) return refuse(`${module.path} has no table ${name}`);
   // The key is checked as the arguments of a command that has the table's name and columns.
   const types = table.key.of === "tuple" ? partsOf(declared.key) : [declared.key];
-  const call = `${name}(${inside})`;
-  const checked = checkAddedCall(module, call, [
+  const compiled = compileCall(module, "expectation", `${name}(${inside})`, [
     { name, result: { kind: "tuple", items: [] }, params: types.map((type) => ({ name, type })) },
   ]);
-  if (!checked.ok) return refusal("expectation", call, checked.diagnostics);
+  if (!compiled.ok) return compiled;
   const [unitShape, accountShape] = partsOfKey(table);
-  return evaluate(module, checked.args, gas, (values) => {
+  return evaluate(module, compiled.value, gas, (values) => {
     const [first = unit, second = unit] = values;
     const key: Value = table.key.of === "tuple" ? [0, ...values] : first;
     return {
@@ -109,20 +118,39 @@ export function readWrittenExpectation(module: CheckedModule, text: string, gas:
   });
 }
 
+/** Valid until the next call. The `commands` must follow from `kind` and the name at the start of the text. */
+function compileCall(
+  module: CheckedModule,
+  kind: "call" | "expectation",
+  text: string,
+  commands: readonly CommandSignature[],
+): Checked<CompiledCall> {
+  const { linked, calls } = prepare(module);
+  const compile = ({ check, constants }: Learning): Checked<CompiledCall> => {
+    const checked = check(addedCallOffset, () => checkAddedCall(module, text, commands));
+    if (!checked.ok) return refusal(kind, text, checked.diagnostics);
+    const lowered = lowerAddedTerms(module, linked.ir, checked.args, rules, constants);
+    if (lowered === null) return { ok: false, reason: "the types of the arguments grow too large" };
+    const { ir, functions } = lowered;
+    return { ok: true, value: { command: checked.command, linked: { ...linked, ir }, functions } };
+  };
+  return compileByForm(calls, { scope: kind, text, rules: module.rules }, (learning) => {
+    const value = compile(learning);
+    return { value, isOfForm: value.ok, letters: value.ok ? 0 : value.reason.length };
+  });
+}
+
 /** `finish` may fault like the terms, as encoding a value does that is too large. */
 function evaluate<T>(
   module: CheckedModule,
-  terms: readonly Term[],
+  { linked, functions }: CompiledCall,
   gasLimit: number,
   finish: (values: readonly Value[]) => T,
 ): Checked<T> {
-  const { machine, linked } = prepare(module);
-  const lowered = lowerAddedTerms(module, linked.ir, terms, rules);
-  if (lowered === null) return { ok: false, reason: "the types of the arguments grow too large" };
-  const extended = { ...linked, ir: lowered.ir };
+  const { machine } = prepare(module);
   let value: T | undefined;
   const { failure } = attempt(machine, { signers: new Set(), now: 0, gasLimit }, false, (execution) => {
-    value = finish(lowered.functions.map((index) => interpret(extended, index, [], execution)));
+    value = finish(functions.map((index) => interpret(linked, index, [], execution)));
     return unit;
   });
   return value === undefined ? { ok: false, reason: `an argument fails with ${failure?.name}` } : { ok: true, value };

@@ -10,13 +10,17 @@ import type { Names } from "./names.ts";
 import { parseModule } from "./reader/parse.ts";
 import { type Diagnostic, startReport } from "./report.ts";
 
+const beforeCommand = "module m\n";
+/** Where the command begins, for the spans of its parts. */
+export const addedCommandOffset: number = beforeCommand.length;
+
 /**
  * Undefined unless `text` is exactly one command, without errors, within the budget of `rules`. Its effects are not inferred, and the
  * module stays as it is.
  */
 export function checkAddedCommand(module: CheckedModule, text: string, rules: number): CoreCommand | undefined {
   return underRules(module.rules, () => {
-    const { tree, diagnostics } = parseModule(`module m\n${text}`);
+    const { tree, diagnostics } = parseModule(`${beforeCommand}${text}`);
     const [node, another] = tree.declarations;
     if (diagnostics.length > 0 || tree.uses.length > 0 || node?.kind !== "command" || another !== undefined)
       return undefined;

@@ -62,3 +62,9 @@ export function fieldsOf({ fields, labels }: NamedShape["constructors"][number])
 export function memberOf(json: JsonValue | undefined, name: string): JsonValue | undefined {
   return typeof json === "object" ? Object.getOwnPropertyDescriptor(json, name)?.value : undefined;
 }
+
+/** Also makes `__proto__` an own member, as `Object.fromEntries` does, which is several times slower. */
+export function setMember<T>(members: Record<string, T>, name: string, value: T): void {
+  if (name !== "__proto__") members[name] = value;
+  else Object.defineProperty(members, name, { value, enumerable: true, writable: true, configurable: true });
+}

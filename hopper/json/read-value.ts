@@ -5,7 +5,7 @@
  *     readValue('Unit { issuer = key("41…"), code = "USD" }')      // { $: "Unit", issuer: "key:41…", code: "USD" }
  */
 import { limits } from "../ir/cost-table.ts";
-import type { JsonFields, JsonValue } from "./interface.ts";
+import { type JsonFields, type JsonValue, setMember } from "./interface.ts";
 
 type Cursor = { readonly text: string; at: number; depth: number };
 
@@ -18,6 +18,8 @@ const forms = {
   number: /-?\d+(?:%\d+)?/y,
   name: /[^\s"(){}[\]<>,:=…]+/y,
   hex: /[\da-f]*/y,
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: JSON has no text with these.
+  plainText: /"[^"\\\x00-\x1f]*"/y,
   functionName: /[^@]*@[\da-f]{8}/y,
 } as const;
 
@@ -28,7 +30,7 @@ export function readValue(text: string): JsonValue | undefined {
 
 /** The same for the fields of an event: `{ a = 1, b = 2 }`. */
 export function readFields(text: string): JsonFields | undefined {
-  return readWhole(text, (cursor) => Object.fromEntries(labelled(cursor)));
+  return readWhole(text, (cursor) => addLabelled(cursor, {}));
 }
 
 /** The same for the columns of a row's key: `[1, "a"]`. */
@@ -47,10 +49,13 @@ function readWhole<T>(text: string, reader: (cursor: Cursor) => T): T | undefine
   }
 }
 
+/** For pieces this short, the loop is several times as fast as `startsWith`. */
 function accept(cursor: Cursor, piece: string): boolean {
-  const isThere = cursor.text.startsWith(piece, cursor.at);
-  if (isThere) cursor.at += piece.length;
-  return isThere;
+  const { text, at } = cursor;
+  if (at + piece.length > text.length) return false;
+  for (let i = 0; i < piece.length; i++) if (text.charCodeAt(at + i) !== piece.charCodeAt(i)) return false;
+  cursor.at += piece.length;
+  return true;
 }
 
 function expect(cursor: Cursor, piece: string): void {
@@ -101,6 +106,11 @@ function read(cursor: Cursor): JsonValue {
 
 function readText(cursor: Cursor): string {
   const { text, at: start } = cursor;
+  forms.plainText.lastIndex = start;
+  if (forms.plainText.test(text)) {
+    cursor.at = forms.plainText.lastIndex;
+    return text.slice(start + 1, cursor.at - 1);
+  }
   let end = start + 1;
   while (end < text.length && text[end] !== '"') end += text[end] === "\\" ? 2 : 1;
   cursor.at = end + 1;
@@ -120,7 +130,6 @@ function readFunction(cursor: Cursor): JsonValue {
   return { $fn: cursor.text.slice(start, cursor.at) };
 }
 
-/** `Object.fromEntries` also makes a field named `__proto__` an own member. */
 function readConstructor(cursor: Cursor): JsonValue {
   const name = token(cursor, forms.name);
   if (name === "true" || name === "false") return name === "true";
@@ -128,9 +137,10 @@ function readConstructor(cursor: Cursor): JsonValue {
     return Object.fromEntries([["$", name], ...sequence(cursor, "(", ")", read).entries()]);
   if (!cursor.text.startsWith(" { ", cursor.at)) return name;
   cursor.at++;
-  return Object.fromEntries([["$", name], ...labelled(cursor)]);
+  return addLabelled(cursor, { $: name });
 }
 
-function labelled(cursor: Cursor): (readonly [string, JsonValue])[] {
-  return sequence(cursor, "{ ", " }", () => [token(cursor, forms.name, " = "), read(cursor)] as const);
+function addLabelled(cursor: Cursor, fields: Record<string, JsonValue>): JsonFields {
+  sequence(cursor, "{ ", " }", () => setMember(fields, token(cursor, forms.name, " = "), read(cursor)));
+  return fields;
 }

@@ -10,7 +10,7 @@ import type { IrCommand, IrFunction, IrModule, Shape } from "../ir/ir.ts";
 import { type Rules, rules1 } from "../ir/rules.ts";
 import type { ModuleTest } from "../ir/tests.ts";
 import { completeGuards, type Declarations, functionGuard, guardOf } from "./lower-guards.ts";
-import { addFunction, type Lowered, lowerBody } from "./lower-term.ts";
+import { addFunction, type Constants, type Lowered, lowerBody } from "./lower-term.ts";
 import { lowerTest } from "./lower-test.ts";
 import { type Shapes, shapeOf, startShapes, storedFunction } from "./shapes.ts";
 
@@ -128,8 +128,9 @@ export function lowerAddedCommand(
   ir: IrModule,
   command: CoreCommand,
   rules: Rules,
+  constants?: Constants,
 ): IrModule | null {
-  const lowered = continueLowering(checked, ir, rules);
+  const lowered = { ...continueLowering(checked, ir, rules), constants };
   const added = withinBudget(() => lowerCommand(lowered, command), budgetOf(rules.number, false));
   return added && { ...ir, shapes: lowered.shapes.found, functions: whole(lowered), commands: [...ir.commands, added] };
 }
@@ -140,8 +141,9 @@ export function lowerAddedTerms(
   ir: IrModule,
   terms: readonly Term[],
   rules: Rules,
+  constants?: Constants,
 ): { readonly ir: IrModule; readonly functions: readonly number[] } | null {
-  const lowered = continueLowering(checked, ir, rules);
+  const lowered = { ...continueLowering(checked, ir, rules), constants };
   const add = (term: Term): number => addFunction(lowered, lowerBody(lowered, "argument", term, 0));
   const functions = withinBudget(() => terms.map(add), budgetOf(rules.number, false));
   return functions && { ir: { ...ir, shapes: lowered.shapes.found, functions: whole(lowered) }, functions };

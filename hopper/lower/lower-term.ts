@@ -24,7 +24,11 @@ export type Lowered = {
   readonly isGuarded: boolean;
   /** For coverage: gets each body and branch, and returns the function to call when it runs. */
   watch?: ((branch: Term) => () => void) | undefined;
+  readonly constants?: Constants | undefined;
 };
+
+/** The code of literals whose values are set later (forms.ts). */
+export type Constants = ReadonlyMap<Literal, Extract<Code, { readonly op: "const" }>>;
 
 type Frame = {
   readonly name: string;
@@ -90,7 +94,7 @@ function code(frame: Frame, term: Term): Code {
   switch (term.kind) {
     case "literal":
       spend(costs.simple);
-      return { op: "const", value: constantOf(term.literal) };
+      return frame.lowered.constants?.get(term.literal) ?? { op: "const", value: constantOf(term.literal) };
     case "local":
       spend(costs.simple);
       return { op: "slot", slot: slotOf(frame, term.level) };

@@ -199,30 +199,38 @@ export function readFields(cursor: Cursor): readonly FieldNode[] {
   });
 }
 
-function readSimple(cursor: Cursor): Expr {
-  const token = peek(cursor);
-  const { start } = token.span;
-  const span = token.span;
-  const here = () => ({ start, end: endOf(cursor) });
-  switch (token.kind) {
+/** Undefined, with the cursor where it was, unless the next token is a literal. */
+export function readLiteralToken(cursor: Cursor): Expr | undefined {
+  const { kind, text, span } = peek(cursor);
+  switch (kind) {
     case "number":
       next(cursor);
-      return { kind: "number", ...readNumber(cursor, token.text), span };
+      return { kind, ...readNumber(cursor, text), span };
     case "text":
       next(cursor);
-      return { kind: "text", value: readText(token.text), span };
+      return { kind, value: readText(text), span };
     case "bytes":
       next(cursor);
       return {
-        kind: "bytes",
-        value: Uint8Array.from(token.text.slice(3, -1).match(/../g) ?? [], (b) => Number.parseInt(b, 16)),
+        kind,
+        value: Uint8Array.from(text.slice(3, -1).match(/../g) ?? [], (b) => Number.parseInt(b, 16)),
         span,
       };
     case "time":
       next(cursor);
-      return { kind: "time", value: readTime(cursor, token.text), span };
+      return { kind, value: readTime(cursor, text), span };
     default:
+      return undefined;
   }
+}
+
+function readSimple(cursor: Cursor): Expr {
+  const literal = readLiteralToken(cursor);
+  if (literal !== undefined) return literal;
+  const token = peek(cursor);
+  const { start } = token.span;
+  const span = token.span;
+  const here = () => ({ start, end: endOf(cursor) });
   if (is(cursor, "(")) return readParentheses(cursor);
   if (take(cursor, "[")) return { kind: "list", items: readList(cursor, "]", () => readExpr(cursor)), span: here() };
   if (take(cursor, "{")) {

@@ -6,6 +6,7 @@ import { type Cursor, refuse } from "./cursor.ts";
 
 /** A string may contain any character but a line feed. A backslash precedes `"`, `\`, `n` or `t`. */
 export function readText(token: string): string {
+  if (!token.includes("\\")) return token.slice(1, -1);
   return token.slice(1, -1).replace(/\\(.)/g, (_, one) => (one === "n" ? "\n" : one === "t" ? "\t" : one));
 }
 
@@ -13,6 +14,7 @@ export function readText(token: string): string {
 const fractionDigitsMax = 10_000;
 
 export function readNumber(cursor: Cursor, text: string): { numerator: bigint; denominator: bigint; isExact: boolean } {
+  if (/^\d+$/.test(text)) return { numerator: BigInt(text), denominator: 1n, isExact: false };
   const digits = text.replaceAll("_", "");
   const [whole = "0", below] = digits.split(/[%.]/);
   if (below === undefined) return { numerator: BigInt(whole), denominator: 1n, isExact: false };

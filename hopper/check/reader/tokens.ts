@@ -105,3 +105,44 @@ function match(source: string, at: number): readonly [Token["kind"] | "skip", st
   }
   return null;
 }
+
+export type LiteralToken = Pick<Token, "kind" | "text" | "span">;
+
+/** In a form, a literal is marked by the character with its shape's position here, from 1 on. These characters are `deceiving`. */
+const literalShapes = shapes.flatMap(([kind, shape]) =>
+  kind === "skip" || kind === "word" || kind === "symbol" ? [] : [{ kind, shape }],
+);
+/** Skips words, comments, and all other characters that begin no literal. */
+const toNextLiteral = /(?:[A-Za-z_]\w*|--[^\n]*|[^\d"])*/y;
+/** Longer texts are not split, which also bounds the stack of `toNextLiteral`. */
+const splitLettersMax = 64 * 1024;
+
+/**
+ * The literals of a text, and the text with a mark in the place of each. Texts with the same form have the same other tokens. Undefined if
+ * the text has more than `countMax` literals, or certainly is no source.
+ */
+export function splitLiterals(
+  source: string,
+  countMax: number,
+): { readonly form: string; readonly literals: readonly LiteralToken[] } | undefined {
+  if (source.length > splitLettersMax || !source.isWellFormed() || deceiving.test(source)) return undefined;
+  const literals: LiteralToken[] = [];
+  let form = "";
+  for (let at = 0; literals.length <= countMax; ) {
+    toNextLiteral.lastIndex = at;
+    toNextLiteral.test(source);
+    const start = toNextLiteral.lastIndex;
+    form += source.slice(at, start);
+    if (start === source.length) return { form, literals };
+    const position = literalShapes.findIndex(({ shape }) => {
+      shape.lastIndex = start;
+      return shape.test(source);
+    });
+    const found = literalShapes[position];
+    if (found === undefined) return undefined;
+    at = found.shape.lastIndex;
+    literals.push({ kind: found.kind, text: source.slice(start, at), span: { start, end: at } });
+    form += String.fromCharCode(1 + position);
+  }
+  return undefined;
+}
