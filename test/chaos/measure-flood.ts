@@ -72,7 +72,7 @@ export async function measureFlood({ start, calmMs, floodMs, seed }: FloodOption
         await sleep(250);
       }
     })();
-    const floodPerSecond = await rateOf(load, floodMs);
+    const floodPerSecond = await rateOf(load, floodMs, rateLeftMin * calmPerSecond);
     ended = true;
     await sampling;
     const attacksPerSecond = (flood.count() * 1000) / (performance.now() - began);
@@ -102,10 +102,16 @@ export async function measureFlood({ start, calmMs, floodMs, seed }: FloodOption
   }
 }
 
-async function rateOf(load: Load, ms: number): Promise<number> {
+/** A rate below `expected` is measured for up to 30 s: one stall of a loaded machine must not decide a short measurement. */
+async function rateOf(load: Load, ms: number, expected = 0): Promise<number> {
   const [count, began] = [load.acknowledged(), performance.now()];
   await sleep(ms);
-  return ((load.acknowledged() - count) * 1000) / (performance.now() - began);
+  for (;;) {
+    const tookMs = performance.now() - began;
+    const rate = ((load.acknowledged() - count) * 1000) / tookMs;
+    if (rate >= expected || tookMs > 30_000) return rate;
+    await sleep(250);
+  }
 }
 
 async function rssOf(chaos: ChaosCluster, node: number): Promise<{ readonly mb: number; readonly term: number }> {

@@ -11,6 +11,8 @@ const fourHonest: readonly Manner[] = ["honest", "honest", "honest", "honest"];
 
 /** Short waits, so that repeats can be seen. */
 const quick: Limits = { minMs: 150, maxMs: 600 };
+/** For tests that count repeats: a loaded machine must not cause any. */
+const patient: Limits = { minMs: 60_000, maxMs: 60_000 };
 
 async function setUp(
   t: ExecutionContext,
@@ -150,7 +152,7 @@ test("commands wait until enough validators for an agreement are connected", asy
 });
 
 test("an absent validator costs only a short wait at the start", async (t) => {
-  const { cluster, client } = await setUp(t, fourHonest);
+  const { cluster, client } = await setUp(t, fourHonest, patient);
   await at(cluster, 0).listener.close();
   const receipt = await client.send("CreateAccount Acct1");
   t.is(receipt.nodes.length, 2);
@@ -243,7 +245,7 @@ test("many commands go out in a message each", async (t) => {
 
 for (const batched of [true, false]) {
   test(`a flood ${batched ? "in batches" : "one by one"} never has more under way than the limit, and settles all`, async (t) => {
-    const { client } = await setUp(t, fourHonest, { requestsMax: 100 });
+    const { client } = await setUp(t, fourHonest, { ...patient, requestsMax: 100 });
     const settled: RequestId[] = [];
     let most = 0;
     const payloads = function* () {

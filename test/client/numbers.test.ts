@@ -7,7 +7,9 @@ import { startTestCluster, type TestCluster, testClient } from "./test-cluster.t
 const rightNow = Date.now;
 
 function dial(t: ExecutionContext, { genesis, urls, clientKey }: TestCluster): Promise<JunoClient> {
-  const client = connect({ genesis, urls, client: testClient, secretSeed: clientKey.secretSeed });
+  // A loaded machine must not cause repeats.
+  const limits = { minMs: 60_000, maxMs: 60_000, lateMs: Number.POSITIVE_INFINITY };
+  const client = connect({ genesis, urls, client: testClient, secretSeed: clientKey.secretSeed, limits });
   t.teardown(async () => (await client).close());
   return client;
 }

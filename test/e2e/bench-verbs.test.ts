@@ -307,7 +307,7 @@ test.serial("hopper", async (t) => {
 test.serial("check exits with 1 if a ratio leaves its bounds, and names only that one", async (t) => {
   const folders = benchFolders(t);
   const names = Object.keys(JSON.parse(readFileSync(bounds, "utf8")));
-  const broken = "batched / one at a time";
+  const broken = "simd / sodium, batches of 256";
   const wide = names.map((name) => [name, { [name === broken ? "max" : "min"]: 0, why: `of ${name}` }] as const);
   const own = join(folders.temporary, "..", "bounds.json");
   writeFileSync(own, JSON.stringify(Object.fromEntries(wide)));
@@ -315,6 +315,7 @@ test.serial("check exits with 1 if a ratio leaves its bounds, and names only tha
   const flags = ["--quick", "--runs", "1", "--commands", "100", "--only", only.join(), "--json", "--bounds", own];
   const { code, stdout, stderr } = await runBenchHere(folders, ["check", ...flags]);
   t.is(code, 1, stderr);
+  t.deepEqual(stderr.match(/\w+(?= is out of bounds: measuring it again)/g), ["engines"]);
   const { setup, verdicts }: { readonly setup: Setup; readonly verdicts: readonly Verdict[] } = JSON.parse(stdout);
   t.is(setup.node, process.version);
   t.deepEqual(

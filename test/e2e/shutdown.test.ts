@@ -1,5 +1,6 @@
-/** How a running cluster ends when it is asked to: in time, in order, under load, and so that it can be started again. */
-import test from "ava";
+/** How a running cluster ends when it is asked to: in order, with a deadline, under load, and so that it can be started again. */
+import { once } from "node:events";
+import test, { type ExecutionContext } from "ava";
 import type { JunoClient } from "../../client/client.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { eventually, makeCluster, type NodeProcess, type TestCluster } from "./cluster-processes.ts";
@@ -7,13 +8,13 @@ import { eventually, makeCluster, type NodeProcess, type TestCluster } from "./c
 let cluster: TestCluster;
 let client: JunoClient;
 const all = [0, 1, 2, 3];
-/** The longest time that a node may take from the signal to the end of its process. */
+/** A node sets itself deadlines below this. test/cluster/stop-while-starting.test.ts lets one expire. */
 const stopMsMax = 2_000;
 const actors = ["receiver", "consensus", "log", "commit-tracker", "applier", "sender"];
 
 test.before(async () => {
   cluster = await makeCluster(4);
-  for (const node of all) cluster.start(node);
+  for (const node of all) start(node);
   await cluster.leader();
   client = await cluster.client();
   for (const command of ["CreateAccount Acct1", "CreateAccount Acct2", "AdjustAccount Acct1 100000%1"])
@@ -25,13 +26,21 @@ test.after.always(async () => {
   await cluster?.dispose();
 });
 
-type Ended = { readonly code: number | null; readonly tookMs: number; readonly pid: number };
+function start(node: number): void {
+  cluster.start(node, { NODE_OPTIONS: `--import=${new URL("held-deadlines.ts", import.meta.url)}` });
+}
 
-async function timedEnd(node: number, signal: NodeJS.Signals): Promise<Ended> {
-  const pid = processOf(node).child.pid ?? 0;
-  const began = performance.now();
+async function endsInOrder(t: ExecutionContext, node: number, signal: NodeJS.Signals): Promise<void> {
+  const running = processOf(node);
+  const closed = once(running.child, "close");
+  const late = setTimeout(() => running.child.kill("SIGKILL"), 60_000);
   const code = await cluster.end(node, signal);
-  return { code, tookMs: performance.now() - began, pid };
+  clearTimeout(late);
+  await closed;
+  t.is(code, 0, running.output);
+  t.false(alive(running.child.pid ?? 0));
+  const deadlines = [...running.output.matchAll(/^deadline of (\d+) ms$/gm)].map(([, ms]) => Number(ms));
+  t.true(deadlines.length > 0 && Math.max(...deadlines) < stopMsMax, `deadlines: ${deadlines}`);
 }
 
 function processOf(node: number): NodeProcess {
@@ -85,21 +94,17 @@ const balance = async (): Promise<string> => {
 let transferred = 0;
 
 for (const role of ["follower", "leader"] as const) {
-  test.serial(`SIGTERM to the ${role} under a flood: ends with 0 in time, and nothing is lost`, async (t) => {
+  test.serial(`SIGTERM to the ${role} under a flood: ends in order, and nothing is lost`, async (t) => {
     const leader = await cluster.leader();
     const node = role === "leader" ? leader : (leader + 1) % 4;
     const flooding = flood();
     await eventually("the flood", async () => (flooding.confirmed() > 200 ? true : undefined));
-    const { code, tookMs, pid } = await timedEnd(node, "SIGTERM");
-    t.is(code, 0);
-    t.true(tookMs < stopMsMax, `${tookMs} ms`);
-    t.log(`${tookMs.toFixed(0)} ms`);
-    t.false(alive(pid));
+    await endsInOrder(t, node, "SIGTERM");
     const before = flooding.confirmed();
     await eventually("the flood to go on", async () => (flooding.confirmed() > before + 200 ? true : undefined));
     transferred += await flooding.end();
     t.is(await balance(), `Just (${transferred} % 1)`);
-    cluster.start(node);
+    start(node);
     await cluster.agreement();
   });
 }
@@ -126,34 +131,18 @@ test.serial(
   },
 );
 
-test.serial("SIGINT to all nodes under a flood: each ends with 0 in time, and no process is left", async (t) => {
+test.serial("SIGINT to all nodes under a flood: each ends in order, and no process is left", async (t) => {
   const flooding = flood();
   await eventually("the flood", async () => (flooding.confirmed() > 200 ? true : undefined));
-  const ends = await Promise.all(all.map((node) => timedEnd(node, "SIGINT")));
-  t.deepEqual(
-    ends.map(({ code }) => code),
-    [0, 0, 0, 0],
-  );
-  for (const { tookMs } of ends) t.true(tookMs < stopMsMax, `${tookMs} ms`);
-  t.log(ends.map(({ tookMs }) => `${tookMs.toFixed(0)} ms`).join(", "));
-  t.deepEqual(
-    ends.map(({ pid }) => alive(pid)),
-    [false, false, false, false],
-  );
+  await Promise.all(all.map((node) => endsInOrder(t, node, "SIGINT")));
 
-  for (const node of all) cluster.start(node);
+  for (const node of all) start(node);
   // Commands under way when all stopped are sent again, and take effect once.
   transferred += await flooding.end();
   t.is(await balance(), `Just (${transferred} % 1)`);
   await cluster.agreement();
 });
 
-test.serial("an idle cluster ends in the same time", async (t) => {
-  const ends = await Promise.all(all.map((node) => timedEnd(node, "SIGTERM")));
-  t.deepEqual(
-    ends.map(({ code }) => code),
-    [0, 0, 0, 0],
-  );
-  for (const { tookMs } of ends) t.true(tookMs < stopMsMax, `${tookMs} ms`);
-  t.log(ends.map(({ tookMs }) => `${tookMs.toFixed(0)} ms`).join(", "));
+test.serial("an idle cluster ends in order too", async (t) => {
+  await Promise.all(all.map((node) => endsInOrder(t, node, "SIGTERM")));
 });

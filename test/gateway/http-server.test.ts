@@ -59,7 +59,7 @@ test("a reader that stops reading costs little memory, and one that goes away en
   await new Promise((resolve) => setTimeout(resolve, 100));
   t.is(sent, before);
   response.destroy();
-  await waitUntil("the stream's end", () => ended === 1 && server.streams() === 0, 5_000);
+  await waitUntil("the stream's end", () => ended === 1 && server.streams() === 0);
 });
 
 test("more streams than the limit are refused; a handler that throws is a 500 and is reported", async (t) => {
@@ -75,7 +75,7 @@ test("more streams than the limit are refused; a handler that throws is a 500 an
   t.true(open.every(({ statusCode }) => statusCode === 200));
   t.is((await ask(server)).statusCode, 429);
   for (const response of open) response.destroy();
-  await waitUntil("all streams' ends", () => server.streams() === 0, 5_000);
+  await waitUntil("all streams' ends", () => server.streams() === 0);
   t.is((await ask(server)).statusCode, 200);
 
   const failures: unknown[] = [];

@@ -104,7 +104,7 @@ const rogues: [string, CloseReason, (peer: RawPeer) => void][] = [
 ];
 for (const [what, reason, act] of rogues) {
   test(`a peer that sends ${what} is closed as ${reason}, the others stay`, async (t) => {
-    const heard = await hear(t, { limits: { ...limits, handshakeMs: 400, frameMs: 400 } });
+    const heard = await hear(t, { limits: { ...limits, handshakeMs: 2_000, frameMs: 2_000 } });
     const good = await honest(t, heard);
     const rogue = await rawPeer(t, heard.listener.address);
     act(rogue);
@@ -118,19 +118,19 @@ for (const [what, reason, act] of rogues) {
 }
 
 test("many frames, each started late in the time of the one before, are no slow drip", async (t) => {
-  const heard = await hear(t, { limits: { ...limits, frameMs: 300 } });
+  const heard = await hear(t, { limits: { ...limits, frameMs: 1_500 } });
   const peer = await honest(t, heard);
   const bytes = framed("frame");
   peer.socket.write(bytes.subarray(0, 5));
   for (let count = 0; count < 8; count++) {
-    await sleep(100);
+    await sleep(300);
     peer.socket.write(Buffer.concat([bytes.subarray(5), bytes.subarray(0, 5)]));
   }
   await waitUntil("all came", () => heard.frames.length === 8);
   t.is(heard.closed.length, 0);
   peer.socket.write(bytes.subarray(5));
-  await sleep(500);
-  t.is(heard.frames.length, 9);
+  await waitUntil("the last came", () => heard.frames.length === 9);
+  await sleep(2_000);
   t.is(heard.closed.length, 0, "silence between frames is no slow drip");
 });
 

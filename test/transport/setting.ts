@@ -9,8 +9,8 @@ import type { ListenerLimits } from "../../transport/listener.ts";
 
 export const limits: ListenerLimits = {
   connectionsMax: 64,
-  handshakeMs: 5000,
-  frameMs: 5000,
+  handshakeMs: 120_000,
+  frameMs: 120_000,
   frameBytesMax: 1024 * 1024,
   queueBytesMax: 8 * 1024 * 1024,
   queueFramesMax: 10_000,

@@ -140,7 +140,7 @@ run(`a member under another host name than its certificate's gets no frame${note
 });
 
 run(`peers that speak no TLS or nothing are closed in time and free their places${note}`, async (t) => {
-  const { listener, frames } = await serve(t, { limits: { ...limits, handshakeMs: 300, connectionsMax: 2 } });
+  const { listener, frames } = await serve(t, { limits: { ...limits, handshakeMs: 2_000, connectionsMax: 2 } });
   const [plain, silent] = [await rawPeer(t, listener.address), await rawPeer(t, listener.address)];
   plain.socket.write(encodeHello("push"));
   await waitUntil("both are closed", () => plain.closed() && silent.closed());

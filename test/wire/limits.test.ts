@@ -11,6 +11,7 @@ import {
   validatorsMax,
 } from "../../wire/limits.ts";
 import type { Body, ClientId, Digest, Endorsement, NodeId, Signature, Term } from "../../wire/types.ts";
+import { takesLessThan } from "../processor-time.ts";
 import { bodyOf } from "./bodies.ts";
 import { cluster, commandOf, frameOf } from "./cluster.ts";
 import { block, bytesOf, type Field, scalar, tag, text } from "./raw-message.ts";
@@ -203,9 +204,7 @@ for (const [what, number, domain, content] of floods) {
     const signed = bytesOf(text(1, domain), block(2, cluster), scalar(3, 2), block(number, content));
     const frame = encodeEnvelope(signed, new Uint8Array(64));
     t.true(frame.length <= frameBytesMax);
-    const start = performance.now();
     // The reason of the scan over the bytes; everything that is decided after decoding has another.
-    t.is(verdictOn(frame), malformed);
-    t.true(performance.now() - start < 500);
+    takesLessThan(t, 500, () => t.is(verdictOn(frame), malformed));
   });
 }

@@ -1,6 +1,7 @@
 /** Every node checks each published module, so checking has to be fast, and its work bounded. */
 import test from "ava";
 import { lowerTests, lowerWithinBudget } from "../../../hopper/lower/lower-module.ts";
+import { takesLessThan } from "../../processor-time.ts";
 import { accepted, check } from "./modules.ts";
 
 /** A module of some 500 lines: types, tables, procs and commands, over and over. */
@@ -32,10 +33,9 @@ command go${i} (a, b : Id, n : Nat) =
 test.serial("500 lines are checked in less than half a second", (t) => {
   const source = generated(500);
   accepted(source);
-  const start = process.cpuUsage();
-  accepted(source);
-  const { user, system } = process.cpuUsage(start);
-  t.true(user + system < 500_000, `${(user + system) / 1000} ms`);
+  takesLessThan(t, 500, () => {
+    accepted(source);
+  });
 });
 
 const arguments40 = chain((i) => `data D${i} (A : Data) = D${i}(${i === 0 ? "A" : `D${i - 1}((A, A))`})`, 40);
@@ -97,12 +97,11 @@ function ways(columns: number): string {
 for (const [what, body] of hostile) {
   test.serial(`checking ends in bounded time with ${what}`, (t) => {
     const source = `module hostile\n${body}`;
-    const start = process.cpuUsage();
-    t.notThrows(() => {
-      const checked = check(source);
-      if (checked.ok && lowerWithinBudget(checked.module) !== null) lowerTests(checked.module);
+    takesLessThan(t, 3_000, () => {
+      t.notThrows(() => {
+        const checked = check(source);
+        if (checked.ok && lowerWithinBudget(checked.module) !== null) lowerTests(checked.module);
+      });
     });
-    const { user, system } = process.cpuUsage(start);
-    t.true(user + system < 3_000_000, `${(user + system) / 1000} ms`);
   });
 }

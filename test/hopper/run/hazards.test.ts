@@ -25,6 +25,7 @@ import { install } from "../../../hopper/run/run-tests.ts";
 import { exportState } from "../../../hopper/run/state-bytes.ts";
 import type { Int, Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { takesLessThan } from "../../processor-time.ts";
 import { runPlain, writePlainJavaScript } from "./plain-javascript.ts";
 import { anyInt } from "./shaped-values.ts";
 import { isCanonical } from "./tape-values.ts";
@@ -269,11 +270,10 @@ test("a fraction in a source is reduced in no time, or refused", (t) => {
   // Euclid takes most steps for neighbours of Fibonacci's; these have some 4,900 digits.
   let [a, b] = [1n, 1n];
   for (let i = 0; i < 23_500; i++) [a, b] = [b, a + b];
-  const before = process.cpuUsage();
-  t.is(said(`command go () = numerator(${3n * a}%${3n * b}) == ${a}`), true);
-  t.false(checkModule(`module a\ncommand go () = ${b}${b}%${a}\n`, "a", () => undefined).ok);
-  const { user } = process.cpuUsage(before);
-  t.true(user < 1_000_000, `${user / 1000} ms`);
+  takesLessThan(t, 1_000, () => {
+    t.is(said(`command go () = numerator(${3n * a}%${3n * b}) == ${a}`), true);
+    t.false(checkModule(`module a\ncommand go () = ${b}${b}%${a}\n`, "a", () => undefined).ok);
+  });
 });
 
 test("depth 10^6 is a fault, or refused, wherever it comes from", (t) => {

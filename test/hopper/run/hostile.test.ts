@@ -8,6 +8,7 @@ import { sha256 } from "../../../pools/sha256.ts";
 import { type Contracts, createContracts, exportContracts, importContracts } from "../../../state-machine/contracts.ts";
 import { decodeOutcome, encodeOutcome } from "../../../state-machine/outcome-bytes.ts";
 import { answerQuestion } from "../../../state-machine/query.ts";
+import { takesLessThan } from "../../processor-time.ts";
 import { signatures, stepBy } from "../../state-machine/step-contracts.ts";
 
 const signer = textOfBytes(sha256(new Uint8Array(32).fill(1)));
@@ -172,23 +173,22 @@ function call(contracts: Contracts, module: string, command: string, args: reado
 
 for (const [what, source, expected, args] of harms) {
   test(`${what} ends in bounded time, and the state stays usable`, (t) => {
-    const before = process.cpuUsage();
-    const outcomes = evaluators.map((evaluator) => {
-      const contracts = start(evaluator, source);
-      const clean = exportContracts(contracts);
-      const outcome = call(contracts, "a", "go", args);
-      t.regex(outcome.text, expected);
-      const bytes = exportContracts(contracts);
-      if (!outcome.ok) t.deepEqual(bytes, clean);
-      const restored = importContracts(bytes, { sha256, signatures });
-      if (!restored.ok) return t.fail(restored.reason);
-      t.deepEqual(exportContracts(restored.contracts), bytes);
-      t.deepEqual(call(restored.contracts, "a", "go", args), call(contracts, "a", "go", args));
-      return outcome;
+    takesLessThan(t, 30_000, () => {
+      const outcomes = evaluators.map((evaluator) => {
+        const contracts = start(evaluator, source);
+        const clean = exportContracts(contracts);
+        const outcome = call(contracts, "a", "go", args);
+        t.regex(outcome.text, expected);
+        const bytes = exportContracts(contracts);
+        if (!outcome.ok) t.deepEqual(bytes, clean);
+        const restored = importContracts(bytes, { sha256, signatures });
+        if (!restored.ok) return t.fail(restored.reason);
+        t.deepEqual(exportContracts(restored.contracts), bytes);
+        t.deepEqual(call(restored.contracts, "a", "go", args), call(contracts, "a", "go", args));
+        return outcome;
+      });
+      t.deepEqual(outcomes[0], outcomes[1]);
     });
-    t.deepEqual(outcomes[0], outcomes[1]);
-    const { user, system } = process.cpuUsage(before);
-    t.true(user + system < 30_000_000, `${(user + system) / 1000} ms`);
   });
 }
 

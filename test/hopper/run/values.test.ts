@@ -13,6 +13,7 @@ import { install } from "../../../hopper/run/run-tests.ts";
 import { isSameShape } from "../../../hopper/run/same-shape.ts";
 import { utf8, utf8Size } from "../../../hopper/run/utf8.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { takesLessThan } from "../../processor-time.ts";
 
 // Shapes of two modules are the same where they have the same values, whatever their types are called.
 
@@ -231,8 +232,7 @@ test("a fraction of the longest numbers is decoded quickly", (t) => {
   let [a, b] = [1n, 1n];
   while (b < 1n << 65_500n) [a, b] = [b, a + b];
   const bytes = encode({ n: a, d: b }, { of: "Rat" }, []);
-  const before = process.cpuUsage();
-  t.true(decode(bytes, { of: "Rat" }, []).ok);
-  const { user, system } = process.cpuUsage(before);
-  t.true(user + system < 600_000, `${(user + system) / 1000} ms`);
+  takesLessThan(t, 600, () => {
+    t.true(decode(bytes, { of: "Rat" }, []).ok);
+  });
 });

@@ -10,6 +10,7 @@ import { createLibrary, loadModule } from "../../../hopper/tools/load-modules.ts
 import { showDiagnostics } from "../../../hopper/tools/show-diagnostics.ts";
 import { testModule } from "../../../hopper/tools/test-module.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { takesLessThan } from "../../processor-time.ts";
 import { show } from "../check/modules.ts";
 import { expectedLines, programsOf, writeExpected } from "../rejected/programs.ts";
 import { hopFiles } from "../tools/hop-files.ts";
@@ -86,14 +87,6 @@ const change = fc.record({
   put: fc.constantFrom("", ...pieces.split(" ")),
 });
 
-/** The processor time of one run, since other tests share the machine. */
-function cpuMilliseconds(run: () => void): number {
-  const before = process.cpuUsage();
-  run();
-  const { user } = process.cpuUsage(before);
-  return user / 1000;
-}
-
 test("8,000 changed modules: no throw, spans in the text and in order", (t) => {
   let broken = 0;
   fc.assert(
@@ -121,10 +114,9 @@ test("a text full of errors reports at most 200 of them, quickly", (t) => {
   for (const piece of ["+\n", ")", "'", '"\n', "{", "(\n", "let\n", "fn\n", "command c () = {\n  )\n"]) {
     const text = `module a\n${piece.repeat(100_000 / piece.length)}`;
     let count = 0;
-    const taken = cpuMilliseconds(() => {
+    takesLessThan(t, 1_000, () => {
       count = parseModule(text).diagnostics.length;
     });
     t.true(count > 0 && count <= 200, `${JSON.stringify(piece)}: ${count}`);
-    t.true(taken < 1000, `${JSON.stringify(piece)}: ${taken} ms`);
   }
 });

@@ -4,6 +4,7 @@ import { Worker } from "node:worker_threads";
 import test from "ava";
 import { checkUpgrade } from "../../../hopper/check/upgrade.ts";
 import { lowerWithinBudget } from "../../../hopper/lower/lower-module.ts";
+import { takesLessThan } from "../../processor-time.ts";
 import { check } from "../check/modules.ts";
 
 const times = (count: number, line: (i: number) => string): string =>
@@ -42,16 +43,14 @@ fn g (n : Nat, t : Tag(n)) -> Nat = size([${times(30_000, () => "f(n, t), ")}])\
 
 for (const [what, text] of Object.entries(hostile)) {
   test.serial(`checking ends in bounded time with ${what}`, (t) => {
-    const start = process.cpuUsage();
-    t.notThrows(() => {
-      const checked = check(`${head}${text}`, 2);
-      if (!checked.ok) return;
-      lowerWithinBudget(checked.module);
-      checkUpgrade(checked.module, checked.module);
+    takesLessThan(t, 2_000, () => {
+      t.notThrows(() => {
+        const checked = check(`${head}${text}`, 2);
+        if (!checked.ok) return;
+        lowerWithinBudget(checked.module);
+        checkUpgrade(checked.module, checked.module);
+      });
     });
-    const { user, system } = process.cpuUsage(start);
-    t.log(`${Math.round((user + system) / 1000)} ms`);
-    t.true(user + system < 2_000_000, `${(user + system) / 1000} ms`);
   });
 }
 

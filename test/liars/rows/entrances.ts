@@ -41,12 +41,12 @@ async function atEntrance(limits: Partial<Limits>, row: (entrance: Entrance) => 
 
 async function closedFor(entrance: Entrance, reason: string, count: number): Promise<void> {
   const closed = (): number => entrance.stats().closed[reason] ?? 0;
-  await waitUntil(`${count} connections are closed as ${reason}`, () => closed() >= count, 2_000);
+  await waitUntil(`${count} connections are closed as ${reason}`, () => closed() >= count);
 }
 
 async function refusedAs(entrance: Entrance, reason: string, count: number): Promise<void> {
   const seen = (): number => entrance.receiver.rejects[reason] ?? 0;
-  await waitUntil(`${count} are refused as ${reason}`, () => seen() >= count, 2_000);
+  await waitUntil(`${count} are refused as ${reason}`, () => seen() >= count);
 }
 
 const knocking = { how: "loopback", family: "entrances" } as const;
@@ -246,7 +246,7 @@ export const entrances: readonly Encounter[] = [
     run: (limits) =>
       atEntrance(limits, async (entrance) => {
         const storm = await Promise.all(Array.from({ length: 60 }, () => entrance.stranger()));
-        await waitUntil("some give way", () => entrance.stats().refused > 20, 2_000);
+        await waitUntil("some give way", () => entrance.stats().refused > 20);
         for (const socket of storm) socket.destroy();
         await waitUntil("there is room again", () => entrance.stats().halfOpen === 0);
         await entrance.peer();
@@ -265,7 +265,7 @@ export const entrances: readonly Encounter[] = [
           framed(frameOf({ $case: "timeout", value: { term: 2 as Term, node: 2 as NodeId } })),
         );
         await waitUntil("the newcomer is heard", () => entrance.passed.length === 1);
-        await waitUntil("the strangers are closed", () => idle.every((socket) => socket.destroyed), 2_000);
+        await waitUntil("the strangers are closed", () => idle.every((socket) => socket.destroyed));
         must(
           entrance.stats().open === 2,
           `${entrance.stats().open} connections are open, not those of the two members`,

@@ -3,6 +3,7 @@ import test from "ava";
 import { nameLettersMax } from "../../../hopper/check/reader/tokens.ts";
 import { tightBounds } from "../../../hopper/ir/cost-table.ts";
 import { openRowsMax, openWeightMax } from "../../../hopper/run/open-rows.ts";
+import { takesLessThan } from "../../processor-time.ts";
 import { costlyCalls, costlyModules } from "./costly-logs.ts";
 import { apply, call, type Host, publish, startHost } from "./host.ts";
 
@@ -15,11 +16,10 @@ for (const [what, log] of Object.entries({ ...costlyModules, ...costlyCalls })) 
     const host = startHost({ rules: 3, validators: 1, openRowsMax: 0 });
     const entries = log();
     for (const entry of entries) {
-      const start = process.threadCpuUsage();
-      const { ok, text } = apply(host, entry);
-      const { user, system } = process.threadCpuUsage(start);
-      t.true(user + system < 1_000_000, `${(user + system) / 1000} ms`);
-      t.true(ok || (entry === entries.at(-1) && /too long|OutOfGas|TooMany/.test(text)), text);
+      takesLessThan(t, 1_000, () => {
+        const { ok, text } = apply(host, entry);
+        t.true(ok || (entry === entries.at(-1) && /too long|OutOfGas|TooMany/.test(text)), text);
+      });
     }
   });
 }

@@ -108,8 +108,6 @@ test("a node that is down is not asked, though something answers there", async (
 });
 
 test("the end does not wait for the pause between rounds", async (t) => {
-  const polling = poll([], 60_000, () => undefined);
-  const began = performance.now();
-  await polling.end();
-  t.true(performance.now() - began < 5000);
+  const polling = poll([], 3_600_000, () => undefined);
+  await t.notThrowsAsync(polling.end());
 });

@@ -80,7 +80,7 @@ test("a process that crashes is started again, after a wait that grows to the mo
 });
 
 test("it really waits before it starts again", async (t) => {
-  const watch = run(t, "process.exit(1)", { backOff: { ...quick, firstMs: 400, maxMs: 400 } });
+  const watch = run(t, "process.exit(1)", { backOff: { ...quick, firstMs: 2_000, maxMs: 2_000 } });
   await waitUntil("a crash", () => watch.crashes.length === 1);
   await sleep(200);
   t.deepEqual(watch.supervisor.state(), { kind: "waiting" });
@@ -146,13 +146,13 @@ test("a process that fails while it stops is not started again", async (t) => {
 });
 
 test("one that ignores SIGTERM gets SIGKILL when its time is over, not before", async (t) => {
-  const watch = run(t, `process.on('SIGTERM', () => console.log('no')); ${waits}`, { stopMs: 500 });
+  const watch = run(t, `process.on('SIGTERM', () => console.log('no')); ${waits}`, { stopMs: 2_000 });
   await waitUntil("the start", () => watch.lines.length === 1);
   const began = performance.now();
   watch.supervisor.stop();
   await waitUntil("its refusal", () => watch.lines.includes("no"));
   t.is((await watch.supervisor.down).signal, "SIGKILL");
-  t.true(performance.now() - began >= 495);
+  t.true(performance.now() - began >= 1_995);
 });
 
 test("kill does not wait", async (t) => {
@@ -214,7 +214,7 @@ for (const how of ["stop", "kill"] as const) {
     await waitUntil("the first line", () => watch.lines.length > 0);
     const pid = pidOf(watch);
     watch.supervisor[how]();
-    const end = await Promise.race([watch.supervisor.down, sleep(4000)]);
+    const end = await Promise.race([watch.supervisor.down, sleep(60_000, undefined, { ref: false })]);
     watch.supervisor.hold(false);
     t.regex(end?.how ?? "is not down", /^SIG(TERM|KILL)$/);
     t.false(alive(pid));

@@ -1,0 +1,25 @@
+/** Bounds on processor time that hold on slow and loaded machines too. */
+import type { ExecutionContext } from "ava";
+
+/** The yardstick's time on a quiet 2 GHz Xeon, for which the tests' bounds are written. */
+const yardstickMs = 80;
+
+/** Processor time of this thread; other processes and V8's helper threads do not count. */
+export function processorMs(run: () => void): number {
+  const before = process.threadCpuUsage();
+  run();
+  const { user, system } = process.threadCpuUsage(before);
+  return (user + system) / 1000;
+}
+
+/** Asserts that `run` takes less than `msMax` of processor time. The bound grows by as much as this machine is slower right now. */
+export function takesLessThan(t: ExecutionContext, msMax: number, run: () => void): void {
+  const ms = processorMs(run);
+  const slowness = ms < msMax ? 1 : Math.max(1, processorMs(yardstick) / yardstickMs);
+  t.true(ms < msMax * slowness, `${ms} ms on a machine that is ${slowness.toFixed(1)} times slower than the reference`);
+}
+
+function yardstick(): void {
+  const rows = new Map<string, number[]>();
+  for (let i = 0; i < 400_000; i++) rows.set(`k${i % 5000}`, [i]);
+}
