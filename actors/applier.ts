@@ -3,7 +3,7 @@
  *
  * In    `apply`, `repeat` from consensus; `replay` from log; `query` from receiver; `later`, `hashState`, `hashed`
  *       from its host; `drained` from its shell
- * Out   `results` to sender, one list for each client; `queryResponse` to sender and `queried` to receiver for each
+ * Out   `results` to sender, for many clients together; `queryResponse` to sender and `queried` to receiver for each
  *       query; `charge` to receiver for repeats; `applied` to consensus, if it asks for progress
  * Owns  the state machine, request windows, results, queries, checkpoints
  * Rule  docs/internals/requests.md, Clients, Validators as clients
@@ -16,9 +16,10 @@ import { answerRepeats } from "./applier/answer-repeats.ts";
 import type { Config, Io, State } from "./applier/applier-state.ts";
 import { applySegment } from "./applier/apply-segment.ts";
 import { addOwnHash, createCheckpoints } from "./applier/checkpoints.ts";
+import { collectAnswers } from "./applier/collect-answers.ts";
 import { compare, createPace, encode, encodeWait } from "./applier/encode-state.ts";
 import { createQueries, msUntilDue } from "./applier/queries.ts";
-import { dropAnswers, removeAnswers } from "./applier/results-kept.ts";
+import { dropAnswers } from "./applier/results-kept.ts";
 import { createResultsMemory } from "./applier/results-memory.ts";
 import { createStateHashes, wantHash } from "./applier/state-hash.ts";
 import { createTimeSpent, removeSpent, spendOn } from "./applier/time-spent.ts";
@@ -113,8 +114,8 @@ function applied({ appliedIndex: index, spent }: State): Post {
 }
 
 function answer(state: State): Post[] {
-  const posts = [...state.owed].flatMap(([client, kept]) =>
-    removeAnswers(kept).map((results): Post => ({ to: "sender", mail: { kind: "results", client, results } })),
+  const posts = collectAnswers(state.owed).map(
+    (answers): Post => ({ to: "sender", mail: { kind: "results", ...answers } }),
   );
   state.owed.clear();
   return posts;

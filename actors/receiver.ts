@@ -15,6 +15,7 @@
 
 import type { VoteKind } from "../consensus/evidence-book.ts";
 import type { BatchVerdict } from "../pools/signature-batch.ts";
+import { idForPaths } from "../wire/answer-tree.ts";
 import { type ClientId, type LogIndex, type NodeId, sameBytes, type Term, textOfBytes } from "../wire/types.ts";
 import type { Configured } from "./configured.ts";
 import { type Post, tally, unreachable } from "./mailbox.ts";
@@ -84,7 +85,7 @@ export type Mail =
   | { readonly kind: "certified"; readonly of: VoteKind; readonly term: Term; readonly index: LogIndex }
   /** A query of this client was answered or dropped. */
   | { readonly kind: "queried"; readonly client: ClientId }
-  | { readonly kind: "reply"; readonly client: ClientId; readonly frame: Uint8Array }
+  | { readonly kind: "reply"; readonly client: ClientId; readonly frame: Uint8Array; readonly hasPath?: boolean }
   | Configured;
 
 export function start(config: Config, io: Io): State {
@@ -124,7 +125,13 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       if (state.lanes.commands.waiting.size === 0) return [];
       break;
     case "closed":
-      return [...onClosed(state, mail.connection), ...hintsNews(state), ...reachNews(state), ...startBatches(state)];
+      return [
+        ...onClosed(state, mail.connection),
+        ...hintsNews(state),
+        ...pathsNews(state),
+        ...reachNews(state),
+        ...startBatches(state),
+      ];
     case "verdict":
       return afterVerdict(state, releaseVerified(state, mail.task, mail.verdict));
     case "credit":
@@ -157,7 +164,9 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       pay(state.accounts, accountOf(state.accounts, clientAccountId(mail.client, true)), deliveryCost);
       return [];
     case "reply":
-      for (const connection of connectionsOf(state.clients, mail.client)) state.io.reply(connection, mail.frame);
+      // A connection that is newer than the sender's knowledge may not read paths. Its client asks again.
+      for (const connection of connectionsOf(state.clients, mail.client))
+        if (!mail.hasPath || state.clients.readPaths.has(connection)) state.io.reply(connection, mail.frame);
       return [];
     case "configured":
       return enterConfiguration(state, mail);
@@ -234,10 +243,22 @@ function hintsNews({ peers }: State): readonly Post[] {
   }));
 }
 
+/** Tells the sender which clients read paths on all their connections. */
+function pathsNews({ clients }: State): readonly Post[] {
+  if (clients.changed.size === 0) return [];
+  const changed = [...clients.changed];
+  clients.changed.clear();
+  return changed.map((client) => {
+    const connections = connectionsOf(clients, client);
+    const wanted = connections.length > 0 && connections.every((one) => clients.readPaths.has(one));
+    return { to: "sender", mail: { kind: "paths", client, wanted } };
+  });
+}
+
 function afterVerdict(state: State, posts: readonly Post[]): readonly Post[] {
   const more = startBatches(state);
   regulate(state);
-  return [...posts, ...more];
+  return [...pathsNews(state), ...posts, ...more];
 }
 
 /** Records a verdict, and returns the mail of all batches that may be passed on now. */
@@ -252,8 +273,9 @@ function release(state: State, { task, verdict }: Verified): readonly Post[] {
   chargeFailures(state.accounts, task, verdict);
   tally(state.counters, "signatures checked", verdict.valid.length);
   for (const { client, node, connection } of hellos) {
+    const readsPaths = node === idForPaths(state.config.self);
     // A hello to another node is a replay, by someone who wants this client's answers.
-    if (node === state.config.self) addConnection(state.clients, client, connection);
+    if (readsPaths || node === state.config.self) addConnection(state.clients, client, connection, readsPaths);
     else tally(state.rejects, "hello to another node");
   }
   for (const { node, ...question } of questions) {

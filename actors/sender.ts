@@ -1,7 +1,8 @@
 /**
  * Sender: signs this node's messages and sends them.
  *
- * In    `send` and `configured` from consensus and, once durable, from log; `results`, `queryResponse` from applier
+ * In    `send` and `configured` from consensus and, once durable, from log; `results`, `queryResponse` from applier;
+ *       `hints`, `paths` from receiver
  * Out   frames to the transport; this node's own votes and `configured` to commit tracker and consensus; `reply` to
  *       receiver, which has the clients' connections
  * Owns  the signing key, the outgoing links
@@ -9,6 +10,7 @@
  */
 
 import type { Outgoing, Recipients } from "../consensus/protocol.ts";
+import { buildTree } from "../wire/answer-tree.ts";
 import type { Hash } from "../wire/chain.ts";
 import type { InForce } from "../wire/configuration.ts";
 import { isOfConfiguration } from "../wire/domain.ts";
@@ -17,7 +19,7 @@ import { encodeEnvelope, encodeSigned } from "../wire/envelope.ts";
 import { withHints } from "../wire/hints.ts";
 import { entriesBytesMax, frameBytesMax } from "../wire/limits.ts";
 import { encodeResponse } from "../wire/results.ts";
-import { signatureInput } from "../wire/signature-input.ts";
+import { digestInput, signatureInput } from "../wire/signature-input.ts";
 import type {
   Body,
   BodyCase,
@@ -30,6 +32,7 @@ import type {
   Signature,
   Term,
 } from "../wire/types.ts";
+import type { Answers } from "./applier/collect-answers.ts";
 import { type Configured, createRound, isComplete, type Round } from "./configured.ts";
 import { type Counters, type Post, tally, unreachable } from "./mailbox.ts";
 import { mailOfVote } from "./vote-mail.ts";
@@ -47,8 +50,9 @@ export type Mail =
   | { readonly kind: "send"; readonly message: Outgoing }
   /** From receiver: whether a peer wants hints. */
   | { readonly kind: "hints"; readonly node: NodeId; readonly wanted: boolean }
-  /** Results in their wire form, one after the other (see wire/results.ts). */
-  | { readonly kind: "results"; readonly client: ClientId; readonly results: Uint8Array }
+  /** From receiver: whether all connections of a client read paths (wire/answer-tree.ts). */
+  | { readonly kind: "paths"; readonly client: ClientId; readonly wanted: boolean }
+  | ({ readonly kind: "results" } & Answers)
   | ({ readonly kind: "queryResponse" } & Omit<QueryResponse, "node">)
   | Configured;
 
@@ -75,6 +79,8 @@ export type State = {
   ledTerm: Term;
   /** The peers that get hints with their AEs. */
   readonly hinted: Set<NodeId>;
+  /** The clients whose answers may share a signature. */
+  readonly readPaths: Set<ClientId>;
 };
 
 export function start(config: Config, io: Io): State {
@@ -83,6 +89,7 @@ export function start(config: Config, io: Io): State {
     ...{ config, io, counters: {}, id: origin.hash, validators: idsOf(configuration), round: createRound(2) },
     ...noTerm,
     hinted: new Set(),
+    readPaths: new Set(),
   };
 }
 
@@ -100,14 +107,12 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       if (mail.wanted) state.hinted.add(mail.node);
       else state.hinted.delete(mail.node);
       return [];
-    case "results": {
-      const { client, results } = mail;
-      const { cluster, self } = state.config;
-      const leading = state.ledTerm > 0 && state.ledTerm >= state.votedTerm;
-      tally(state.counters, "commandResponse");
-      const { frame } = seal(state, "commandResponse", encodeResponse(cluster, self, client, results, leading));
-      return [{ to: "receiver", mail: { kind: "reply", client, frame } }];
-    }
+    case "paths":
+      if (mail.wanted) state.readPaths.add(mail.client);
+      else state.readPaths.delete(mail.client);
+      return [];
+    case "results":
+      return answer(state, mail);
     case "queryResponse": {
       const { client, request, index, outcome } = mail;
       const { cluster, self: node } = state.config;
@@ -127,6 +132,32 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     default:
       return unreachable(mail);
   }
+}
+
+/** Signs answers: together for the clients that read paths, and one by one for the others. */
+function answer(state: State, { clients, ends, results }: Answers): Post[] {
+  const { cluster, self, hash } = state.config;
+  const leading = state.ledTerm > 0 && state.ledTerm >= state.votedTerm;
+  const answers = clients.map((client, at) => ({
+    client,
+    signed: encodeResponse(cluster, self, client, results.subarray(ends[at - 1] ?? 0, ends[at]), leading),
+  }));
+  tally(state.counters, "commandResponse", answers.length);
+  const together = answers.filter(({ client }) => state.readPaths.has(client));
+  const alone = answers.flatMap((one) => (state.readPaths.has(one.client) ? [] : [[one]]));
+  return [together, ...alone].flatMap((group) => {
+    if (group[0] === undefined) return [];
+    const { root, paths } = buildTree(
+      hash,
+      group.map(({ signed }) => hash(signed)),
+    );
+    const signature = state.io.sign(digestInput(root), group[0].signed);
+    const hasPath = group.length > 1;
+    return group.map(({ client, signed }, at): Post => {
+      const frame = encodeEnvelope(signed, signature, paths[at]);
+      return { to: "receiver", mail: { kind: "reply", client, frame, hasPath } };
+    });
+  });
 }
 
 /** Splits relayed commands into as many messages as they need: a follower relays all waiting commands at once. */

@@ -39,6 +39,7 @@ import { passCommand, startJob } from "./pump.ts";
 import { type Answer, type AskOptions, ask } from "./queries.ts";
 import { completeReceipt } from "./receipts/complete-receipt.ts";
 import { closeSession, openSession, type Session, type SessionLimits } from "./session.ts";
+import type { SignedRoots } from "./signed-roots.ts";
 
 export type ConnectOptions = {
   readonly genesis: Genesis;
@@ -139,8 +140,10 @@ export const limitsDefault: SessionLimits = {
   chunkBytesMax: 1024 * 1024,
 };
 
-/** The clients of a process share an engine, and so its tables of the validators' keys. */
+/** The clients of a process share an engine, and so its tables of the validators' keys, and what they know of signed roots. */
 const engines: Partial<Record<EngineName, Promise<Engine>>> = {};
+
+const roots: SignedRoots = new Map();
 
 function engineNamed(name: EngineName): Promise<Engine> {
   engines[name] ??= loadEngine(name);
@@ -158,7 +161,7 @@ export async function connect(options: ConnectOptions): Promise<JunoClient> {
   const trust = options.trust as NodeId | undefined;
   const validators = answeringNodes(newest.configuration, trust);
   const session = openSession({
-    members: { cluster, client, validators, verify: engine.verify, hash: sha256 },
+    members: { cluster, client, validators, verify: engine.verify, hash: sha256, roots },
     identity: createIdentity(cluster, client, sha256, (message) => engine.sign(message, secretSeed)),
     urls: new Map(urls.map(({ id, url }) => [id as NodeId, url])),
     following: { ...options.configuration, newest },

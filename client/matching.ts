@@ -8,12 +8,14 @@
  * Rule  docs/internals/requests.md, Clients
  */
 
+import { rootOf } from "../wire/answer-tree.ts";
 import { type Hash, leafHash } from "../wire/chain.ts";
 import { open } from "../wire/envelope.ts";
+import { splitHints } from "../wire/hints.ts";
 import { faultyMax } from "../wire/quorum.ts";
 import { decodeRefusal, type Refusal } from "../wire/refusal.ts";
 import { createResponseReader, type ResponseReader } from "../wire/response-reader.ts";
-import { signatureInput } from "../wire/signature-input.ts";
+import { digestInput } from "../wire/signature-input.ts";
 import {
   type ClientId,
   type Digest,
@@ -24,6 +26,7 @@ import {
   sameBytes,
 } from "../wire/types.ts";
 import { type Claim, dropRequest, type Pending, type Request } from "./pending.ts";
+import { isRootSigned, type SignedRoots } from "./signed-roots.ts";
 
 /** Whether a signature over a message was made with this key. */
 type Verify = (signature: Uint8Array, message: Uint8Array, publicKey: Uint8Array) => boolean;
@@ -36,6 +39,8 @@ export type MatchingConfig = {
   readonly verify: Verify;
   /** SHA-256. */
   readonly hash: Hash;
+  /** Without it, answers with a path are refused: their reader has not asked for them. */
+  readonly roots?: SignedRoots;
 };
 
 /** A settled request. */
@@ -82,10 +87,11 @@ export function forgetClaims(matching: Matching): void {
   for (const { claims } of matching.pending.requests.values()) claims.length = 0;
 }
 
-/** Checks one frame that came on the connection to `from`; returns the requests that it settled. Keeps no view of `frame`. */
-export function matchFrame(matching: Matching, from: NodeId, frame: Uint8Array): Agreement[] {
-  const { reader, pending } = matching;
-  const flaw = reader.read(frame) ? flawOfAnswer(matching, from) : flawOfOther(matching.config, frame);
+/** Checks one frame that came on the connection to `from`; returns the requests that it settled. Keeps no view of it. */
+export function matchFrame(matching: Matching, from: NodeId, received: Uint8Array): Agreement[] {
+  const { reader, pending, config } = matching;
+  const { envelope: frame, hints: path } = config.roots === undefined ? { envelope: received } : splitHints(received);
+  const flaw = reader.read(frame) ? flawOfAnswer(matching, from) : flawOfOther(config, frame);
   if (flaw !== undefined) {
     count(matching.rejected, flaw);
     return [];
@@ -95,7 +101,7 @@ export function matchFrame(matching: Matching, from: NodeId, frame: Uint8Array):
     count(matching.late, from, reader.count);
     return [];
   }
-  if (!isSigned(matching.config, reader, from, frame)) {
+  if (!isSigned(matching, from, frame, path)) {
     count(matching.rejected, "invalid signature");
     return [];
   }
@@ -134,13 +140,21 @@ function answersAny({ count: rows, requests }: ResponseReader, pending: Pending)
   return false;
 }
 
-function isSigned(config: MatchingConfig, reader: ResponseReader, from: NodeId, frame: Uint8Array): boolean {
-  const { verify, hash, validators } = config;
+function isSigned(
+  { config, reader }: Matching,
+  from: NodeId,
+  frame: Uint8Array,
+  path: Uint8Array | undefined,
+): boolean {
+  const { verify, hash, validators, roots } = config;
   const key = validators.get(from);
   if (key === undefined) return false;
-  const signature = frame.subarray(reader.signatureStart, reader.signatureStart + 64);
-  const signed = frame.subarray(reader.signedStart, reader.signedEnd);
-  return verify(signature, signatureInput(hash, "commandResponse", signed), key);
+  const isValid = (digest: Uint8Array): boolean =>
+    verify(frame.subarray(reader.signatureStart, reader.signatureStart + 64), digestInput(digest), key);
+  const leaf = hash(frame.subarray(reader.signedStart, reader.signedEnd));
+  if (path === undefined || roots === undefined) return isValid(leaf);
+  const root = rootOf(hash, leaf, path);
+  return root !== undefined && isRootSigned(roots, root, key, () => isValid(root));
 }
 
 function addResult(matching: Matching, from: NodeId, request: Request, result: Result): Agreement | undefined {

@@ -10,6 +10,7 @@
 import { type Links, openLinks } from "../cluster/links.ts";
 import { checksFor } from "../pools/change-checks.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
+import { idForPaths } from "../wire/answer-tree.ts";
 import { clientsUrlOf, type InForce } from "../wire/configuration.ts";
 import {
   addNode,
@@ -206,6 +207,7 @@ export function closeSession(session: Session, reason: Error = new Error("the cl
 
 function onOpen(session: Session, node: NodeId): void {
   const { preference, numbering, queries, pump } = session;
+  session.links.send(node, session.identity.hello(idForPaths(node)));
   addConnected(preference, node);
   session.grace ??= setTimeout(() => {
     endGrace(preference);

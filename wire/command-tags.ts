@@ -13,3 +13,5 @@ export const commandTag = 0x52;
 export const clientTag = 0x08;
 export const requestTag = 0x10;
 export const payloadTag = 0x1a;
+/** The unsigned field behind an envelope (hints.ts). */
+export const hintsTag = 0x1a;

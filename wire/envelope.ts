@@ -6,7 +6,7 @@
  */
 import { envelopeShape, isCanonical, signedShape } from "./canonical.ts";
 import { type Carried, findCarried, nothingCarried } from "./carried.ts";
-import { signatureTag, signedTag } from "./command-tags.ts";
+import { hintsTag, signatureTag, signedTag } from "./command-tags.ts";
 import { domainOf, isOfConfiguration } from "./domain.ts";
 import { bytesFieldBytes, putBytes } from "./fields.ts";
 import * as proto from "./gen/juno.ts";
@@ -33,11 +33,14 @@ export function encodeSigned(cluster: Digest, signer: number, body: Body): Uint8
 }
 
 /** The frame that holds signed bytes and their signature. */
-export function encodeEnvelope(signed: Uint8Array, signature: Uint8Array): Uint8Array {
-  const frame = new Uint8Array(bytesFieldBytes(signed) + bytesFieldBytes(signature));
-  putBytes(frame, putBytes(frame, 0, signedTag, signed), signatureTag, signature);
+export function encodeEnvelope(signed: Uint8Array, signature: Uint8Array, hints: Uint8Array = noHints): Uint8Array {
+  const frame = new Uint8Array(bytesFieldBytes(signed) + bytesFieldBytes(signature) + bytesFieldBytes(hints));
+  const end = putBytes(frame, putBytes(frame, 0, signedTag, signed), signatureTag, signature);
+  putBytes(frame, end, hintsTag, hints);
   return frame;
 }
+
+const noHints = new Uint8Array(0);
 
 const refuse = (reason: string): Checked<never> => ({ ok: false, reason });
 

@@ -1,17 +1,15 @@
 /**
- * Hints: the x-coordinate of R for each command in an AE, computed by the leader when it checked the command's signature.
- * With them a follower checks signatures at less cost, and no verdict depends on them.
+ * Hints: bytes that follow an envelope as a field that is not signed, and help to check signatures. Only members that ask for them get them.
  *
- * They follow the envelope as a field that is not signed. Only nodes that ask for hints in their greeting get them.
+ * In an AE they are the x-coordinate of R for each command, which the leader computed when it checked the command's signature. With them
+ * a follower checks at less cost, and no verdict depends on them. In a CMDR they are a path (answer-tree.ts).
  * Source: docs/reference/wire-format.md, Hints.
  */
-import { signatureTag, signedTag } from "./command-tags.ts";
+import { hintsTag, signatureTag, signedTag } from "./command-tags.ts";
 import { bytesFieldBytes, type Cursor, enterBytes, putBytes } from "./fields.ts";
 
-/** Bytes of one hint. */
+/** Bytes of the hint for one command. */
 export const hintBytes = 32;
-
-const hintsTag = 0x1a;
 
 /** The frame of a message with hints. It begins with the frame without them. */
 export function withHints(frame: Uint8Array, hints: Uint8Array): Uint8Array {

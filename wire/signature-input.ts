@@ -38,10 +38,14 @@ export function isBulk(kind: BodyCase): boolean {
 
 /** The input of a message's signature; may be `signed` itself. */
 export function signatureInput(hash: Hash, kind: BodyCase, signed: Uint8Array): Uint8Array {
-  if (!isBulk(kind)) return signed;
+  return isBulk(kind) ? digestInput(hash(signed)) : signed;
+}
+
+/** The input of the signature over a message's hash, or over the root of a tree of answers (answer-tree.ts). */
+export function digestInput(digest: Uint8Array): Uint8Array {
   const input = new Uint8Array(bulkTag.length + 32);
   input.set(bulkTag);
-  input.set(hash(signed), bulkTag.length);
+  input.set(digest, bulkTag.length);
   return input;
 }
 

@@ -21,7 +21,7 @@ import {
 } from "./results-memory.ts";
 
 /** A run of neighbouring results that the client gets. */
-type Run = { readonly chunk: Uint8Array; readonly start: number; end: number; count: number };
+export type Run = { readonly chunk: Uint8Array; readonly start: number; end: number; count: number };
 
 /** The results kept at one moment, for a snapshot. */
 export type Held = {
@@ -50,7 +50,7 @@ const nowhere: LogIndex = 0 as LogIndex;
 /** A part above this size takes no more results, so that writing it to the file does not take long. */
 const partBytesMax: number = 256 * 1024;
 /** The most bytes of results in one message, which must fit into a frame. */
-const messageBytesMax: number = 256 * 1024;
+export const answerBytesMax: number = 256 * 1024;
 /**
  * The most bytes of answers to all clients together. Further ones are dropped: a client without an answer asks again.
  */
@@ -241,7 +241,7 @@ function queueAnswer({ memory, answers }: ResultsKept, chunk: Uint8Array, start:
   if (memory.owed + end - start > owedBytesMax) return;
   memory.owed += end - start;
   const last = answers.at(-1);
-  const fits = last !== undefined && last.count < commandsPerMessageMax && end - last.start <= messageBytesMax;
+  const fits = last !== undefined && last.count < commandsPerMessageMax && end - last.start <= answerBytesMax;
   if (fits && last.chunk === chunk && last.end === start) {
     last.end = end;
     last.count++;
@@ -253,40 +253,24 @@ export function dropAnswers(kept: ResultsKept): void {
   kept.answers = [];
 }
 
+/** The results of one message. */
+type Answer = { readonly runs: Run[]; bytes: number; count: number };
+
 /** Removes the queued answers, and returns them as messages that fit into a frame. */
-export function removeAnswers(kept: ResultsKept): Uint8Array[] {
+export function removeAnswers(kept: ResultsKept): Answer[] {
   const { answers } = kept;
   dropAnswers(kept);
-  const messages: Uint8Array[] = [];
-  let runs: Run[] = [];
-  let bytes = 0;
-  let count = 0;
-  const flush = (): void => {
-    if (runs.length > 0) messages.push(joined(runs, bytes));
-    runs = [];
-    bytes = 0;
-    count = 0;
-  };
+  const messages: Answer[] = [];
   for (const run of answers) {
-    const length = run.end - run.start;
-    if (bytes + length > messageBytesMax || count + run.count > commandsPerMessageMax) flush();
-    runs.push(run);
-    bytes += length;
-    count += run.count;
+    const bytes = run.end - run.start;
+    const last = messages.at(-1);
+    if (last === undefined || last.bytes + bytes > answerBytesMax || last.count + run.count > commandsPerMessageMax) {
+      messages.push({ runs: [run], bytes, count: run.count });
+      continue;
+    }
+    last.runs.push(run);
+    last.bytes += bytes;
+    last.count += run.count;
   }
-  flush();
   return messages;
-}
-
-/** Memory that threads share is posted without a copy, but below this size it costs more than the copy. */
-const sharedBytesMin: number = 16 * 1024;
-
-function joined(runs: readonly Run[], bytes: number): Uint8Array {
-  const message = bytes < sharedBytesMin ? new Uint8Array(bytes) : new Uint8Array(new SharedArrayBuffer(bytes));
-  let at = 0;
-  for (const { chunk, start, end } of runs) {
-    message.set(chunk.subarray(start, end), at);
-    at += end - start;
-  }
-  return message;
 }

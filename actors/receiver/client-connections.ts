@@ -9,16 +9,27 @@ export type ClientConnections = {
   /** The client of each connection that delivered a valid message: the signer of the first one. */
   readonly known: Map<number, Owner>;
   readonly ofClient: Map<ClientId, readonly number[]>;
+  /** The connections that have asked for paths (wire/answer-tree.ts). */
+  readonly readPaths: Set<number>;
+  /** The clients whose connections have changed since the sender was told. */
+  readonly changed: Set<ClientId>;
 };
 
 /** The most connections on which one client gets its answers: the newest ones. */
 const connectionsPerClientMax = 8;
 
 export function createClientConnections(): ClientConnections {
-  return { known: new Map(), ofClient: new Map() };
+  return { known: new Map(), ofClient: new Map(), readPaths: new Set(), changed: new Set() };
 }
 
-export function addConnection({ ofClient }: ClientConnections, client: ClientId, connection: number): void {
+export function addConnection(
+  { ofClient, readPaths, changed }: ClientConnections,
+  client: ClientId,
+  connection: number,
+  readsPaths: boolean,
+): void {
+  if (readsPaths) readPaths.add(connection);
+  changed.add(client);
   const others = (ofClient.get(client) ?? []).filter((one) => one !== connection);
   ofClient.set(client, [...others, connection].slice(-connectionsPerClientMax));
 }
@@ -28,10 +39,12 @@ export function connectionsOf({ ofClient }: ClientConnections, client: ClientId)
 }
 
 /** Forgets a connection that has ended, for every client on it. */
-export function forgetConnection({ known, ofClient }: ClientConnections, connection: number): void {
+export function forgetConnection({ known, ofClient, readPaths, changed }: ClientConnections, connection: number): void {
   known.delete(connection);
+  readPaths.delete(connection);
   for (const [client, connections] of ofClient) {
     if (!connections.includes(connection)) continue;
+    changed.add(client);
     ofClient.set(
       client,
       connections.filter((one) => one !== connection),

@@ -47,9 +47,10 @@ function packMail(to: Packer, mail: Mail): boolean {
       return packList(to, mail.segments, packSegment);
     case "results":
       to.number(kinds.results);
-      to.number(mail.client);
+      if (mail.results.length > dataBytesMax) return false;
+      for (const numbers of [mail.clients, mail.ends]) packList(to, numbers, packNumber);
       to.bytes(mail.results);
-      return mail.results.length <= dataBytesMax;
+      return true;
     default:
       return false;
   }
@@ -66,8 +67,18 @@ function unpackMail(from: Unpacker): Mail {
     case kinds.applyAndTell:
       return { kind: "apply", segments: unpackList(from, unpackSegment), tell: true };
     default:
-      return { kind: "results", client: from.number() as ClientId, results: from.bytes() };
+      return {
+        kind: "results",
+        clients: unpackList(from, () => from.number() as ClientId),
+        ends: unpackList(from, () => from.number()),
+        results: from.bytes(),
+      };
   }
+}
+
+function packNumber(to: Packer, value: number): boolean {
+  to.number(value);
+  return true;
 }
 
 function packList<T>(to: Packer, list: readonly T[], write: (to: Packer, one: T) => boolean): boolean {

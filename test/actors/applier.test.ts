@@ -75,9 +75,13 @@ function resultsIn(client: ClientId, results: Uint8Array): readonly Result[] {
 }
 
 function lists(posts: readonly Post[]): { client: number; results: readonly Result[] }[] {
-  return posts.map(({ mail }) => {
+  return posts.flatMap(({ mail }) => {
     if (mail.kind !== "results") throw new Error(`${mail.kind} is no results`);
-    return { client: mail.client, results: resultsIn(mail.client, mail.results) };
+    const { clients, ends, results } = mail;
+    return clients.map((client, at) => ({
+      client,
+      results: resultsIn(client, results.subarray(ends[at - 1] ?? 0, ends[at])),
+    }));
   });
 }
 

@@ -56,7 +56,8 @@ const mail: Arbitrary<Mail> = fc.oneof(
   ),
   fc.record({
     kind: fc.constant("results" as const),
-    client: fc.nat().map((id) => id as ClientId),
+    clients: fc.array(fc.nat().map((id) => id as ClientId)),
+    ends: fc.array(fc.nat()),
     results: fc.uint8Array({ maxLength: 100 }),
   }),
 );
@@ -95,7 +96,7 @@ const notPacked: { readonly [what: string]: Mail } = {
   },
   "mail of another kind": { kind: "committedUpTo", index: 5 as LogIndex },
   "commands that are large": { kind: "apply", segments: [small, large] },
-  "results that are large": { kind: "results", client: 1 as ClientId, results: new Uint8Array(4097) },
+  "results that are large": { kind: "results", clients: [1 as ClientId], ends: [4097], results: new Uint8Array(4097) },
 };
 
 for (const [what, one] of Object.entries(notPacked)) {

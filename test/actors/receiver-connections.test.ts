@@ -1,4 +1,5 @@
 import test from "ava";
+import { idForPaths } from "../../wire/answer-tree.ts";
 import { greetingOf } from "../../wire/greeting.ts";
 import type { ClientId, NodeId } from "../../wire/types.ts";
 import { bodyOf } from "../wire/bodies.ts";
@@ -105,4 +106,23 @@ test("a node's connection carries no messages of other nodes, and no greetings f
   bench.frame("peer", frameOf({ $case: "commitVote", value: { ...value, node: 2 as NodeId } }), 4);
   bench.frame("peer", frameOf(greetingOf(2 as NodeId, 1 as NodeId)), 5);
   t.deepEqual(bench.closes, ["4: a message of another node than before", "5: a greeting to another node"]);
+});
+
+test("answers share a signature only while all connections of their client read paths", (t) => {
+  const bench = receiverBench();
+  const asksForPaths = frameOf({ $case: "hello", value: { client: 7 as ClientId, node: idForPaths(0 as NodeId) } });
+  const wanted = () => bench.posts.findLast(({ mail }) => mail.kind === "paths")?.mail;
+  hello(bench, 7, 1);
+  bench.frame("client", asksForPaths, 1);
+  bench.answerAll();
+  t.like(wanted(), { client: 7, wanted: true });
+  hello(bench, 7, 2);
+  t.like(wanted(), { client: 7, wanted: false });
+  bench.mail({ kind: "reply", client: 7 as ClientId, frame: answerFrame, hasPath: true });
+  t.deepEqual(
+    bench.replies.map(({ connection }) => connection),
+    [1],
+  );
+  bench.mail({ kind: "closed", connection: 2 });
+  t.like(wanted(), { client: 7, wanted: true });
 });

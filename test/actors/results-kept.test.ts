@@ -43,7 +43,9 @@ function run(one: Bench, id: number, request: number, size: number): void {
 
 const again = (results: ResultsKept, request: number): string => {
   queueResultAgain(results, request as RequestId, leafOf(request));
-  return Buffer.concat(removeAnswers(results)).toString("hex");
+  return Buffer.concat(
+    removeAnswers(results).flatMap(({ runs }) => runs.map(({ chunk, start, end }) => chunk.subarray(start, end))),
+  ).toString("hex");
 };
 
 function bytesOf({ memory, clients, index }: Bench): () => Uint8Array {

@@ -234,7 +234,12 @@ test("results are signed and go to the receiver, which has the client's connecti
   for (const { request, index, outcome } of results) end = putResult(encoded, end, request, index, outcome);
   const bench = senderBench();
   const response = (): BodyOf<"commandResponse"> => {
-    const [post] = receive(bench.state, { kind: "results", client, results: encoded.subarray(0, end) });
+    const [post] = receive(bench.state, {
+      kind: "results",
+      clients: [client],
+      ends: [end],
+      results: encoded.subarray(0, end),
+    });
     if (post?.mail.kind !== "reply" || post.to !== "receiver") throw new Error("no reply");
     t.is(post.mail.client, client);
     const body = readBack(post.mail.frame);

@@ -36,8 +36,8 @@ test("a report has the applied index, and the time of each client's commands sin
   ];
   t.deepEqual(report, { to: "consensus", mail: { kind: "applied", index: 4, spent } } as never);
   t.deepEqual(
-    answers.map(({ mail }) => mail.kind),
-    ["results", "results"],
+    answers.map(({ mail }) => mail.kind === "results" && mail.clients),
+    [[7, 8]],
     "nobody waits for what is applied later",
   );
   const [next] = applier({ kind: "apply", segments: [segment(5, 8, [2])], tell: true });

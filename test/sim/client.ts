@@ -36,7 +36,7 @@ export function createClient(id: ClientId, name: string, crypto: SimCrypto, memb
   // The schedule says how much is under way.
   const pending = createPending({ requestsMax: Number.POSITIVE_INFINITY, bytesMax: Number.POSITIVE_INFINITY });
   const matchingOf = ({ validators }: Members) =>
-    createMatching({ cluster, client: id, validators, verify: engine.verify, hash }, pending);
+    createMatching({ cluster, client: id, validators, verify: engine.verify, hash, roots: new Map() }, pending);
   let members = membership.newest();
   let matching = matchingOf(members);
   const operations: Operation[] = [];

@@ -1,0 +1,45 @@
+/** Puts the queued answers of all clients into mail for the sender, which signs each piece of mail once. */
+import { answersPerTreeMax } from "../../wire/answer-tree.ts";
+import type { ClientId } from "../../wire/types.ts";
+import { answerBytesMax, type ResultsKept, type Run, removeAnswers } from "./results-kept.ts";
+
+/** Answers to clients. Answer i is for `clients[i]`, and its results, in their wire form, end at `ends[i]` in `results`. */
+export type Answers = {
+  readonly clients: readonly ClientId[];
+  readonly ends: readonly number[];
+  readonly results: Uint8Array;
+};
+
+type Gathered = { readonly clients: ClientId[]; readonly ends: number[]; readonly runs: Run[]; bytes: number };
+
+/** Memory that threads share is posted without a copy, but below this size it costs more than the copy. */
+const sharedBytesMin: number = 64 * 1024;
+
+/** Removes the queued answers of these clients. Those of one client keep their order. */
+export function collectAnswers(owed: ReadonlyMap<ClientId, ResultsKept>): Answers[] {
+  const all: Gathered[] = [];
+  for (const [client, kept] of owed) {
+    for (const { runs, bytes } of removeAnswers(kept)) {
+      let last = all.at(-1);
+      if (last === undefined || last.clients.length === answersPerTreeMax || last.bytes + bytes > answerBytesMax) {
+        last = { clients: [], ends: [], runs: [], bytes: 0 };
+        all.push(last);
+      }
+      last.bytes += bytes;
+      last.clients.push(client);
+      last.ends.push(last.bytes);
+      for (const run of runs) last.runs.push(run);
+    }
+  }
+  return all.map(({ clients, ends, runs, bytes }) => ({ clients, ends, results: joined(runs, bytes) }));
+}
+
+function joined(runs: readonly Run[], bytes: number): Uint8Array {
+  const results = bytes < sharedBytesMin ? new Uint8Array(bytes) : new Uint8Array(new SharedArrayBuffer(bytes));
+  let at = 0;
+  for (const { chunk, start, end } of runs) {
+    results.set(chunk.subarray(start, end), at);
+    at += end - start;
+  }
+  return results;
+}

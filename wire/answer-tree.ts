@@ -1,0 +1,85 @@
+/**
+ * One signature for the answers to many clients. A node signs the root of a hash tree over the answers, and each answer
+ * carries its path to the root as a hint. So each answer alone still proves what the node said.
+ *
+ *   leaf = SHA-256(signed)
+ *   fork = SHA-256(0x01 || the lower of two hashes || the higher one)
+ *
+ * Signed bytes begin with 0x0a, so no message has the hash of a fork. The root of a single answer is its own hash: it is
+ * signed like every message with results. Source: docs/reference/wire-format.md, One signature for many answers.
+ */
+import type { Hash } from "./chain.ts";
+import type { NodeId } from "./types.ts";
+
+const hashBytes = 32;
+/** With more levels, clients would hash for longer than the signatures take that are saved. */
+const levelsMax = 5;
+export const answersPerTreeMax: number = 2 ** levelsMax;
+
+export type AnswerTree = {
+  readonly root: Uint8Array;
+  /** For each leaf, the hashes next to its way to the root, lowest level first. */
+  readonly paths: readonly Uint8Array[];
+};
+
+/** Builds the tree over 1 to `answersPerTreeMax` leaves. A hash without a neighbour moves up a level unchanged. */
+export function buildTree(hash: Hash, leaves: readonly Uint8Array[]): AnswerTree {
+  const pathBytesMax = levelsMax * hashBytes;
+  const memory = new Uint8Array(leaves.length * pathBytesMax);
+  const ends = leaves.map((_, leaf) => leaf * pathBytesMax);
+  let level = leaves;
+  for (let width = 1; level.length > 1; width *= 2) {
+    for (const [leaf, end] of ends.entries()) {
+      const neighbour = level[Math.floor(leaf / width) ^ 1];
+      if (neighbour === undefined) continue;
+      memory.set(neighbour, end);
+      ends[leaf] = end + hashBytes;
+    }
+    level = levelAbove(hash, level);
+  }
+  const [root] = level;
+  if (root === undefined || leaves.length > answersPerTreeMax)
+    throw new RangeError(`a tree of ${leaves.length} answers`);
+  return { root, paths: ends.map((end, leaf) => memory.subarray(leaf * pathBytesMax, end)) };
+}
+
+function levelAbove(hash: Hash, level: readonly Uint8Array[]): Uint8Array[] {
+  const above: Uint8Array[] = [];
+  for (let at = 0; at < level.length; at += 2) {
+    const [left, right] = [level[at], level[at + 1]];
+    if (left !== undefined) above.push(right === undefined ? left : forkOf(hash, left, right, 0));
+  }
+  return above;
+}
+
+/** The root that a path leads to; undefined if no tree has a path of this length. */
+export function rootOf(hash: Hash, leaf: Uint8Array, path: Uint8Array): Uint8Array | undefined {
+  if (path.length > levelsMax * hashBytes || !Number.isInteger(path.length / hashBytes)) return undefined;
+  let root = leaf;
+  for (let at = 0; at < path.length; at += hashBytes) root = forkOf(hash, root, path, at);
+  return root;
+}
+
+/** Reused for each fork: allocating it would take as long as the hash. */
+const forkInput = new Uint8Array(1 + 2 * hashBytes).fill(1);
+
+/** The fork above `one` and the hash at `at` in `others`. */
+function forkOf(hash: Hash, one: Uint8Array, others: Uint8Array, at: number): Uint8Array {
+  let differs = 0;
+  while (differs < hashBytes - 1 && one[differs] === others[at + differs]) differs++;
+  const isLower = (one[differs] ?? 0) < (others[at + differs] ?? 0);
+  const [oneAt, otherAt] = isLower ? [1, 1 + hashBytes] : [1 + hashBytes, 1];
+  for (let i = 0; i < hashBytes; i++) {
+    forkInput[oneAt + i] = one[i] ?? 0;
+    forkInput[otherAt + i] = others[at + i] ?? 0;
+  }
+  return hash(forkInput);
+}
+
+/**
+ * A client says that it reads paths by a second HELLO, which names this id instead of the node's. Nodes before 0.3 take that
+ * for a HELLO to another node, and ignore it.
+ */
+export function idForPaths(node: NodeId): NodeId {
+  return (0xffff_ffff - node) as NodeId;
+}
