@@ -57,8 +57,8 @@ export type Mail =
   | Configured;
 
 export type Io = {
-  /** Signs `input`, which stands for the message `signed` (see wire/signature-input.ts). Only tests use `signed`. */
-  readonly sign: (input: Uint8Array, signed: Uint8Array) => Uint8Array;
+  /** Signs `input`, which stands for the messages `signed` (see wire/signature-input.ts). Only tests use `signed`. */
+  readonly sign: (input: Uint8Array, ...signed: Uint8Array[]) => Uint8Array;
   /** Queues a frame for a peer; if the queue is full, the oldest frames are dropped. */
   readonly transmit: (to: NodeId, frame: Uint8Array) => void;
 };
@@ -151,7 +151,7 @@ function answer(state: State, { clients, ends, results }: Answers): Post[] {
       hash,
       group.map(({ signed }) => hash(signed)),
     );
-    const signature = state.io.sign(digestInput(root), group[0].signed);
+    const signature = state.io.sign(digestInput(root), ...group.map(({ signed }) => signed));
     const hasPath = group.length > 1;
     return group.map(({ client, signed }, at): Post => {
       const frame = encodeEnvelope(signed, signature, paths[at]);

@@ -144,8 +144,8 @@ function startSender(life: Life, inForce: InForce, secretSeed: Uint8Array): send
   return sender.start(
     { cluster, self: node.id, inForce, hash },
     {
-      sign: (input, signed) => {
-        if (isAlive(life)) around.onSign(node, signed);
+      sign: (input, ...messages) => {
+        if (isAlive(life)) for (const signed of messages) around.onSign(node, signed);
         return around.crypto.engine.sign(input, secretSeed);
       },
       // A crash may have come after an earlier frame of the same message.
