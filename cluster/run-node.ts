@@ -50,8 +50,6 @@ const reachedEveryMs = 60_000;
  */
 export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<NodeStart> {
   const logger = loggerOf(config);
-  // Applies to threads that start after this call.
-  setFlagsFromString(heapFlags);
   const setup = setUpNode(config);
   if (!setup.ok) return { ok: false, reason: setup.reason, configuration: true };
   const lock = lockFolder(config.node.data);
@@ -86,6 +84,8 @@ export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<N
     if (stop?.aborted && error === stop.reason) return "stopped";
     return { ok: false, reason: error instanceof Error ? error.message : String(error), configuration: false };
   }
+  // Applies to all threads. Not before the start: with a changed flag, V8 refuses Node's precompiled modules in each new thread.
+  setFlagsFromString(heapFlags);
   const running = node;
   const report = (): void => {
     running.status().then(

@@ -30,6 +30,12 @@ export const opensslEngine: FastEngine = {
   sign: (message, secretSeed) => sign(null, message, secretKeyObject(secretSeed)),
 };
 
+/** Unlike the reference, OpenSSL computes no tables first, which would take 50 ms at each start. */
+export function derivePublicKey(secretSeed: Uint8Array): Uint8Array {
+  const encoded = createPublicKey(secretKeyObject(secretSeed)).export({ format: "der", type: "spki" });
+  return Uint8Array.from(encoded.subarray(publicPrefix.length));
+}
+
 function publicKeyObject(publicKey: Uint8Array): KeyObject {
   const name = Buffer.from(publicKey.buffer, publicKey.byteOffset, publicKey.length).toString("latin1");
   const known = publicKeys.get(name);

@@ -1,9 +1,8 @@
 /** Public keys: validates keys of new members, and generates key pairs. */
 import { randomBytes } from "node:crypto";
-import { getPublicKey, Point } from "@noble/ed25519";
+import { Point } from "@noble/ed25519";
 import type { Engine } from "./engine.ts";
-// Sets the hash that getPublicKey needs.
-import "./noble.ts";
+import { derivePublicKey } from "./openssl.ts";
 
 export type KeyPair = {
   /** 32 bytes. */
@@ -53,7 +52,7 @@ export function generateKeyPair(): KeyPair {
 
 /** Derives the public key of a seed (RFC 8032 §5.1.5); throws unless the seed has 32 bytes. */
 export function publicKeyOf(secretSeed: Uint8Array): Uint8Array {
-  return getPublicKey(secretSeed);
+  return derivePublicKey(secretSeed);
 }
 
 /** True if y, the lower 255 bits in little-endian order, is below p = 2^255 - 19. */

@@ -7,17 +7,13 @@
  * Rule  a slow or absent reader costs one piece of its stream
  */
 import { once } from "node:events";
-import {
-  createServer,
-  type IncomingHttpHeaders,
-  type IncomingMessage,
-  type Server,
-  type ServerOptions,
-  type ServerResponse,
-} from "node:http";
+import type { IncomingHttpHeaders, IncomingMessage, Server, ServerOptions, ServerResponse } from "node:http";
 import { followRenewals } from "../../transport/credentials.ts";
 import { readTextFile } from "../files/text-file.ts";
 import type { HttpAddress } from "./address.ts";
+
+/** An `import` of node:http would load all of `fetch` too, which takes longer than the rest of the server. */
+const { createServer } = process.getBuiltinModule("node:http");
 
 export type HttpRequest = {
   readonly method: string;

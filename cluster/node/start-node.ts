@@ -11,7 +11,6 @@ import type { NodeStatus, Wanted } from "../status/node-status.ts";
 import type { NodeSetup, Note, OpenedState } from "../threads/boot.ts";
 import { type Crew, startCrew } from "../threads/crew.ts";
 import { actorNames } from "../threads/layout.ts";
-import { fetchLostState } from "./fetch-lost-state.ts";
 import { watchOwnKey } from "./own-key.ts";
 
 export type RunningNode = {
@@ -93,6 +92,8 @@ async function startParts(
   if (state === undefined) {
     const text = "the state before the log's first entry is missing or damaged: asking other nodes for it";
     events.onNote({ level: "warn", text, facts: { base } });
+    // Loaded on demand: it brings most of consensus/ to the main thread.
+    const { fetchLostState } = await import("./fetch-lost-state.ts");
     await fetchLostState(setup, opened.value, stop, events.onNote);
     state = await controls.applier.open();
   }

@@ -3,7 +3,7 @@
  * more under the mutant's name. All other modules are shared. Nothing in the program itself knows of it.
  */
 import { readFileSync } from "node:fs";
-import { registerHooks } from "node:module";
+import { registerHooks, stripTypeScriptTypes } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type * as Exploration from "../model/explore.ts";
 import type * as Replay from "../model/replay.ts";
@@ -70,12 +70,22 @@ function hook(): void {
       return { ...resolved, url: url.href };
     },
     load: (url, context, next) => {
-      const result = next(url, context);
       const mutant = loaded.get(mutantIn(url) ?? "");
-      if (mutant === undefined || fileURLToPath(url) !== fileURLToPath(new URL(mutant.file, root))) return result;
-      return { ...result, source: mutated(mutant, String(result.source)), shortCircuit: true };
+      if (mutant === undefined) return next(url, context);
+      return { format: "module", source: javaScriptOf(fileURLToPath(url), mutant), shortCircuit: true };
     },
   });
+}
+
+const stripped = new Map<string, string>();
+
+/** Node would strip the types of an unchanged file again for each mutant. */
+function javaScriptOf(file: string, mutant: Mutant): string {
+  const isMutated = file === fileURLToPath(new URL(mutant.file, root));
+  if (isMutated) return stripTypeScriptTypes(mutated(mutant, readFileSync(file, "utf8")));
+  const source = stripped.get(file) ?? stripTypeScriptTypes(readFileSync(file, "utf8"));
+  stripped.set(file, source);
+  return source;
 }
 
 const graph = new Map<string, ReadonlySet<string>>();
@@ -86,11 +96,21 @@ function importedBy(url: string): ReadonlySet<string> {
   if (known !== undefined) return known;
   const found = new Set([url]);
   // A set's loop also visits what is added meanwhile.
-  for (const one of found) {
-    const source = readFileSync(new URL(one), "utf8");
-    for (const [, path = ""] of source.matchAll(/(?:from|import) "(\.[^"]+\.ts)"/g)) found.add(new URL(path, one).href);
-  }
+  for (const one of found) for (const next of importsOf(one)) found.add(next);
   graph.set(url, found);
+  return found;
+}
+
+const imports = new Map<string, readonly string[]>();
+
+function importsOf(url: string): readonly string[] {
+  const known = imports.get(url);
+  if (known !== undefined) return known;
+  const paths = readFileSync(new URL(url), "utf8").matchAll(
+    /^(?:import|export) (?!type )(?:[^";]* )?"(\.[^"]+\.ts)"/gm,
+  );
+  const found = Array.from(paths, ([, path = ""]) => new URL(path, url).href);
+  imports.set(url, found);
   return found;
 }
 
