@@ -1,7 +1,7 @@
 /**
  * Consensus: runs the pure core, and turns its effects into mail.
  *
- * In    every event of consensus/protocol.ts: votes, AEs, commands from receiver; own votes from sender; certificates
+ * In    every event of consensus/protocol.ts: votes, AEs, commands from receiver; own votes, `refused` from sender; certificates
  *       from the commit tracker; ticks from its clock; `replayed` from log and `restored` from applier at the start;
  *       `configured` from receiver, sender and commit tracker
  * Out   `write`, `serve` to log; `send` to sender; `apply`, `repeat` to applier; `committedUpTo` to commit tracker and

@@ -59,6 +59,10 @@ export type Event =
   | { readonly kind: "laterConfiguration"; readonly node: NodeId }
   /** The last connection from this node has closed. */
   | { readonly kind: "disconnected"; readonly node: NodeId }
+  /** This node's address has refused a connection: nothing listens there. */
+  | { readonly kind: "refused"; readonly node: NodeId }
+  /** The last event before an orderly stop. */
+  | { readonly kind: "stopping" }
   /** The commit tracker formed a replication certificate. */
   | { readonly kind: "replicated"; readonly certificate: Certificate }
   /** The commit tracker formed a commit certificate. */

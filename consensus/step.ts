@@ -44,7 +44,16 @@ import { watchLeader } from "./pacing/slow-leader.ts";
 import type { Effect, Event } from "./protocol.ts";
 import { relayAgain, relayWaiting } from "./relay.ts";
 import { hasUncommittedWork, type State } from "./state.ts";
-import { forgetOldTimeouts, isLeaderGone, joinOthers, onDisconnected, onTimeout, onTimerFired } from "./timeouts.ts";
+import {
+  forgetOldTimeouts,
+  isLeaderGone,
+  joinOthers,
+  onDisconnected,
+  onRefused,
+  onStopping,
+  onTimeout,
+  onTimerFired,
+} from "./timeouts.ts";
 import { pauseTimer, restartTimer } from "./timers.ts";
 
 /** Changes `state` by one event and returns the effects to carry out, in order. It throws only on a bug. */
@@ -91,6 +100,10 @@ function react(state: State, event: Event): Effect[] {
       return askAhead(state, event.node);
     case "disconnected":
       return onDisconnected(state, event.node);
+    case "refused":
+      return onRefused(state, event.node);
+    case "stopping":
+      return onStopping(state);
     case "learned":
       return onLearned(state, event.segments, event.certificate);
     case "replicated":

@@ -26,6 +26,18 @@ export function onDisconnected({ role, tick }: State, node: NodeId): Effect[] {
   return [];
 }
 
+/** The leader's connection has just closed, and now its address refuses one: its process has ended, so no heartbeat is waited for. */
+export function onRefused(state: State, node: NodeId): Effect[] {
+  const { role, term, tick, config } = state;
+  if (role.kind !== "follower" || role.leader !== node || role.closed === undefined) return [];
+  return tick - role.closed.tick > config.heartbeatTicks || state.askedTerm > term ? [] : onTimerFired(state);
+}
+
+/** A leader that stops gives up its term, and its followers join at once. It must handle no later event: it could be elected again. */
+export function onStopping(state: State): Effect[] {
+  return state.role.kind === "leader" ? giveUpTerm(state) : [];
+}
+
 /**
  * True at the tick at which a heartbeat is overdue, soon after the leader's connection has closed. One that is alive dials again at
  * once. A single AE does not show that: it may have waited at the verifier.

@@ -38,6 +38,8 @@ export type DialerConfig = {
   readonly onOpen?: () => void;
   /** Called for connections that were opened; failed attempts are counted in `stats`. */
   readonly onClose?: (reason: CloseReason) => void;
+  /** Called when an attempt finds that nothing listens at the address. */
+  readonly onRefused?: () => void;
   /** Called with each frame, which owns its memory. Without it, incoming frames of pair0 and pull are counted and dropped. */
   readonly onFrame?: (frame: Uint8Array<ArrayBuffer>) => void;
 };
@@ -172,6 +174,8 @@ function onClose(state: DialerState, link: Link, reason: CloseReason): void {
     state.failedInRow++;
     state.isElsewhere = !state.isElsewhere;
     dropOldFrames(state);
+    // A Unix socket's file is gone after an orderly stop.
+    if (reason === "socket: ECONNREFUSED" || reason === "socket: ENOENT") config.onRefused?.();
   } else if (active !== undefined) {
     state.active = undefined;
     // The timer waits for an answer on this connection; the next attempt is due sooner.

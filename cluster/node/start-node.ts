@@ -139,12 +139,11 @@ async function afterSnapshot(
   return begun.value;
 }
 
-/** Stops the sockets first, so that nothing new comes in, and then the actors that finish their work. */
+/** First a leader gives up its term, and the listeners close so that nothing new comes in. Then the other actors finish their work. */
 async function stopParts(crew: Crew): Promise<void> {
   const { controls } = crew;
   const orderly = (async () => {
-    await controls.receiver.stop();
-    await controls.consensus.stop();
+    await Promise.all([controls.consensus.stop(), controls.receiver.stop()]);
     await Promise.all(
       actorNames.filter((name) => name !== "receiver" && name !== "consensus").map((name) => controls[name].stop()),
     );

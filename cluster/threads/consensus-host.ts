@@ -62,7 +62,8 @@ export function host({ setup, ports, notes }: Boot): ConsensusControl {
     stop: async () => {
       clearInterval(clock);
       await catchUp?.close();
-      if (state !== undefined) for (const post of releaseHeld(state)) shell.send(post);
+      if (state !== undefined)
+        for (const post of [...receive(state, { kind: "stopping" }), ...releaseHeld(state)]) shell.send(post);
       shell.close();
     },
   };

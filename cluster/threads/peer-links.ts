@@ -18,6 +18,8 @@ export type PeerLinks = {
   /** The first frame of each connection to a node. */
   readonly greetingFor: (node: NodeId) => Uint8Array;
   readonly warn: (text: string) => void;
+  /** Called each time that nothing listens at a node's address. */
+  readonly onRefused: (node: NodeId) => void;
   readonly byNode: Map<NodeId, Link>;
   /** The validators of the configuration in force. */
   validators: ReadonlySet<number>;
@@ -38,7 +40,7 @@ const checkMs = 2_000;
 /** The protocol repeats important messages; older ones would only keep a returning peer busy. */
 const keepMs = 2_000;
 
-export function createPeerLinks(parts: Pick<PeerLinks, "setup" | "greetingFor" | "warn">): PeerLinks {
+export function createPeerLinks(parts: Pick<PeerLinks, "setup" | "greetingFor" | "warn" | "onRefused">): PeerLinks {
   const backoffMs: PeerLinks["backoffMs"] = { min: 20, max: backoffMsMax.member };
   return { ...parts, backoffMs, byNode: new Map(), validators: new Set(), configured: new Map(), leaving: new Map() };
 }
@@ -80,11 +82,11 @@ function closeLink({ byNode, leaving }: PeerLinks, node: NodeId): void {
 }
 
 function open(links: PeerLinks, node: NodeId, url: string): void {
-  const { greetingFor, warn, byNode } = links;
+  const { warn, byNode } = links;
   try {
     if (url === "") throw new Error("no address is known");
     const otherwise = () => addressAt(links.configured.get(node));
-    byNode.set(node, { url, dialer: dialPeer(links, url, greetingFor(node), otherwise) });
+    byNode.set(node, { url, dialer: dialPeer(links, node, url, otherwise) });
   } catch (error) {
     // The configuration may be wrong, but the node must go on: only a change can correct it.
     warn(
@@ -99,9 +101,9 @@ export async function closeLinks({ byNode, leaving }: PeerLinks): Promise<void> 
 }
 
 function dialPeer(
-  { setup: { tls, queueBytesMax }, backoffMs }: PeerLinks,
+  { setup: { tls, queueBytesMax }, backoffMs, greetingFor, onRefused }: PeerLinks,
+  node: NodeId,
   url: string,
-  greeting: Uint8Array,
   otherwise: () => Address | undefined,
 ): Dialer {
   const parsed = parseAddress(url);
@@ -110,7 +112,8 @@ function dialPeer(
     address: parsed.address,
     otherwise,
     protocol: "push",
-    greeting,
+    greeting: greetingFor(node),
+    onRefused: () => onRefused(node),
     ...(parsed.address.scheme === "tls+tcp" && tls !== undefined ? { tls } : {}),
     limits: { queueBytesMax, queueFramesMax: 65_536, handshakeMs: 5_000, frameMs: 30_000, frameBytesMax },
     backoffMs,

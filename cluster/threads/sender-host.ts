@@ -23,6 +23,7 @@ export async function host({ setup, ports, notes }: Boot): Promise<SenderControl
       return seal(sha256, body.$case, encodeSigned(cluster, self, body), sign);
     },
     warn: (text) => notes.postMessage({ level: "warn", text, facts: {} }),
+    onRefused: (node) => shell.send({ to: "consensus", mail: { kind: "refused", node } }),
   });
   const io = { sign, transmit: (to: NodeId, frame: Uint8Array) => links.byNode.get(to)?.dialer.send(frame) };
   let state: State | undefined;

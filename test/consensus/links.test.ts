@@ -29,6 +29,30 @@ test("a leader that dials again keeps its term, and later has the whole timeout 
   t.deepEqual(messages(ticks(state, 49)), []);
 });
 
+const refused = (node: number) => ({ kind: "refused", node: node as NodeId }) as const;
+
+test("a follower asks at once, and only once, when its leader's address refuses it after the connection closed", (t) => {
+  const state = following(1, 1);
+  t.deepEqual(step(state, refused(1)), []);
+  step(state, disconnected(1));
+  t.deepEqual(step(state, refused(2)), []);
+  ticks(state, state.config.heartbeatTicks);
+  t.deepEqual(messages(step(state, refused(1))), ["TO(2) to everyone"]);
+  t.deepEqual(step(state, refused(1)), []);
+});
+
+test("a refusal long after the connection closed means nothing", (t) => {
+  const state = following(1, 1);
+  step(state, disconnected(1));
+  ticks(state, state.config.heartbeatTicks + 1);
+  t.deepEqual(step(state, refused(1)), []);
+});
+
+test("only a leader gives up the term when it stops", (t) => {
+  t.deepEqual(messages(step(leading(), { kind: "stopping" })), ["TO(5) to everyone"]);
+  t.deepEqual(step(following(1, 1), { kind: "stopping" }), []);
+});
+
 test("another follower's broken links depose nobody", (t) => {
   const state = following(1, 1);
   step(state, disconnected(2));

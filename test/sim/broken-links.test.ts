@@ -14,6 +14,8 @@ type Break = {
   readonly fromMs: number;
   readonly toMs: number;
   readonly isOneWay?: boolean;
+  /** The follower's attempts to connect are refused, as by a firewall. */
+  readonly isRefused?: boolean;
 };
 
 function reignsWith(breaks: readonly Break[], options: Partial<Options> & Pick<Options, "nodes">): readonly Reign[] {
@@ -37,7 +39,8 @@ function reignsWith(breaks: readonly Break[], options: Partial<Options> & Pick<O
     onStep: (_, node) => {
       for (const one of broken().filter((one) => followerOf(one) === node.id && !closed.has(one))) {
         closed.add(one);
-        postNow(node, { to: "consensus", mail: { kind: "disconnected", node: leader() as NodeId } });
+        for (const kind of one.isRefused ? (["disconnected", "refused"] as const) : (["disconnected"] as const))
+          postNow(node, { to: "consensus", mail: { kind, node: leader() as NodeId } });
       }
     },
   };
@@ -52,7 +55,9 @@ function reignsWith(breaks: readonly Break[], options: Partial<Options> & Pick<O
 test("one link that stays broken deposes no leader", (t) => {
   for (const nodes of [3, 4]) {
     for (const isOneWay of [false, true]) {
-      const reigns = reignsWith([{ offset: 1, fromMs: 2_000, toMs: 10_000, isOneWay }], { nodes });
+      const reigns = reignsWith([{ offset: 1, fromMs: 2_000, toMs: 10_000, isOneWay, isRefused: !isOneWay }], {
+        nodes,
+      });
       t.is(reigns.length, 1, `${nodes} nodes, one way: ${isOneWay}`);
     }
   }
@@ -69,4 +74,35 @@ test("a leader whose links all close is replaced before an election timeout, als
   const all = [1, 2, 3].map((offset) => ({ offset, fromMs: 30_000, toMs: 32_000 }));
   const [, next] = reignsWith([shortBreak(1, 2_000), ...all], options);
   t.true(next !== undefined && next.atMs < 30_000 + 25 * calm.tickMs, JSON.stringify(next));
+});
+
+test("a leader whose address refuses all followers is replaced before its next heartbeat is due", (t) => {
+  const all = [1, 2, 3].map((offset) => ({ offset, fromMs: 2_000, toMs: 4_000, isRefused: true }));
+  const [, next] = reignsWith(all, { nodes: 4 });
+  t.true(next !== undefined && next.atMs < 2_000 + calm.heartbeatTicks * calm.tickMs, JSON.stringify(next));
+});
+
+test("stopped and killed processes break no invariant, and a leader that stops is replaced within a few ticks", (t) => {
+  const gapsMs: number[] = [];
+  for (let seed = 1; seed <= 4; seed++) {
+    const story = createStory();
+    const adversary: Adversary = {
+      ...nobody,
+      start: ({ now }) => {
+        story.clock = now;
+        return {};
+      },
+    };
+    const stopsMs: number[] = [];
+    const stops: Invariant = {
+      name: "Stops",
+      onStep: (_, node, __, { kind }) => {
+        if (kind === "stopping" && node.actors?.consensus.core.role.kind === "leader") stopsMs.push(story.clock());
+      },
+    };
+    const options = { ...calm, faultMs: 10_000, crashEveryMs: 700, downMs: 100, processEnds: 1 };
+    t.is(simulate({ seed, options, adversary, watch: [story.watch, stops] }).failure, undefined);
+    for (const ms of stopsMs) gapsMs.push((story.reigns.find(({ atMs }) => atMs > ms)?.atMs ?? Number.NaN) - ms);
+  }
+  t.true(gapsMs.length >= 3 && gapsMs.every((ms) => ms < 4 * calm.tickMs), gapsMs.join());
 });

@@ -4,7 +4,7 @@ import { amidBroadcast, crashPoints, pointName, switchPoints } from "./crash-poi
 import type { Options } from "./options.ts";
 import type { Random } from "./random.ts";
 import type { Schedule } from "./schedule.ts";
-import { crash, type SimNode, type Surroundings, tickNow } from "./sim-node.ts";
+import { beginStop, crash, postNow, type SimNode, type Surroundings, tickNow } from "./sim-node.ts";
 
 type Around = {
   readonly options: Options;
@@ -54,6 +54,9 @@ export type NodeTally = {
 
 /** How long to wait for a node to reach its crash point. */
 const patienceMs = 400;
+/** Time for the last messages of a node that stops, and for a peer to notice that a process has ended. */
+const stopMs = 1;
+const noticeMs = 20;
 /** Ticks that a clock jumps at most. */
 const jumpTicksMax = 100;
 
@@ -133,7 +136,25 @@ function crashSometimes(plan: State): void {
   if (plan.options.changeEveryMs > 0 && plan.choose.chance(0.4)) arm(plan, node, plan.choose.pick(switchPoints));
   else if (plan.choose.chance(plan.options.crashAtPoint))
     arm(plan, node, plan.choose.chance(0.1) ? amidBroadcast : plan.choose.pick(crashPoints));
+  else if (plan.options.processEnds > 0 && plan.choose.chance(plan.options.processEnds)) endProcess(plan, node);
   else crashNow(plan, node, "");
+}
+
+/** Stops or kills a node's process. Each peer then sees its connection close, and its address refuse a new one. */
+function endProcess(plan: State, node: SimNode): void {
+  const { choose, schedule } = plan;
+  const { life } = node;
+  const isOrderly = choose.chance(0.5);
+  if (isOrderly) beginStop(node);
+  schedule.after(isOrderly ? stopMs : 0, () => {
+    if (node.life !== life || node.actors === undefined || plan.healed()) return;
+    crashNow(plan, node, isOrderly ? "after a stop" : "by a signal");
+    for (const peer of plan.nodes)
+      for (const kind of ["disconnected", "refused"] as const)
+        schedule.after(choose.next() * noticeMs, () =>
+          postNow(peer, { to: "consensus", mail: { kind, node: node.id } }),
+        );
+  });
 }
 
 /** Crashes all nodes, at once or one after the other. */

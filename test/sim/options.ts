@@ -47,6 +47,8 @@ export type Options = {
   readonly crashEveryMs: number;
   /** P01: of crashes, those at a named point between two effects. */
   readonly crashAtPoint: number;
+  /** Of crashes, those where only the process ends, so that peers see its connections close. Half of them are orderly stops. */
+  readonly processEnds: number;
   /** How long a node stays down at most. */
   readonly downMs: number;
   /** P03, P04: mean time between crashes of all nodes, at once or one after the other. */
@@ -147,6 +149,7 @@ export const calm: Options = {
   cuts: [],
   crashEveryMs: 0,
   crashAtPoint: 0,
+  processEnds: 0,
   downMs: 800,
   allDownEveryMs: 0,
   pauseEveryMs: 0,
@@ -221,7 +224,7 @@ export function swarm(choose: Random, given: Partial<Options> = {}): Options {
     keepEntries: choose.pick([0, 1, 1, 8]),
     sourceLie: choose.chance(0.5) ? choose.pick(Object.keys(lies)) : "",
   };
-  return { ...drawn, ...catchingUp, ...given };
+  return { ...drawn, ...catchingUp, processEnds: maybe(upTo(1)), ...given };
 }
 
 /** Variants of a run's options with one fault less each, for the shrinker. */
@@ -238,6 +241,7 @@ export function milder(options: Options): Options[] {
     { cutEveryMs: 0, cuts: [] },
     { crashEveryMs: 0 },
     { crashAtPoint: 0 },
+    { processEnds: 0 },
     { allDownEveryMs: 0 },
     { pauseEveryMs: 0 },
     { drift: 0 },

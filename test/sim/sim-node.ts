@@ -170,6 +170,12 @@ export function tickNow(node: SimNode): void {
   if (life !== undefined) deliver(life, "consensus", { kind: "tick" });
 }
 
+/** Begins an orderly stop: consensus handles its last event. */
+export function beginStop(node: SimNode): void {
+  const life = lifeOf(node);
+  if (life !== undefined) deliver(life, "consensus", { kind: "stopping" });
+}
+
 /** Mail from a host to one of the node's actors. */
 export function postNow(node: SimNode, { to, mail }: Post): void {
   const life = lifeOf(node);

@@ -336,3 +336,11 @@ test("while nobody answers, the other address is tried in turn, and the link sta
   send(dialer, "two");
   await waitUntil("it came at the first address", () => moved.frames.length > 0);
 });
+
+test("attempts that find no listener are reported, and those that a listener drops are not", async (t) => {
+  const refusals = { missing: 0, dropping: 0 };
+  link(t, address(`ipc://${temporaryFolder(t)}/none.sock`), { onRefused: () => refusals.missing++ });
+  const dropped = link(t, await rawServer(t, (socket) => socket.destroy()), { onRefused: () => refusals.dropping++ });
+  await waitUntil("both have failed twice", () => refusals.missing >= 2 && dropped.stats().failedDials >= 2);
+  t.is(refusals.dropping, 0);
+});
