@@ -13,12 +13,12 @@ import { changeBefore } from "./change.ts";
 import { enterTerm } from "./election.ts";
 import { adopt, chainEntries, displaceFrom, divergence, endHashOf, holds } from "./log.ts";
 import { mustDeferVote } from "./pacing/backlog.ts";
-import { peekWaiting } from "./pacing/command-pool.ts";
+import { unmarkRelayed } from "./pacing/command-pool.ts";
 import { recordAppend } from "./pacing/conduct.ts";
 import { acceptedWorkMax } from "./pacing/limits.ts";
 import { expectedWorkIn } from "./pacing/log-work.ts";
 import type { AppendHeader, Effect } from "./protocol.ts";
-import { relayWaiting } from "./relay.ts";
+import { relayNext } from "./relay.ts";
 import { doubleVotes } from "./shown-lies.ts";
 import {
   commitIndexOf,
@@ -49,7 +49,8 @@ export function onAppendEntries(state: State, header: AppendHeader, entries: Ent
     state.role = followerOf(leader, proof.lock);
     restartTimer(state);
     effects.push({ kind: "note", level: "info", text: `node ${leader} leads term ${term}` });
-    effects.push(...relayWaiting(state, peekWaiting(state.pool, state.config.batchCommandsMax)));
+    unmarkRelayed(state.pool);
+    effects.push(...relayNext(state));
   }
   const { role } = state;
   if (role.kind !== "follower" || role.leader !== leader) return effects;

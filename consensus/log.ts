@@ -126,9 +126,9 @@ export function commitTo(state: State, certificate: Certificate): Effect[] {
     write = { ...write, displaced: state.displaced };
   }
   const { role } = state;
+  addCarried(state, bytesOf(segments));
   if (role.kind === "leader") {
     role.inFlight = role.inFlight.filter((end) => end > certificate.index);
-    addCarried(state, bytesOf(segments));
     if (role.inFlight.length === 0) state.flood.commitTicks = state.tick - state.flood.cutTick;
   }
   if (role.kind === "follower") role.accepted = role.accepted.filter((ae) => ae.endIndex > certificate.index);

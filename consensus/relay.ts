@@ -1,12 +1,28 @@
 /** Relays clients' commands to the leader. Source: docs/internals/requests.md, Clients. */
 import { gather, type Row } from "../wire/entries.ts";
 import type { NodeId } from "../wire/types.ts";
-import { bytesOf, oldestWaiting } from "./pacing/command-pool.ts";
+import { bytesOf, markRelayed, oldestWaiting } from "./pacing/command-pool.ts";
+import { windowBytes } from "./pacing/link-window.ts";
 import type { Effect } from "./protocol.ts";
 import type { State } from "./state.ts";
 
+/**
+ * Relays the next commands of these clients, or of all, while the link's window has room. This node's votes travel behind its relays,
+ * and clients of a busy cluster send each command to every validator: unlimited relays would delay the votes for seconds.
+ */
+export function relayNext(state: State, clients?: Iterable<number>): Effect[] {
+  const { role, pool } = state;
+  if (pool.waitingCount === 0 || role.kind !== "follower" || role.leader === undefined) return [];
+  // The clients' own shares may add as much again.
+  const bytesMax = windowBytes(state) / 2;
+  return relayWaiting(
+    state,
+    [...(clients ?? pool.turns.lines.keys())].flatMap((client) => markRelayed(pool, client, bytesMax)),
+  );
+}
+
 /** Relays these commands to the leader, if it is known. They stay in the pool until they are in the log. */
-export function relayWaiting(state: State, rows: readonly Row[]): Effect[] {
+function relayWaiting(state: State, rows: readonly Row[]): Effect[] {
   const { role } = state;
   if (role.kind !== "follower" || role.leader === undefined) return [];
   return relayTo(state, role.leader, rows);
@@ -62,7 +78,7 @@ export function relayAgain(state: State): Effect[] {
   }
   const share = Math.ceil(config.batchCommandsMax / Math.max(1, clients.length));
   // The leader charges this node for repeats, so together they stay within the size of one batch.
-  const bytesMax = config.batchBytesMax / Math.max(1, clients.length);
+  const bytesMax = Math.min(config.batchBytesMax, windowBytes(state)) / Math.max(1, clients.length);
   const firstOf = (client: number): Row[] =>
     messagesOf(oldestWaiting(state.pool, client, share), share, bytesMax)[0] ?? [];
   return relayWaiting(state, clients.flatMap(firstOf));

@@ -42,7 +42,7 @@ import { fadeArrivals } from "./pacing/flood.ts";
 import { fadeCarried } from "./pacing/link-window.ts";
 import { watchLeader } from "./pacing/slow-leader.ts";
 import type { Effect, Event } from "./protocol.ts";
-import { relayAgain, relayWaiting } from "./relay.ts";
+import { relayAgain, relayNext } from "./relay.ts";
 import { hasUncommittedWork, type State } from "./state.ts";
 import {
   forgetOldTimeouts,
@@ -137,6 +137,7 @@ function onTick(state: State, missed: number): Effect[] {
     ...fetchIfDue(state),
     ...askIfStalled(state),
     ...relayAgain(state),
+    ...relayNext(state),
   );
   // A leader waits for its state machine before it orders more, and it may be as busy as this node's.
   if (applierIsBehind(state.backlog)) pauseTimer(state);
@@ -152,5 +153,5 @@ function onCommands(state: State, entries: Entries): Effect[] {
   if (added.length === 0) return effects;
   compactWaiting(added, state.config.allocate);
   state.flood.arrived += added.length;
-  return [...effects, ...(state.role.kind === "leader" ? propose(state) : relayWaiting(state, added))];
+  return [...effects, ...(state.role.kind === "leader" ? propose(state) : relayNext(state, new Set(entries.clients)))];
 }

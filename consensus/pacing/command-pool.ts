@@ -21,6 +21,8 @@ export type Waiting = {
   readonly work: number;
   /** True once it left the pool other than by its turn. */
   gone: boolean;
+  /** True once it was relayed to the present leader. */
+  isRelayed: boolean;
 };
 
 type Client = {
@@ -36,6 +38,8 @@ type Client = {
   leastPace: number;
   /** Measured work that has to pass before its pace may fall again. */
   probation: number;
+  /** Bytes of its waiting commands that are relayed. */
+  relayedBytes: number;
 };
 
 export type CommandPool = {
@@ -44,6 +48,8 @@ export type CommandPool = {
   readonly clients: Map<number, Client>;
   readonly turns: Turns<Waiting>;
   waitingCount: number;
+  /** The sum of all clients' `relayedBytes`. */
+  relayedBytes: number;
   /** Room that became free since this was last emptied, by client (command-cost.ts). */
   readonly left: Map<ClientId, number>;
   /**
@@ -63,6 +69,7 @@ export function createCommandPool(workOf: ExpectedWork): CommandPool {
     clients: new Map(),
     turns: createTurns(turnCostMax),
     waitingCount: 0,
+    relayedBytes: 0,
     left: new Map(),
     stale: [],
   };
@@ -79,6 +86,7 @@ export function clientOf(pool: CommandPool, id: number): Client {
     pace: 1,
     leastPace: 1,
     probation: 0,
+    relayedBytes: 0,
   };
   pool.clients.set(id, client);
   return client;
@@ -101,7 +109,7 @@ export function addCommands(
     const request = (entries.requests[row] ?? 0) as RequestId;
     const client = clientOf(pool, id);
     const work = pool.workOf(entries.data, entries.payloadStarts[row] ?? 0, entries.payloadEnds[row] ?? 0);
-    const waiting = { entries, row, request, since: tick, work, gone: false };
+    const waiting = { entries, row, request, since: tick, work, gone: false, isRelayed: false };
     if (standingOf(client.committed, request) !== "fresh" || !mayEnter(id)) {
       const payer = entries.payers?.[row];
       committed.push({ ...identify(entries, row), ...(payer === undefined ? {} : { payer }) });
@@ -171,11 +179,40 @@ export function removeBatch(
   return { rows, work };
 }
 
-/** The oldest waiting commands of each client, at most `countMax` in total; they stay in the pool. */
-export function peekWaiting(pool: CommandPool, countMax: number): Waiting[] {
+/**
+ * Marks a client's next commands as relayed and returns them: while fewer than `bytesMax` are relayed in all, or fewer than an equal
+ * share of that are the client's. So its oldest command never waits for other clients.
+ */
+export function markRelayed(pool: CommandPool, id: number, bytesMax: number): Waiting[] {
+  const client = clientOf(pool, id);
   const { lines } = pool.turns;
-  const share = Math.ceil(countMax / Math.max(1, lines.size));
-  return [...lines.keys()].flatMap((client) => oldestWaiting(pool, client, share)).slice(0, countMax);
+  const hasRoom = (): boolean => pool.relayedBytes < bytesMax || client.relayedBytes < bytesMax / lines.size;
+  if (!hasRoom()) return [];
+  const { items, head } = lines.get(id) ?? { items: [], head: 0 };
+  const rows: Waiting[] = [];
+  const first = Math.max(head, items.findLastIndex((waiting) => waiting?.isRelayed) + 1);
+  for (let at = first; at < items.length && hasRoom(); at++) {
+    const waiting = items[at];
+    if (waiting?.gone !== false) continue;
+    waiting.isRelayed = true;
+    addRelayed(pool, waiting, bytesOf(waiting));
+    rows.push(waiting);
+  }
+  return rows;
+}
+
+/** There is a new leader, which has got no relays yet. */
+export function unmarkRelayed(pool: CommandPool): void {
+  for (const { client, items } of pool.turns.lines.values()) {
+    clientOf(pool, client).relayedBytes = 0;
+    for (const waiting of items) if (waiting !== undefined) waiting.isRelayed = false;
+  }
+  pool.relayedBytes = 0;
+}
+
+function addRelayed(pool: CommandPool, { entries, row }: Row, bytes: number): void {
+  pool.relayedBytes += bytes;
+  clientOf(pool, entries.clients[row] ?? 0).relayedBytes += bytes;
 }
 
 /** The oldest waiting commands of one client; they stay in the pool. */
@@ -277,6 +314,7 @@ function isGone({ gone }: Waiting): boolean {
 function leave(pool: CommandPool, waiting: Waiting): void {
   waiting.gone = true;
   pool.waitingCount--;
+  if (waiting.isRelayed) addRelayed(pool, waiting, -bytesOf(waiting));
   giveRoom(pool, waiting);
 }
 

@@ -10,7 +10,7 @@ export type Flood = {
   batchCommands: number;
   cutTick: number;
   commitTicks: number;
-  /** Bytes that this leader committed lately (pacing/link-window.ts). */
+  /** Bytes that were committed lately (pacing/link-window.ts). */
   carriedBytes: number;
 };
 

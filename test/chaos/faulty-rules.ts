@@ -38,14 +38,14 @@ export const faultyRules: readonly Mutant[] = [
   {
     name: "forged-relays",
     breaks: "a follower relays wrongly signed commands in a client's name",
-    file: "consensus/step.ts",
-    find: "  const heartbeat = heartbeatIfDue(state);",
+    file: "consensus/relay.ts",
+    find: "  const { config, role, tick, fairnessTick } = state;",
     replace: `const seen = state.tail.recent.parts[0]?.segment.entries;
       if (seen !== undefined && state.tick % 5 === 0 && ${isOn}) {
         const entries = { ...seen, data: seen.data.slice() };
         entries.data[entries.ends[0] - 10] ^= 1;
-        effects.push(...relayWaiting(state, Array(2000).fill({ entries, row: 0 })));
+        return relayWaiting(state, Array(2000).fill({ entries, row: 0 }));
       }
-      const heartbeat = heartbeatIfDue(state);`,
+      const { config, role, tick, fairnessTick } = state;`,
   },
 ];

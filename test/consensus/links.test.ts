@@ -2,10 +2,23 @@
 
 import test from "ava";
 import { wireBounds } from "../../consensus/bounds.ts";
+import type { Effect } from "../../consensus/protocol.ts";
 import { step } from "../../consensus/step.ts";
 import { hashAt } from "../../consensus/tail.ts";
 import type { LogIndex, NodeId, Term } from "../../wire/types.ts";
-import { append, certificate, commands, following, genesis, leading, messages, signature, ticks } from "./bench.ts";
+import {
+  append,
+  certificate,
+  commands,
+  core,
+  following,
+  genesis,
+  leading,
+  messages,
+  proof,
+  signature,
+  ticks,
+} from "./bench.ts";
 
 const disconnected = (node: number) => ({ kind: "disconnected", node: node as NodeId }) as const;
 
@@ -94,6 +107,40 @@ test("a leader fills a narrow link, with less than an election timeout's bytes u
   const narrow = flood(400);
   t.true(narrow.longestTicks < 100, `${narrow.longestTicks} ticks under way`);
   t.true(narrow.ticks <= 275, `${narrow.ticks} ticks`);
+});
+
+/** The clients of the commands that these effects relay. */
+function relayed(effects: readonly Effect[]): number[] {
+  return effects.flatMap((effect) =>
+    effect.kind === "send" && effect.message.kind === "relay" ? [...effect.message.entries.clients] : [],
+  );
+}
+
+/** A follower that has got 100 kB from client 7, in commands of 10 bytes. */
+function floodedFollower() {
+  const state = core({ batchCommandsMax: 20_000, batchBytesMax: 1 << 20, bounds: wireBounds });
+  step(state, append(state, 1, 1, [], { proof: proof(1, 1) }));
+  const requests = Array.from({ length: 10_000 }, (_, i) => i + 1);
+  return { state, requests, first: relayed(step(state, { kind: "commands", entries: commands(requests) })).length };
+}
+
+test("a follower relays half a link's window at a time, and more as the leader orders it", (t) => {
+  const { state, requests, first } = floodedFollower();
+  t.is(first, Math.ceil(32_768 / 10));
+  t.deepEqual(relayed(ticks(state, 5)), []);
+  step(state, append(state, 1, 1, requests.slice(0, 100)));
+  t.is(relayed(ticks(state, 5)).length, 100);
+  t.true(relayed(ticks(state, 50)).length <= 65_536 / 10, "repeats keep the window too");
+});
+
+test("a full window of relays does not hold back another client", (t) => {
+  const { state } = floodedFollower();
+  t.deepEqual(relayed(step(state, { kind: "commands", entries: commands([1, 2], 0, 8) })), [8, 8]);
+});
+
+test("a new leader gets the relays from the beginning", (t) => {
+  const { state, first } = floodedFollower();
+  t.is(relayed(step(state, append(state, 2, 2, [], { proof: proof(2, 2) }))).length, first);
 });
 
 test("the window grows on a wide link", (t) => {
