@@ -1,6 +1,6 @@
 /** The verifier on threads: a Piscina pool of `verify-worker` threads with a queue by priority. */
 import { extname } from "node:path";
-import { Piscina } from "piscina";
+import type { Piscina } from "piscina";
 import type { EngineName } from "./engine.ts";
 import { inLane, LaneQueue } from "./lane-queue.ts";
 import { emptyBatch, sharedBatch } from "./shared-batch.ts";
@@ -13,7 +13,7 @@ import {
   verdictFor,
 } from "./signature-batch.ts";
 import { type BatchPart, splitBatch, taskLimits } from "./split-batch.ts";
-import { threadMemory } from "./thread-memory.ts";
+import { createThreadPool } from "./thread-pool.ts";
 import { type Lane, lanes, type Verifier, type VerifierStats } from "./verifier.ts";
 import type { VerifyReply, VerifyTask, VerifyWorkerData } from "./verify-worker.ts";
 
@@ -73,24 +73,8 @@ export async function startPiscinaVerifier(config: PiscinaVerifierConfig): Promi
 
 function createPool({ engine, name, threads }: PiscinaVerifierConfig, queue: LaneQueue): State["pool"] {
   const workerData: VerifyWorkerData = { engine, name };
-  return new Piscina<VerifyTask, VerifyReply>({
-    resourceLimits: threadMemory,
-    // Node strips no types below node_modules; there, the compiled file lies next to this one.
-    filename: new URL(`./verify-worker${extname(import.meta.filename)}`, import.meta.url).href,
-    // The worker's export that Piscina calls.
-    name: "verifyTask",
-    minThreads: threads,
-    maxThreads: threads,
-    idleTimeout: Number.POSITIVE_INFINITY,
-    // Idle threads wait on a futex: they use no CPU and wake faster than by their event loop.
-    atomics: "sync",
-    taskQueue: queue,
-    // Otherwise Piscina puts a task that it took too early behind all others of its lane.
-    stricterFIFO: true,
-    recordTiming: false,
-    trackUnmanagedFds: false,
-    workerData,
-  });
+  const file = new URL(`./verify-worker${extname(import.meta.filename)}`, import.meta.url);
+  return createThreadPool({ file, name: "verifyTask", threads, workerData, queue });
 }
 
 /** An empty task, which shows whether a thread could load its engine. */

@@ -202,11 +202,16 @@ function signedOf(payload: string): SignedCommand | undefined {
   if (!read.ok) return undefined;
   const [, tag, within, until, keys, signatures] = read.value as Data;
   if (tag !== tags.signed || typeof until !== "number") return undefined;
+  const inner = plainCommandOf(stringOf(within));
+  return inner && { kind: "signed", inner, until, keys: stringsOf(keys), signatures: stringsOf(signatures) };
+}
+
+/** Decodes the command inside a signed one, from a string of its bytes. */
+export function plainCommandOf(payload: string): PlainCommand | undefined {
   // Refused before it is read: a payload has room for thousands of signed commands inside each other.
-  if (stringOf(within).charCodeAt(0) === lead.five) return undefined;
-  const inner = commandOf(stringOf(within));
-  if (inner === undefined || inner.kind === "signed" || isValidatorCommand(inner)) return undefined;
-  return { kind: "signed", inner, until, keys: stringsOf(keys), signatures: stringsOf(signatures) };
+  if (payload.charCodeAt(0) === lead.five) return undefined;
+  const command = commandOf(payload);
+  return command === undefined || command.kind === "signed" || isValidatorCommand(command) ? undefined : command;
 }
 
 function asBytes(text: string): Bytes {

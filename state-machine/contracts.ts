@@ -37,7 +37,7 @@ import { failed, type Outcome } from "./outcome.ts";
 import { applyPublish } from "./publish-command.ts";
 import { importsAmong, publishedSources, type Recheck, recheck, startRecheck } from "./recheck.ts";
 import { faultText, shownChanges, shownEvents, shownValue } from "./show-outcome.ts";
-import { applySigned } from "./signed-command.ts";
+import { applySigned, applyVerified, type Verified } from "./signed-command.ts";
 
 export type Contracts = {
   readonly machine: Machine;
@@ -110,14 +110,16 @@ export type CommandContext = {
   readonly validator?: number | undefined;
   /** The keys that members no longer have, in the form of `signers`. */
   readonly retired?: ReadonlySet<string>;
-  /** For a signed command whose signatures were checked before: its `verifiedHash`. */
-  readonly verified?: Uint8Array | undefined;
+  /** For a signed command whose signatures were checked before: the result of `verifyCommand`. */
+  readonly verified?: Verified | undefined;
 };
 
 const policyGas = 1_000_000;
 
 /** Runs one command. Total: any error is part of the outcome. */
 export function applyContractCommand(contracts: Contracts, payload: Uint8Array, given: CommandContext): Outcome {
+  const early = applyVerified(contracts, given, applyPlain);
+  if (early !== undefined) return early;
   const command = decodeContractCommand(payload);
   if (command === undefined) return failed("Error: not a command for contracts in its canonical form");
   if (isValidatorCommand(command)) {
@@ -130,9 +132,7 @@ export function applyContractCommand(contracts: Contracts, payload: Uint8Array, 
   if (given.validator !== undefined)
     return failed("Error: a validator's command says what its clock shows or what its state was, and nothing else");
   if (command.kind !== "signed") return applyPlain(contracts, command, given);
-  return applySigned(contracts, command, given, (signers) =>
-    applyPlain(contracts, command.inner, { ...given, signers }),
-  );
+  return applySigned(contracts, command, given, applyPlain);
 }
 
 function applyClock({ machine }: Contracts, time: number, validator: number): Outcome {

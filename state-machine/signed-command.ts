@@ -8,10 +8,16 @@ import { bytesOfText, textOfBytes } from "../hopper/run/canonical.ts";
 import { hexOf } from "../hopper/run/show.ts";
 import type { Table } from "../hopper/run/table.ts";
 import type { Bytes } from "../hopper/run/value.ts";
-import { decodeContractCommand, type SignedCommand, signingBytes } from "./contract-command.ts";
+import {
+  decodeContractCommand,
+  encodeContractCommand,
+  type PlainCommand,
+  plainCommandOf,
+  type SignedCommand,
+  signingBytes,
+} from "./contract-command.ts";
 import type { CommandContext, Contracts, SignatureCheck } from "./contracts.ts";
 import { failed, type Outcome } from "./outcome.ts";
-import { byKey } from "./show-outcome.ts";
 
 /** Limits, since each key takes a signature check. From rules 3 on, all admins of a cluster can sign one command. */
 const keysMaxBefore3 = 16;
@@ -24,56 +30,126 @@ const markHead = "\x58\x28";
 /** More than a command adds, so that the table shrinks again. */
 const marksRemovedMax = 2;
 
-const noBytes = new Uint8Array(0);
-
 /** By table: no mark expires before this index. It saves a search, and has no effect on the state. */
 const firstExpiry = new WeakMap<Table, number>();
+/** By table: whether it has marks of older rules. It saves a search too. */
+const oldMarks = new WeakMap<Table, boolean>();
+
+/**
+ * All that the state machine needs of a signed command with valid signatures. It is one string of bytes, since that is cheapest to pass
+ * between threads: the mark, its key in the outcome, the number of keys, the hash of each key, and the inner command.
+ */
+export type Verified = string;
+
+const hashBytes = 32;
+const markBytes = untilBytes + hashBytes;
+const keyCountAt = markBytes + shownKeyOf({ bytes: "" }).length + 2 * markBytes;
+
+type RunPlain = (contracts: Contracts, command: PlainCommand, given: CommandContext) => Outcome;
+
+type Signed = Pick<SignedCommand, "inner" | "until"> & {
+  readonly mark: Bytes;
+  readonly shownMark: string;
+  /** SHA-256 of the keys. */
+  readonly listed: readonly string[];
+  /** Whether the signature of the key at this place does not count. */
+  readonly isInvalid: (signer: string, place: number) => boolean;
+};
 
 /** Checks the command's signatures, and calls `run` with those who count as its signers. */
 export function applySigned(
   contracts: Contracts,
   command: SignedCommand,
-  { index, signers, retired, verified }: CommandContext,
-  run: (signers: ReadonlySet<string>) => Outcome,
+  given: CommandContext,
+  run: RunPlain,
 ): Outcome {
   const { machine, signatures } = contracts;
-  const { spent } = machine.own;
-  const isBefore3 = machine.rules.number < 3;
-  const refusal = refusalOf(command, index, isBefore3 ? keysMaxBefore3 : keysMax);
+  const { inner, until, keys } = command;
+  const refusal = refusalOf(command, given.index, keysMaxIn(contracts));
   if (refusal !== undefined) return failed(`Error: ${refusal}`);
-  const message = verified === undefined ? signingBytes(signatures.cluster, command) : noBytes;
-  const hash = { bytes: textOfBytes(verified ?? machine.sha256(message)) };
-  if (spent.row(hash) !== undefined) return failed("Error: this command has run before");
-  const mark = markOf(command.until, hash);
-  const ranAt = spent.row(mark)?.value;
-  if (ranAt !== undefined) return failed(`Error: this command has run before, at index ${ranAt}`);
-  const listed = command.keys.map((key) => textOfBytes(machine.sha256(bytesOfText(key))));
-  const invalid = listed.findIndex((signer, i) =>
-    verified === undefined ? !isValid(signatures, command, i, message) : retired?.has(signer),
-  );
-  if (invalid >= 0) return failed(`Error: the signature of key ${invalid + 1} is not valid for this command`);
-  if (isBefore3) {
-    const outcome = run(new Set([...signers, ...listed]));
-    return outcome.ok ? spend(spent, hash, command.until, outcome) : outcome;
-  }
-  removeExpired(spent, index);
-  firstExpiry.set(spent, Math.min(firstExpiry.get(spent) ?? 0, command.until));
-  return spend(spent, mark, index, run(new Set(listed)));
+  const message = signingBytes(signatures.cluster, command);
+  const mark = { bytes: markOf(until, machine.sha256(message)) };
+  const listed = keys.map((key) => textOfBytes(machine.sha256(bytesOfText(key))));
+  const isInvalid = (_: string, place: number): boolean => !isValid(signatures, command, place, message);
+  return runOnce(contracts, { inner, until, mark, shownMark: shownKeyOf(mark), listed, isInvalid }, given, run);
 }
 
 /**
- * The hash of what the keys have signed, if the payload is a signed command whose signatures are all valid. It needs no state, so any
- * thread can compute it before the command's turn.
+ * Undefined unless the payload is a signed command that may run at this index, with valid signatures. It needs no state, so any thread can
+ * compute it before the command's turn.
  */
-export function verifiedHash(
+export function verifyCommand(
   signatures: SignatureCheck,
   sha256: (bytes: Uint8Array) => Uint8Array,
   payload: Uint8Array,
-): Uint8Array | undefined {
+  index: number,
+): Verified | undefined {
   const command = decodeContractCommand(payload);
-  if (command?.kind !== "signed" || refusalOf(command, 0, keysMax) !== undefined) return undefined;
+  if (command?.kind !== "signed" || refusalOf(command, index, keysMax) !== undefined) return undefined;
+  const { inner, until, keys } = command;
   const message = signingBytes(signatures.cluster, command);
-  return command.keys.every((_, i) => isValid(signatures, command, i, message)) ? sha256(message) : undefined;
+  if (!keys.every((_, i) => isValid(signatures, command, i, message))) return undefined;
+  const listed = keys.map((key) => textOfBytes(sha256(bytesOfText(key))));
+  const innerBytes = textOfBytes(encodeContractCommand(inner));
+  const mark = markOf(until, sha256(message));
+  return [mark, shownKeyOf({ bytes: mark }), String.fromCharCode(keys.length), ...listed, innerBytes].join("");
+}
+
+/** The outcome of `applySigned`, computed from `given.verified` alone; undefined if there is none, or if the command is refused unread. */
+export function applyVerified(contracts: Contracts, given: CommandContext, run: RunPlain): Outcome | undefined {
+  const { verified, validator, index, retired } = given;
+  if (verified === undefined || validator !== undefined) return undefined;
+  const until = untilAt(verified, 0);
+  const count = verified.charCodeAt(keyCountAt);
+  if (index > until || count > keysMaxIn(contracts)) return undefined;
+  const listed: string[] = [];
+  let at = keyCountAt + 1;
+  for (; listed.length < count; at += hashBytes) listed.push(verified.slice(at, at + hashBytes));
+  const inner = plainCommandOf(verified.slice(at));
+  if (inner === undefined) throw new Error("assert: a verified command can be decoded");
+  const mark = { bytes: verified.slice(0, markBytes) };
+  const isInvalid = (signer: string): boolean => retired?.has(signer) === true;
+  const shownMark = verified.slice(markBytes, keyCountAt);
+  return runOnce(contracts, { inner, until, mark, shownMark, listed, isInvalid }, given, run);
+}
+
+function keysMaxIn({ machine }: Contracts): number {
+  return machine.rules.number < 3 ? keysMaxBefore3 : keysMax;
+}
+
+function runOnce(contracts: Contracts, signed: Signed, given: CommandContext, run: RunPlain): Outcome {
+  const { inner, until, mark, shownMark, listed, isInvalid } = signed;
+  const { machine } = contracts;
+  const { spent } = machine.own;
+  const isBefore3 = machine.rules.number < 3;
+  const hash = { bytes: mark.bytes.slice(untilBytes) };
+  if (hasOldMarks(spent) && spent.row(hash) !== undefined) return failed("Error: this command has run before");
+  // One search finds the mark, or its place.
+  const row = spent.place(mark);
+  if (row.value !== undefined) return failed(`Error: this command has run before, at index ${row.value}`);
+  const invalid = listed.findIndex(isInvalid);
+  if (invalid >= 0 || isBefore3) spent.remove(row);
+  if (invalid >= 0) return failed(`Error: the signature of key ${invalid + 1} is not valid for this command`);
+  if (isBefore3) {
+    oldMarks.set(spent, true);
+    const outcome = run(contracts, inner, { ...given, signers: new Set([...given.signers, ...listed]) });
+    if (outcome.ok) spent.set(hash, until);
+    return withMark(outcome, shownKeyOf(hash), until);
+  }
+  spent.write(row, given.index);
+  if (until < (firstExpiry.get(spent) ?? 0)) firstExpiry.set(spent, until);
+  removeExpired(spent, given.index);
+  return withMark(run(contracts, inner, { ...given, signers: new Set(listed) }), shownMark, given.index);
+}
+
+function hasOldMarks(spent: Table): boolean {
+  let has = oldMarks.get(spent);
+  if (has === undefined) {
+    const [first] = spent.rowsFrom("");
+    has = first !== undefined && first.bytes < markHead;
+    oldMarks.set(spent, has);
+  }
+  return has;
 }
 
 function isValid({ verify }: SignatureCheck, command: SignedCommand, i: number, message: Uint8Array): boolean {
@@ -87,26 +163,37 @@ function refusalOf({ until, keys, signatures }: SignedCommand, index: number, mo
   return index > until ? `it was to run by log index ${until}, and this is ${index}` : undefined;
 }
 
-/** Writes the mark. The outcome of a refused command lists no rows, so it does not show it. */
-function spend(spent: Table, mark: Bytes, value: number, outcome: Outcome): Outcome {
-  spent.set(mark, value);
-  if (!outcome.ok) return outcome;
-  const change = { key: `spent[0x"${hexOf(mark)}"]`, before: null, after: String(value) };
-  return { ...outcome, diff: [...outcome.diff, change].sort(byKey) };
+/** Adds the mark to the outcome's rows. The outcome of a refused command lists none. */
+function withMark(outcome: Outcome, key: string, value: number): Outcome {
+  const { ok, text, diff } = outcome;
+  if (!ok) return outcome;
+  // Against a key in ASCII, `<` gives the order of code points.
+  const place = diff.findLastIndex((change) => change.key < key) + 1;
+  return { ok, text, diff: diff.toSpliced(place, 0, { key, before: null, after: String(value) }) };
 }
 
-function markOf(until: number, hash: Bytes): Bytes {
-  let bytes = hash.bytes;
+function shownKeyOf(mark: Bytes): string {
+  return `spent[0x"${hexOf(mark)}"]`;
+}
+
+function markOf(until: number, hash: Uint8Array): string {
+  let bytes = textOfBytes(hash);
   for (let i = 0, rest = until; i < untilBytes; i++, rest = Math.floor(rest / 256))
     bytes = String.fromCharCode(rest & 0xff) + bytes;
-  return { bytes };
+  return bytes;
+}
+
+/** The `until` of the mark that begins at `start`. */
+function untilAt(bytes: string, start: number): number {
+  let until = 0;
+  for (let at = start; at < start + untilBytes; at++) until = until * 256 + bytes.charCodeAt(at);
+  return until;
 }
 
 function removeExpired(spent: Table, index: number): void {
   if (index <= (firstExpiry.get(spent) ?? 0)) return;
   for (const row of Iterator.from(spent.rowsFrom(markHead)).take(marksRemovedMax).toArray()) {
-    const prefix = row.bytes.slice(markHead.length, markHead.length + untilBytes);
-    const until = Number.parseInt(hexOf({ bytes: prefix }), 16);
+    const until = untilAt(row.bytes, markHead.length);
     firstExpiry.set(spent, until);
     if (until >= index) return;
     spent.remove(row);

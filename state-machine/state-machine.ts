@@ -30,6 +30,7 @@ import { answerListing } from "./module-listing.ts";
 import { failed, type Outcome } from "./outcome.ts";
 import { encodeOutcomeInPlace } from "./outcome-bytes.ts";
 import { answerQuestion, decodeQuestion } from "./query.ts";
+import type { Verified } from "./signed-command.ts";
 import { startDemo } from "./start-demo.ts";
 
 export type StateMachineOptions = Members & {
@@ -47,9 +48,9 @@ export type StateMachineOptions = Members & {
 export type StateMachine = {
   /**
    * Applies a client's command at a log index. The outcome's bytes are valid until the next call. Total. `verified` is the result of
-   * `verifiedHash` for this payload: it saves time, and changes no outcome.
+   * `verifyCommand` for this payload: it saves time, and changes no outcome.
    */
-  readonly apply: (payload: Uint8Array, client: number, index: number, verified?: Uint8Array) => Uint8Array;
+  readonly apply: (payload: Uint8Array, client: number, index: number, verified?: Verified) => Uint8Array;
   /** Other rules decide about commands from now on (see ir/rules.ts). */
   readonly changeRules: (rules: Rules) => void;
   /** Other members and keys are in force from now on. `replaced` are the keys whose owners have signed for a new one. */
@@ -125,7 +126,7 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
   let hash: Uint8Array | undefined;
   const needsTime = timeWatcher(modules);
 
-  function applyContract(payload: Uint8Array, client: number, index: number, verified?: Uint8Array): Outcome {
+  function applyContract(payload: Uint8Array, client: number, index: number, verified?: Verified): Outcome {
     if (present.demoRefusals.size > 0) present.demoRefusals.clear();
     const validator = present.members.validators.get(client);
     const outcome = applyContractCommand(contracts, payload, {

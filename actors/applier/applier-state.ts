@@ -16,9 +16,9 @@ import type { TimeSpent } from "./time-spent.ts";
 export type StateMachine = {
   /**
    * Applies a client's command at log index `index`, and returns the canonical bytes of its outcome, valid until the
-   * next call. A command that fails changes nothing. Never throws. `verified` comes from `Io.verifyAhead`.
+   * next call. A command that fails changes nothing. Never throws. `verified` comes from `Io.verifiedIn`.
    */
-  readonly apply: (payload: Uint8Array, client: ClientId, index: LogIndex, verified?: Uint8Array) => Uint8Array;
+  readonly apply: (payload: Uint8Array, client: ClientId, index: LogIndex, verified?: string) => Uint8Array;
   /**
    * True if this client's commands change the configuration. Such a command names the configuration that it changes, so
    * it takes effect whatever its request number. Default: there are none.
@@ -55,11 +55,8 @@ export type Config = {
 
 export type Io = {
   readonly machine: StateMachine;
-  /**
-   * Lets other threads check the signatures inside these commands. The function returns what they found for a row, and may wait for
-   * it. For a row without a result, the state machine checks by itself.
-   */
-  readonly verifyAhead?: (entries: Entries) => ((row: number) => Uint8Array | undefined) | undefined;
+  /** Other threads' checks of the signatures inside these commands, by row. For a row without a result, the state machine checks. */
+  readonly verifiedIn?: (entries: Entries) => readonly (string | undefined)[] | undefined;
   /** The file for results that do not fit into memory. */
   readonly spill: SpillFile;
   /** Opens the destination for the state at a checkpoint, which replaces an earlier one. */

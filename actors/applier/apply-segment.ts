@@ -21,7 +21,7 @@ export const unaskedBytesMax = 1024;
 /** Runs the next entries of the log. */
 export function applySegment(state: State, { first, entries, hashes }: Segment): void {
   if (first !== state.appliedIndex + 1) throw new Error(`entry ${first} does not follow on ${state.appliedIndex}`);
-  const verifiedAt = state.io.verifyAhead?.(entries);
+  const verified = state.io.verifiedIn?.(entries);
   for (let row = 0; row < entries.count; row++) {
     const index = (first + row) as LogIndex;
     const request = (entries.requests[row] ?? 0) as RequestId;
@@ -35,7 +35,7 @@ export function applySegment(state: State, { first, entries, hashes }: Segment):
     switch (standing) {
       case "fresh": {
         mark(client.window, request);
-        const outcome = state.io.machine.apply(payloadAt(entries, row), id, index, verifiedAt?.(row));
+        const outcome = state.io.machine.apply(payloadAt(entries, row), id, index, verified?.[row]);
         addResult(client.results, request, markAt(entries.leaves, row), index, outcome);
         tally(state.counters, "applied");
         if (id >= validatorClientsFrom) keepReport(state.reports, id, entries, row);

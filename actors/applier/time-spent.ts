@@ -18,11 +18,13 @@ export function createTimeSpent(): TimeSpent {
 
 /** Ends the last measurement, and starts one for this client's commands; with undefined, none. */
 export function spendOn(spent: TimeSpent, client: ClientId | undefined, now: number): void {
-  if (spent.client !== undefined) {
-    spent.by.set(spent.client, (spent.by.get(spent.client) ?? 0) + now - spent.since);
-  }
+  if (spent.client !== undefined) charge(spent, spent.client, now - spent.since);
   spent.client = client;
   spent.since = now;
+}
+
+export function charge({ by }: TimeSpent, client: ClientId, ms: number): void {
+  by.set(client, (by.get(client) ?? 0) + ms);
 }
 
 /** Returns microseconds for each client, and starts again from zero. */

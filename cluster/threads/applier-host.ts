@@ -21,7 +21,7 @@ import { createHashRequests, type HashRequests } from "../replica/state-hashes.t
 import type { ApplierControl, Boot } from "./boot.ts";
 import { watchLongCommands } from "./long-commands.ts";
 import { askerOf } from "./node-asker.ts";
-import { createSignedPool, type SignedPool } from "./signed-pool.ts";
+import { closeSignedPool, createSignedPool, holdsBack, type SignedPool, verifiedIn } from "./signed-pool.ts";
 
 /** How long results may wait here while more entries are applied. */
 const turnMs = 5;
@@ -53,8 +53,12 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
   const progress: Progress = { running: undefined, waiters: [] };
   const warn: Warn = (text) => notes.postMessage({ level: "warn", text, facts: {} });
   const receiveOne = (mail: Mailbox["applier"]): readonly Post[] => receiveMail(progress, mail);
+  const receiveNow =
+    setup.layout === "single" ? watched(receiveOne, watchLongCommands(setup.dataFolder, warn)) : receiveOne;
+  const signed: SignedPool = createSignedPool({ setup, warn, deliver: (mail) => shell.deliver(mail) });
   const behaviour = {
-    receive: setup.layout === "single" ? watched(receiveOne, watchLongCommands(setup.dataFolder, warn)) : receiveOne,
+    receive: (mail: Mailbox["applier"]) =>
+      progress.running !== undefined && holdsBack(signed, progress.running.state, mail) ? [] : receiveNow(mail),
     drained: { kind: "drained" } as const,
     turnMs,
   };
@@ -73,7 +77,7 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
     ),
     spill: createScratchFile(join(setup.dataFolder, "results")),
     hashes: createHashRequests((at) => shell.deliver({ kind: "hashState", at })),
-    signed: createSignedPool(setup, warn),
+    signed,
     statementsTimer: undefined,
   };
   return {
@@ -108,7 +112,7 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
       clearInterval(own.statementsTimer);
       shell.close();
       own.spill.close();
-      await own.signed.close();
+      await closeSignedPool(own.signed);
     },
   };
 }
@@ -182,7 +186,7 @@ async function open(own: HostState): Promise<OpenApplier | undefined> {
 function ioOf(own: HostState, machine: NodeStateMachine): Omit<Io, "spill"> {
   return {
     machine,
-    verifyAhead: own.signed.verifyAhead,
+    verifiedIn: (entries) => verifiedIn(own.signed, entries),
     checkpoint: own.files.begin,
     hashState: own.hashes.begin,
     agreed: (index, reports) => {

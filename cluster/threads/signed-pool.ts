@@ -1,123 +1,156 @@
 /**
- * Checks end users' signatures in committed entries on other threads, while the applier runs the entries before them. The threads start
- * with the first such command. No outcome depends on them: where they have no result, the state machine checks by itself.
+ * Checks end users' signatures in committed entries on other threads. The applier's mail is held back meanwhile, in order, so its thread
+ * never waits. The threads start with the first such command. No outcome depends on them: where they have no result, the state machine
+ * checks by itself.
  */
 import { extname } from "node:path";
-import { Piscina } from "piscina";
-import type { Io } from "../../actors/applier.ts";
-import { threadMemory } from "../../pools/thread-memory.ts";
+import type { Piscina } from "piscina";
+import { charge } from "../../actors/applier/time-spent.ts";
+import type { State as Applier, Mail } from "../../actors/applier.ts";
+import { standingOf } from "../../consensus/request-window.ts";
+import { createThreadPool } from "../../pools/thread-pool.ts";
 import { beginsSigned } from "../../state-machine/contract-command.ts";
-import { digestAt, type Entries } from "../../wire/entries.ts";
+import type { Verified } from "../../state-machine/signed-command.ts";
+import { runSlow } from "../../transport/turn.ts";
+import type { Entries, Segment } from "../../wire/entries.ts";
+import type { ClientId, RequestId } from "../../wire/types.ts";
 import { because } from "../files/because.ts";
 import type { NodeSetup } from "./boot.ts";
-import type { SignedTask, SignedWorkerData } from "./signed-thread.ts";
+import type { SignedReply, SignedTask, SignedWorkerData } from "./signed-thread.ts";
 
-export type SignedPool = {
-  readonly verifyAhead: NonNullable<Io["verifyAhead"]>;
-  readonly close: () => Promise<void>;
-};
-
-type Setup = Pick<NodeSetup, "engine" | "cluster" | "self" | "verifierThreads">;
-
-type State = {
-  readonly setup: Setup;
+type SignedPoolConfig = {
+  readonly setup: Pick<NodeSetup, "engine" | "cluster" | "self" | "verifierThreads">;
   readonly warn: (text: string) => void;
-  pool: Piscina<SignedTask, void> | undefined;
-  stage: "starting" | "ready" | "ended";
+  /** Gives the applier mail that was held back, and has handled it when it returns. */
+  readonly deliver: (mail: Mail) => void;
 };
 
-/** A thread that reports nothing for this long is not waited for, until the next entries. */
-const waitMsMax = 1_000;
+type Held = {
+  readonly mail: Mail;
+  readonly applier: Books;
+  /** The time that the checks took, by client. */
+  readonly ms: Map<ClientId, number>;
+  /** Results by entries and row. */
+  readonly found: Map<Entries, (Verified | undefined)[]>;
+  openTasks: number;
+};
+
+export type SignedPool = SignedPoolConfig & {
+  threads: Piscina<SignedTask, SignedReply> | undefined;
+  isEnded: boolean;
+  readonly held: Held[];
+  /** The mail that is being delivered. */
+  current: Held | undefined;
+};
+
+/** The applier's request windows, and the time that it charges to clients. */
+type Books = Pick<Applier, "clients" | "spent">;
+
 /** Fewer rows are not worth waking another thread. */
 const rowsPerThreadMin = 8;
 
-export function createSignedPool(setup: Setup, warn: (text: string) => void): SignedPool {
-  const state: State = { setup, warn, pool: undefined, stage: "starting" };
-  return {
-    verifyAhead: (entries) => verifyAhead(state, entries),
-    close: async () => {
-      state.stage = "ended";
-      await state.pool?.destroy();
-    },
-  };
+export function createSignedPool(config: SignedPoolConfig): SignedPool {
+  return { ...config, threads: undefined, isEnded: false, held: [], current: undefined };
 }
 
-function verifyAhead(state: State, entries: Entries): ReturnType<SignedPool["verifyAhead"]> {
+/** Mail that is still held is lost. */
+export async function closeSignedPool(pool: SignedPool): Promise<void> {
+  pool.isEnded = true;
+  pool.held.length = 0;
+  await pool.threads?.destroy();
+}
+
+/** To be called with all mail before the applier gets it. True if the pool keeps it, to deliver it later. */
+export function holdsBack(pool: SignedPool, applier: Books, mail: Mail): boolean {
+  const hasEntries = mail.kind === "apply" || mail.kind === "replay";
+  // The answer to a repeat depends on all entries before it.
+  if ((!hasEntries && mail.kind !== "repeat") || mail === pool.current?.mail) return false;
+  const held: Held = { mail, applier, ms: new Map(), found: new Map(), openTasks: 0 };
+  if (hasEntries) for (const segment of mail.segments) startChecks(pool, held, segment);
+  if (held.openTasks === 0 && pool.held.length === 0) return false;
+  pool.held.push(held);
+  return true;
+}
+
+/** The results for entries of the mail that is being delivered, by row. */
+export function verifiedIn({ current }: SignedPool, entries: Entries): readonly (Verified | undefined)[] | undefined {
+  return current?.found.get(entries);
+}
+
+function startChecks(pool: SignedPool, held: Held, { first, entries }: Segment): void {
+  const rows = pool.isEnded ? [] : rowsToCheck(held.applier, entries);
+  const threads = rows.length === 0 ? undefined : threadsOf(pool);
+  if (threads === undefined) return;
+  const found = Array<Verified | undefined>(entries.count).fill(undefined);
+  held.found.set(entries, found);
+  const parts = Math.min(pool.setup.verifierThreads, Math.ceil(rows.length / rowsPerThreadMin));
+  for (let part = 0; part < parts; part++) {
+    const own = rows.filter((_, i) => i % parts === part);
+    const keep = (reply: SignedReply): void => {
+      for (const [i, row] of own.entries()) {
+        found[row] = reply.found[i];
+        const client = (entries.clients[row] ?? 0) as ClientId;
+        held.ms.set(client, (held.ms.get(client) ?? 0) + (reply.ms[i] ?? 0) / parts);
+      }
+    };
+    held.openTasks++;
+    void threads
+      .run({ first, entries, rows: own })
+      .then(keep, (error: unknown) => fail(pool, error))
+      .then(() => {
+        if (--held.openTasks === 0 && held === pool.held[0]) runSlow(() => deliverFirst(pool));
+      });
+  }
+}
+
+/** The rows that may be signed commands, without requests that have taken effect or come twice. */
+function rowsToCheck({ clients }: Books, entries: Entries): number[] {
   const { count, data, payloadStarts } = entries;
   const rows: number[] = [];
-  for (let row = 0; row < count; row++) if (beginsSigned(data[payloadStarts[row] ?? 0])) rows.push(row);
-  if (rows.length === 0 || state.stage === "ended") return undefined;
-  try {
-    state.pool ??= startPool(state, entries);
-  } catch (error) {
-    // The system may refuse further threads.
-    fail(state, error);
+  const seen = new Map<number, Set<number>>();
+  for (let row = 0; row < count; row++) {
+    if (!beginsSigned(data[payloadStarts[row] ?? 0])) continue;
+    const client = (entries.clients[row] ?? 0) as ClientId;
+    const request = (entries.requests[row] ?? 0) as RequestId;
+    const window = clients.get(client)?.window;
+    const requests = seen.get(client) ?? new Set();
+    if (requests.has(request) || (window !== undefined && standingOf(window, request) !== "fresh")) continue;
+    seen.set(client, requests.add(request));
+    rows.push(row);
   }
-  const { pool, stage, setup } = state;
-  if (pool === undefined || stage !== "ready") return undefined;
-  // The threads take rows in turn, so that all of them work on those that the applier needs next.
-  const threads = Math.min(setup.verifierThreads, Math.ceil(rows.length / rowsPerThreadMin));
-  const tasks = Array.from({ length: threads }, (_, thread) =>
-    taskOf(
-      entries,
-      rows.filter((_, i) => i % threads === thread),
-    ),
-  );
-  for (const task of tasks) pool.run(task).catch((error: unknown) => fail(state, error));
-  return readerOf(rows, tasks);
+  return rows;
 }
 
-/** Rows have to be read in ascending order. */
-function readerOf(rows: readonly number[], tasks: readonly SignedTask[]): (row: number) => Uint8Array | undefined {
-  let next = 0;
-  let waitMs = waitMsMax;
-  return (row) => {
-    while ((rows[next] ?? row) < row) next++;
-    const task = tasks[next % tasks.length];
-    if (rows[next] !== row || task === undefined) return undefined;
-    const place = Math.floor(next / tasks.length);
-    for (let done = Atomics.load(task.done, 0); done <= place; done = Atomics.load(task.done, 0)) {
-      if (Atomics.wait(task.done, 0, done, waitMs) !== "timed-out") continue;
-      waitMs = 0;
-      return undefined;
-    }
-    return task.found[place] === 1 ? digestAt(task.found.subarray(task.rows.length), place) : undefined;
-  };
+/** One piece of mail in each turn of the event loop, so that votes on this thread pass between them. */
+function deliverFirst(pool: SignedPool): void {
+  pool.current = pool.held.shift();
+  if (pool.current === undefined) return;
+  const { mail, applier, ms } = pool.current;
+  // Leaders size batches by this time, and later entries wait for the checks as they do for the applier.
+  for (const [client, more] of ms) charge(applier.spent, client, more);
+  pool.deliver(mail);
+  pool.current = undefined;
+  if (pool.held[0]?.openTasks === 0) runSlow(() => deliverFirst(pool));
 }
 
-function taskOf(entries: Entries, rows: readonly number[]): SignedTask {
-  const memory = new SharedArrayBuffer(4 + 33 * rows.length);
-  return { entries, rows, done: new Int32Array(memory, 0, 1), found: new Uint8Array(memory, 4) };
-}
-
-function startPool(state: State, entries: Entries): Piscina<SignedTask, void> {
-  const { engine, cluster, self, verifierThreads: threads } = state.setup;
+function threadsOf(pool: SignedPool): SignedPool["threads"] {
+  if (pool.threads !== undefined) return pool.threads;
+  const { engine, cluster, self, verifierThreads: threads } = pool.setup;
   const workerData: SignedWorkerData = { engine, cluster, name: `node${self}/verify` };
-  const pool = new Piscina<SignedTask, void>({
-    filename: new URL(`./signed-thread${extname(import.meta.filename)}`, import.meta.url).href,
-    name: "verifySigned",
-    resourceLimits: threadMemory,
-    minThreads: threads,
-    maxThreads: threads,
-    idleTimeout: Number.POSITIVE_INFINITY,
-    // No task may wait in Piscina's queue, which only moves while the applier does not wait.
-    concurrentTasksPerWorker: Number.POSITIVE_INFINITY,
-    recordTiming: false,
-    trackUnmanagedFds: false,
-    workerData,
-  });
-  pool.on("error", (error: unknown) => fail(state, error));
-  Promise.all(Array.from({ length: threads }, () => pool.run(taskOf(entries, [])))).then(
-    () => {
-      if (state.stage === "starting") state.stage = "ready";
-    },
-    (error: unknown) => fail(state, error),
-  );
-  return pool;
+  const file = new URL(`./signed-thread${extname(import.meta.filename)}`, import.meta.url);
+  try {
+    pool.threads = createThreadPool<SignedTask, SignedReply>({ file, name: "verifySigned", threads, workerData });
+    pool.threads.on("error", (error: unknown) => fail(pool, error));
+  } catch (error) {
+    fail(pool, error);
+  }
+  return pool.threads;
 }
 
-function fail(state: State, error: unknown): void {
-  if (state.stage !== "ended")
-    state.warn(`the applier checks end users' signatures itself from now on: ${because(error)}`);
-  state.stage = "ended";
+function fail(pool: SignedPool, error: unknown): void {
+  if (pool.isEnded) return;
+  pool.isEnded = true;
+  pool.warn(`the applier checks end users' signatures itself from now on: ${because(error)}`);
+  // This rejects all open tasks, so their mail is delivered.
+  pool.threads?.destroy().catch(() => undefined);
 }

@@ -2,45 +2,35 @@
  * A thread of the pool for end users' signatures (signed-pool.ts).
  *
  * In    committed entries, and the rows of them to check
- * Out   into shared memory: the `verifiedHash` of each row, and how many are done
+ * Out   the result of `verifyCommand` for each of these rows, and the time that it took
  */
 import { threadId, workerData } from "node:worker_threads";
 import { type EngineName, loadEngine } from "../../pools/engine.ts";
 import { nameThread } from "../../pools/name-thread.ts";
 import { verifyUnderAnyKey } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { verifiedHash } from "../../state-machine/signed-command.ts";
-import { type Entries, payloadAt } from "../../wire/entries.ts";
+import { type Verified, verifyCommand } from "../../state-machine/signed-command.ts";
+import { payloadAt, type Segment } from "../../wire/entries.ts";
 
 export type SignedWorkerData = { readonly engine: EngineName; readonly cluster: Uint8Array; readonly name: string };
 
-export type SignedTask = {
-  readonly entries: Entries;
-  readonly rows: readonly number[];
-  /** Its one number counts the rows that are done. */
-  readonly done: Int32Array;
-  /** A byte for each of `rows`, which is 1 if it has a hash; then 32 bytes for each. */
-  readonly found: Uint8Array;
-};
+export type SignedTask = Pick<Segment, "first" | "entries"> & { readonly rows: readonly number[] };
 
-/** Waking the applier for each row would cost it as much as running the command. */
-const rowsPerWake = 32;
+export type SignedReply = { readonly found: readonly (Verified | undefined)[]; readonly ms: Float32Array };
 
 const { engine, cluster, name }: SignedWorkerData = workerData;
 nameThread(`${name}-${threadId}`);
 
-export const verifySigned: Promise<(task: SignedTask) => void> = loadEngine(engine).then((loaded) => {
+export const verifySigned: Promise<(task: SignedTask) => SignedReply> = loadEngine(engine).then((loaded) => {
   const signatures = { cluster, verify: verifyUnderAnyKey(loaded) };
-  return ({ entries, rows, done, found }) => {
-    for (const [i, row] of rows.entries()) {
-      const hash = verifiedHash(signatures, sha256, payloadAt(entries, row));
-      if (hash !== undefined) {
-        found[i] = 1;
-        found.set(hash, rows.length + 32 * i);
-      }
-      if ((i + 1) % rowsPerWake !== 0 && i + 1 < rows.length) continue;
-      Atomics.store(done, 0, i + 1);
-      Atomics.notify(done, 0);
-    }
+  return ({ first, entries, rows }) => {
+    const ms = new Float32Array(rows.length);
+    const found = rows.map((row, i) => {
+      const start = performance.now();
+      const verified = verifyCommand(signatures, sha256, payloadAt(entries, row), first + row);
+      ms[i] = performance.now() - start;
+      return verified;
+    });
+    return { found, ms };
   };
 });

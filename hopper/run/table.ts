@@ -182,7 +182,11 @@ export class Table {
 
   /** Writes a row outside of commands. */
   set(key: Value, value: Value): void {
-    const row = this.place(key);
+    this.write(this.place(key), value);
+  }
+
+  /** The same for a row whose place is known. */
+  write(row: Row, value: Value): void {
     this.save(row);
     row.value = value;
     row.weight = this.weigh(value);
