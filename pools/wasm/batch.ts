@@ -11,6 +11,7 @@
  */
 import { addWindow } from "./buckets";
 import { completeFour, decompressFour, ENCODINGS, HINTS, pointOf } from "./decompress";
+import { addKeyWindow, clearKeyBuckets, fillKeyBuckets } from "./key-buckets";
 import * as layout from "./layout";
 import { addTo, double, isSmallOrder, oddMultiples, operations, POINT_BYTES, setIdentity, subtractFrom, toAddend } from "./point";
 import { addProduct, isReduced, reduce, signedDigits, SUM_WORDS } from "./scalar";
@@ -29,7 +30,11 @@ const BUCKETS_FROM: i32 = 72;
 const SIX_BITS_FROM: i32 = 112;
 const SEVEN_BITS_FROM: i32 = 300;
 const EIGHT_BITS_FROM: i32 = 700;
+/** From so many keys on, they go into buckets too: first with windows of nine bits, then of eleven. */
+const KEY_BUCKETS_FROM: i32 = 100;
+const ELEVEN_BITS_FROM: i32 = 600;
 const LISTED: usize = memory.data(4 * 1024, 16);
+const LISTED_SLOTS: usize = memory.data(4 * 1024, 16);
 const DIGITS: usize = memory.data(2 * 66, 16);
 const SCALAR: usize = memory.data(32, 16);
 const TOTAL: usize = memory.data(160, 16);
@@ -199,20 +204,34 @@ export function sum(start: i32, end: i32): bool {
       addEntry(load<u8>(DIGITS + 2 * j), layout.R_TABLES + layout.R_BYTES * i, load<i8>(DIGITS + 2 * j, 1));
     }
   }
-  // Each slot once, even if several checks share it: the word after its sum marks it.
+  const keys = listSlots(start, end);
+  const keyWidth = keyWidthFor(keys);
+  if (keyWidth > 0) clearKeyBuckets();
+  for (let j = 0; j < keys; j++) {
+    const slot = load<i32>(LISTED_SLOTS + 4 * j);
+    reduce(SCALAR, sumOf(slot), SUM_WORDS);
+    if (keyWidth > 0) fillKeyBuckets(slot, SCALAR, keyWidth);
+    else addKeyDigits(slot);
+  }
+  reduce(SCALAR, base, SUM_WORDS);
+  addBaseDigits();
+  addLevels(LEVELS, width, listed, keyWidth);
+  return isSmallOrder(TOTAL);
+}
+
+/** Lists each slot once, even if several checks share it: the word after its sum marks it. Returns their number. */
+function listSlots(start: i32, end: i32): i32 {
+  let count = 0;
   for (let i = start; i < end; i++) {
     if (load<u8>(layout.SOUND + i) == 0) continue;
     const slot = load<i32>(layout.CHECKS + 16 * i, 12);
     const own = sumOf(slot);
     if (load<u32>(own, 4 * SUM_WORDS) != 0) continue;
     store<u32>(own, 1, 4 * SUM_WORDS);
-    reduce(SCALAR, own, SUM_WORDS);
-    addKeyDigits(slot);
+    store<i32>(LISTED_SLOTS + 4 * count, slot);
+    count += 1;
   }
-  reduce(SCALAR, base, SUM_WORDS);
-  addBaseDigits();
-  addLevels(LEVELS, width, listed);
-  return isSmallOrder(TOTAL);
+  return count;
 }
 
 function clearSums(start: i32, end: i32): void {
@@ -232,6 +251,12 @@ function widthFor(points: i32): i32 {
   return points < EIGHT_BITS_FROM ? 7 : 8;
 }
 
+/** The same for so many keys. */
+function keyWidthFor(keys: i32): i32 {
+  if (keys < KEY_BUCKETS_FROM) return 0;
+  return keys < ELEVEN_BITS_FROM ? 9 : 11;
+}
+
 /** True if the sound check is valid, by its own equation. */
 export function single(i: i32): bool {
   clearEntries();
@@ -239,7 +264,7 @@ export function single(i: i32): bool {
   addKeyDigits(load<i32>(layout.CHECKS + 16 * i, 12));
   memory.copy(SCALAR, signatureOf(i) + 32, 32);
   addBaseDigits();
-  addLevels(32, 0, 0);
+  addLevels(32, 0, 0, 0);
   toAddend(ADDEND, layout.POINTS + POINT_BYTES * i);
   addTo(TOTAL, ADDEND);
   return isSmallOrder(TOTAL);
@@ -289,14 +314,18 @@ function addEntry(level: i32, table: usize, digit: i32): void {
   entryCount += 1;
 }
 
-/** TOTAL = the sum of all entries, each times 2^level, and of the listed points by windows of `width`. */
-function addLevels(levels: i32, width: i32, listed: i32): void {
+/** TOTAL = the sum of all entries, each times 2^level, of the listed points by windows of `width`, and of the keys' buckets. */
+function addLevels(levels: i32, width: i32, listed: i32, keyWidth: i32): void {
   setIdentity(TOTAL);
   let begun = false;
   for (let level = levels - 1; level >= 0; level--) {
     if (begun) double(TOTAL);
     if (listed > 0 && level % width == 0) {
       addWindow(TOTAL, level, width, LISTED, listed);
+      begun = true;
+    }
+    if (keyWidth > 0) {
+      addKeyWindow(TOTAL, level, keyWidth);
       begun = true;
     }
     for (let entry = load<u32>(HEADS + 4 * level); entry != 0; entry = load<u32>(entry, 4)) {

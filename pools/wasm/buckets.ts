@@ -34,11 +34,15 @@ export function addWindow(total: usize, level: i32, width: i32, list: usize, cou
     } else if (digit > 0) addTo(bucket, R_TABLES + R_BYTES * i);
     else subtractFrom(bucket, R_TABLES + R_BYTES * i);
   }
-  // Multiplies each bucket by its digit, by adding up the running sums from the highest bucket down.
+  addBuckets(total, BUCKETS, FILLED, digitMax);
+}
+
+/** Adds each filled bucket times its digit to `total`, by adding up the running sums from the highest bucket down. */
+export function addBuckets(total: usize, buckets: usize, filled: usize, digitMax: i32): void {
   let begun = false;
   for (let place = digitMax - 1; place >= 0; place--) {
-    const bucket = BUCKETS + POINT_BYTES * place;
-    if (load<u8>(FILLED + place) != 0) {
+    const bucket = buckets + POINT_BYTES * place;
+    if (load<u8>(filled + place) != 0) {
       if (begun) {
         toAddend(ADDEND, bucket);
         addTo(RUNNING, ADDEND);

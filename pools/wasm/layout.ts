@@ -40,8 +40,11 @@ export const POINTS: usize = HASHES + 64 * CHECKS_MAX;
 export const R_TABLES: usize = POINTS + POINT_BYTES * CHECKS_MAX;
 /** 128 points. */
 export const BUCKETS: usize = R_TABLES + R_BYTES * CHECKS_MAX;
+/** For many keys: three windows of 1024 points, or four of 256. */
+export const KEY_BUCKETS_MAX: i32 = 3072;
+export const KEY_BUCKETS: usize = BUCKETS + 128 * POINT_BYTES;
 /** Sums of scalars, by slot; the base point's is the last. */
-export const SUMS: usize = BUCKETS + 128 * POINT_BYTES;
+export const SUMS: usize = KEY_BUCKETS + POINT_BYTES * KEY_BUCKETS_MAX;
 export const SUM_STRIDE: usize = 96;
 /** Digits to add, in lists by level: 8 bytes each; 33 at most of an R, 64 of a key or the base point. */
 export const ENTRIES: usize = SUMS + SUM_STRIDE * (SLOTS + 1);

@@ -213,6 +213,35 @@ test("agrees with libsodium around each limit of keys and checks", (t) => {
   }
 });
 
+// The search for culprits would hide a sum that fails wrongly, so this asks the equation itself.
+test("one sum agrees with libsodium around each change of its method, for keys and for checks", (t) => {
+  const equation = createBatchEquation();
+  const crowd = Array.from({ length: equation.checksMax }, newSigner);
+  const sumOf = (checks: readonly OneCheck[]): boolean => {
+    const { data, checks: numbers } = batchOf(checks);
+    for (const [at, { key }] of checks.entries())
+      numbers[at * numbersPerCheck + 3] = equation.keys.find(key) ?? equation.keys.add(key);
+    equation.load(data, 0, data.length, numbers, checks.length);
+    return equation.sum(0, checks.length);
+  };
+  const accepts = ({ signature, message, key }: OneCheck): boolean => sodiumEngine.accepts(signature, message, key);
+  const own = crowd.map((signer, number) => honest(number, signer));
+  t.true(own.every(accepts));
+  const draw = drawsOf(9);
+  for (const keys of [1, 71, 72, 99, 100, 101, 111, 112, 299, 300, 599, 600, 601, 699, 700, 1023, 1024]) {
+    for (const count of [keys, equation.checksMax]) {
+      const checks = Array.from({ length: count }, (_, number) => own[number % keys] ?? honest(0));
+      t.true(sumOf(checks), `${count} checks of ${keys} keys`);
+      const place = draw(count);
+      const culprit = wrong(place, crowd[place % keys]);
+      t.is(sumOf(checks.with(place, culprit)), accepts(culprit), `check ${place} of ${count}, ${keys} keys`);
+    }
+  }
+  // Valid by ZIP-215 for any message: key and R of small order, and S = 0.
+  const odd = smallOrderEncodings.map((key) => ({ ...honest(0), key, signature: Buffer.concat([key], 64) }));
+  for (const keys of [100, 600]) t.true(sumOf([...own.slice(0, keys), ...odd]));
+});
+
 test("long messages, of any length about the limit and over it", (t) => {
   const { dataBytesMax } = createBatchEquation();
   const lengths = [dataBytesMax - 65, dataBytesMax - 64, dataBytesMax - 63, 3 * dataBytesMax];
