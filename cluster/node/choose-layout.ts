@@ -1,5 +1,5 @@
 /** Chooses the layout of threads for a node whose configuration says `auto`. */
-import { availableParallelism } from "node:os";
+import { availableParallelism, hostname, networkInterfaces } from "node:os";
 import { parseAddress } from "../../transport/address.ts";
 import { isLoopback } from "../http/address.ts";
 import type { NodeConfig } from "../node-config.ts";
@@ -46,5 +46,16 @@ export function placeOf({ node, peers }: Pick<NodeConfig, "node" | "peers">): Pl
 
 function isOnThisMachine(url: string): boolean {
   const parsed = parseAddress(url);
-  return parsed.ok && (parsed.address.scheme === "ipc" || isLoopback(parsed.address.host));
+  if (!parsed.ok) return false;
+  const { address } = parsed;
+  return address.scheme === "ipc" || isLoopback(address.host) || ownHosts().includes(address.host);
+}
+
+function ownHosts(): string[] {
+  try {
+    return [hostname(), ...Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))];
+  } catch {
+    // A service's sandbox may forbid listing the interfaces.
+    return [hostname()];
+  }
 }

@@ -1,4 +1,5 @@
 import { rmSync } from "node:fs";
+import { hostname, networkInterfaces } from "node:os";
 import { join } from "node:path";
 import test from "ava";
 import { chooseLayout, type Place, placeOf } from "../../../cluster/node/choose-layout.ts";
@@ -31,10 +32,15 @@ for (const [title, changes, layout] of cases) {
 
 test("a node finds the other nodes of its machine, and measures its disk", (t) => {
   const data = temporaryFolder(t);
-  const urls = ["tcp://127.0.0.1:1", "tls+tcp://localhost:2", "ipc:///tmp/3", "tcp://[::1]:4", "tcp://10.0.0.5:5"];
+  const urls = ["tcp://127.0.0.1:1", "tls+tcp://localhost:2", "ipc:///tmp/3", "tcp://[::1]:4", "tcp://192.0.2.5:5"];
   const { node } = nodeDefaults(0, "node0");
   const place = placeOf({ node: { ...node, data }, peers: urls.map((url, i) => ({ id: i + 1, url })) });
   t.is(place.nodes, 5);
+  const addresses = Object.values(networkInterfaces()).flatMap((all = []) =>
+    all.filter((one) => one.family === "IPv4"),
+  );
+  const own = [hostname(), ...addresses.map(({ address }) => address)];
+  t.is(placeOf({ node, peers: own.map((host, i) => ({ id: i + 1, url: `tcp://${host}:1` })) }).nodes, 1 + own.length);
   t.true(place.syncMs() > 0 && place.syncMs() < 10_000);
   rmSync(data, { recursive: true });
   t.is(place.syncMs(), Number.POSITIVE_INFINITY);
