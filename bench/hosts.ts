@@ -58,7 +58,7 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
   }
   const notes = [
     "each node's link has this rate in each direction; the clients' is not limited. All hosts share this machine's processors.",
-    "relays in the clients' process delay every connection, one way by the time given; they lose nothing.",
+    "relays on a thread of their own delay every connection, one way by the time given; they lose nothing.",
   ];
   return { settings: { ...settingsOf(workload), nodes, ...sizes }, rows, samples: [], errors: [], notes };
 }

@@ -2,7 +2,9 @@
  * Measures a cluster whose nodes are hosts of their own: each in a network namespace, with a limited link to a bridge. The clients run in
  * the bridge's namespace, so this file is also a program: it takes the job as JSON and prints the figures as JSON.
  */
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
+import { Worker } from "node:worker_threads";
 import { readClientConfig, renderClientConfig } from "../../cluster/client-config.ts";
 import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
 import { readNodeConfig, renderNodeConfig } from "../../cluster/node-config.ts";
@@ -14,8 +16,8 @@ import { measureFromOutside, type OutsideSizes } from "./measure-from-outside.ts
 import { answerJob, askProcess } from "./measuring-process.ts";
 import { bridgeAddress, makeHosts } from "./network-namespace.ts";
 import { createRandom } from "./random.ts";
+import type { RelayJob } from "./relay-thread.ts";
 import type { Session } from "./session.ts";
-import { startSlowLink, tcpTarget } from "./slow-link.ts";
 import { startDriver, type Workload } from "./workloads.ts";
 
 /** The rate of each node's link in each direction, and the time one way between any two nodes or clients. */
@@ -63,10 +65,16 @@ async function measureInside(job: InnerJob, signal: AbortSignal): Promise<HostsF
 
 /** Leads every connection through a relay on the bridge, since many kernels lack `netem`. */
 async function delayLinks(layout: ClusterLayout, delayMs: number, relays: AsyncDisposableStack): Promise<void> {
+  const workerData: RelayJob = { delayMs, host: bridgeAddress };
+  const thread = new Worker(moduleFile("bench/harness/relay-thread"), { workerData });
+  relays.defer(async () => void (await thread.terminate()));
   const ports = new Map<string, number>();
   const relayed = async <Target extends { readonly url: string }>(targets: readonly Target[]): Promise<Target[]> => {
-    for (const { url } of targets.filter((target) => !ports.has(target.url)))
-      ports.set(url, relays.use(await startSlowLink({ target: tcpTarget(url), delayMs, host: bridgeAddress })).port);
+    for (const { url } of targets.filter((target) => !ports.has(target.url))) {
+      thread.postMessage(url);
+      const [port] = await once(thread, "message");
+      ports.set(url, port);
+    }
     return targets.map((target) => ({ ...target, url: `tcp://${bridgeAddress}:${ports.get(target.url)}` }));
   };
   for (const { config: file } of layout.nodes) {

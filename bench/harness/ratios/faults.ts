@@ -3,7 +3,7 @@ import { nodeDefaults } from "../../../cluster/node-config.ts";
 import { endLeader, recoveryOf } from "../../recovery.ts";
 import { measureOnHosts } from "../hosts-part.ts";
 import { namespacesObstacle } from "../network-namespace.ts";
-import { demoOf } from "../workloads.ts";
+import { demoOf, type Workload } from "../workloads.ts";
 import { inTurn, type RatioGroup } from "./group.ts";
 
 /** Each run starts two clusters. */
@@ -35,12 +35,18 @@ export const leaderRatios: RatioGroup = {
   },
 };
 
+/** Clients that wait long send their commands to all validators, and their answers are large. */
+const crowd: Workload = { name: "money", keys: 256, accounts: 2000 };
+
 export const linkRatios: RatioGroup = {
   names: ["elections in a flood over links of 10 Mbit/s"],
   obstacle: namespacesObstacle,
   measure: async (session, { commands }) => {
-    const sizes = { commands: 2 * commands, alone: 10, runs: 1, warmUp: 0 };
-    const job = { nodes: 4, network: { mbit: 10, delayMs: 0 }, workloads: [demoOf(1)], sizes };
-    return [[(await measureOnHosts(job, session)).elections]];
+    const electionsIn = async (workload: Workload, count: number): Promise<number> => {
+      const sizes = { commands: count, alone: 10, runs: 1, warmUp: 0 };
+      const job = { nodes: 4, network: { mbit: 10, delayMs: 0 }, workloads: [workload], sizes };
+      return (await measureOnHosts(job, session)).elections;
+    };
+    return [[(await electionsIn(demoOf(1), 2 * commands)) + (await electionsIn(crowd, commands))]];
   },
 };
