@@ -74,8 +74,9 @@ function shownField(
 ): string {
   if (machine.rules.number < 3) return shown(machine, most, value, shape, shapes);
   const { text, whole } = showUpTo(most, value, shape, shapes);
-  if (!whole) omitted.letters += most;
-  return whole ? text.replace(/…(?=#[\da-f]{16})/g, "\\u2026") : `<cut #${shortHash(machine, value, shape, shapes)}>`;
+  if (whole) return text.includes("…") ? text.replace(/…(?=#[\da-f]{16})/g, "\\u2026") : text;
+  omitted.letters += most;
+  return `<cut #${shortHash(machine, value, shape, shapes)}>`;
 }
 
 export function shownEvents(machine: Machine, events: readonly Emitted[]): string {
@@ -122,18 +123,28 @@ function shownRows(machine: Machine, changes: readonly Change[], most: number): 
     const now = { shape: shape.value, shapes };
     const side = (value: Change["before"], form: Form) =>
       value === undefined ? null : shown(machine, most, value, form.shape, form.shapes);
-    // A lineage is named by the hash of its first version.
-    const path = machine.modules.get(table.id.slice(0, table.id.lastIndexOf("/")))?.linked.ir.path;
     const inside = shown(machine, most, key, shape.key, shapes, showKeyUpTo);
-    // Only the rows of modules have a dot in their names.
-    const name = path === undefined ? shape.name : `${path}.${shape.name}`;
     return {
-      key: `${name}[${inside}]`,
+      key: `${nameOf(machine, table)}[${inside}]`,
       before: side(before, forms?.before ?? now),
       after: side(after, forms?.after ?? now),
     };
   });
   return rows.sort(byKey);
+}
+
+const tableNames = new WeakMap<Change["table"], string>();
+
+function nameOf({ modules }: Machine, table: Change["table"]): string {
+  const known = tableNames.get(table);
+  if (known !== undefined) return known;
+  // A lineage is named by the hash of its first version.
+  const path = modules.get(table.id.slice(0, table.id.lastIndexOf("/")))?.linked.ir.path;
+  // Only the rows of modules have a dot in their names.
+  if (path === undefined) return table.shape.name;
+  const name = `${path}.${table.shape.name}`;
+  tableNames.set(table, name);
+  return name;
 }
 
 /** Compares rows by the order that outcomes need. */

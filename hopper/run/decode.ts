@@ -80,10 +80,12 @@ function refuse(reason: string): never {
 }
 
 /** These do not add to the nesting depth, as in `weight`. */
-const flat: ReadonlySet<Shape["of"]> = new Set(["Int", "Nat", "Time", "Duration", "Bool", "Text"]);
+function isFlat({ of }: Shape): boolean {
+  return of === "Text" || of === "Nat" || of === "Int" || of === "Time" || of === "Duration" || of === "Bool";
+}
 
 function read(source: Source, shape: Shape, shapes: readonly NamedShape[]): Value {
-  if (flat.has(shape.of)) return readInner(source, shape, shapes);
+  if (isFlat(shape)) return readInner(source, shape, shapes);
   if (++source.depth > source.depthMax) refuse("nested too deeply");
   const value = readInner(source, shape, shapes);
   source.depth--;

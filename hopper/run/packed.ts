@@ -6,6 +6,7 @@
  */
 import { head, textOfRange } from "./canonical.ts";
 import { afterHead, lengthAt, majorAt } from "./heads.ts";
+import { hashOfRange } from "./key-hash.ts";
 
 export type Packed = {
   readonly bytes: Uint8Array;
@@ -15,12 +16,16 @@ export type Packed = {
   left: number;
   /** The total length of their keys. */
   keyBytes: number;
+  /** The number of searches for a row, until `guesses` are made. */
+  searches: number;
+  /** Places by the hash of their keys, two for each hash. A row that is not among them is searched for. */
+  guesses: Uint16Array | undefined;
 };
 
 /** The canonical bytes of a row's key and value. */
 export type RowBytes = { readonly bytes: string; readonly value: string };
 
-export const noneLeft: Packed = { bytes: new Uint8Array(0), starts: new Uint32Array(1), left: 0, keyBytes: 0 };
+export const noneLeft: Packed = packedFrom(new Uint8Array(0), 0, 0);
 
 /** The number of rows, with those taken out. */
 export function placesIn({ starts }: Packed): number {
@@ -67,15 +72,45 @@ export function placeFrom(packed: Packed, key: string): number {
   return low;
 }
 
-/** The place of the row with this key; -1 if there is none, or if it is taken out. */
-export function placeOf(packed: Packed, key: string): number {
+/** Hashing all keys of a page takes as long as this many searches. */
+const searchesBeforeGuesses = 64;
+
+/** The place of the row with this key and `hashOfKey`; -1 if there is none, or if it is taken out. */
+export function placeOf(packed: Packed, key: string, hash: number): number {
+  const { guesses } = packed;
+  if (guesses !== undefined) {
+    const pair = hash & (guesses.length - 2);
+    for (let slot = pair; slot < pair + 2; slot++) {
+      const guess = (guesses[slot] ?? 0) - 1;
+      if (guess >= 0 && hasKey(packed, guess, key)) return isTaken(packed, guess) ? -1 : guess;
+    }
+  } else if (++packed.searches === searchesBeforeGuesses && placesIn(packed) >= searchesBeforeGuesses)
+    packed.guesses = guessesFor(packed);
   const place = placeFrom(packed, key);
-  if (place === placesIn(packed) || isTaken(packed, place)) return -1;
+  return place < placesIn(packed) && !isTaken(packed, place) && hasKey(packed, place, key) ? place : -1;
+}
+
+function hasKey(packed: Packed, place: number, key: string): boolean {
+  const { bytes } = packed;
   const at = startOf(packed, place) + 1;
-  if (lengthAt(packed.bytes, at) !== key.length) return -1;
-  const start = afterHead(packed.bytes, at);
-  for (let i = 0; i < key.length; i++) if (packed.bytes[start + i] !== wanted[i]) return -1;
-  return place;
+  if (lengthAt(bytes, at) !== key.length) return false;
+  const start = afterHead(bytes, at);
+  // Neighbours begin alike.
+  for (let i = key.length - 1; i >= 0; i--) if (bytes[start + i] !== key.charCodeAt(i)) return false;
+  return true;
+}
+
+/** A search reads ten rows that are far apart in memory, and a right guess reads one. Each guess is one more than its place. */
+function guessesFor(packed: Packed): Uint16Array {
+  const { bytes } = packed;
+  const guesses = new Uint16Array(2 << (32 - Math.clz32(placesIn(packed) - 1)));
+  for (let place = 0; place < placesIn(packed); place++) {
+    const at = startOf(packed, place) + 1;
+    const start = afterHead(bytes, at);
+    const pair = hashOfRange(bytes, start, start + lengthAt(bytes, at)) & (guesses.length - 2);
+    guesses[guesses[pair] === 0 ? pair : pair + 1] = place + 1;
+  }
+  return guesses;
 }
 
 export function takeOut(packed: Packed, place: number): void {
@@ -179,7 +214,7 @@ export function packedFrom(state: Uint8Array, at: number, rows: number): Packed 
   }
   starts[rows] = 2 * (next - at);
   const bytes = at === 0 && next === state.length ? state : state.slice(at, next);
-  return { bytes, starts, left: rows, keyBytes };
+  return { bytes, starts, left: rows, keyBytes, searches: 0, guesses: undefined };
 }
 
 /** Whether each row is a pair of byte strings with heads in their shortest form, and inside of the bytes. */

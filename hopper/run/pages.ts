@@ -1,10 +1,11 @@
 /**
  * The rows of a table in pages, since sorting all rows at once to read them in order would take too long. Rows in use are open: objects that a
- * command finds by their names. All others are packed into bytes (packed.ts), when open-rows.ts says so.
+ * command finds by their keys. All others are packed into bytes (packed.ts), when open-rows.ts says so.
  *
  * A freeze preserves the rows of one moment for a reader that takes one page at a time while commands go on: the first change of a row
  * that is still unread saves its value.
  */
+import { hashOfKey } from "./key-hash.ts";
 import type { OpenRows } from "./open-rows.ts";
 import { keyAt, type Packed, placeOf, type Run, rowsIn, takeOut, valueAt } from "./packed.ts";
 import {
@@ -24,6 +25,7 @@ import {
   sizeOf,
 } from "./page.ts";
 import type { Row } from "./row.ts";
+import { RowIndex } from "./row-index.ts";
 import type { Value } from "./value.ts";
 
 /** How a table makes rows of bytes and bytes of rows. */
@@ -36,8 +38,7 @@ export type Form = {
 
 export class Pages {
   readonly #pages: Page[] = [newPage("")];
-  /** Open rows by name. The keys of an object would be interned, which doubles the time of opening a row. */
-  readonly #open = new Map<string, Row>();
+  readonly #open: RowIndex;
   readonly #form: Form;
   readonly #openRows: OpenRows;
   #size = 0;
@@ -53,6 +54,7 @@ export class Pages {
 
   constructor(form: Form, openRows: OpenRows) {
     this.#form = form;
+    this.#open = new RowIndex(form.nameOf);
     this.#openRows = openRows;
     this.#frozenBytes = form.valueBytes;
   }
@@ -66,26 +68,27 @@ export class Pages {
     return this.#keyBytes;
   }
 
-  find(bytes: string, name: string): Row | undefined {
-    const row = this.#open.get(name);
+  find(bytes: string): Row | undefined {
+    const hash = hashOfKey(bytes);
+    const row = this.#open.get(bytes, hash);
     if (row !== undefined) {
       if (this.#staged > 0) this.#pageOf(bytes);
       return row;
     }
     const page = this.#pageOf(bytes);
     const { packed } = page;
-    const place = packed.left === 0 ? -1 : placeOf(packed, bytes);
+    const place = packed.left === 0 ? -1 : placeOf(packed, bytes, hash);
     if (place < 0) return undefined;
     // Decoded first: if that throws in a query, the node goes on and the row has to be there still.
     const opened = this.#form.open(bytes, valueAt(packed, place));
     takeOut(packed, place);
     opened.packed = packed;
     opened.place = place;
-    return this.#addOpen(page, opened, name);
+    return this.#addOpen(page, opened, hash);
   }
 
-  #addOpen(page: Page, row: Row, name: string): Row {
-    this.#open.set(name, row);
+  #addOpen(page: Page, row: Row, hash?: number): Row {
+    this.#open.add(row, hash);
     page.open.push(row);
     page.openKeyBytes += row.bytes.length;
     this.#openRows.added(this, page, row);
@@ -93,19 +96,19 @@ export class Pages {
   }
 
   /** The row must be new. */
-  add(row: Row, name: string): void {
+  add(row: Row): void {
     const page = this.#pageOf(row.bytes);
-    this.#addOpen(page, row, name);
+    this.#addOpen(page, row);
     this.#size++;
     this.#keyBytes += row.bytes.length;
     if (isTooLarge(page)) this.#split(page);
   }
 
   /** The row must exist and be open. */
-  remove(row: Row, name: string): void {
+  remove(row: Row): void {
     const { bytes } = row;
     const page = this.#pageOf(bytes);
-    this.#open.delete(name);
+    this.#open.delete(row);
     // Mostly the command has just looked it up in vain.
     page.open.splice(page.open.lastIndexOf(row), 1);
     page.openKeyBytes -= bytes.length;
@@ -144,8 +147,7 @@ export class Pages {
   #openAll(page: Page): readonly Row[] {
     const { packed } = page;
     if (packed.left > 0) {
-      for (const { bytes, value } of rowsIn(packed))
-        this.#addOpen(page, this.#form.open(bytes, value), this.#form.nameOf(bytes));
+      for (const { bytes, value } of rowsIn(packed)) this.#addOpen(page, this.#form.open(bytes, value));
       page.packed = newPage("").packed;
     }
     return page.open;
@@ -167,9 +169,9 @@ export class Pages {
       this.#readEarly(page);
     }
     packRows(page, rows, this.#form.valueBytes);
-    for (const { bytes } of rows) {
-      this.#open.delete(this.#form.nameOf(bytes));
-      page.openKeyBytes -= bytes.length;
+    for (const row of rows) {
+      this.#open.delete(row);
+      page.openKeyBytes -= row.bytes.length;
     }
     page.open = page.open.slice(rows.length);
     this.#openRows.removed(page, rows);

@@ -118,18 +118,16 @@ export class Table {
 
   /** Undefined if there is no row with this key. */
   row(key: Value): Row | undefined {
-    const bytes = this.#bytesOf(key);
-    return this.#rows.find(bytes, this.#nameOf(bytes));
+    return this.#rows.find(this.#bytesOf(key));
   }
 
   /** Returns the place of a row, and creates it if it is missing. */
   place(key: Value): Row {
     const bytes = this.#bytesOf(key);
-    const name = this.#nameOf(bytes);
-    const there = this.#rows.find(bytes, name);
+    const there = this.#rows.find(bytes);
     if (there !== undefined) return there;
     const row = new Row(this, bytes, undefined, 0);
-    this.#rows.add(row, name);
+    this.#rows.add(row);
     return row;
   }
 
@@ -194,11 +192,10 @@ export class Table {
 
   /** Removes a row outside of commands. */
   remove({ bytes }: Pick<Row, "bytes">): void {
-    const name = this.#nameOf(bytes);
-    const row = this.#rows.find(bytes, name);
+    const row = this.#rows.find(bytes);
     if (row === undefined) return;
     this.save(row);
-    this.#rows.remove(row, name);
+    this.#rows.remove(row);
   }
 
   /** The weight of a row's value, for costs. */
