@@ -12,7 +12,8 @@ process.chdir(join(dirname(fileURLToPath(import.meta.url)), ".."));
 rmSync("dist", { recursive: true, force: true });
 const tsc = join(dirname(createRequire(import.meta.url).resolve("typescript/package.json")), "bin", "tsc");
 const compile = (...flags) => execFileSync(process.execPath, [tsc, ...flags], { stdio: "inherit" });
-compile("-p", "tsconfig.build.json");
+// `npm run types` checks the types; the output is the same without, in a third of the time.
+compile("-p", "tsconfig.build.json", "--noCheck");
 
 // No program imports the benchmarks.
 for (const file of readdirSync(join("dist", "bench"), { recursive: true }))

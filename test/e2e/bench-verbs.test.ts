@@ -311,8 +311,9 @@ test.serial("check exits with 1 if a ratio leaves its bounds, and names only tha
   const wide = names.map((name) => [name, { [name === broken ? "max" : "min"]: 0, why: `of ${name}` }] as const);
   const own = join(folders.temporary, "..", "bounds.json");
   writeFileSync(own, JSON.stringify(Object.fromEntries(wide)));
-  const only = ["engines", "batching", "library"] as const;
-  const flags = ["--quick", "--runs", "1", "--commands", "100", "--only", only.join(), "--json", "--bounds", own];
+  // CI runs the groups that need clusters, with their real bounds.
+  const only = ["engines", "keys"] as const;
+  const flags = ["--quick", "--runs", "1", "--only", only.join(), "--json", "--bounds", own];
   const { code, stdout, stderr } = await runBenchHere(folders, ["check", ...flags]);
   t.is(code, 1, stderr);
   t.deepEqual(stderr.match(/\w+(?= is out of bounds: measuring it again)/g), ["engines"]);
@@ -327,7 +328,7 @@ test.serial("check exits with 1 if a ratio leaves its bounds, and names only tha
     [broken],
   );
   const measuredRatios = verdicts.flatMap(({ ratio }) => ("median" in ratio ? [ratio] : []));
-  t.true(measuredRatios.length >= 6);
+  t.is(measuredRatios.length, 3);
   for (const { name, median, min, max } of measuredRatios) t.true(min > 0 && min <= median && median <= max, name);
   leftNothing(t, folders);
 });

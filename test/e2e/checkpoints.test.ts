@@ -14,7 +14,7 @@ import { flawOfSnapshotCertificate, readSnapshotHead, rootOf } from "../../wire/
 import type { LogIndex } from "../../wire/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { editCheckpoint } from "../ledger/edit-checkpoint.ts";
-import { eventually, makeCluster } from "./cluster-processes.ts";
+import { eventually, importing, makeCluster } from "./cluster-processes.ts";
 
 const every = { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "200" };
 
@@ -74,7 +74,7 @@ test("a node starts from the last checkpoint; a node with a different state stop
   // An edited checkpoint is refused. This node then computes another state from the log.
   await cluster.end(3, "SIGKILL");
   editCheckpoint(file, "forged");
-  const faulty = { ...every, NODE_OPTIONS: `--import=${new URL("./other-demo.ts", import.meta.url)}` };
+  const faulty = { ...every, ...importing(new URL("./other-demo.ts", import.meta.url)) };
   const wrong = cluster.start(3, faulty);
   t.is(await wrong.exited, 1);
   t.regex(wrong.output, /checkpoint is not the state that validators certified at index 200/);

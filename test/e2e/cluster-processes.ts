@@ -17,6 +17,13 @@ import { layouts } from "../../cluster/threads/layout.ts";
 
 export const junoEntry: string = fileURLToPath(new URL("../../cli/juno.ts", import.meta.url));
 
+const ownOptions = process.env.NODE_OPTIONS ?? "";
+
+/** The environment in which each thread of a process loads `module` first. */
+export function importing(module: URL | string): { readonly NODE_OPTIONS: string } {
+  return { NODE_OPTIONS: `${ownOptions} --import=${module}` };
+}
+
 export type NodeProcess = { readonly child: ChildProcess; readonly exited: Promise<number | null>; output: string };
 
 export type TestCluster = {

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import test, { type ExecutionContext } from "ava";
 import type { JunoClient } from "../../client/client.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
-import { eventually, makeCluster, type NodeProcess, type TestCluster } from "./cluster-processes.ts";
+import { eventually, importing, makeCluster, type NodeProcess, type TestCluster } from "./cluster-processes.ts";
 
 let cluster: TestCluster;
 let client: JunoClient;
@@ -27,7 +27,7 @@ test.after.always(async () => {
 });
 
 function start(node: number): void {
-  cluster.start(node, { NODE_OPTIONS: `--import=${new URL("held-deadlines.ts", import.meta.url)}` });
+  cluster.start(node, importing(new URL("held-deadlines.ts", import.meta.url)));
 }
 
 async function endsInOrder(t: ExecutionContext, node: number, signal: NodeJS.Signals): Promise<void> {

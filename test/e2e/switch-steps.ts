@@ -6,7 +6,7 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { TestCluster } from "./cluster-processes.ts";
-import { eventually } from "./cluster-processes.ts";
+import { eventually, importing } from "./cluster-processes.ts";
 
 /** In the order in which a node usually gets there. */
 export const switchSteps = [
@@ -32,7 +32,7 @@ function stepFile({ layout }: TestCluster, node: number): string {
 }
 
 export function startWatched(cluster: TestCluster, node: number): void {
-  const more = { NODE_OPTIONS: `--import=${watcher}`, DIE_AT: stepFile(cluster, node), JUNO_THREADS_LAYOUT: "spread" };
+  const more = { ...importing(watcher), DIE_AT: stepFile(cluster, node), JUNO_THREADS_LAYOUT: "spread" };
   cluster.start(node, more);
 }
 

@@ -71,6 +71,8 @@ test("entrances: without its cap B48, and without its deadlines B45, fails", asy
     if (row === undefined || row.how === "simulator" || row.how === "waits") throw new Error(`${id} is no encounter`);
     return row;
   };
-  await t.throwsAsync(encounter("B48").run({ connectionsMax: 1_000 }), { message: /some give way/ });
-  await t.throwsAsync(encounter("B45").run({ handshakeMs: 60_000 }), { message: /handshakeTimeout/ });
+  await t.throwsAsync(encounter("B48").run({ connectionsMax: 1_000, patienceMs: 2_000 }), { message: /some give way/ });
+  await t.throwsAsync(encounter("B45").run({ handshakeMs: 60_000, patienceMs: 2_000 }), {
+    message: /handshakeTimeout/,
+  });
 });

@@ -27,7 +27,7 @@ export type Entrance = {
 };
 
 /** Short times, so that a test may wait for them. */
-const usual: Limits = { handshakeMs: 150, frameBytesMax: 64 * 1024, connectionsMax: 16, unknownMs: 300 };
+const usual: Limits = { handshakeMs: 600, frameBytesMax: 64 * 1024, connectionsMax: 16, unknownMs: 1_200 };
 
 type State = {
   readonly receiver: receiver.State;

@@ -97,8 +97,10 @@ export function start(machines: Machines, name: string): void {
   const settings = isNode ? { JUNO_THREADS_LAYOUT: "single", JUNO_VERIFIER_THREADS: "1" } : {};
   if (isNode) writeSetting(machines, name, "checkpointEntries", 100);
   const args = [junoEntry, isNode ? "start" : "gateway", "--config", fileOf(machines, name)];
-  const { PATH, NODE_COMPILE_CACHE } = process.env;
-  const child = spawn(process.execPath, args, { env: { PATH, NODE_COMPILE_CACHE, ...launchedMark, ...settings } });
+  const { PATH, NODE_COMPILE_CACHE, NODE_OPTIONS } = process.env;
+  const child = spawn(process.execPath, args, {
+    env: { PATH, NODE_COMPILE_CACHE, NODE_OPTIONS, ...launchedMark, ...settings },
+  });
   const started: NodeProcess = { child, exited: once(child, "exit").then(() => child.exitCode), output: "" };
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     started.output += text;

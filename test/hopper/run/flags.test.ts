@@ -5,6 +5,7 @@
 import { execFileSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import test from "ava";
+import { tooOldNode } from "../../../client/node-version.ts";
 import { otherNodes, runPlain, writePlainJavaScript } from "./plain-javascript.ts";
 
 /** Each row is one way to run code; of the flags of a row, the first is used that this version of V8 knows. */
@@ -68,8 +69,9 @@ for (const { node, version } of nodes) {
       t.deepEqual(await printed({ node, flags: [] }), await wanted());
     });
   }
-  // Other versions run no nodes; they show that results depend on no version.
-  for (const tier of node === here.node ? tiers : tiers.slice(0, 1)) {
+  // Other versions show that results depend on no version. Those that can run a node also have to fit its stack.
+  const otherTiers = tooOldNode(version.slice(1)) === undefined ? tiers.slice(0, 1) : [];
+  for (const tier of node === here.node ? tiers : otherTiers) {
     const given = tier
       .map((flag) => flag.split(" "))
       .find((flag) => flag.every((one) => known.has(one.replace(/=.*/, ""))));

@@ -39,9 +39,9 @@ async function atEntrance(limits: Partial<Limits>, row: (entrance: Entrance) => 
   }
 }
 
-async function closedFor(entrance: Entrance, reason: string, count: number): Promise<void> {
+async function closedFor(entrance: Entrance, reason: string, count: number, ms?: number): Promise<void> {
   const closed = (): number => entrance.stats().closed[reason] ?? 0;
-  await waitUntil(`${count} connections are closed as ${reason}`, () => closed() >= count);
+  await waitUntil(`${count} connections are closed as ${reason}`, () => closed() >= count, ms);
 }
 
 async function refusedAs(entrance: Entrance, reason: string, count: number): Promise<void> {
@@ -143,7 +143,7 @@ export const entrances: readonly Encounter[] = [
         slow.write(framed(Buffer.alloc(2_000)).subarray(0, 8));
         const drip = setInterval(() => slow.write("x"), 20);
         try {
-          await closedFor(entrance, "handshakeTimeout", 2);
+          await closedFor(entrance, "handshakeTimeout", 2, limits.patienceMs);
           await closedFor(entrance, "frameTimeout", 2);
         } finally {
           clearInterval(drip);
@@ -246,7 +246,7 @@ export const entrances: readonly Encounter[] = [
     run: (limits) =>
       atEntrance(limits, async (entrance) => {
         const storm = await Promise.all(Array.from({ length: 60 }, () => entrance.stranger()));
-        await waitUntil("some give way", () => entrance.stats().refused > 20);
+        await waitUntil("some give way", () => entrance.stats().refused > 20, limits.patienceMs);
         for (const socket of storm) socket.destroy();
         await waitUntil("there is room again", () => entrance.stats().halfOpen === 0);
         await entrance.peer();
@@ -259,7 +259,7 @@ export const entrances: readonly Encounter[] = [
     name: "silent strangers that use up all connections",
     mustObserve: "a member can connect at once, and strangers are closed for it; an identified member may be silent",
     run: (limits) =>
-      atEntrance({ unknownMs: 600, ...limits }, async (entrance) => {
+      atEntrance(limits, async (entrance) => {
         const idle = await Promise.all(Array.from({ length: 30 }, () => entrance.peer()));
         (await entrance.peer()).write(
           framed(frameOf({ $case: "timeout", value: { term: 2 as Term, node: 2 as NodeId } })),

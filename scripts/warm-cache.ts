@@ -1,0 +1,23 @@
+/**
+ * Fills Node's compile cache with every TypeScript file, and runs none of them. Otherwise each test file would load the type stripper
+ * for its own source, and so would every node until one has ended in order.
+ */
+import { globSync } from "node:fs";
+import { enableCompileCache } from "node:module";
+
+const root = new URL("..", import.meta.url);
+// The folder of ava.config.js.
+enableCompileCache(process.env.NODE_COMPILE_CACHE ?? "node_modules/.cache/compiled");
+const files = globSync(
+  "{actors,bench,cli,client,cluster,consensus,gateway,hopper,ledger,pools,sdk,state-machine,test,transport,wire}/**/*.ts",
+  {
+    cwd: root,
+    exclude: ["pools/wasm/**", "gateway/console/**", "**/*.d.ts"],
+  },
+);
+const imports = files.map((file) => `import "${new URL(file, root)}";`);
+// The missing export stops the import after all modules are compiled, and before any of them runs.
+const source = `${imports.join("")} import { missing } from "node:os";`;
+await import(`data:text/javascript,${encodeURIComponent(source)}`).catch((error: Error) => {
+  if (!error.message.includes("'missing'")) throw error;
+});
