@@ -3,7 +3,7 @@
 import { adversaryOf } from "../liars/perform.ts";
 import { rows } from "../liars/registry.ts";
 import { type Adversary, nobody } from "../sim/adversary.ts";
-import type { Run } from "../sim/simulation.ts";
+import { type Run, simulate as simulateSound } from "../sim/simulation.ts";
 import { simulatorWith, storeRunWith } from "./load-mutant.ts";
 import { malleableCrypto } from "./malleable-crypto.ts";
 import type { Mutant } from "./mutant.ts";
@@ -22,6 +22,9 @@ const eventsOfAShortRun = 20_000;
 /** Further seeds that are tried for a short run. */
 const seedsForAShortRun = 30;
 
+/** A cluster that is stuck this long counts as stuck for good, if it heals in half the time without the mutant. */
+const healMsMax = 30_000;
+
 /** Runs schedules by these seeds, in order, until one is caught; with `short`, looks among the next ones for a short run. */
 export async function hunt(mutant: Mutant, seeds: Iterable<number>, short = false): Promise<Hunted> {
   if (mutant.store === true) {
@@ -36,8 +39,9 @@ export async function hunt(mutant: Mutant, seeds: Iterable<number>, short = fals
   for (const seed of seeds) {
     if (schedules >= until) break;
     schedules++;
-    const { failure, events } = simulate(runOf(mutant, seed));
+    const { failure, events } = simulate({ ...runOf(mutant, seed), healMsMax });
     if (failure === undefined || events >= fewest) continue;
+    if (!healsQuicklyWithout(mutant, seed)) continue;
     if (found.caught === undefined) {
       found = { ...found, schedules };
       until = short ? schedules + seedsForAShortRun : schedules;
@@ -48,6 +52,14 @@ export async function hunt(mutant: Mutant, seeds: Iterable<number>, short = fals
     if (events <= eventsOfAShortRun) break;
   }
   return found.caught === undefined ? { ...found, schedules } : found;
+}
+
+/** Repeats a run without the mutant, since a failure counts only if the mutant caused it. Throws if the program itself fails. */
+function healsQuicklyWithout(mutant: Mutant, seed: number): boolean {
+  if (simulateSound({ ...runOf(mutant, seed), healMsMax: healMsMax / 2 }).failure === undefined) return true;
+  const { failure } = simulateSound(runOf(mutant, seed));
+  if (failure !== undefined) throw new Error(`seed ${seed} fails without ${mutant.name} too: ${failure.message}`);
+  return false;
 }
 
 /** Short schedules: a broken rule shows early or not at all, and the next seed is another chance. */

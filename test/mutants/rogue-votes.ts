@@ -32,7 +32,7 @@ export function grant(me: Rogue, from: NodeId): void {
   say(me, from, { $case: "requestVoteResponse", value }, me.choose.chance(0.7) ? [wish.candidate] : me.honest);
 }
 
-/** At once, to the newest who asks: at the same place of another log. */
+/** At once, to the newest who asks: at the same place of another log, or at the right place for another candidate. */
 export function twist(me: Rogue, from: NodeId): void {
   const wish = me.seen.asked.at(-1);
   if (wish === undefined) return;
@@ -45,7 +45,8 @@ export function twist(me: Rogue, from: NodeId): void {
     granted: true,
     voterLock: undefined,
   };
-  say(me, from, { $case: "requestVoteResponse", value }, [wish.candidate]);
+  const twisted = me.choose.chance(0.5) ? value : { ...value, lock: wish.lock, candidate: from };
+  say(me, from, { $case: "requestVoteResponse", value: twisted }, [wish.candidate]);
 }
 
 /** B11. */

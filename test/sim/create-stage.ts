@@ -8,7 +8,7 @@ import { idealCrypto } from "./crypto.ts";
 import { planCuts } from "./cuts.ts";
 import { frameDescriber } from "./describe-frame.ts";
 import { createDisk } from "./disk.ts";
-import { createEnding } from "./ending.ts";
+import { createEnding, healMsMax } from "./ending.ts";
 import { createHosts } from "./hosts.ts";
 import { allInvariants } from "./invariants/all.ts";
 import { createLair } from "./lair.ts";
@@ -84,6 +84,7 @@ export function createStage(run: Run): Stage {
   const choose = tape.stream("ending");
   const ending = createEnding({
     options,
+    healMsMax: run.healMsMax ?? healMsMax,
     membership,
     honest,
     clients,

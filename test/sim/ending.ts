@@ -17,6 +17,7 @@ import { Broken } from "./world.ts";
 
 type Around = {
   readonly options: Options;
+  readonly healMsMax: number;
   readonly membership: Membership;
   readonly honest: readonly SimNode[];
   readonly liars: ReadonlySet<NodeId>;
@@ -35,7 +36,7 @@ export type Ending = {
 };
 
 /** Timers may be stretched 64 times when faults end; a few of the longest, and an election for each node that is away. */
-const healMsMax = 300_000;
+export const healMsMax = 300_000;
 /** Timeouts that were asked for before the end are forgotten. */
 const settleMs = 1_000;
 const calmMs = 1_500;
@@ -64,7 +65,7 @@ function heal(run: State): void {
   waitFor(
     run,
     () => isConverged(run),
-    healMsMax,
+    run.healMsMax,
     "convergence after healing",
     () => restCalm(run),
   );
@@ -122,13 +123,13 @@ function calmTerm(run: State): number | undefined {
 function askOnce(run: State, then: () => void): void {
   const operation = run.clients.sendOne();
   // With a leader in office it takes a moment; liars may cost elections first.
-  const msMax = run.liars.size === 0 && leaders(run) > 0 ? answerMsMax : healMsMax;
+  const msMax = run.liars.size === 0 && leaders(run) > 0 ? answerMsMax : run.healMsMax;
   waitFor(
     run,
     () => operation.answeredAt !== undefined,
     msMax,
     "answer to a command in calm weather",
-    () => waitFor(run, () => isConverged(run), healMsMax, "convergence in calm weather", then),
+    () => waitFor(run, () => isConverged(run), run.healMsMax, "convergence in calm weather", then),
   );
 }
 
@@ -143,7 +144,7 @@ function stopAll(run: State): void {
     waitFor(
       run,
       () => isConverged(run),
-      healMsMax,
+      run.healMsMax,
       "convergence after a stop of all nodes",
       () => askOnce(run, () => end(run)),
     );

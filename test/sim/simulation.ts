@@ -34,6 +34,8 @@ export type Run = {
   readonly remember?: Surroundings["remember"];
   /** Atomicity of honest nodes' disks, to break a promise on purpose. */
   readonly atomicity?: Atomicity;
+  /** How long a healed cluster may take to agree, if less than the protocol allows. */
+  readonly healMsMax?: number;
   /** Additional invariants or counters of a test. */
   readonly watch?: readonly Invariant[];
 };

@@ -1,5 +1,6 @@
 /** Entries that a follower accepts and drops, and that a leader proposes. */
 import type { Mutant } from "../mutant.ts";
+import { manyElections } from "./many-elections.ts";
 
 export const appendMutants: readonly Mutant[] = [
   {
@@ -29,6 +30,8 @@ export const appendMutants: readonly Mutant[] = [
     file: "consensus/follow.ts",
     find: "if (term < state.term || leader === state.config.self) return [];",
     replace: "if (leader === state.config.self) return [];",
+    liars: false,
+    options: { ...manyElections, replay: 0.2 },
   },
   {
     name: "second-log-taken",
@@ -64,6 +67,8 @@ export const appendMutants: readonly Mutant[] = [
     file: "consensus/log.ts",
     find: "if (holds(state, lock)) return slice(state.tail, from, lock.index);",
     replace: "if (holds(state, lock)) return [];",
+    liars: false,
+    options: manyElections,
   },
   {
     name: "displaced-not-written",
@@ -71,6 +76,8 @@ export const appendMutants: readonly Mutant[] = [
     file: "consensus/log.ts",
     find: "return changed ? { ...truncate, displaced } : truncate;",
     replace: "return changed ? truncate : truncate;",
+    liars: false,
+    options: manyElections,
   },
   {
     name: "honest-equivocation",

@@ -1,5 +1,6 @@
 /** Locks, commits, promises that have to be durable first, and answers to clients. */
 import type { Mutant } from "../mutant.ts";
+import { manyElections } from "./many-elections.ts";
 
 export const commitMutants: readonly Mutant[] = [
   {
@@ -119,6 +120,8 @@ export const commitMutants: readonly Mutant[] = [
     file: "consensus/pacing/command-pool.ts",
     find: 'if (client.requests.get(request) === "logged") client.requests.delete(request);',
     replace: "",
+    liars: false,
+    options: manyElections,
   },
   {
     name: "window-forgets",

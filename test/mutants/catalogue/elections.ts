@@ -1,5 +1,6 @@
 /** Terms, votes, candidates. */
 import type { Mutant } from "../mutant.ts";
+import { manyElections } from "./many-elections.ts";
 
 export const electionMutants: readonly Mutant[] = [
   {
@@ -50,6 +51,8 @@ export const electionMutants: readonly Mutant[] = [
     file: "consensus/election.ts",
     find: "if (taken || comparePoints(asked, pointOf(state, state.lock)) < 0)",
     replace: "if (taken)",
+    liars: false,
+    options: manyElections,
   },
   {
     name: "vote-not-written",
