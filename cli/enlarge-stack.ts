@@ -1,7 +1,7 @@
 /** Gives the verbs that apply entries on their first thread a stack that holds whatever a validator's does. */
 import { firstStackKb } from "../pools/thread-memory.ts";
 
-const replayingVerbs: readonly string[] = ["gateway", "recover", "audit"];
+const replayingVerbs: readonly string[] = ["recover", "audit"];
 
 /** Only a flag of Node sets that size, so this replaces the running program; the process and its standard streams stay. */
 export function enlargeStack(args: readonly string[]): void {

@@ -7,14 +7,14 @@ import { corsHeaders, flawOfOrigin, type Guards } from "./guards.ts";
 import { bodyBytesMax, connectionsMax, drainMs, headerBytesMax, requestMs, streamsMax } from "./limits.ts";
 import { createRouter, type Match, matchRoute } from "./routes/match-route.ts";
 import { problem } from "./routes/problems.ts";
-import { type Answer, plainText, type Route } from "./routes/route.ts";
+import { type Answer, plainText, type ServedRoute } from "./routes/route.ts";
 
 export type { HttpServer };
 
 export type ServerOptions = {
   readonly address: HttpAddress;
   readonly guards: Guards;
-  readonly routes: readonly Route[];
+  readonly routes: readonly ServedRoute[];
   readonly tls: { readonly cert: string; readonly key: string } | undefined;
   /** Called after each request; `route` is its path in the table, or "" if none fits. */
   readonly onAnswered: (answered: { readonly route: string; readonly code: number; readonly ms: number }) => void;

@@ -17,6 +17,8 @@ export const headerBytesMax: number = 16 * 1024;
 export const requestMs = 30_000;
 /** How long a stopping gateway waits for results. Then requests are answered with what is known. */
 export const drainMs = 5_000;
+/** The pause after a failed start with a new key or state. An attempt may take half a second of a processor. */
+export const restartMs = 3_000;
 export const connectionsMax = 1024;
 /** Open streams, which are answers without an end. */
 export const streamsMax = 256;
@@ -60,6 +62,8 @@ export const recoverMs = 60_000;
 /** Characters of a contract call, and the gas that its arguments may use while the gateway reads it. */
 export const callCharactersMax: number = 8 * 1024;
 export const argumentGasMax = 1_000_000;
+/** Steps of the checker for one call or query: a third of what a validator gives each pass, or some 50 ms. */
+export const checkStepsMax = 1_000_000;
 
 /** Clients that have their commands passed on, each with a connection to every validator. */
 export const guestsMax = 64;

@@ -8,10 +8,7 @@ import { createCommandReader } from "../wire/command-reader.ts";
 import type { InForce } from "../wire/configuration.ts";
 import { type ClientId, sameBytes } from "../wire/types.ts";
 import { commandsWithEnvelope, type KeyedCommand, type Keys, queueAbandoned, queueResult } from "./commands/keys.ts";
-import { type Found, searchBackwards } from "./commands/search-log.ts";
-import { atLeastMs } from "./limits.ts";
-import { waitForReplica } from "./replica/fresh-reads.ts";
-import type { StartedReplica } from "./replica/start-replica.ts";
+import type { ReplicaLink } from "./replica/replica-link.ts";
 
 const lookMs = 500;
 
@@ -40,7 +37,7 @@ export function watchClientKey(
 /** Nodes refuse the commands of a former key, so the log alone shows whether they took effect. To be called before any is sent again. */
 export async function settleOldCommands(
   keys: Keys,
-  replica: StartedReplica,
+  replica: ReplicaLink,
   own: Identity,
   client: ClientId,
 ): Promise<void> {
@@ -53,19 +50,12 @@ export async function settleOldCommands(
   };
   const old = commandsWithEnvelope(keys).filter((one) => !isOwn(one));
   if (old.length === 0) return;
-  const { results } = replica;
-  const hasRotation = (): boolean =>
-    results
-      .configurationAfter(results.last)
-      ?.configuration.clients.some(({ publicKey }) => sameBytes(publicKey, own.publicKey)) === true;
-  const isFinal = await waitForReplica(replica, hasRotation, atLeastMs, new AbortController().signal);
-  const found = new Map<KeyedCommand, Found>();
-  const searches = old.map((row) => ({ ...row, client, resolve: (end: Found) => found.set(row, end) }));
-  const isComplete = await searchBackwards(replica, reader, client, searches);
-  for (const row of old.toReversed()) {
+  const sought = old.map(({ request, envelope }) => ({ client, request, envelope }));
+  const found = await replica.searchBeforeKey(own.publicKey, sought);
+  for (const [i, row] of [...old.entries()].reverse()) {
     const { key, position, envelope } = row;
     const isOurs = reader.read(envelope, 0, envelope.length) && reader.client === client;
-    const end = found.get(row) ?? (isFinal && isComplete && isOurs ? "never" : "unknown");
+    const end = found[i] === "never" && !isOurs ? "unknown" : (found[i] ?? "unknown");
     if (typeof end === "object") queueResult(keys, key, position, end);
     else queueAbandoned(keys, row, end, "the gateway's key was replaced before it had a result");
   }

@@ -11,6 +11,7 @@
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { JunoClient } from "../client/client.ts";
 import { openClientOf } from "../client/open-client.ts";
 import { because } from "../cluster/files/because.ts";
@@ -32,21 +33,20 @@ import { type Commands, createCommands } from "./commands/commands.ts";
 import { closeGuests, createGuests, type Guests, guestsConfig } from "./commands/guests.ts";
 import { recoverCommands } from "./commands/keyed-commands.ts";
 import { closeKeys, type Keys, openKeys } from "./commands/keys.ts";
-import { proverOf, resultProver } from "./commands/receipts.ts";
-import { logSearcher } from "./commands/search-log.ts";
+import { resultProver } from "./commands/receipts.ts";
 import { type HttpServer, type ServerOptions, serve } from "./http-server.ts";
+import { restartMs } from "./limits.ts";
 import { countRequest, createMetrics, type Metrics, metricsText } from "./metrics.ts";
 import { statusReader } from "./node-status.ts";
 import { settleOldCommands, watchClientKey } from "./own-key.ts";
 import { type Files, readFiles } from "./read-files.ts";
 import { logCheck, progressGauges } from "./replica/progress.ts";
-import type { Replica } from "./replica/replica.ts";
-import { replicaRoutes, type StartedReplica, startReplica } from "./replica/start-replica.ts";
-import { changesRoutes } from "./routes/changes-routes.ts";
+import { type ReplicaLink, startReplicaThread } from "./replica/replica-link.ts";
 import { clusterRoutes } from "./routes/cluster-routes.ts";
 import { commandRoutes } from "./routes/command-routes.ts";
 import { consoleRoutes } from "./routes/console-routes.ts";
 import { floodRoutes } from "./routes/flood-routes.ts";
+import { memberRoutes } from "./routes/member-routes.ts";
 import { oldRoutes } from "./routes/old-routes.ts";
 import { openapiRoute } from "./routes/openapi.ts";
 import { probeRoutes } from "./routes/probe-routes.ts";
@@ -80,15 +80,15 @@ export async function startGateway(
   const started = await startOnce(config, surroundings);
   if (!started.ok) return started;
   const { url } = started.value;
-  let isStopping = false;
+  const stopping = new AbortController();
+  const again = { ...config, gateway: { ...config.gateway, listen: url } };
   let current = Promise.resolve(started.value);
   const startAgain = async (old: StartedGateway): Promise<StartedGateway> => {
-    if (isStopping) return old;
+    if (stopping.signal.aborted) return old;
     await old.stop();
-    const next = await startOnce({ ...config, gateway: { ...config.gateway, listen: url } }, surroundings);
-    if (!next.ok) surroundings.onNote("warn", `the gateway has stopped: ${next.reason}`);
-    else void next.value.restart.then(onRestart);
-    return next.ok ? next.value : old;
+    const next = await startUntilItWorks(again, surroundings, stopping.signal);
+    void next?.restart.then(onRestart);
+    return next ?? old;
   };
   const onRestart = (what: string): void => {
     surroundings.onNote("info", `starting again with ${what}`);
@@ -96,10 +96,33 @@ export async function startGateway(
   };
   void started.value.restart.then(onRestart);
   const stop = async (): Promise<void> => {
-    isStopping = true;
+    stopping.abort();
     await (await current).stop();
   };
   return { ok: true, value: { url, stop } };
+}
+
+/** Undefined if the signal ends the attempts. Reports each new reason for which one fails. */
+async function startUntilItWorks(
+  config: GatewayConfig,
+  surroundings: Surroundings,
+  signal: AbortSignal,
+): Promise<StartedGateway | undefined> {
+  for (let reported = ""; !signal.aborted; ) {
+    const next = await startOnce(config, surroundings).catch((error: unknown) => ({
+      ok: false as const,
+      reason: because(error),
+    }));
+    if (next.ok) return next.value;
+    if (next.reason !== reported)
+      surroundings.onNote(
+        "warn",
+        `the gateway does not listen, and tries again every ${restartMs / 1000} s: ${next.reason}`,
+      );
+    reported = next.reason;
+    await sleep(restartMs, undefined, { signal }).catch(() => undefined);
+  }
+  return undefined;
 }
 
 /** `restart` resolves with what the gateway has got that needs a new start. */
@@ -118,7 +141,12 @@ async function startOnce(
   const client = await openClientOf(config.gateway.client, env);
   if (!client.ok) return { ...client, configuration: true };
   opened.use(client.value.client);
-  const replica = await startReplica(files.value.client, config.gateway, onNote);
+  const replica = await startReplicaThread({
+    client: files.value.client,
+    gateway: config.gateway,
+    onNote,
+    query: client.value.client.query,
+  });
   if (!replica.ok) return { ...replica, configuration: false };
   opened.defer(replica.value.close);
   await settleOldCommands(keys.value, replica.value, files.value.identity, client.value.client.id as ClientId);
@@ -135,7 +163,7 @@ async function startOnce(
     client: client.value.client,
     cluster,
     keys: keys.value,
-    searchLog: logSearcher(replica.value, cluster, stopping.signal),
+    searchLog: replica.value.searchLog,
     stopped: stopping.signal,
     onSettled: ({ index, latencyMs }) => {
       observe(metrics.commands, latencyMs);
@@ -149,7 +177,7 @@ async function startOnce(
   try {
     server.current = await serve({
       ...placeOf(config, files.value.token),
-      routes: [...routes, openapiRoute(routes, junoVersion())],
+      routes: [...routes, ...replica.value.routes, openapiRoute(routes, replica.value.describe, junoVersion())],
       onAnswered: ({ route, code, ms }) => countRequest(metrics, route, code, ms),
       onFailure: (error) => onNote("warn", `a request failed: ${because(error)}`),
     });
@@ -165,7 +193,11 @@ async function startOnce(
   return { ok: true, value: { url, restart, stop: () => running.disposeAsync() } };
 }
 
-function whenToRestart({ client, identity }: Files, replica: Replica, opened: AsyncDisposableStack): Promise<string> {
+function whenToRestart(
+  { client, identity }: Files,
+  replica: ReplicaLink,
+  opened: AsyncDisposableStack,
+): Promise<string> {
   return new Promise((resolve) => {
     void replica.hasState.then(() => resolve("the state of the nodes, which no longer have the whole log"));
     opened.defer(watchClientKey(client, identity, replica.newest, () => resolve("its new key")));
@@ -218,13 +250,13 @@ type Parts = {
   readonly files: Files;
   readonly commands: Commands;
   readonly guests: Guests;
-  readonly replica: StartedReplica;
+  readonly replica: ReplicaLink;
   readonly metrics: Metrics;
   /** Number of open streams. */
   readonly streams: () => number;
 };
 
-/** Each file of routes has its line here. */
+/** Each file of routes has its line here, or in `replicaRoutes` if it reads the ledger. */
 function routesOf({
   config: { gateway },
   files,
@@ -241,8 +273,7 @@ function routesOf({
     nodes,
   } = files;
   const { client, keys, searchLog, cluster } = commands;
-  const prover = proverOf(client, replica);
-  const prove = resultProver(prover, keys);
+  const prove = resultProver({ query: client.query, completeReceipt: replica.completeReceipt }, keys);
   const refusal = gateway.unsigned
     ? undefined
     : `this gateway accepts only commands that their sender has signed, at /v1/signed; to let it sign with the key of ${self.name}, set unsigned = true in [gateway]`;
@@ -253,7 +284,6 @@ function routesOf({
     ...commandRoutes({ commands, replica, refusal, prove }),
     ...oldRoutes({ commands, replica, refusal }),
     ...signedRoutes({ guests, replica, keys, searchLog, cluster, prove }),
-    ...changesRoutes(replica.changes),
     ...floodRoutes({
       client,
       refusal: refusal ?? (gateway.flood ? undefined : "floods are turned off; set flood = true in [gateway]"),
@@ -266,7 +296,7 @@ function routesOf({
       statuses: statusReader(nodes),
       client: client.status,
     }),
-    ...replicaRoutes(replica, prover),
+    ...memberRoutes(replica),
     ...consoleRoutes(),
     ...probeRoutes({
       checks: () => [logCheck(replica.progress()), connectionCheck(client, validators())],

@@ -6,9 +6,9 @@ import { extname } from "node:path";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { type Remote, wrap } from "comlink";
 import type { ActorName } from "../../actors/mailbox.ts";
+import { endpointOf } from "../../pools/endpoint.ts";
 import { threadMemory } from "../../pools/thread-memory.ts";
 import type { Controls, NodeSetup, Note, Seat, ThreadBoot } from "./boot.ts";
-import { endpointOf } from "./endpoint.ts";
 import { actorNames, edges, type ThreadPlan, threadsOf } from "./layout.ts";
 
 export type Crew = {

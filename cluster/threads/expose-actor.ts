@@ -6,8 +6,8 @@
  */
 import type { MessagePort } from "node:worker_threads";
 import { expose } from "comlink";
+import { endpointOf } from "../../pools/endpoint.ts";
 import type { Control } from "./boot.ts";
-import { endpointOf } from "./endpoint.ts";
 
 export function exposeActor(control: Control, port: MessagePort): void {
   const calls = Object.entries(control).map(([name, method]) => [name, fatalIfItFails(control, method)] as const);

@@ -5,6 +5,7 @@ import { showOutcome } from "../../client/shown-outcome.ts";
 import { resultCodeOf } from "../../ledger/sqlite.ts";
 import type { Effect, Problem, Result } from "../../sdk/types.ts";
 import { typedOutcome } from "../../state-machine/typed-outcome.ts";
+import { payloadBytesMax } from "../../wire/limits.ts";
 import { type ProblemCode, problem } from "../routes/problems.ts";
 import { type Answer, json, type Route } from "../routes/route.ts";
 import { pendingSchema, problemAnswer, resultSchema } from "../routes/schemas.ts";
@@ -25,6 +26,10 @@ export function notSent(code: ProblemCode, detail: string): Failure {
 export function undecided(code: ProblemCode, detail: string): Failure {
   return { code, detail, effect: "unknown" };
 }
+
+export const stopping: Failure = notSent("no-quorum", "the gateway stops");
+
+export const tooLong: Failure = notSent("too-large", `a command has at most ${payloadBytesMax} bytes`);
 
 export const noRoom: Failure = notSent(
   "full",

@@ -1,24 +1,43 @@
 /** Makes the payloads of contracts' commands: calls in either notation, and commands that end users have signed. */
 import { encodeCall, type FindModule, moduleOfExpectation } from "../../client/contracts/encode-call.ts";
+import { withinAllowance } from "../../hopper/core/budget.ts";
 import type { Call } from "../../sdk/types.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { messageOf, readSignedFile, type SignedFile, signedCommandOf } from "../../state-machine/proposal.ts";
+import { payloadBytesMax } from "../../wire/limits.ts";
 import { inSlices } from "../in-slices.ts";
-import { argumentGasMax, callCharactersMax, lagMs } from "../limits.ts";
+import { argumentGasMax, callCharactersMax, checkStepsMax, lagMs } from "../limits.ts";
 import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
 import { detailOfProgress } from "../replica/progress.ts";
 import { publishedSources, standardModule } from "../replica/published-sources.ts";
 import type { Replica } from "../replica/replica.ts";
-import { type Failure, notSent } from "./command-answers.ts";
+import { type Failure, notSent, stopping, tooLong } from "./command-answers.ts";
 
-export type ContractSource = { readonly replica: Freshness & Pick<Replica, "state" | "newest"> };
+export type ContractBody = { readonly call: Call } | { readonly signed: SignedFile };
+
+type ContractSource = Freshness & Pick<Replica, "state">;
+
+/** The list ends with the first failure. */
+export async function encodeContractBodies(
+  replica: ContractSource,
+  bodies: readonly ContractBody[],
+  signal: AbortSignal,
+): Promise<readonly (Uint8Array | Failure)[]> {
+  const payloads: Uint8Array[] = [];
+  for await (const body of inSlices(bodies)) {
+    if (signal.aborted) return [...payloads, stopping];
+    const payload = await ("signed" in body
+      ? payloadOfSigned(replica, body.signed, signal)
+      : payloadOfCall(replica, body.call, signal));
+    if ("code" in payload) return [...payloads, payload];
+    if (payload.length > payloadBytesMax) return [...payloads, tooLong];
+    payloads.push(payload);
+  }
+  return payloads;
+}
 
 /** Waits a moment for a module that the replica lacks: it may just have been published. */
-export async function payloadOfCall(
-  { replica }: ContractSource,
-  call: Call,
-  signal: AbortSignal,
-): Promise<Uint8Array | Failure> {
+async function payloadOfCall(replica: ContractSource, call: Call, signal: AbortSignal): Promise<Uint8Array | Failure> {
   const { module, command, expect = [] } = call;
   const texts = [command, ...expect.filter((one) => typeof one === "string")];
   if (texts.join("").length > callCharactersMax)
@@ -28,13 +47,17 @@ export async function payloadOfCall(
   const paths = [module, ...expect.map((one) => moduleOfExpectation(module, one))];
   const hasAll = await waitForReplica(replica, () => paths.every((path) => find(path) !== undefined), lagMs, signal);
   if (!hasAll && !replica.progress().isReady) return notSent("behind", detailOfProgress(replica.progress()));
-  const encoded = encodeCall(call, find, Math.floor(argumentGasMax / texts.length));
+  const encoded = withinAllowance(checkStepsMax, () =>
+    encodeCall(call, find, Math.floor(argumentGasMax / texts.length)),
+  );
+  if (encoded === undefined)
+    return notSent("malformed", "this call takes too long to check; give its arguments as values, in `args`");
   return encoded.ok ? encodeContractCommand(encoded.value) : notSent("malformed", encoded.reason);
 }
 
 /** Before rules 3, the client that relays a command counts as one of its signers: a user could spend the gateway's coins. */
-export async function payloadOfSigned(
-  { replica }: ContractSource,
+async function payloadOfSigned(
+  replica: ContractSource,
   file: SignedFile,
   signal: AbortSignal,
 ): Promise<Uint8Array | Failure> {

@@ -12,8 +12,9 @@ import type { Effect } from "../../sdk/types.ts";
 import { sameBytes } from "../../wire/types.ts";
 import { recoverMs, signMs, slowMs, underWayMax } from "../limits.ts";
 import { waitForReplica } from "../replica/fresh-reads.ts";
+import type { ReplicaLink } from "../replica/replica-link.ts";
 import { waitFor } from "../wait-for.ts";
-import { type Failure, noRoom, notSent, undecided } from "./command-answers.ts";
+import { type Failure, noRoom, notSent, stopping, undecided } from "./command-answers.ts";
 import {
   addCommand,
   type Commands,
@@ -35,7 +36,7 @@ import {
 } from "./keys.ts";
 import { encodeCommands, type GivenCommand, hashOfCommands, type Reading } from "./read-command.ts";
 
-export type Sender = Reading & { readonly commands: Commands };
+export type Sender = Reading & { readonly commands: Commands; readonly replica: ReplicaLink };
 
 type Request = {
   readonly given: readonly GivenCommand[];
@@ -152,7 +153,7 @@ async function prepare(
 }
 
 function lackOfRoom({ underWay, keys }: Commands, count: number, signal: AbortSignal): Failure | undefined {
-  if (signal.aborted) return notSent("no-quorum", "the gateway stops");
+  if (signal.aborted) return stopping;
   if (underWay + count > underWayMax) return notSent("busy", `${underWayMax} commands are under way`);
   return hasRoom(keys) ? undefined : noRoom;
 }

@@ -85,7 +85,10 @@ const migration = `
 `;
 
 const queries = {
-  find: "SELECT * FROM command WHERE key = ? ORDER BY position",
+  // SQLite reads a whole outcome to reach a column behind it.
+  find: `SELECT key, position, body, request, envelope, iif(typeof(outcome) = 'blob', log_index, NULL) AS log_index,
+    iif(typeof(outcome) = 'blob', NULL, failure) AS failure FROM command WHERE key = ? ORDER BY position`,
+  findResult: "SELECT * FROM command WHERE key = ? AND position = ?",
   withRequest: "SELECT * FROM command WHERE request = ?",
   unfinished: "SELECT * FROM command WHERE outcome IS NULL AND failure IS NULL ORDER BY request",
   signed: `INSERT INTO command (key, position, body, request, envelope) VALUES (?, ?, ?, ?, ?)
@@ -144,8 +147,33 @@ export function hasRoom({ bytes, keyBytesMax }: Keys): boolean {
   return bytes < keyBytesMax;
 }
 
-export function commandsOfKey({ statements }: Keys, key: string): readonly KeyedCommand[] {
-  return statements.find.all(key).map(readRow);
+/** Each outcome is read when it is first used: those of one batch can have hundreds of megabytes. */
+export function commandsOfKey(keys: Keys, key: string): readonly KeyedCommand[] {
+  return keys.statements.find.all(key).map((row) => {
+    const command = readRow(row);
+    const index = integerOf(row.log_index);
+    return index === undefined ? command : { ...command, receipt: receiptOnDisk(keys, command, index as LogIndex) };
+  });
+}
+
+function receiptOnDisk({ statements }: Keys, { key, position, request }: KeyedCommand, index: LogIndex): Receipt {
+  let whole: Receipt | undefined;
+  const read = (): Receipt => {
+    whole ??= statements.findResult.all(key, position).map(readRow)[0]?.receipt;
+    if (whole?.request !== request) throw new Error("the Idempotency-Key has expired during this request");
+    return whole;
+  };
+  return {
+    request,
+    index,
+    latencyMs: 0,
+    get outcome() {
+      return read().outcome;
+    },
+    get nodes() {
+      return read().nodes;
+    },
+  };
 }
 
 /** The command that was last sent under this number. */

@@ -5,26 +5,38 @@ import type { CommandBody } from "../../sdk/types.ts";
 import { parse } from "../../state-machine/demo/parse.ts";
 import { payloadBytesMax } from "../../wire/limits.ts";
 import { inSlices } from "../in-slices.ts";
-import { type Failure, notSent } from "./command-answers.ts";
-import { type ContractSource, payloadOfCall, payloadOfSigned } from "./contract-call.ts";
+import { type Failure, notSent, stopping, tooLong } from "./command-answers.ts";
+import type { ContractBody } from "./contract-call.ts";
 
 export type GivenCommand = string | CommandBody;
 
-export type Reading = ContractSource & {
+/** The list ends with the first failure. */
+export type EncodeContracts = (
+  bodies: readonly ContractBody[],
+  signal: AbortSignal,
+) => Promise<readonly (Uint8Array | Failure)[]>;
+
+export type Reading = {
+  readonly replica: { readonly encodeContracts: EncodeContracts };
   /** Why the gateway does not act with its own authority; undefined if it does. */
   readonly refusal: string | undefined;
 };
 
 /** A failure has the position of its `command`. */
 export async function encodeCommands(
-  reading: Reading,
+  { replica, refusal }: Reading,
   given: readonly GivenCommand[],
   signal: AbortSignal,
 ): Promise<readonly Uint8Array[] | Failure> {
+  const read = given.map((one) => contractOrText(typeof one === "string" ? { command: one } : one, refusal));
+  const bodies = read.filter((one) => typeof one !== "string" && "contract" in one).map((one) => one.contract);
+  // All in one message to the replica's thread.
+  const ofContracts = (bodies.length === 0 ? [] : await replica.encodeContracts(bodies, signal)).values();
   const payloads: Uint8Array[] = [];
-  for await (const one of inSlices(given)) {
-    if (signal.aborted) return notSent("no-quorum", "the gateway stops");
-    const payload = await encodeCommand(reading, typeof one === "string" ? { command: one } : one, signal);
+  for await (const one of inSlices(read)) {
+    if (signal.aborted) return stopping;
+    const payload = typeof one === "string" ? payloadOfDemo(one) : "code" in one ? one : ofContracts.next().value;
+    if (payload === undefined) throw new Error("assert: each command before a failure has its payload");
     if ("code" in payload) return { ...payload, command: payloads.length };
     if (payload.length > payloadBytesMax) return { ...tooLong, command: payloads.length };
     payloads.push(payload);
@@ -32,16 +44,16 @@ export async function encodeCommands(
   return payloads;
 }
 
-const tooLong: Failure = notSent("too-large", `a command has at most ${payloadBytesMax} bytes`);
-
-async function encodeCommand(
-  reading: Reading,
+function contractOrText(
   { command = "", call, signed }: CommandBody,
-  signal: AbortSignal,
-): Promise<Uint8Array | Failure> {
-  if (signed !== undefined) return payloadOfSigned(reading, signed, signal);
-  if (reading.refusal !== undefined) return notSent("unsigned", reading.refusal);
-  if (call !== undefined) return payloadOfCall(reading, call, signal);
+  refusal: string | undefined,
+): { readonly contract: ContractBody } | string | Failure {
+  if (signed !== undefined) return { contract: { signed } };
+  if (refusal !== undefined) return notSent("unsigned", refusal);
+  return call === undefined ? command : { contract: { call } };
+}
+
+function payloadOfDemo(command: string): Uint8Array | Failure {
   if (command.length > payloadBytesMax) return tooLong;
   if (!command.isWellFormed()) return notSent("malformed", "the command has half of a surrogate pair");
   const parsed = parse(command);

@@ -5,8 +5,9 @@
  */
 import type { Receipt } from "../../client/job.ts";
 import { requestWindowWidth } from "../../consensus/request-window.ts";
+import { sha256 } from "../../pools/sha256.ts";
 import { type CommandReader, createCommandReader } from "../../wire/command-reader.ts";
-import { originIndexOf } from "../../wire/genesis.ts";
+import { clusterIdOf, originIndexOf } from "../../wire/genesis.ts";
 import { type ClientId, type Digest, type LogIndex, type RequestId, sameBytes } from "../../wire/types.ts";
 import { inSlices } from "../in-slices.ts";
 import { atLeastMs } from "../limits.ts";
@@ -16,18 +17,14 @@ import type { Replica } from "../replica/replica.ts";
 
 export type Found = Receipt | "never" | "unknown";
 
-type Sought = { readonly client: ClientId; readonly request: RequestId; readonly envelope: Uint8Array };
+export type Sought = { readonly client: ClientId; readonly request: RequestId; readonly envelope: Uint8Array };
 type Search = Sought & { readonly resolve: (found: Found) => void };
 
 /** Never rejects. */
 export type SearchLog = (command: Sought) => Promise<Found>;
 
 /** One pass over the log serves all commands of a client that are sought at the same time, such as those of a batch. */
-export function logSearcher(
-  replica: Freshness & Pick<Replica, "state">,
-  cluster: Digest,
-  stopped: AbortSignal,
-): SearchLog {
+export function logSearcher(replica: Freshness & Pick<Replica, "state">, cluster: Digest): SearchLog {
   const reader = createCommandReader(cluster);
   const waiting: Search[] = [];
   let last: Promise<unknown> = Promise.resolve();
@@ -40,7 +37,7 @@ export function logSearcher(
           staleAt = Math.min(staleAt, replica.state.appliedIndex());
         return replica.results.last >= staleAt;
       };
-      const isStale = await waitForReplica(replica, hasEnough, atLeastMs, stopped);
+      const isStale = await waitForReplica(replica, hasEnough, atLeastMs);
       // A request inside the window is too old if its result has expired. It can be found, but not ruled out.
       const isComplete = (await searchBackwards(replica, reader, client, searches).catch(() => false)) && isStale;
       for (const { resolve } of searches) resolve(isComplete ? "never" : "unknown");
@@ -52,8 +49,29 @@ export function logSearcher(
     });
 }
 
+/** For commands of one client that a key before `publicKey` has signed. None takes effect after the entry that replaces that key. */
+export async function searchBeforeKey(
+  replica: Freshness & Pick<Replica, "state">,
+  publicKey: Uint8Array,
+  commands: readonly Sought[],
+): Promise<readonly Found[]> {
+  const { results, state } = replica;
+  const [first] = commands;
+  if (first === undefined) return [];
+  const hasRotation = (): boolean =>
+    results
+      .configurationAfter(results.last)
+      ?.configuration.clients.some((one) => sameBytes(one.publicKey, publicKey)) === true;
+  const isFinal = await waitForReplica(replica, hasRotation, atLeastMs);
+  const found = new Map<Sought, Found>();
+  const searches = commands.map((one) => ({ ...one, resolve: (end: Found) => found.set(one, end) }));
+  const reader = createCommandReader(clusterIdOf(sha256, state.genesis));
+  const isComplete = await searchBackwards(replica, reader, first.client, searches);
+  return commands.map((one) => found.get(one) ?? (isFinal && isComplete ? "never" : "unknown"));
+}
+
 /** Resolves the searches that it finds. False if the others may be in a part of the log that is gone. */
-export async function searchBackwards(
+async function searchBackwards(
   replica: Freshness & Pick<Replica, "state">,
   reader: CommandReader,
   client: ClientId,

@@ -37,10 +37,10 @@ export function waitUntilFresh(replica: Freshness, signal: AbortSignal, atLeast?
 
 /** Whether the condition holds within this time. */
 export async function waitForReplica(
-  replica: Freshness,
+  replica: Pick<Replica, "progress" | "onNews">,
   holds: () => boolean,
   ms: number,
-  signal: AbortSignal,
+  signal?: AbortSignal,
 ): Promise<boolean> {
   if (holds()) return true;
   if (replica.progress().failure !== undefined) return false;

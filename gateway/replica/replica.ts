@@ -155,7 +155,7 @@ function work(own: Own, wokenAt: number): void {
   own.isWorking = false;
   if (own.isClosed || own.failure !== undefined) return;
   try {
-    // As long as the others had: with fixed slices, a flood through this gateway would leave its replica ever further behind.
+    // As long as the others had: with fixed slices, a flood of reads would leave its replica ever further behind.
     const now = performance.now();
     const until = now + Math.max(now - wokenAt, applyMs);
     const lastUsedMs = usedMs() + applyMsMax;

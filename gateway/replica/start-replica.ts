@@ -13,8 +13,8 @@ import { createCommandReader } from "../../wire/command-reader.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Checked, ClientId, LogIndex, NodeId } from "../../wire/types.ts";
+import { changesRoutes } from "../routes/changes-routes.ts";
 import { logRoutes } from "../routes/log-routes.ts";
-import { memberRoutes } from "../routes/member-routes.ts";
 import type { Route } from "../routes/route.ts";
 import { stateRoutes } from "../routes/state-routes.ts";
 import { tableRoutes } from "../routes/table-routes.ts";
@@ -70,7 +70,7 @@ export function replicaRoutes(replica: StartedReplica, prover: Prover): readonly
   return [
     ...logRoutes({ origin: genesis.origin?.index, replica, entries, contracts }),
     ...tableRoutes(replica),
-    ...memberRoutes(replica),
+    ...changesRoutes(replica.changes),
     ...stateRoutes(replica, prover),
   ];
 }

@@ -1,16 +1,16 @@
 /** Finds the route for a path, and reads the parameters in it. */
-import type { RawCall, Route } from "./route.ts";
+import type { RawCall, ServedRoute } from "./route.ts";
 
-type Compiled = { readonly route: Route; readonly pattern: RegExp };
+type Compiled = { readonly route: ServedRoute; readonly pattern: RegExp };
 export type Router = readonly Compiled[];
 
 export type Match =
-  | { readonly kind: "found"; readonly route: Route; readonly params: RawCall["params"] }
+  | { readonly kind: "found"; readonly route: ServedRoute; readonly params: RawCall["params"] }
   /** The path is known, but not with this method. */
   | { readonly kind: "method"; readonly allowed: readonly string[] }
   | { readonly kind: "none" };
 
-export function createRouter(routes: readonly Route[]): Router {
+export function createRouter(routes: readonly ServedRoute[]): Router {
   return routes.map((route) => {
     const escaped = route.path.replace(/[.+?^$()|[\]\\]/g, "\\$&");
     const source = escaped.replace(/\{(\w+)(\*?)\}/g, (_, name, rest) => `(?<${name}>${rest === "" ? "[^/]+" : ".+"})`);

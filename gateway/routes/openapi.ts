@@ -7,8 +7,11 @@ import { anyObject, problemAnswer } from "./schemas.ts";
 /** The schemas that have an id, as far as they were used. */
 type Components = Record<string, unknown>;
 
-/** The route of the document, which describes `routes` and itself. */
-export function openapiRoute(routes: readonly Route[], version: string): Route {
+/** The description of some routes. */
+export type ApiPart = { readonly paths: Record<string, Record<string, object>>; readonly schemas: Components };
+
+/** The route of the document, which describes `routes`, itself, and the routes of another thread. No path may be in both parts. */
+export function openapiRoute(routes: readonly Route[], describeOthers: () => Promise<ApiPart>, version: string): Route {
   let document: object | undefined;
   const own: Route = route({
     id: "getOpenApi",
@@ -18,29 +21,33 @@ export function openapiRoute(routes: readonly Route[], version: string): Route {
     isOpen: true,
     answers: { 200: { about: "An OpenAPI 3.1 document.", schema: anyObject } },
     handle: async () => {
-      document ??= openapi([...routes, own], version);
+      document ??= openapi(await describeOthers(), describeRoutes([...routes, own]), version);
       return json(document);
     },
   });
   return own;
 }
 
-function openapi(routes: readonly Route[], version: string): object {
+export function describeRoutes(routes: readonly Route[]): ApiPart {
   const schemas: Components = {};
-  const paths: Record<string, Record<string, object>> = {};
+  const paths: ApiPart["paths"] = {};
   const refusal = response(schemas, problemAnswer("The request was refused; `code` says why."));
   for (const one of routes) {
     const path = one.path.replace("*}", "}");
     paths[path] = { ...paths[path], [one.method.toLowerCase()]: operation(schemas, one, refusal) };
   }
+  return { paths, schemas };
+}
+
+function openapi(others: ApiPart, own: ApiPart, version: string): object {
   const token = { type: "http", scheme: "bearer", description: "Only if the gateway has a tokenFile." };
   return {
     openapi: "3.1.0",
     info: { title: "Juno", version, description: "The HTTP gateway of a Juno cluster." },
     // Relative to this document, so that it holds under a proxy's sub-path.
     servers: [{ url: "." }],
-    paths,
-    components: { schemas, securitySchemes: { token } },
+    paths: { ...own.paths, ...others.paths },
+    components: { schemas: { ...own.schemas, ...others.schemas }, securitySchemes: { token } },
   };
 }
 

@@ -79,6 +79,9 @@ type Description<Query extends Shape, Body, Params extends Shape> = {
 
 export type Route = Description<Shape, unknown, Shape> & { readonly handle: (call: RawCall) => Promise<Answer> };
 
+/** The part of a route that the server needs. */
+export type ServedRoute = Pick<Route, "method" | "path" | "isOpen" | "effectIfUnread" | "handle">;
+
 type Handlers<Checked> = {
   readonly handle: (call: Checked) => Promise<Answer>;
   /** Answers a request that does not fit the schemas. Default: 400 `malformed`. */

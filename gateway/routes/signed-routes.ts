@@ -10,7 +10,7 @@ import { sha256 } from "../../pools/sha256.ts";
 import type { Pending, Result } from "../../sdk/types.ts";
 import { validatorsMax } from "../../wire/limits.ts";
 import { reasonStart } from "../../wire/refusal.ts";
-import { type ClientId, sameBytes } from "../../wire/types.ts";
+import { sameBytes } from "../../wire/types.ts";
 import {
   commandAnswers,
   type Failure,
@@ -23,19 +23,22 @@ import {
   undecided,
 } from "../commands/command-answers.ts";
 import type { Commands } from "../commands/commands.ts";
-import type { ContractSource } from "../commands/contract-call.ts";
 import { type GuestResult, type Guests, sendForGuest } from "../commands/guests.ts";
 import { hasRoom, readNote, syncKeys, writeNote } from "../commands/keys.ts";
 import { readEnvelope, readSigned, type SignedCommand } from "../commands/read-signed.ts";
 import type { ProveResult } from "../commands/receipts.ts";
 import { keyCharactersMax, waitDefault } from "../limits.ts";
+import type { ReplicaLink } from "../replica/replica-link.ts";
 import { waitFor } from "../wait-for.ts";
 import { problem } from "./problems.ts";
 import { type Answer, type Call, json, type Route, route } from "./route.ts";
 import { base64, receiptParameter, waitParameter } from "./schemas.ts";
 
-type Parts = ContractSource &
-  Pick<Commands, "keys" | "searchLog" | "cluster"> & { readonly guests: Guests; readonly prove: ProveResult };
+type Parts = Pick<Commands, "keys" | "searchLog" | "cluster"> & {
+  readonly replica: ReplicaLink;
+  readonly guests: Guests;
+  readonly prove: ProveResult;
+};
 
 /** The key is not the header: the SDK of version 0.2 sends one Idempotency-Key with all commands of a batch. */
 const bodySchema = z.object({
@@ -64,16 +67,6 @@ export function signedRoutes(parts: Parts): readonly Route[] {
       effectIfUnread: () => "unknown",
       onMalformed: async ({ reason }) => problem("malformed", reason, { effect: "unknown" }),
       handle: (call) => answerOf(parts, call),
-    }),
-    route({
-      id: "getLastRequest",
-      method: "GET",
-      path: "/v1/clients/{client}",
-      summary: "The highest request number that a client has used",
-      about: "As far as this gateway has read the log. A program that signs its commands numbers them above it.",
-      params: { client: z.int().min(0) },
-      answers: { 200: { about: "0 if it has used none.", schema: z.object({ request: z.int() }) } },
-      handle: async ({ params }) => json({ request: parts.replica.state.highestRequest(params.client as ClientId) }),
     }),
   ];
 }

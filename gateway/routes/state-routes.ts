@@ -4,13 +4,15 @@ import { z } from "zod";
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
 import { type Prover, queryWithReceipt } from "../../client/receipts/with-receipt.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
+import { withinAllowance } from "../../hopper/core/budget.ts";
 import { showType } from "../../hopper/core/type.ts";
 import { type Machine, moduleNamed } from "../../hopper/run/machine.ts";
 import type { List, Rat, Value } from "../../hopper/run/value.ts";
 import { demoPath } from "../../state-machine/demo/front.ts";
 import { typedAnswer } from "../../state-machine/typed-outcome.ts";
 import { questionBytesMax } from "../../wire/limits.ts";
-import { atLeastMs } from "../limits.ts";
+import type { ClientId } from "../../wire/types.ts";
+import { atLeastMs, checkStepsMax } from "../limits.ts";
 import { type Freshness, whenFresh } from "../replica/fresh-reads.ts";
 import { publishedSources } from "../replica/published-sources.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -74,8 +76,22 @@ export function stateRoutes(replica: Replica & Freshness, prover: Prover): reado
       answers: { 200: { about: "The value.", schema: queryResultSchema } },
       handle: (call) => queryAnswer(replica, prover, call),
     }),
+    lastRequestRoute(replica),
     ...moduleRoutes(replica),
   ];
+}
+
+function lastRequestRoute({ state }: Replica): Route {
+  return route({
+    id: "getLastRequest",
+    method: "GET",
+    path: "/v1/clients/{client}",
+    summary: "The highest request number that a client has used",
+    about: "As far as this gateway has read the log. A program that signs its commands numbers them above it.",
+    params: { client: z.int().min(0) },
+    answers: { 200: { about: "0 if it has used none.", schema: z.object({ request: z.int() }) } },
+    handle: async ({ params }) => json({ request: state.highestRequest(params.client as ClientId) }),
+  });
 }
 
 function moduleRoutes(replica: Replica & Freshness): readonly Route[] {
@@ -164,9 +180,12 @@ async function queryAnswer(
   const text = new TextEncoder().encode(`${module}\n${expression}`);
   if (text.length > questionBytesMax) return problem("malformed", `a query has at most ${questionBytesMax} bytes`);
   const fromReplica = (more: object = {}): Promise<Answer> =>
-    whenFresh(replica, { signal, atLeast }, () =>
-      answerWith(replica.state.appliedIndex(), replica.state.machine.query(text), more),
-    );
+    whenFresh(replica, { signal, atLeast }, () => {
+      const outcome = withinAllowance(checkStepsMax, () => replica.state.machine.query(text));
+      return outcome === undefined
+        ? problem("malformed", "this query takes too long to check here; with ?receipt=1 the validators answer it")
+        : answerWith(replica.state.appliedIndex(), outcome, more);
+    });
   if (query.receipt === 0) return fromReplica();
   const options = { atLeast: Math.max(atLeast, replica.written.index), signal: AbortSignal.timeout(atLeastMs) };
   return queryWithReceipt(prover, `${module}\n${expression}`, options).then(

@@ -83,14 +83,37 @@ export function typeLettersMax(): number {
 
 /** The result of `run`, or null if it takes too much. Every node gets the same answer. */
 export function withinBudget<T>(run: () => T, budget: Budget): T | null {
-  start(budget);
+  const steps = Math.min(budget.steps, allowance);
+  start({ ...budget, steps });
   try {
     return run();
   } catch (error) {
-    if (error instanceof OverBudget) return null;
+    if (!(error instanceof OverBudget)) throw error;
+    if (left.steps < 0 && steps < budget.steps) throw new OverAllowance();
+    return null;
+  } finally {
+    if (allowance !== endless) allowance = Math.max(0, allowance - (steps - left.steps));
+    start(unbounded);
+  }
+}
+
+class OverAllowance extends Error {}
+
+let allowance = endless;
+
+/**
+ * The result of `run`, or undefined if all its passes together take more than `steps`. It never changes a result, so it is for programs
+ * that may decline to answer, as a gateway may and a validator may not.
+ */
+export function withinAllowance<T>(steps: number, run: () => T): T | undefined {
+  allowance = steps;
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof OverAllowance) return undefined;
     throw error;
   } finally {
-    start(unbounded);
+    allowance = endless;
   }
 }
 

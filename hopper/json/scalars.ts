@@ -1,11 +1,12 @@
 /** Reads numbers and times as programs write them in JSON. Each function returns undefined for anything else. */
 import { daysSince1970, isDate } from "../core/calendar.ts";
 import { limits } from "../ir/cost-table.ts";
+import { canonical, gcd } from "../run/integer.ts";
 
 /** Checked before a conversion, whose time grows faster than the length. */
 const digitsMax = Math.ceil(limits.integerBits * Math.log10(2));
 const integerEnd = 1n << BigInt(limits.integerBits);
-/** Reducing a fraction takes quadratic time: about a millisecond at this length. */
+/** Reducing a fraction takes quadratic time. */
 export const fractionLettersMax = 1000;
 
 export function readInteger(json: unknown): bigint | undefined {
@@ -25,8 +26,7 @@ export function readFraction(json: unknown): readonly [bigint, bigint] | undefin
   const numerator = BigInt(whole + decimals);
   const denominator = below === undefined ? 10n ** BigInt(decimals.length) : BigInt(below);
   if (denominator === 0n) return undefined;
-  let [divisor, rest] = [denominator, numerator < 0n ? -numerator : numerator];
-  while (rest > 0n) [divisor, rest] = [rest, divisor % rest];
+  const divisor = BigInt(gcd(canonical(numerator), canonical(denominator)));
   return [numerator / divisor, denominator / divisor];
 }
 

@@ -1,7 +1,7 @@
 /** Calls of contracts over HTTP and by the SDK, at the gateway of a real node. All tests share one ledger, which begins under rules 2. */
 
 import { execFile } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { promisify } from "node:util";
@@ -35,10 +35,13 @@ const { genesis, pay, principal, user, unit, ...bank } = await bankOf(cluster);
 const client = await connect(join(dir, "client0/config.toml"));
 for (const command of bank.founding) await client.sendAll([command]);
 
-async function start(listen: string, unsigned = true) {
-  const files = { client: join(dir, "client1/config.toml"), data: join(dir, "gateway") };
+const notes: string[] = [];
+
+async function start(listen: string, unsigned = true, more: { readonly tokenFile?: string } = {}) {
+  const files = { client: join(dir, "client1/config.toml"), data: join(dir, "gateway"), ...more };
   const gateway = { listen, unsigned, flood: false, hosts: [], origins: [], ...files };
-  const started = accepted(await startGateway({ gateway, node: [] }, { env: {}, onNote: () => undefined }));
+  const onNote = (_: string, text: string): void => void notes.push(text);
+  const started = accepted(await startGateway({ gateway, node: [] }, { env: {}, onNote }));
   await eventually(
     "the replica",
     async () => (await fetch(`${started.url}/readyz`).catch(() => undefined))?.ok || undefined,
@@ -55,6 +58,8 @@ const usd = `Unit(${keyOf(principal(0))}, "USD")`;
 const purseOf = (name: string) => `get purse[${usd}, Account(${keyOf(principal(0))}, "${name}")].amount`;
 const balanceOf = async (name: string) => (await ledger.query("std/money", purseOf(name))).value;
 const endless = "for a in range(10000), s = 0 { for b in range(1000), r = s { r + 1 } }";
+/** Its type doubles with each line, so it exhausts the checker's budget. */
+const doubling = `{\nlet a = 1\n${"let a = (a, a)\n".repeat(40)}if a == a then 1 else 2\n}`;
 const read = async (path: string) => JSON.parse(await (await fetch(url + path)).text());
 
 async function post(path: string, body: unknown, key?: string) {
@@ -141,7 +146,9 @@ test.serial("a module can be called as soon as it is published, also in Hopper's
   const sources = {
     lib: "pub fn twice (n : Nat) -> Nat = 2 * n",
     till: "use lib (twice)\ncommand double (n : Nat) = twice(n)",
-    heavy: `command spin () = ${endless}\ncommand echo (xs : List(Nat)) = range(14000)`,
+    heavy: `command spin () = ${endless}\ncommand echo (xs : List(Nat)) = range(14000)
+table cells : Nat => List(Nat)
+command fill (n : Nat) = for i in range(4000) { put cells[i] = append(range(18), n) }`,
   };
   await client.sendAll(
     Object.entries(sources).map(([path, text]) =>
@@ -291,6 +298,27 @@ async function longestTurnMs(work: () => Promise<unknown>): Promise<number> {
   return longest;
 }
 
+const yardstick = JSON.stringify(Array.from({ length: 20_000 }, (_, i) => ({ n: [i], t: `a${i}` })));
+
+/** How much slower this machine is right now than one on which parsing `yardstick` takes 17 ms; at least 1. */
+function slowness(): number {
+  const before = process.threadCpuUsage();
+  JSON.parse(yardstick);
+  const { user: own, system } = process.threadCpuUsage(before);
+  return Math.max(1, (own + system) / 17_000);
+}
+
+test.serial("a text that takes too long to check is declined, and validators answer it on request", async (t) => {
+  const question = { module: "std/money", expression: doubling };
+  for (const _ of ["first", "again"])
+    t.regex((await post("/v1/query", question)).detail, /too long to check here; with \?receipt=1/);
+  t.regex((await post("/v1/query?receipt=1", question)).text, /^Error: the query does not check .* too long/);
+  const refused = await post("/v1/commands", { call: { module: "till", command: `double(${doubling})` } });
+  t.like(refused, { status: 400, effect: "never" });
+  t.regex(refused.detail, /too long to check; give its arguments as values/);
+  t.regex((await post("/v1/query", { ...question, expression: "nothing" })).text, /there is no `nothing` here/);
+});
+
 test.serial("no request keeps the gateway from others for 100 ms", async (t) => {
   const main = `main(${keyOf(principal(1))})`;
   const written = (n: string) => ({ module: "std/money", command: `transfer(${usd}, ${main}, ${main}, ${n})` });
@@ -301,46 +329,59 @@ test.serial("no request keeps the gateway from others for 100 ms", async (t) => 
   const heavy = (command: string, args: object) => ({ call: { module: "heavy", command, args, gas: 5e6 } });
   const echoes = { commands: Array(100).fill(heavy("echo", { xs: [] })) };
   const echo = await post("/v1/commands", echoes.commands[0]);
-  for (const [name, path, body, status] of [
-    ["long calls", "/v1/batch?wait=60", { commands: Array(16).fill(heavy("spin", {})) }, 200],
-    ["large results", "/v1/batch?wait=60", echoes, 200],
-    ["large results", "/v1/commands", "ObserveAccounts", 409],
-    ["poll", "/api/juno/v1/poll", { payload: { cmdids: Array(20_000).fill(`1-${echo.request}`) } }, 200],
-    ["list", "/v1/commands", heavy("echo", { xs: Array(100_000).fill(1) }), 400],
-    ["longer list", "/v1/commands", heavy("echo", { xs: Array(500_000).fill(1) }), 400],
-    ["batch", "/v1/batch?wait=60", { commands }, 200],
-    ["batch", "/v1/batch?wait=60", { commands }, 200],
-    ["argument", "/v1/commands", { call: written(endless) }, 400],
-    ["query", "/v1/query", { module: "std/money", expression: endless }, 200],
-    ["members", "/v1/commands", { call: { ...pay("", ""), args: members } }, 400],
-    ["objects", "/v1/commands", { call: { ...pay("", ""), args: { n: Array(330_000).fill({}) } } }, 400],
-    ["numbers", "/v1/commands", { call: { ...pay("", ""), args: { n: Array(100_000).fill(1) } } }, 400],
-    ["items", "/v1/batch", { commands: Array(29_000).fill(0) }, 400],
-    ["mistakes", "/v1/commands", { call: { ...pay("", ""), expect: Array(29_000).fill({}) } }, 400],
+  const cases = (round: number) =>
     [
-      "depth",
-      "/v1/commands",
-      `{"call":{"module":"till","command":"double","args":{"n":${"[".repeat(4e5)}${"]".repeat(4e5)}}}}`,
-      400,
-    ],
-  ] as const) {
-    const request = {
-      method: "POST",
-      headers: { "Idempotency-Key": name },
-      body: typeof body === "string" ? body : JSON.stringify(body),
-    };
-    const ms = await longestTurnMs(async () => {
-      const answer = await fetch(url + path, request);
-      // In pieces: this thread is the gateway's too.
-      let text = "";
-      for await (const piece of answer.body ?? []) text ||= Buffer.from(piece).toString();
-      t.is(answer.status, status, name);
-      await balanceOf("main");
-      if (request.body.includes(endless)) t.regex(text, /Gas/);
-    });
-    t.log(`${name}: ${ms.toFixed(0)} ms`);
-    t.true(ms < 100, name);
+      ["rows", "/v1/commands?wait=60", heavy("fill", { n: round }), 200],
+      ["check", "/v1/query", { module: "std/money", expression: doubling }, 400],
+      ["long calls", "/v1/batch?wait=60", { commands: Array(16).fill(heavy("spin", {})) }, 200],
+      ["large results", "/v1/batch?wait=60", echoes, 200],
+      ["large results", "/v1/commands", "ObserveAccounts", 409],
+      ["poll", "/api/juno/v1/poll", { payload: { cmdids: Array(20_000).fill(`1-${echo.request}`) } }, 200],
+      ["list", "/v1/commands", heavy("echo", { xs: Array(100_000).fill(1) }), 400],
+      ["longer list", "/v1/commands", heavy("echo", { xs: Array(500_000).fill(1) }), 400],
+      ["batch", "/v1/batch?wait=60", { commands }, 200],
+      ["batch", "/v1/batch?wait=60", { commands }, 200],
+      ["argument", "/v1/commands", { call: written(endless) }, 400],
+      ["query", "/v1/query", { module: "std/money", expression: endless }, 200],
+      ["members", "/v1/commands", { call: { ...pay("", ""), args: members } }, 400],
+      ["objects", "/v1/commands", { call: { ...pay("", ""), args: { n: Array(330_000).fill({}) } } }, 400],
+      ["numbers", "/v1/commands", { call: { ...pay("", ""), args: { n: Array(100_000).fill(1) } } }, 400],
+      ["items", "/v1/batch", { commands: Array(29_000).fill(0) }, 400],
+      ["mistakes", "/v1/commands", { call: { ...pay("", ""), expect: Array(29_000).fill({}) } }, 400],
+      [
+        "depth",
+        "/v1/commands",
+        `{"call":{"module":"till","command":"double","args":{"n":${"[".repeat(4e5)}${"]".repeat(4e5)}}}}`,
+        400,
+      ],
+    ] as const;
+  // Processor time also depends on the load of other processes, so a request that takes too long is measured again.
+  const slow = new Set(cases(0).keys());
+  for (let round = 0; round < 4 && slow.size > 0; round++) {
+    for (const [i, [name, path, body, status]] of cases(round).entries()) {
+      const request = {
+        method: "POST",
+        headers: { "Idempotency-Key": `${name} ${round}` },
+        body: typeof body === "string" ? body : JSON.stringify(body),
+      };
+      const before = slowness();
+      const ms = await longestTurnMs(async () => {
+        const answer = await fetch(url + path, request);
+        // In pieces: this thread is the gateway's too.
+        let text = "";
+        for await (const piece of answer.body ?? []) text ||= Buffer.from(piece).toString();
+        t.is(answer.status, status, name);
+        await balanceOf("main");
+        if (request.body.includes(endless)) t.regex(text, /Gas/);
+      });
+      t.log(`${name}: ${ms.toFixed(0)} ms`);
+      if (ms < 100 * Math.max(before, slowness())) slow.delete(i);
+    }
   }
+  t.deepEqual(
+    [...slow].map((i) => cases(0)[i]?.[0]),
+    [],
+  );
 });
 
 test.serial("a client that is generated from /openapi.json compiles and runs", async (t) => {
@@ -363,4 +404,19 @@ test.serial("a client that is generated from /openapi.json compiles and runs", a
   const flags = ["--strict", "--skipLibCheck", "--module", "nodenext", "program.mts"];
   await promisify(execFile)(process.execPath, [tsc, ...flags], { cwd: dir });
   t.deepEqual((await import(join(dir, "program.mjs"))).found, ["8", 0, "till"]);
+});
+
+test.serial("a gateway that cannot start with its new key says why, and tries until it can", async (t) => {
+  const [tokenFile, token] = [join(dir, "token"), "t".repeat(32)];
+  writeFileSync(tokenFile, token, { mode: 0o600 });
+  await running.stop();
+  running = await start(url, true, { tokenFile });
+  rmSync(tokenFile);
+  t.like(await runJunoHere(["keys", "rotate", "client1", "--dir", dir]), { code: 0 });
+  const warning = await eventually("the warning", async () => notes.find((text) => text.includes("tries again")));
+  t.true(warning.includes(tokenFile), warning);
+  writeFileSync(tokenFile, token, { mode: 0o600 });
+  await eventually("the gateway", async () => (await fetch(`${url}/readyz`).catch(() => undefined))?.ok || undefined);
+  const request = { method: "POST", headers: { Authorization: `Bearer ${token}` }, body: "CreateAccount again" };
+  t.is((await fetch(`${url}/v1/commands?wait=60`, request)).status, 200);
 });

@@ -1,0 +1,134 @@
+/** The replica as the thread that answers HTTP sees it: starts replica-thread.ts, passes work to it, and keeps a copy of its standing. */
+import { addAbortListener, once } from "node:events";
+import { extname } from "node:path";
+import { MessageChannel, Worker } from "node:worker_threads";
+import { expose, type Remote, wrap } from "comlink";
+import type { Prover } from "../../client/receipts/with-receipt.ts";
+import { because } from "../../cluster/files/because.ts";
+import { endpointOf } from "../../pools/endpoint.ts";
+import { threadMemory } from "../../pools/thread-memory.ts";
+import type { Checked } from "../../wire/types.ts";
+import type { EncodeContracts } from "../commands/read-command.ts";
+import { atLeastMs } from "../limits.ts";
+import type { ApiPart } from "../routes/openapi.ts";
+import type { Answer, RawCall, ServedRoute } from "../routes/route.ts";
+import type { Freshness } from "./fresh-reads.ts";
+import type { Replica } from "./replica.ts";
+import type { Host, Job, ReplicaBoot, ReplicaService, Standing } from "./replica-thread.ts";
+
+/** `progress` and `newest` never wait: they are as the thread last sent them. */
+export type ReplicaLink = Pick<Replica, "progress" | "newest" | "hasState" | "onNews" | "close"> &
+  Pick<Freshness, "written"> &
+  Pick<Prover, "completeReceipt"> &
+  Pick<ReplicaService, "searchLog" | "searchBeforeKey"> & {
+    /** All routes that read the ledger. */
+    readonly routes: readonly ServedRoute[];
+    readonly describe: () => Promise<ApiPart>;
+    readonly encodeContracts: EncodeContracts;
+  };
+
+type Options = Omit<ReplicaBoot, "port"> & Pick<Host, "onNote"> & Pick<Prover, "query">;
+
+type Own = { readonly remote: Remote<ReplicaService>; readonly written: { index: number }; lastJob: number };
+
+/** Resolves once the replica has opened its files. After that, an uncaught error of its thread ends the process. */
+export async function startReplicaThread({ onNote, query, ...boot }: Options): Promise<Checked<ReplicaLink>> {
+  const { port1, port2: port } = new MessageChannel();
+  const worker = new Worker(new URL(`./replica-thread${extname(import.meta.filename)}`, import.meta.url), {
+    name: "gateway/replica",
+    workerData: { ...boot, port } satisfies ReplicaBoot,
+    transferList: [port],
+    resourceLimits: threadMemory,
+  });
+  const endpoint = endpointOf(port1);
+  const remote = wrap<ReplicaService>(endpoint);
+  const listeners = new Set<() => void>();
+  const hasState = Promise.withResolvers<void>();
+  let standing: Partial<Standing> = {};
+  const host: Host = {
+    onNote,
+    onStanding: (news) => {
+      standing = { ...standing, ...news };
+      for (const listener of listeners) listener();
+    },
+    onState: hasState.resolve,
+    askValidators: (question, options) => query(question, { ...options, signal: AbortSignal.timeout(atLeastMs) }),
+  };
+  expose(host, endpoint);
+  const opened = await openReplicaOn(worker, remote);
+  if (!opened.ok) return opened;
+  const { routes, progress, newest } = opened.value;
+  const own: Own = { remote, written: { index: 0 }, lastJob: 0 };
+  const link: ReplicaLink = {
+    progress: () => standing.progress ?? progress,
+    newest: () => standing.newest ?? newest,
+    hasState: hasState.promise,
+    onNews: (listener) => {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
+    },
+    written: own.written,
+    routes: routes.map((head, position) => ({ ...head, handle: (call) => answer(own, position, call) })),
+    describe: () => remote.describe(),
+    encodeContracts: (bodies, signal) => runJob(own, signal, (job) => remote.encode(job, bodies)),
+    completeReceipt: (draft, { index, signal }) =>
+      runJob(own, signal, async (job) => await remote.completeReceipt(job, draft, index)),
+    searchLog: ({ client, request, envelope }) =>
+      remote.searchLog({ client, request, envelope }).catch(() => "unknown"),
+    searchBeforeKey: (publicKey, commands) => remote.searchBeforeKey(publicKey, commands),
+    close: async () => {
+      await remote.close();
+      await worker.terminate();
+    },
+  };
+  return { ok: true, value: link };
+}
+
+/** Ends the thread if it fails. */
+async function openReplicaOn(worker: Worker, remote: Remote<ReplicaService>): ReturnType<ReplicaService["open"]> {
+  const starting = new AbortController();
+  const failed = once(worker, "error", { signal: starting.signal }).then(([error]) => Promise.reject(error));
+  const opened = await Promise.race([remote.open(), failed]).catch((error: unknown) => ({
+    ok: false as const,
+    reason: `the replica cannot start: ${because(error)}`,
+  }));
+  starting.abort();
+  if (!opened.ok) await worker.terminate();
+  return opened;
+}
+
+async function runJob<T>(own: Own, signal: AbortSignal | undefined, post: (job: Job) => Promise<T>): Promise<T> {
+  const id = ++own.lastJob;
+  const result = post({ id, written: own.written.index });
+  using _ = signal && addAbortListener(signal, () => void own.remote.abort(id));
+  return await result;
+}
+
+function answer(own: Own, route: number, { params, search, headers, bytes, signal }: RawCall): Promise<Answer> {
+  // A copy, since a message would take the whole slab of a small Buffer with it.
+  const call = { params, search: search.toString(), headers, bytes: new Uint8Array(bytes) };
+  return runJob(own, signal, async (job) => {
+    const { content, ...head } = await own.remote.answer(job, route, call);
+    return { ...head, content: content ?? streamOf(own, job.id, signal) };
+  });
+}
+
+/** No generator: that would not end the thread's stream if it is closed before its first piece. */
+function streamOf({ remote }: Own, id: number, signal: AbortSignal): AsyncIterableIterator<string | Uint8Array> {
+  const end = async (): Promise<IteratorReturnResult<undefined>> => {
+    listener[Symbol.dispose]();
+    await remote.abort(id);
+    return { done: true, value: undefined };
+  };
+  const listener = addAbortListener(signal, () => void end());
+  return {
+    next: async () => {
+      const value = await remote.nextPiece(id).catch((error: unknown) => end().then(() => Promise.reject(error)));
+      return value === undefined ? end() : { value };
+    },
+    return: end,
+    [Symbol.asyncIterator]() {
+      return this;
+    },
+  };
+}
