@@ -1,7 +1,8 @@
 /**
  * Asks validators for their state, and accepts an answer that f+1 of them give for one log index, since one is honest.
  * A round asks all validators for the same index; a validator that is past it answers with its current state. If no f+1
- * agree, the next round asks for an index that all of them have yet to reach.
+ * agree, the next round asks for an index that all of them have yet to reach. While other queries are under way, a query first
+ * asks only the f+1 validators that answered quickest, which spares the others their work.
  *
  * Rule  docs/internals/requests.md, Queries
  */
@@ -64,6 +65,8 @@ type Round = {
   readonly said: Map<NodeId, Said>;
   /** The index that this round has asked for. */
   asked: number;
+  /** True if it has asked only the quickest validators. */
+  isNarrow: boolean;
   /** How far ahead the next round asks. */
   margin: number;
   timer: NodeJS.Timeout | undefined;
@@ -77,6 +80,10 @@ export type Queries = QueryParts & {
   readonly rounds: Map<RequestId, Round>;
   /** Queries beyond the window, the oldest first. */
   readonly waiting: Set<Round>;
+  /** The f+1 validators that agreed first when all were last asked. */
+  quickest: readonly NodeId[];
+  /** Runs after a narrow round has failed: until then, every round asks all validators. */
+  widePause: NodeJS.Timeout | undefined;
   stopReason: Error | undefined;
 };
 
@@ -84,12 +91,24 @@ export type Queries = QueryParts & {
 const roundMs = 1000;
 /** How long the last f answers may take after the others. */
 const stragglerMs = 20;
+/** How long the quickest validators may take before all are asked. */
+const narrowMs = 200;
+/** A narrow round fails while the log grows, or if a validator lies or is silent. That then delays few queries. */
+const widePauseMs = 5000;
 /** More entries than a cluster applies while a validator lets a query wait. */
 const marginMax = 65_536;
 
 export function createQueries(parts: QueryParts): Queries {
   const prefix = signedPrefix("queryResponse", parts.config.cluster);
-  return { ...parts, prefix, rounds: new Map(), waiting: new Set(), stopReason: undefined };
+  return {
+    ...parts,
+    prefix,
+    rounds: new Map(),
+    waiting: new Set(),
+    quickest: [],
+    widePause: undefined,
+    stopReason: undefined,
+  };
 }
 
 /** Resolves once f+1 validators agree on an answer; rejects with the signal's reason. */
@@ -109,6 +128,7 @@ export function ask(
     frame: question,
     said: new Map(),
     asked: 0,
+    isNarrow: false,
     margin: 0,
     timer: undefined,
     resolve,
@@ -156,12 +176,14 @@ export function askNewcomer({ rounds, send }: Queries, node: NodeId): void {
 
 /** The validators have changed: asks the present ones, since answers of removed ones do not count. */
 export function askAgain(queries: Queries): void {
+  queries.quickest = [];
   for (const round of [...queries.rounds.values()]) beginRound(queries, round, round.atLeast);
 }
 
 /** Rejects all queries under way, and accepts no more. */
 export function stopQueries(queries: Queries, reason: Error = new Error("the client is closed")): void {
   queries.stopReason ??= reason;
+  clearTimeout(queries.widePause);
   for (const round of [...queries.rounds.values(), ...queries.waiting]) {
     clearTimeout(round.timer);
     round.reject(reason);
@@ -178,21 +200,32 @@ function fillWindow(queries: Queries): void {
     for (const round of waiting) {
       if (rounds.size >= queryWindow) return;
       waiting.delete(round);
-      beginRound(queries, round, round.atLeast);
+      const isNarrow = rounds.size > 0 && queries.quickest.length > 0 && queries.widePause === undefined;
+      beginRound(queries, round, round.atLeast, isNarrow);
     }
   });
 }
 
-function beginRound(queries: Queries, round: Round, index: number): void {
+function beginRound(queries: Queries, round: Round, index: number, isNarrow = false): void {
   const { rounds, numbers, query, send } = queries;
   endRound(queries, round);
   round.request = numbers.next();
   round.asked = index;
+  round.isNarrow = isNarrow;
   round.said.clear();
   round.frame = query(round.request, index as LogIndex, round.question);
   rounds.set(round.request, round);
-  round.timer = setTimeout(beginNextRound, roundMs, queries, round);
-  send(round.frame);
+  round.timer = setTimeout(isNarrow ? widenRound : beginNextRound, isNarrow ? narrowMs : roundMs, queries, round);
+  if (isNarrow) for (const node of queries.quickest) send(round.frame, node);
+  else send(round.frame);
+}
+
+/** Under a new number, since validators drop a query whose number is below one that they have seen. */
+function widenRound(queries: Queries, round: Round): void {
+  queries.widePause ??= setTimeout(() => {
+    queries.widePause = undefined;
+  }, widePauseMs).unref();
+  beginRound(queries, round, round.atLeast);
 }
 
 /** Asks for an index just ahead of one that f+1 validators, and so an honest one, have reached. */
@@ -229,8 +262,14 @@ function settleRound(queries: Queries, round: Round, newest: Said): void {
   if (equal.length > faulty && newest.index >= round.atLeast) {
     endRound(queries, round);
     const frames = round.withFrames ? { frames: equal.flatMap(([, { frame }]) => frame ?? []) } : {};
-    round.resolve({ index: newest.index, outcome: newest.outcome, nodes: equal.map(([node]) => node), ...frames });
+    const nodes = equal.map(([node]) => node);
+    if (!round.isNarrow) queries.quickest = nodes;
+    round.resolve({ index: newest.index, outcome: newest.outcome, nodes: [...nodes], ...frames });
     fillWindow(queries);
+    return;
+  }
+  if (round.isNarrow) {
+    if (round.said.size > faulty) widenRound(queries, round);
     return;
   }
   if (round.said.size < validators - faulty) return;

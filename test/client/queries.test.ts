@@ -191,3 +191,29 @@ test("the index that is asked for stays near, however many rounds fail", async (
   applied = 1e9;
   t.deepEqual([...(await answer).outcome], [0]);
 });
+
+test("queries at once ask only the f+1 quickest validators, and all when one of those fails", async (t) => {
+  for (const failure of [Uint8Array.of(99), undefined]) {
+    let isHonest = true;
+    const first = { at: () => 5, said: () => (isHonest ? Uint8Array.of(5) : failure) };
+    const { queries, asked } = setUp(t, [first, ...four(() => 5).slice(1)]);
+    const askMany = async (): Promise<readonly number[]> => {
+      const answers = await Promise.all(Array.from({ length: 20 }, () => ask(queries, question, {})));
+      return answers.flatMap(({ outcome }) => [...outcome]);
+    };
+    await ask(queries, question, {});
+    const stop = new AbortController();
+    // These validators answer at once. This query stays under way, so that no other is alone.
+    const waiting = ask(queries, question, { atLeast: 99, signal: stop.signal });
+    t.deepEqual(await askMany(), Array(20).fill(5));
+    t.deepEqual(
+      asked.map(({ length }) => length),
+      [22, 22, 2, 2],
+    );
+    isHonest = false;
+    t.deepEqual(await askMany(), Array(20).fill(5));
+    t.true((asked[3]?.length ?? 0) >= 22);
+    stop.abort();
+    await t.throwsAsync(waiting);
+  }
+});
