@@ -48,16 +48,26 @@ export function typedOutcome({ ok, text, changes = [] }: Shown): TypedOutcome {
   if (ending === undefined) return {};
   const shown = first.slice(0, -ending.length);
   if (shown === "Policy set" || isGivenUp({ text })) return { gas: Number(gas) };
-  // The last command of a long upgrade lists only the rows that it migrated itself.
-  const reading = { isCut: changes.some(({ key }) => key.startsWith("upgrade[")) };
+  const { rows, isCut } = typedRows(changes);
+  const reading = { isCut };
   const called = /^Published [^{]/.test(shown)
     ? {}
     : { value: valueIn(reading, shown), events: lines.flatMap((line) => eventIn(reading, line)) };
-  const rows = changes.flatMap((change) => rowIn(reading, change));
   return { gas: Number(gas), ...called, rows, ...(reading.isCut ? { cut: true } : {}) };
 }
 
-/** The same for the answer to a query, which has neither events nor rows. */
+/** The `rows` of these changes, for a caller that reads a large outcome in parts. */
+export function typedRows(changes: readonly Change[]): {
+  readonly rows: readonly ChangedRow[];
+  readonly isCut: boolean;
+} {
+  // The last command of a long upgrade lists only the rows that it migrated itself.
+  const reading = { isCut: changes.some(({ key }) => key.startsWith("upgrade[")) };
+  const rows = changes.flatMap((change) => rowIn(reading, change));
+  return { rows, isCut: reading.isCut };
+}
+
+/** `typedOutcome` for the answer to a query, which has neither events nor rows. */
 export function typedAnswer(answer: Shown): Omit<TypedOutcome, "events" | "rows"> {
   const { events: _events, rows: _rows, ...rest } = typedOutcome(answer);
   return rest;

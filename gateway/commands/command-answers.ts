@@ -4,8 +4,9 @@ import { ReadOnly, type Receipt, RequestTaken, StillPending, TooOldToTell } from
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { resultCodeOf } from "../../ledger/sqlite.ts";
 import type { Effect, Problem, Result } from "../../sdk/types.ts";
-import { typedOutcome } from "../../state-machine/typed-outcome.ts";
+import { typedOutcome, typedRows } from "../../state-machine/typed-outcome.ts";
 import { payloadBytesMax } from "../../wire/limits.ts";
+import { eachInSlices } from "../in-slices.ts";
 import { type ProblemCode, problem } from "../routes/problems.ts";
 import { type Answer, json, type Route } from "../routes/route.ts";
 import { pendingSchema, problemAnswer, resultSchema } from "../routes/schemas.ts";
@@ -61,11 +62,41 @@ export function failureAnswer(failure: Failure, headers: Answer["headers"] = {})
   return problem(code, detailOf(failure), more, headers);
 }
 
-export function resultOf(client: number, { request, index, nodes, outcome }: Omit<Receipt, "latencyMs">): Result {
-  const { ok, text, diff: changes } = showOutcome(outcome);
-  return { client, request, index, ok, text, nodes, changes, ...typedOutcome({ ok, text, changes }) };
+/** More changed rows than this are read and written in slices: one result can have megabytes of them. */
+const sliceRows = 256;
+
+function* slicesOf<T>(items: readonly T[]): Generator<readonly T[], void, undefined> {
+  for (let from = 0; from < items.length; from += sliceRows) yield items.slice(from, from + sliceRows);
 }
 
-export function resultAnswer(result: Result): Answer {
-  return result.ok ? json(result) : problem("refused", result.text, { effect: "done", result });
+export async function resultOf(
+  client: number,
+  { request, index, nodes, outcome }: Omit<Receipt, "latencyMs">,
+): Promise<Result> {
+  const { ok, text, diff: changes } = showOutcome(outcome);
+  const shown = { client, request, index, ok, text, nodes, changes };
+  if (changes.length <= sliceRows) return { ...shown, ...typedOutcome(shown) };
+  const typed = typedOutcome({ ok, text });
+  if (typed.rows === undefined) return { ...shown, ...typed };
+  const parts: ReturnType<typeof typedRows>[] = [];
+  await eachInSlices(slicesOf(changes), (slice) => parts.push(typedRows(slice)));
+  const rows = parts.flatMap((part) => part.rows);
+  return { ...shown, ...typed, rows, ...(parts.some(({ isCut }) => isCut) && { cut: true }) };
+}
+
+export async function jsonOfResult(result: Result): Promise<string> {
+  if (result.changes.length <= sliceRows) return JSON.stringify(result);
+  const { changes, rows, ...rest } = result;
+  let text = JSON.stringify(rest).slice(0, -1);
+  for (const [name, items] of Object.entries({ changes, ...(rows && { rows }) })) {
+    const parts: string[] = [];
+    await eachInSlices(slicesOf<unknown>(items), (slice) => parts.push(JSON.stringify(slice).slice(1, -1)));
+    text += `,"${name}":[${parts.join(",")}]`;
+  }
+  return `${text}}`;
+}
+
+export async function resultAnswer(result: Result): Promise<Answer> {
+  if (!result.ok) return problem("refused", result.text, { effect: "done", result });
+  return { ...json({}), content: `${await jsonOfResult(result)}\n` };
 }

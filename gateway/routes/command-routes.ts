@@ -2,11 +2,12 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { z } from "zod";
 import type { WithReceipt } from "../../client/receipts/with-receipt.ts";
-import type { Effect, Pending, Result } from "../../sdk/types.ts";
+import type { Effect, Pending } from "../../sdk/types.ts";
 import {
   commandAnswers,
   type Failure,
   failureAnswer,
+  jsonOfResult,
   notSent,
   resultAnswer,
   resultOf,
@@ -162,9 +163,10 @@ async function proveWhenSettled({ commands, prove }: Parts, sent: Sent, hold: Di
   }).catch((error: unknown) => ({ receipt: null, noReceipt: String(error) }));
 }
 
-function answerOf(commands: Commands, sent: Sent, proven: WithReceipt = {}): Answer {
-  const state = stateOf(commands, sent);
-  if (!("pending" in state)) return resultAnswer({ ...state, ...proven });
+async function answerOf(commands: Commands, sent: Sent, proven: WithReceipt = {}): Promise<Answer> {
+  if (sent.receipt !== undefined)
+    return resultAnswer({ ...(await resultOf(commands.client.id, sent.receipt)), ...proven });
+  const state = pendingOf(commands, sent);
   const headers = state.request === null ? {} : { Location: `/v1/commands/${state.client}/${state.request}` };
   return sent.failure === undefined ? json(state, 202, headers) : failureAnswer(sent.failure, headers);
 }
@@ -186,10 +188,13 @@ async function sendBatch(parts: Parts, call: Call<{ wait: number }>, given: read
 }
 
 function withResults(answer: Answer, commands: Commands, sent: readonly (Sent | undefined)[]): Promise<Answer> {
-  return withList(answer, "results", sent, (one) => JSON.stringify(stateOf(commands, one)));
+  return withList(answer, "results", sent, async (one) =>
+    one?.receipt === undefined
+      ? JSON.stringify(pendingOf(commands, one))
+      : jsonOfResult(await resultOf(commands.client.id, one.receipt)),
+  );
 }
 
-function stateOf({ client }: Commands, sent: Sent | undefined): Result | Pending {
-  if (sent?.receipt !== undefined) return resultOf(client.id, sent.receipt);
+function pendingOf({ client }: Commands, sent: Sent | undefined): Pending {
   return { client: client.id, request: sent?.request ?? null, pending: true };
 }

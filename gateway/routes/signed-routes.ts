@@ -16,6 +16,7 @@ import {
   type Failure,
   failureAnswer,
   failureOf,
+  jsonOfResult,
   noRoom,
   notSent,
   resultAnswer,
@@ -133,8 +134,8 @@ async function pass(parts: Parts, key: string, command: SignedCommand): Promise<
   const answers = agreed.answers.map(inBase64);
   if (agreed.refused !== undefined) return { ...(await refusalOf(parts, command, agreed)), answers };
   replica.written.index = Math.max(replica.written.index, agreed.index);
-  const result = { ...resultOf(command.client, agreed), answers };
-  writeNote(keys, key, "result", JSON.stringify(result));
+  const result = { ...(await resultOf(command.client, agreed)), answers };
+  writeNote(keys, key, "result", await jsonOfResult(result));
   return result;
 }
 
@@ -153,7 +154,13 @@ async function refusalOf(
   }
   if (found === "unknown") return { ...failureOf(new TooOldToTell(command.request)), mayHaveTakenEffect: true };
   const detail = "the validators no longer sign this result, so `result` is from the gateway's copy of the log";
-  return { code: "gone", detail, effect: "done", mayHaveTakenEffect: true, result: resultOf(command.client, found) };
+  return {
+    code: "gone",
+    detail,
+    effect: "done",
+    mayHaveTakenEffect: true,
+    result: await resultOf(command.client, found),
+  };
 }
 
 function inBase64(bytes: Uint8Array): string {

@@ -83,37 +83,38 @@ export function typeLettersMax(): number {
 
 /** The result of `run`, or null if it takes too much. Every node gets the same answer. */
 export function withinBudget<T>(run: () => T, budget: Budget): T | null {
-  const steps = Math.min(budget.steps, allowance);
+  const steps = Math.min(budget.steps, allowance.steps);
   start({ ...budget, steps });
   try {
     return run();
   } catch (error) {
     if (!(error instanceof OverBudget)) throw error;
-    if (left.steps < 0 && steps < budget.steps) throw new OverAllowance();
+    allowance.isExceeded = left.steps < 0 && steps < budget.steps;
+    // Null would be cached as a refusal.
+    if (allowance.isExceeded) throw new Error("the checker's allowance is used up");
     return null;
   } finally {
-    if (allowance !== endless) allowance = Math.max(0, allowance - (steps - left.steps));
+    if (allowance.steps !== endless) allowance.steps = Math.max(0, allowance.steps - (steps - left.steps));
     start(unbounded);
   }
 }
 
-class OverAllowance extends Error {}
-
-let allowance = endless;
+let allowance = { steps: endless, isExceeded: false };
 
 /**
  * The result of `run`, or undefined if all its passes together take more than `steps`. It never changes a result, so it is for programs
  * that may decline to answer, as a gateway may and a validator may not.
  */
 export function withinAllowance<T>(steps: number, run: () => T): T | undefined {
-  allowance = steps;
+  allowance = { steps, isExceeded: false };
   try {
-    return run();
+    const result = run();
+    return allowance.isExceeded ? undefined : result;
   } catch (error) {
-    if (error instanceof OverAllowance) return undefined;
+    if (allowance.isExceeded) return undefined;
     throw error;
   } finally {
-    allowance = endless;
+    allowance = { steps: endless, isExceeded: false };
   }
 }
 

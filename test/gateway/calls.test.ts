@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { promisify } from "node:util";
+import { isDeepStrictEqual, promisify } from "node:util";
 import test from "ava";
 import { generateApi } from "swagger-typescript-api";
 import { connect } from "../../client/index.ts";
@@ -317,6 +317,19 @@ test.serial("a text that takes too long to check is declined, and validators ans
   t.like(refused, { status: 400, effect: "never" });
   t.regex(refused.detail, /too long to check; give its arguments as values/);
   t.regex((await post("/v1/query", { ...question, expression: "nothing" })).text, /there is no `nothing` here/);
+});
+
+test.serial("a result with thousands of rows is the same as in the library", async (t) => {
+  const call = (n: number) => ({ module: "heavy", command: "fill", args: { n }, gas: 5e6 });
+  await client.send(call(7));
+  const { results } = await post("/v1/batch?wait=60", { commands: [{ call: call(8) }] });
+  await client.send(call(7));
+  const alone = await post("/v1/commands?wait=60", { call: call(8) });
+  await client.send(call(7));
+  const { changes, rows, gas } = await client.send(call(8));
+  t.is(rows?.length, 4000);
+  for (const one of [results[0], alone])
+    t.true(isDeepStrictEqual([one.changes, one.rows, one.gas, one.cut], [changes, rows, gas, undefined]));
 });
 
 test.serial("no request keeps the gateway from others for 100 ms", async (t) => {
