@@ -2,7 +2,7 @@
  * A thread of the pool for end users' signatures (signed-pool.ts).
  *
  * In    committed entries, and the rows of them to check
- * Out   the result of `verifyCommand` for each of these rows, and the time that it took
+ * Out   the result of `verifyCommand` for each of these rows, and the processor time that it took
  */
 import { threadId, workerData } from "node:worker_threads";
 import { type EngineName, loadEngine } from "../../pools/engine.ts";
@@ -25,12 +25,16 @@ export const verifySigned: Promise<(task: SignedTask) => SignedReply> = loadEngi
   const signatures = { cluster, verify: verifyUnderAnyKey(loaded) };
   return ({ first, entries, rows }) => {
     const ms = new Float32Array(rows.length);
+    const [began, cpuBefore] = [performance.now(), process.threadCpuUsage()];
     const found = rows.map((row, i) => {
       const start = performance.now();
       const verified = verifyCommand(signatures, sha256, payloadAt(entries, row), first + row);
       ms[i] = performance.now() - start;
       return verified;
     });
-    return { found, ms };
+    // Waiting for a processor must not count, or leaders on a busy machine cut tiny batches. Processor time is too coarse for one row.
+    const { user, system } = process.threadCpuUsage(cpuBefore);
+    const running = Math.min(1, (user + system) / 1000 / (performance.now() - began));
+    return { found, ms: ms.map((one) => one * running) };
   };
 });
