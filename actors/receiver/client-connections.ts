@@ -23,7 +23,7 @@ export function createClientConnections(): ClientConnections {
 }
 
 export function addConnection(
-  { ofClient, readPaths, changed }: ClientConnections,
+  { known, ofClient, readPaths, changed }: ClientConnections,
   client: ClientId,
   connection: number,
   readsPaths: boolean,
@@ -31,7 +31,10 @@ export function addConnection(
   if (readsPaths) readPaths.add(connection);
   changed.add(client);
   const others = (ofClient.get(client) ?? []).filter((one) => one !== connection);
-  ofClient.set(client, [...others, connection].slice(-connectionsPerClientMax));
+  const oldest = others.length === connectionsPerClientMax ? others.shift() : undefined;
+  // A connection may have closed before its HELLO was verified, and then nothing else forgets it.
+  if (oldest !== undefined && !known.has(oldest)) readPaths.delete(oldest);
+  ofClient.set(client, [...others, connection]);
 }
 
 export function connectionsOf({ ofClient }: ClientConnections, client: ClientId): readonly number[] {

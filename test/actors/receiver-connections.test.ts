@@ -126,3 +126,14 @@ test("answers share a signature only while all connections of their client read 
   bench.mail({ kind: "closed", connection: 2 });
   t.like(wanted(), { client: 7, wanted: true });
 });
+
+test("connections that close before their HELLO is verified do not pile up", (t) => {
+  const bench = receiverBench();
+  const asksForPaths = frameOf({ $case: "hello", value: { client: 7 as ClientId, node: idForPaths(0 as NodeId) } });
+  for (let connection = 1; connection <= 20; connection++) {
+    bench.frame("client", asksForPaths, connection);
+    bench.mail({ kind: "closed", connection });
+    bench.answerAll();
+  }
+  t.true(bench.state.clients.readPaths.size <= 8, `${bench.state.clients.readPaths.size} are kept`);
+});
