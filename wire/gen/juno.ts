@@ -19,7 +19,7 @@ export const protobufFileName = "juno.proto";
  * refuses every other form, so equal meaning is equal bytes. Digests are 32 bytes, signatures 64.
  */
 
-/** In a frame with an AE, an unsigned third field may follow: docs/reference/wire-format.md, Hints. */
+/** In a frame with an AE or a CMDR, an unsigned third field may follow: docs/reference/wire-format.md, Hints. */
 export interface Envelope {
   /** a Signed */
   readonly signed: Uint8Array;
