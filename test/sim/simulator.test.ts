@@ -2,6 +2,7 @@
 import test from "ava";
 import type { Durable } from "../../wire/durable.ts";
 import type { Term } from "../../wire/types.ts";
+import { manyElections } from "../mutants/catalogue/many-elections.ts";
 import { seedsFrom } from "../mutants/hunt.ts";
 import { type Run, simulate } from "./simulation.ts";
 import { replayTape, seededTape } from "./tape.ts";
@@ -53,7 +54,8 @@ test("canary: a node that forgets its term and vote breaks an invariant", (t) =>
 
 test("canary: a node that forgets its lock breaks an invariant", (t) => {
   const remember = (durable: Durable): Durable => ({ ...durable, lock: undefined, displaced: [] });
-  t.regex(firstBreak({ remember }, 18), /^invariant (ElectionSafety|DurableBeforeSent|LockChainKept)/);
+  const options = { ...manyElections, crashEveryMs: 100, downMs: 20 };
+  t.regex(firstBreak({ remember, options }, 4), /^invariant (ElectionSafety|DurableBeforeSent|LockChainKept)/);
 });
 
 test("canary: a node that loses entries it acknowledged breaks an invariant", (t) => {
