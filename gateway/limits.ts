@@ -62,7 +62,7 @@ export const recoverMs = 60_000;
 /** Characters of a contract call, and the gas that its arguments may use while the gateway reads it. */
 export const callCharactersMax: number = 8 * 1024;
 export const argumentGasMax = 1_000_000;
-/** Steps of the checker for one call or query: a third of what a validator gives each pass, or some 50 ms. */
+/** Steps of the checker for one call or query: a third of what a validator gives each pass, or 50 to 100 ms. */
 export const checkStepsMax = 1_000_000;
 
 /** Clients that have their commands passed on, each with a connection to every validator. */
