@@ -1,6 +1,7 @@
 /** Fixed runs reach each rare event; otherwise the simulator would prove nothing about it. */
 import test from "ava";
 import { markers } from "./markers.ts";
+import { calm, type Options } from "./options.ts";
 import { runMarkers } from "./run-markers.ts";
 import { simulate } from "./simulation.ts";
 
@@ -10,11 +11,24 @@ const seedsWithoutReports = [253, 682, 857];
 
 /** Validators that change often, and nodes that fall meanwhile. */
 const changing = { nodes: 4, changeEveryMs: 150, formerCutEveryMs: 500, crashEveryMs: 60, downMs: 200 };
-const changingSeeds = [23, 46, 62];
+const changingSeeds = [1, 15, 23, 36, 46, 62];
 
 /** Nodes that prune all the time. In run 1143, an agreed checkpoint is ahead of the commit index on the disk. */
 const pruning = { nodes: 4, checkpointEvery: 12, keepEntries: 1, coreOnly: true, commands: 60 };
 const pruningSeeds = [1064, 1067, 1143, 1187, 1220];
+
+/** Long runs in which few nodes see each certificate, so that locks are left behind. */
+const lossy: Options = {
+  ...calm,
+  loss: 0.3,
+  cutEveryMs: 300,
+  cuts: ["halves", "leader", "oneWay"],
+  faultMs: 15_000,
+  commands: 40,
+  clients: 3,
+  clientLoss: 0.3,
+};
+const lossySeeds = [11];
 
 /** Not reached by honest nodes in 1,400 seeds. */
 const unreached = [
@@ -34,6 +48,7 @@ test("fixed runs reach each rare event", (t) => {
     ...seeds.map((seed) => ({ seed })),
     ...seedsWithoutReports.map((seed) => ({ seed, options: { checkpointEvery: 0 } })),
     ...changes,
+    ...lossySeeds.map((seed) => ({ seed, options: lossy })),
     ...pruningSeeds.map((seed) => ({ seed, options: pruning })),
   ];
   for (const run of runs) {
