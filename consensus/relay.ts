@@ -17,7 +17,7 @@ export function relayNext(state: State, clients?: Iterable<number>): Effect[] {
   const bytesMax = windowBytes(state) / 2;
   return relayWaiting(
     state,
-    [...(clients ?? pool.turns.lines.keys())].flatMap((client) => markRelayed(pool, client, bytesMax)),
+    [...(clients ?? pool.turns.lines.keys())].flatMap((client) => markRelayed(pool, client, bytesMax, state.tick)),
   );
 }
 

@@ -21,8 +21,8 @@ export type Waiting = {
   readonly work: number;
   /** True once it left the pool other than by its turn. */
   gone: boolean;
-  /** True once it was relayed to the present leader. */
-  isRelayed: boolean;
+  /** The tick at which it was first relayed to the present leader, if it was. */
+  relayedTick: number | undefined;
 };
 
 type Client = {
@@ -109,7 +109,7 @@ export function addCommands(
     const request = (entries.requests[row] ?? 0) as RequestId;
     const client = clientOf(pool, id);
     const work = pool.workOf(entries.data, entries.payloadStarts[row] ?? 0, entries.payloadEnds[row] ?? 0);
-    const waiting = { entries, row, request, since: tick, work, gone: false, isRelayed: false };
+    const waiting = { entries, row, request, since: tick, work, gone: false, relayedTick: undefined };
     if (standingOf(client.committed, request) !== "fresh" || !mayEnter(id)) {
       const payer = entries.payers?.[row];
       committed.push({ ...identify(entries, row), ...(payer === undefined ? {} : { payer }) });
@@ -183,18 +183,18 @@ export function removeBatch(
  * Marks a client's next commands as relayed and returns them: while fewer than `bytesMax` are relayed in all, or fewer than an equal
  * share of that are the client's. So its oldest command never waits for other clients.
  */
-export function markRelayed(pool: CommandPool, id: number, bytesMax: number): Waiting[] {
+export function markRelayed(pool: CommandPool, id: number, bytesMax: number, tick: number): Waiting[] {
   const client = clientOf(pool, id);
   const { lines } = pool.turns;
   const hasRoom = (): boolean => pool.relayedBytes < bytesMax || client.relayedBytes < bytesMax / lines.size;
   if (!hasRoom()) return [];
   const { items, head } = lines.get(id) ?? { items: [], head: 0 };
   const rows: Waiting[] = [];
-  const first = Math.max(head, items.findLastIndex((waiting) => waiting?.isRelayed) + 1);
+  const first = Math.max(head, items.findLastIndex((waiting) => waiting?.relayedTick !== undefined) + 1);
   for (let at = first; at < items.length && hasRoom(); at++) {
     const waiting = items[at];
     if (waiting?.gone !== false) continue;
-    waiting.isRelayed = true;
+    waiting.relayedTick = tick;
     addRelayed(pool, waiting, bytesOf(waiting));
     rows.push(waiting);
   }
@@ -205,7 +205,7 @@ export function markRelayed(pool: CommandPool, id: number, bytesMax: number): Wa
 export function unmarkRelayed(pool: CommandPool): void {
   for (const { client, items } of pool.turns.lines.values()) {
     clientOf(pool, client).relayedBytes = 0;
-    for (const waiting of items) if (waiting !== undefined) waiting.isRelayed = false;
+    for (const waiting of items) if (waiting !== undefined) waiting.relayedTick = undefined;
   }
   pool.relayedBytes = 0;
 }
@@ -314,7 +314,7 @@ function isGone({ gone }: Waiting): boolean {
 function leave(pool: CommandPool, waiting: Waiting): void {
   waiting.gone = true;
   pool.waitingCount--;
-  if (waiting.isRelayed) addRelayed(pool, waiting, -bytesOf(waiting));
+  if (waiting.relayedTick !== undefined) addRelayed(pool, waiting, -bytesOf(waiting));
   giveRoom(pool, waiting);
 }
 

@@ -90,14 +90,23 @@ export function watchConduct(state: State, missed: number): Effect[] {
   return [{ kind: "note", level: "warn", text }, ...giveUpTerm(state)];
 }
 
+/**
+ * Commands that the link's window held back reach the leader in bursts, a round trip apart, and no leader can give their client a turn in
+ * between. So they are late only after the time that a whole window may take.
+ */
+function isLate({ oldest, tick, config }: State, client: number): boolean {
+  const waiting = oldest.get(client)?.waiting;
+  if (waiting?.relayedTick === undefined) return false;
+  const wasHeld = waiting.relayedTick > waiting.since;
+  return tick - waiting.relayedTick > (wasHeld ? config.electionTimeoutTicksMin / 2 : config.heartbeatTicks);
+}
+
 function updateRaces(state: State, { races }: Conduct): void {
-  const { oldest, tick, config } = state;
-  const isLate = (client: number): boolean =>
-    tick - (oldest.get(client)?.waiting.since ?? tick) > config.heartbeatTicks;
-  for (const client of races.keys()) if (!isLate(client)) races.delete(client);
+  const { oldest } = state;
+  for (const client of races.keys()) if (!isLate(state, client)) races.delete(client);
   for (const [client, { waiting }] of oldest) {
     if (races.size === racesMax) return;
-    if (races.has(client) || !isLate(client)) continue;
+    if (races.has(client) || !isLate(state, client)) continue;
     // The client may still owe turns for a command like this one.
     const ownTurns = turnsFor(state, client, waiting.work);
     races.set(client, { ownTurns, rivals: new Map(), rivalTurns: 0, shown: undefined });

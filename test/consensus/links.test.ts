@@ -4,11 +4,13 @@ import test from "ava";
 import { wireBounds } from "../../consensus/bounds.ts";
 import type { Effect } from "../../consensus/protocol.ts";
 import { step } from "../../consensus/step.ts";
-import { hashAt } from "../../consensus/tail.ts";
+import { hashAt, lastHash, lastIndex } from "../../consensus/tail.ts";
+import { gather } from "../../wire/entries.ts";
 import type { LogIndex, NodeId, Term } from "../../wire/types.ts";
 import {
   append,
   certificate,
+  chainAfter,
   commands,
   core,
   following,
@@ -141,6 +143,48 @@ test("a full window of relays does not hold back another client", (t) => {
 test("a new leader gets the relays from the beginning", (t) => {
   const { state, first } = floodedFollower();
   t.is(relayed(step(state, append(state, 2, 2, [], { proof: proof(2, 2) }))).length, first);
+});
+
+/**
+ * The warnings of a follower that alone has a long queue of client 7. The leader cuts a batch every 5 ticks, with a command of client 8
+ * and up to `turnCommands` of those that were relayed a round trip of 20 ticks ago.
+ */
+function warningsBehindWindow(turnCommands: (batch: number) => number): string[] {
+  const state = core({ batchCommandsMax: 20_000, batchBytesMax: 1 << 20, bounds: wireBounds });
+  step(state, append(state, 1, 1, [], { proof: proof(1, 1) }));
+  const requests = Array.from({ length: 2000 }, (_, i) => i + 1);
+  // Commands of 4 kB, so that eight fill the window.
+  const entries = { ...commands(requests), data: new Uint8Array(4096 * requests.length) };
+  entries.starts.set(requests.map((request) => 4096 * (request - 1)));
+  entries.ends.set(requests.map((request) => 4096 * request));
+  const effects = step(state, { kind: "commands", entries });
+  const relayedBy: number[] = [];
+  for (let batch = 0, ordered = 0; batch < 80; batch++) {
+    effects.push(...ticks(state, 5));
+    const relays = effects.flatMap((one) => (one.kind === "send" && one.message.kind === "relay" ? [one.message] : []));
+    relayedBy.push(Math.max(...relays.map(({ entries }) => entries.requests.at(-1) ?? 0)));
+    const own = requests.slice(ordered, Math.min(relayedBy[batch - 4] ?? 0, ordered + turnCommands(batch)));
+    ordered += own.length;
+    const parts = [commands([batch + 1], 1, 8), commands(own, 1)];
+    const rows = parts.flatMap((part) => Array.from({ length: part.count }, (_, row) => ({ entries: part, row })));
+    const cut = gather(rows, state.config.allocate);
+    const [prevIndex, prevHash] = [lastIndex(state.tail), lastHash(state.tail)];
+    const endHash = chainAfter(state, prevIndex, prevHash, cut);
+    const header = { term: 1 as Term, leader: 1 as NodeId, prevIndex, prevHash, endHash, proof: undefined };
+    step(state, { kind: "appendEntries", header, entries: cut, frame: endHash });
+    const index = lastIndex(state.tail);
+    step(state, { kind: "committed", certificate: certificate(1, index, endHash) });
+    step(state, { kind: "applied", index, spent: [] });
+  }
+  return effects.flatMap((one) => (one.kind === "note" && one.text.includes("its turn") ? [one.text] : []));
+}
+
+test("a leader is not blamed for the turns that a client misses behind a follower's window", (t) => {
+  t.deepEqual(
+    warningsBehindWindow(() => 100),
+    [],
+  );
+  t.not(warningsBehindWindow((batch) => (batch % 4 === 0 ? 1 : 0)).length, 0, "but for leaving out relayed commands");
 });
 
 test("the window grows on a wide link", (t) => {
