@@ -30,11 +30,13 @@ const lossy: Options = {
 };
 const lossySeeds = [11];
 
-/** Not reached by honest nodes in 1,400 seeds. */
+/** Not reached by honest nodes in 800 seeds or more. */
 const unreached = [
   "a command has two places in the log",
   // Takes a leader that signs two logs; reached by the liars of the mutants and by the model.
   "what was acknowledged is displaced by a commit",
+  // test/consensus/rules.test.ts and the scenario "displaced suffix kept aside" lead the real core there.
+  "a displaced suffix is proposed again",
 ];
 
 test("fixed runs reach each rare event", (t) => {
