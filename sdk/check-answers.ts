@@ -1,6 +1,6 @@
 /**
  * Checks a command's result by the signatures of f+1 validators, one of which is honest. Then it does not matter who passed the answers
- * on. Source: docs/reference/wire-format.md, A client in another language.
+ * on. Source: docs/clients/other-languages.md.
  */
 
 import { sha256 } from "@noble/hashes/sha2.js";

@@ -2,7 +2,7 @@
  * The members of a cluster, also after its configuration has changed. Nodes sign answers that prove each change since the genesis, and a
  * gateway passes these on at `/v1/changes`. It can withhold changes, but neither invent nor alter any.
  *
- * Source: docs/reference/wire-format.md, Following the members.
+ * Source: docs/clients/other-languages.md, Following the members.
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { type InForce, inForceAtFirst } from "../wire/configuration.ts";

@@ -1,4 +1,4 @@
-/** Reads a command's outcome from the bytes that validators sign. Source: docs/reference/wire-format.md, Outcomes of the demo ledger. */
+/** Reads a command's outcome from the bytes that validators sign. Source: docs/clients/other-languages.md, Outcomes of the demo ledger. */
 import type { Change } from "./types.ts";
 
 export type Outcome = { readonly ok: boolean; readonly text: string; readonly changes: readonly Change[] };

@@ -1,6 +1,6 @@
 /**
  * Limits a leader's uncommitted bytes, and a follower's relayed ones, to what the links have lately carried in half an election timeout.
- * On a narrow link, more would take longer than the followers wait. Source: docs/internals/batching.md, Batching and pipelining.
+ * On a narrow link, more would take longer than the followers wait. Source: docs/internals/batching.md, Narrow links.
  */
 import type { State } from "../state.ts";
 
