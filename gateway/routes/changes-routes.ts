@@ -16,7 +16,7 @@ export function changesRoutes({ answers }: Changes): readonly Route[] {
       path: "/v1/changes",
       summary: "What nodes have signed about changes of the cluster's members",
       about:
-        "Proofs of all changes since the genesis. docs/reference/wire-format.md, Following the members, says how to check them.",
+        "Proofs of all changes since the genesis. docs/clients/other-languages.md, Following the members, says how to check them.",
       answers: {
         200: {
           about: "Nodes' answers in base64.",

@@ -146,6 +146,7 @@ test("commands that wait for a quorum keep none of the padding alive that came w
 test("a client in debt is read again once time or commits have paid for it", (t) => {
   const bench = receiverBench();
   const [id = 0] = connect(bench, "client", "command");
+  bench.posts.length = 0;
   bench.mail({ kind: "charge", charges: [[id, balanceMax + 3000]] });
   bench.frame("client", commandOf(client, 1, Uint8Array.of(1)), connection);
   bench.mail({ kind: "later", passedMs: 20 });
