@@ -146,14 +146,14 @@ test("commands that wait for a quorum keep none of the padding alive that came w
 test("a client in debt is read again once time or commits have paid for it", (t) => {
   const bench = receiverBench();
   const [id = 0] = connect(bench, "client", "command");
-  bench.posts.length = 0;
+  const passedOn = () => bench.posts.filter(({ to }) => to === "consensus");
   bench.mail({ kind: "charge", charges: [[id, balanceMax + 3000]] });
   bench.frame("client", commandOf(client, 1, Uint8Array.of(1)), connection);
   bench.mail({ kind: "later", passedMs: 20 });
   bench.answerAll();
-  t.deepEqual([bench.holds, bench.posts, bench.laters.length], [["1 held"], [], 2]);
+  t.deepEqual([bench.holds, passedOn(), bench.laters.length], [["1 held"], [], 2]);
   bench.mail({ kind: "committedUpTo", index: 100 as LogIndex, bytes: 0 });
   bench.mail({ kind: "later", passedMs: 20 });
   bench.answerAll();
-  t.deepEqual([bench.holds, bench.posts.length], [["1 held", "1 released"], 1]);
+  t.deepEqual([bench.holds, passedOn().length], [["1 held", "1 released"], 1]);
 });

@@ -49,13 +49,13 @@ test("a ratio beyond its bound, a quick run and a failed group are marked; a par
   const rows = [
     { ...same, metric: "batched / one at a time", value: 99 },
     { ...same, metric: "elections in a flood of 200,000", value: 1 },
-    { ...same, metric: "library's time, written call / demo", value: 4 },
+    { ...same, metric: "nodes' time, std/money among 100,000 accounts / demo", value: 2.1 },
   ];
   writeRunFile(folder, sampleRun("check", { rows, settings: { quick: true }, errors: ["links: no leader"] }));
   const text = writeBlock("check", "ratios + setup", folder);
   t.regex(text, /^\| batched \/ one at a time \| 99\.0 \| >= \d+ \|$/m);
   t.regex(text, /^\| elections in a flood of 200,000 \| 1\.00 \| <= 0: \*\*not met\*\* \|$/m);
-  t.regex(text, /written call \/ demo \| 4\.00 \| <= \d+, goal 3: \*\*not met/);
+  t.regex(text, /accounts \/ demo \| 2\.10 \| <= \d+, goal 2: \*\*not met/);
   t.regex(text, /A quick run: not a result.*Incomplete: links: no leader/);
 });
 

@@ -18,6 +18,6 @@ async function depthOf(verb: string): Promise<number> {
   return Number(/depth (\d+)/.exec(stderr)?.[1]);
 }
 
-test("the gateway has several times the stack of a verb that applies no entries", async (t) => {
-  t.true((await depthOf("gateway")) > 5 * (await depthOf("status")));
+test("an audit has several times the stack of a verb that applies no entries", async (t) => {
+  t.true((await depthOf("audit")) > 5 * (await depthOf("status")));
 });
