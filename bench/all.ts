@@ -1,4 +1,4 @@
-/** `juno bench all`: every figure of docs/performance.md into one folder, in sizes that take 20 minutes on two cores. */
+/** `juno bench all`: every figure of docs/performance.md into one folder, in sizes that take up to an hour on two cores. */
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { listenToStopSignals } from "../cluster/ops/launch/stop-signals.ts";
