@@ -160,7 +160,7 @@ const allCommand: Command<Context> = buildCommand<AllFlags, [], Context>({
   },
   docs: {
     brief: "All published figures into one folder; goes on after one that fails",
-    customUsage: [{ input: "--out docs/benchmarks", brief: "what docs/performance.md shows; 20 minutes" }],
+    customUsage: [{ input: "--out docs/benchmarks", brief: "what docs/performance.md shows; up to an hour" }],
   },
 });
 
