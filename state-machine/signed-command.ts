@@ -69,7 +69,7 @@ export function applySigned(
   if (refusal !== undefined) return failed(`Error: ${refusal}`);
   const message = signingBytes(signatures.cluster, command);
   const mark = { bytes: markOf(until, machine.sha256(message)) };
-  const listed = keys.map((key) => textOfBytes(machine.sha256(bytesOfText(key))));
+  const listed = signersOf(keys, machine.sha256);
   const isInvalid = (_: string, place: number): boolean => !isValid(signatures, command, place, message);
   return runOnce(contracts, { inner, until, mark, shownMark: shownKeyOf(mark), listed, isInvalid }, given, run);
 }
@@ -89,7 +89,7 @@ export function verifyCommand(
   const { inner, until, keys } = command;
   const message = signingBytes(signatures.cluster, command);
   if (!keys.every((_, i) => isValid(signatures, command, i, message))) return undefined;
-  const listed = keys.map((key) => textOfBytes(sha256(bytesOfText(key))));
+  const listed = signersOf(keys, sha256);
   const innerBytes = textOfBytes(encodeContractCommand(inner));
   const mark = markOf(until, sha256(message));
   return [mark, shownKeyOf({ bytes: mark }), String.fromCharCode(keys.length), ...listed, innerBytes].join("");
@@ -111,6 +111,10 @@ export function applyVerified(contracts: Contracts, given: CommandContext, run: 
   const isInvalid = (signer: string): boolean => retired?.has(signer) === true;
   const shownMark = verified.slice(markBytes, keyCountAt);
   return runOnce(contracts, { inner, until, mark, shownMark, listed, isInvalid }, given, run);
+}
+
+function signersOf(keys: readonly string[], sha256: (bytes: Uint8Array) => Uint8Array): string[] {
+  return keys.map((key) => textOfBytes(sha256(bytesOfText(key))));
 }
 
 function keysMaxIn({ machine }: Contracts): number {

@@ -24,7 +24,8 @@ export type AnswerTree = {
 
 /** Builds the tree over 1 to `answersPerTreeMax` leaves. A hash without a neighbour moves up a level unchanged. */
 export function buildTree(hash: Hash, leaves: readonly Uint8Array[]): AnswerTree {
-  const pathBytesMax = levelsMax * hashBytes;
+  // Most trees have one leaf, and need no memory for paths.
+  const pathBytesMax = (32 - Math.clz32(leaves.length - 1)) * hashBytes;
   const memory = new Uint8Array(leaves.length * pathBytesMax);
   const ends = leaves.map((_, leaf) => leaf * pathBytesMax);
   let level = leaves;

@@ -18,8 +18,8 @@ const forms = {
   number: /-?\d+(?:%\d+)?/y,
   name: /[^\s"(){}[\]<>,:=…]+/y,
   hex: /[\da-f]*/y,
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: JSON has no text with these.
-  plainText: /"[^"\\\x00-\x1f]*"/y,
+  /** Without quotes, backslashes and control characters inside. */
+  plainText: /"[ !#-[\]-\uffff]*"/y,
   functionName: /[^@]*@[\da-f]{8}/y,
 } as const;
 

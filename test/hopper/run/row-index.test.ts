@@ -12,18 +12,17 @@ test("the index of open rows acts like a map, also where many keys have one hash
     fc.property(keys, fc.constantFrom(1, 5, 64, 1000), (toggled, hashes) => {
       const index = new RowIndex((bytes) => bytes);
       const model = new Map();
-      const isRight = (key) => index.get(`${key}`, key % hashes) === model.get(key);
+      const compare = (key) => t.is(index.get(`${key}`, key % hashes), model.get(key));
       for (const key of toggled) {
         const row = model.get(key) ?? { bytes: `${key}` };
         if (model.delete(key)) index.delete(row);
         else index.add(model.set(key, row).get(key), key % hashes);
-        if (!isRight(key)) return false;
+        compare(key);
       }
-      return toggled.every(isRight);
+      for (const key of toggled) compare(key);
     }),
     { seed: 1 },
   );
-  t.pass();
 });
 
 test("packed rows have the same places before and after there are guesses, and most guesses are right", (t) => {
