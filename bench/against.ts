@@ -170,7 +170,7 @@ async function measureDemo(cluster: Target, { commands, alone }: Sizes): Promise
 
 /** In the layout `spread`, where the busiest thread limits a node that has enough cores. */
 async function measureContracts(cluster: BenchCluster & Target, { commands }: Sizes): Promise<Figure[]> {
-  const pids = threadsObstacle() === undefined ? (await cluster.statuses()).map(({ pid }) => pid) : [];
+  const pids = threadsObstacle() === undefined ? cluster.pids : [];
   const figures: Figure[] = [];
   for (const batched of [true, false]) {
     const { result, us } = await busiestDuring(pids, () => measureFlood(cluster, { batched, count: commands }));

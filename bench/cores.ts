@@ -112,7 +112,7 @@ async function measureThreads(
 ): Promise<Row[]> {
   session.say("a cluster with a thread for each actor");
   await using cluster = await startLoadedCluster({ nodes, layout: "spread" }, workload, session);
-  const pids = (await cluster.statuses()).map(({ pid }) => pid);
+  const { pids } = cluster;
   await warmUp(cluster, sizes.warmUp);
   const rows: Row[] = [];
   for (let run = 1; run <= sizes.runs; run++) {

@@ -24,6 +24,7 @@ import { junoEntry, moduleFile, ownRoot } from "./installation.ts";
 import type { Target } from "./measure-flood.ts";
 import { hasMoney, ownerOf } from "./money-accounts.ts";
 import type { Session } from "./session.ts";
+import { processUs, threadsObstacle } from "./thread-times.ts";
 import { type Sender, startDriver, type Workload } from "./workloads.ts";
 
 export type Host = { readonly address: string; readonly enter: readonly string[] };
@@ -60,6 +61,7 @@ export type BenchCluster = AsyncDisposable & {
   readonly statuses: () => Promise<NodeStatus[]>;
   /** Processor milliseconds of all running nodes, since their start. */
   readonly cpuMs: () => Promise<number>;
+  readonly pids: readonly number[];
   /** Waits for a leader that most nodes follow. */
   readonly leader: () => Promise<number>;
   /** Sends a node a signal that ends it; returns the time of the signal, on the clock of `performance.now`. */
@@ -179,7 +181,12 @@ function runCluster(layout: ClusterLayout, options: BenchClusterOptions): BenchC
       return senders;
     },
     statuses,
-    cpuMs: async () => (await statuses()).reduce((sum, { cpuMs }) => sum + cpuMs, 0),
+    // Asking disturbs a node: before 0.3 it may hash its whole state for the answer.
+    cpuMs: async () =>
+      threadsObstacle() === undefined
+        ? children.reduce((sum, child) => sum + (child?.pid === undefined ? 0 : processUs(child.pid) / 1000), 0)
+        : (await statuses()).reduce((sum, { cpuMs }) => sum + cpuMs, 0),
+    pids: started.flatMap(({ pid }) => pid ?? []),
     leader: () => untilLed(statuses, signal),
     kill: (node, by) => {
       const child = children[node];

@@ -1,10 +1,11 @@
-/** Where a node's control socket is, and the request that a reader may send to it. */
+/** Where a node's control socket is, and the requests that a reader may send to it. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { socketPath } from "../../transport/socket-path.ts";
+import type { Wanted } from "./node-status.ts";
 
-/** A reader that does not want the hash of the state sends this at once; other readers send nothing. */
-export const briefRequest = "brief\n";
+/** A reader sends one of these at once. Nodes before 0.3 know only the first, and their readers send nothing for the second. */
+export const requests: Readonly<Record<Wanted, string>> = { brief: "brief\n", everything: "everything\n" };
 
 /** The path of the control socket of the node with this data folder. */
 export function controlPath(dataFolder: string): string {

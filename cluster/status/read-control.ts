@@ -2,7 +2,7 @@
 import { connect } from "node:net";
 import type { Checked } from "../../wire/types.ts";
 import { juno } from "../juno-command.ts";
-import { briefRequest, listeningPath } from "./control-path.ts";
+import { listeningPath, requests } from "./control-path.ts";
 import type { Wanted } from "./node-status.ts";
 
 /** Why there is no status. `silent`: a process listens there, but did not answer in time. */
@@ -41,7 +41,7 @@ function readAll(path: string, timeoutMs: number, wanted: Wanted): Promise<strin
     const late = () =>
       fail(new Late(`no answer within ${timeoutMs} ms; the node is busy or hangs: wait longer, or restart it`));
     const timer = timeoutMs > 0 ? setTimeout(late, Math.min(timeoutMs, timerMsMax)) : undefined;
-    if (wanted === "brief") socket.write(briefRequest);
+    socket.write(requests[wanted]);
     socket.setEncoding("utf8");
     socket.once("close", () => clearTimeout(timer));
     socket.once("error", fail);

@@ -3,7 +3,7 @@ import { chmod, rm, writeFile } from "node:fs/promises";
 import { createServer, type Socket } from "node:net";
 import { bind } from "../../transport/bind.ts";
 import { socketPath } from "../../transport/socket-path.ts";
-import { briefRequest, standInFile } from "./control-path.ts";
+import { requests, standInFile } from "./control-path.ts";
 import type { Wanted } from "./node-status.ts";
 
 export type Closable = { readonly close: () => Promise<void> };
@@ -11,6 +11,8 @@ export type Closable = { readonly close: () => Promise<void> };
 const readersMax = 32;
 /** A reader that takes longer to read its document is disconnected. */
 const readerMs = 5_000;
+/** A reader that is silent for so long gets everything. Hashing a large state takes seconds, so a busy reader has time to decline it. */
+const requestMs = 500;
 
 /**
  * Serves the document that `status` resolves to, or the reason if it rejects. Rejects with one line that says what to correct if the
@@ -46,20 +48,20 @@ export async function serveControl(path: string, status: (wanted: Wanted) => Pro
   };
 }
 
-/** The reader's request can arrive while the brief status is collected; a later request still counts. */
+/** A request for the brief status counts whenever it arrives. */
 async function documentFor(reader: Socket, status: (wanted: Wanted) => Promise<object>): Promise<string> {
-  let wanted: Wanted = "everything";
-  const request = new Promise<void>((resolve) => {
-    // Anything else that a reader sends is ignored.
-    reader.on("data", (data: Buffer) => {
-      if (data.toString("latin1") !== briefRequest) return;
-      wanted = "brief";
-      resolve();
-    });
+  const wantsBrief = Promise.withResolvers<Wanted>();
+  const wantsMore = Promise.withResolvers<Wanted>();
+  const timer = setTimeout(wantsMore.resolve, requestMs, "everything");
+  reader.on("data", (data: Buffer) => {
+    if (data.toString("latin1") === requests.brief) wantsBrief.resolve("brief");
+    else wantsMore.resolve("everything");
   });
-  const brief = await documentOf(() => status("brief"));
-  if ((wanted as Wanted) === "brief") return brief;
-  return Promise.race([documentOf(() => status("everything")), request.then(() => brief)]);
+  const wanted = await Promise.race([wantsBrief.promise, wantsMore.promise]);
+  clearTimeout(timer);
+  const brief = () => documentOf(() => status("brief"));
+  if (wanted === "brief" || reader.destroyed) return brief();
+  return Promise.race([documentOf(() => status("everything")), wantsBrief.promise.then(brief)]);
 }
 
 async function documentOf(status: () => Promise<object>): Promise<string> {

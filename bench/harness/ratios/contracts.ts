@@ -133,7 +133,7 @@ export const signedRatios: RatioGroup = {
     const users = Array.from({ length: Math.min(endUsers, count) }, generateKeyPair);
     const owners = users.map(({ publicKey }) => ownerOf(publicKey));
     const { sender, accounts } = await openBank(cluster, 2 * (owners.length + 1), owners);
-    const pids = (await cluster.statuses()).map(({ pid }) => pid);
+    const { pids } = cluster;
     const appliersUs = () => pids.reduce((sum, pid) => sum + readThreadTimes(pid).applier, 0) / nodes;
     const flood = { load: { open: 4, perMessage: Math.min(500, count) }, count, signal: cluster.signal };
     const usOf = (next: () => Uint8Array) => () =>

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
 import { controlPath } from "../../../cluster/status/control-path.ts";
 import type { Wanted } from "../../../cluster/status/node-status.ts";
@@ -109,6 +109,18 @@ test("a brief status does not wait for the hash of the state, whenever it is ask
   late.write("brief\n");
   const [document] = await once(late, "data");
   t.is(JSON.parse(String(document)).stateHash, "");
+});
+
+test("a reader that asks for the brief status after a pause does not make the node hash its state", async (t) => {
+  const asked: Wanted[] = [];
+  const { path } = await served(t, async (wanted) => sampleStatus({ name: `${asked.push(wanted)}` }));
+  const [slow, silent] = [connect({ path }), connect({ path })];
+  t.teardown(() => void [slow.destroy(), silent.destroy()]);
+  await once(slow, "connect");
+  for (let turn = 0; turn < 5; turn++) await nextTurn();
+  slow.write("brief\n");
+  await Promise.all([once(slow, "data"), once(silent, "data")]);
+  t.deepEqual(asked.sort(), ["brief", "everything"], "a silent reader is one of an earlier version");
 });
 
 test("a reader waits as long as it says, however long the answer takes, and forever if it says 0", async (t) => {
