@@ -40,6 +40,8 @@ export type NodeProcess = {
  * some 10 MB each and marked them twice a second, for a twentieth of all processor time.
  */
 const heapFlags = "--heap-growing-percent=200";
+/** With a changed flag V8 refuses all precompiled code, and a thread takes half a second longer to start. So only a node at work sets it. */
+const workedMicros = 3_000_000;
 
 /** How often the node writes down how far it has come. */
 const reachedEveryMs = 60_000;
@@ -84,8 +86,7 @@ export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<N
     if (stop?.aborted && error === stop.reason) return "stopped";
     return { ok: false, reason: error instanceof Error ? error.message : String(error), configuration: false };
   }
-  // Applies to all threads. Not before the start: with a changed flag, V8 refuses Node's precompiled modules in each new thread.
-  setFlagsFromString(heapFlags);
+  const tuning = tuneHeapLater();
   const running = node;
   const report = (): void => {
     running.status().then(
@@ -101,6 +102,7 @@ export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<N
     stopWarning();
     process.off("SIGUSR2", report);
     clearInterval(noting);
+    clearInterval(tuning);
     // An actor that has failed answers no more.
     await Promise.race([note(), running.failed]).catch(() => undefined);
     await Promise.all([control?.close(), http?.close()]);
@@ -125,6 +127,17 @@ export type NodeStart =
       readonly reason: string;
       readonly configuration: boolean;
     };
+
+/** The flag applies to all threads. */
+function tuneHeapLater(): NodeJS.Timeout {
+  const atStart = process.cpuUsage();
+  const timer = setInterval(() => {
+    if (process.cpuUsage(atStart).user < workedMicros) return;
+    clearInterval(timer);
+    setFlagsFromString(heapFlags);
+  }, 1_000);
+  return timer.unref();
+}
 
 function loggerOf(config: NodeConfig): Logger {
   const { level, pretty } = config.log;

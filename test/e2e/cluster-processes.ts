@@ -24,6 +24,9 @@ export function importing(module: URL | string): { readonly NODE_OPTIONS: string
   return { NODE_OPTIONS: `${ownOptions} --import=${module}` };
 }
 
+/** These nodes mostly wait, and most of that time goes into their ticks. Timeouts stay as long as they are. */
+export const rareTicks = { JUNO_CONSENSUS_TICK_MS: "25" } as const;
+
 export type NodeProcess = { readonly child: ChildProcess; readonly exited: Promise<number | null>; output: string };
 
 export type TestCluster = {
@@ -86,7 +89,13 @@ function start(
     // The open pipe ties the node's life to ours: should this process die, the node stops.
     stdio: ["pipe", "pipe", "pipe"],
     // All layouts in every cluster: they have to get on with each other.
-    env: { JUNO_THREADS_LAYOUT: layouts[node % layouts.length], ...process.env, ...launchedMark, ...more },
+    env: {
+      JUNO_THREADS_LAYOUT: layouts[node % layouts.length],
+      ...rareTicks,
+      ...process.env,
+      ...launchedMark,
+      ...more,
+    },
   });
   const exited = once(child, "exit").then(([code]) => code as number | null);
   const started: NodeProcess = { child, exited, output: "" };
