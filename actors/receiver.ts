@@ -15,7 +15,7 @@
 
 import type { VoteKind } from "../consensus/evidence-book.ts";
 import type { BatchVerdict } from "../pools/signature-batch.ts";
-import { idForPaths } from "../wire/answer-tree.ts";
+import { modeOfHello } from "../wire/answer-tree.ts";
 import { type ClientId, type LogIndex, type NodeId, sameBytes, type Term, textOfBytes } from "../wire/types.ts";
 import type { Configured } from "./configured.ts";
 import { type Post, tally, unreachable } from "./mailbox.ts";
@@ -37,6 +37,7 @@ import {
   connectionsOf,
   createClientConnections,
   forgetConnection,
+  modeOf,
 } from "./receiver/client-connections.ts";
 import {
   createCommandLane,
@@ -128,7 +129,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       return [
         ...onClosed(state, mail.connection),
         ...hintsNews(state),
-        ...pathsNews(state),
+        ...modeNews(state),
         ...reachNews(state),
         ...startBatches(state),
       ];
@@ -166,7 +167,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     case "reply":
       // A connection that is newer than the sender's knowledge may not read paths. Its client asks again.
       for (const connection of connectionsOf(state.clients, mail.client))
-        if (!mail.hasPath || state.clients.readPaths.has(connection)) state.io.reply(connection, mail.frame);
+        if (!mail.hasPath || state.clients.modes.has(connection)) state.io.reply(connection, mail.frame);
       return [];
     case "configured":
       return enterConfiguration(state, mail);
@@ -243,22 +244,21 @@ function hintsNews({ peers }: State): readonly Post[] {
   }));
 }
 
-/** Tells the sender which clients read paths on all their connections. */
-function pathsNews({ clients }: State): readonly Post[] {
+/** Tells the sender which answers clients want. */
+function modeNews({ clients }: State): readonly Post[] {
   if (clients.changed.size === 0) return [];
   const changed = [...clients.changed];
   clients.changed.clear();
-  return changed.map((client) => {
-    const connections = connectionsOf(clients, client);
-    const wanted = connections.length > 0 && connections.every((one) => clients.readPaths.has(one));
-    return { to: "sender", mail: { kind: "paths", client, wanted } };
-  });
+  return changed.map((client) => ({
+    to: "sender",
+    mail: { kind: "answerMode", client, mode: modeOf(clients, client) },
+  }));
 }
 
 function afterVerdict(state: State, posts: readonly Post[]): readonly Post[] {
   const more = startBatches(state);
   regulate(state);
-  return [...pathsNews(state), ...posts, ...more];
+  return [...modeNews(state), ...posts, ...more];
 }
 
 /** Records a verdict, and returns the mail of all batches that may be passed on now. */
@@ -273,9 +273,9 @@ function release(state: State, { task, verdict }: Verified): readonly Post[] {
   chargeFailures(state.accounts, task, verdict);
   tally(state.counters, "signatures checked", verdict.valid.length);
   for (const { client, node, connection } of hellos) {
-    const readsPaths = node === idForPaths(state.config.self);
+    const mode = modeOfHello(node, state.config.self);
     // A hello to another node is a replay, by someone who wants this client's answers.
-    if (readsPaths || node === state.config.self) addConnection(state.clients, client, connection, readsPaths);
+    if (mode !== undefined) addConnection(state.clients, client, connection, mode);
     else tally(state.rejects, "hello to another node");
   }
   for (const { node, ...question } of questions) {

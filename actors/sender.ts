@@ -2,7 +2,7 @@
  * Sender: signs this node's messages and sends them.
  *
  * In    `send` and `configured` from consensus and, once durable, from log; `results`, `queryResponse` from applier;
- *       `hints`, `paths` from receiver
+ *       `hints`, `answerMode` from receiver
  * Out   frames to the transport; this node's own votes and `configured` to commit tracker and consensus; `reply` to
  *       receiver, which has the clients' connections
  * Owns  the signing key, the outgoing links
@@ -10,7 +10,7 @@
  */
 
 import type { Outgoing, Recipients } from "../consensus/protocol.ts";
-import { buildTree } from "../wire/answer-tree.ts";
+import { type AnswerMode, buildTree, busyAnswersMin } from "../wire/answer-tree.ts";
 import type { Hash } from "../wire/chain.ts";
 import type { InForce } from "../wire/configuration.ts";
 import { isOfConfiguration } from "../wire/domain.ts";
@@ -50,8 +50,8 @@ export type Mail =
   | { readonly kind: "send"; readonly message: Outgoing }
   /** From receiver: whether a peer wants hints. */
   | { readonly kind: "hints"; readonly node: NodeId; readonly wanted: boolean }
-  /** From receiver: whether all connections of a client read paths (wire/answer-tree.ts). */
-  | { readonly kind: "paths"; readonly client: ClientId; readonly wanted: boolean }
+  /** From receiver: which answers a client wants. */
+  | { readonly kind: "answerMode"; readonly client: ClientId; readonly mode: AnswerMode }
   | ({ readonly kind: "results" } & Answers)
   | ({ readonly kind: "queryResponse" } & Omit<QueryResponse, "node">)
   | Configured;
@@ -79,8 +79,8 @@ export type State = {
   ledTerm: Term;
   /** The peers that get hints with their AEs. */
   readonly hinted: Set<NodeId>;
-  /** The clients whose answers may share a signature. */
-  readonly readPaths: Set<ClientId>;
+  /** Default: "alone". */
+  readonly modes: Map<ClientId, AnswerMode>;
 };
 
 export function start(config: Config, io: Io): State {
@@ -89,7 +89,7 @@ export function start(config: Config, io: Io): State {
     ...{ config, io, counters: {}, id: origin.hash, validators: idsOf(configuration), round: createRound(2) },
     ...noTerm,
     hinted: new Set(),
-    readPaths: new Set(),
+    modes: new Map(),
   };
 }
 
@@ -107,9 +107,8 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       if (mail.wanted) state.hinted.add(mail.node);
       else state.hinted.delete(mail.node);
       return [];
-    case "paths":
-      if (mail.wanted) state.readPaths.add(mail.client);
-      else state.readPaths.delete(mail.client);
+    case "answerMode":
+      state.modes.set(mail.client, mail.mode);
       return [];
     case "results":
       return answer(state, mail);
@@ -134,17 +133,26 @@ export function receive(state: State, mail: Mail): readonly Post[] {
   }
 }
 
+type Answer = { readonly client: ClientId; readonly signed: Uint8Array };
+
 /** Signs answers: together for the clients that read paths, and one by one for the others. */
 function answer(state: State, { clients, ends, results }: Answers): Post[] {
   const { cluster, self, hash } = state.config;
   const leading = state.ledTerm > 0 && state.ledTerm >= state.votedTerm;
-  const answers = clients.map((client, at) => ({
-    client,
-    signed: encodeResponse(cluster, self, client, results.subarray(ends[at - 1] ?? 0, ends[at]), leading),
-  }));
-  tally(state.counters, "commandResponse", answers.length);
-  const together = answers.filter(({ client }) => state.readPaths.has(client));
-  const alone = answers.flatMap((one) => (state.readPaths.has(one.client) ? [] : [[one]]));
+  // Clients learn from its answers who leads.
+  const maySpare = !leading && clients.length >= busyAnswersMin;
+  const together: Answer[] = [];
+  const alone: Answer[][] = [];
+  for (const [at, client] of clients.entries()) {
+    const mode = state.modes.get(client) ?? "alone";
+    if (mode === "spare" && maySpare) continue;
+    const signed = encodeResponse(cluster, self, client, results.subarray(ends[at - 1] ?? 0, ends[at]), leading);
+    if (mode === "alone") alone.push([{ client, signed }]);
+    else together.push({ client, signed });
+  }
+  const count = together.length + alone.length;
+  tally(state.counters, "commandResponse", count);
+  if (count < clients.length) tally(state.counters, "answers spared", clients.length - count);
   return [together, ...alone].flatMap((group) => {
     if (group[0] === undefined) return [];
     const { root, paths } = buildTree(

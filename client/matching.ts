@@ -8,7 +8,7 @@
  * Rule  docs/internals/requests.md, Clients
  */
 
-import { rootOf } from "../wire/answer-tree.ts";
+import { busyPathBytes, rootOf } from "../wire/answer-tree.ts";
 import { type Hash, leafHash } from "../wire/chain.ts";
 import { open } from "../wire/envelope.ts";
 import { splitHints } from "../wire/hints.ts";
@@ -72,13 +72,15 @@ export type Matching = {
   readonly disagreed: Map<NodeId, number>;
   /** The validator that last claimed, signed, to lead: a hint, which may be a lie. */
   leading: NodeId | undefined;
+  /** Whether the last valid answer shared its signature with many others. */
+  isBusy: boolean;
 };
 
 export function createMatching(config: MatchingConfig, pending: Pending): Matching {
   const agreeing = faultyMax(config.validators.size) + 1;
   const reader = createResponseReader(config.cluster);
   const counts = { rejected: new Map(), late: new Map(), disagreed: new Map() };
-  return { config, pending, reader, agreeing, ...counts, leading: undefined };
+  return { config, pending, reader, agreeing, ...counts, leading: undefined, isBusy: false };
 }
 
 /** The validators have changed: forgets what the earlier ones claimed. The requests have to be sent again. */
@@ -106,6 +108,7 @@ export function matchFrame(matching: Matching, from: NodeId, received: Uint8Arra
     return [];
   }
   if (reader.leading) matching.leading = from;
+  matching.isBusy = (path?.length ?? 0) >= busyPathBytes;
   const agreements: Agreement[] = [];
   for (let row = 0; row < reader.count; row++) {
     const id = reader.requests[row] as RequestId;

@@ -10,7 +10,7 @@
 import { type Links, openLinks } from "../cluster/links.ts";
 import { checksFor } from "../pools/change-checks.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
-import { idForPaths } from "../wire/answer-tree.ts";
+import { helloIdOf } from "../wire/answer-tree.ts";
 import { clientsUrlOf, type InForce } from "../wire/configuration.ts";
 import {
   addNode,
@@ -62,6 +62,15 @@ import {
   type RetryLimits,
   repeatAll,
 } from "./retry.ts";
+import {
+  chooseSpare,
+  createSpareNodes,
+  endOfSpare,
+  endSpare,
+  type SpareEnd,
+  type SpareNodes,
+  sparingRequestsMax,
+} from "./spare-nodes.ts";
 
 export type SessionLimits = PendingLimits & RetryLimits;
 
@@ -93,6 +102,7 @@ export type Session = {
   readonly matching: Matching;
   readonly retry: Retry;
   readonly preference: Preference;
+  readonly spare: SpareNodes;
   readonly numbering: Numbering;
   readonly pump: Pump;
   readonly queries: Queries;
@@ -113,6 +123,8 @@ export type Session = {
 const tickMs = 50;
 /** How long the first connection waits for the others before commands are sent without them. */
 const graceMs = 250;
+/** Time between two requests for the configuration, once all nodes have answered: each of them sends changes unasked from then on. */
+const calmMs = 15_000;
 /** A validator with a longer backlog gets no repeats on top. */
 const backlogBytesMax = 4 * 1024 * 1024;
 
@@ -138,6 +150,7 @@ export function openSession(config: SessionConfig): Session {
     onClose: (node) => {
       if (node === preference.chosen) repeatAll(retry);
       removeConnected(preference, node);
+      askSpareAgain(session, "missing");
       removeNumberSource(numbering, node);
       removeNode(follower, node, performance.now());
     },
@@ -164,7 +177,11 @@ export function openSession(config: SessionConfig): Session {
       hash: members.hash,
       checks: checksFor(members.cluster),
       ask: (node, from) => links.send(node, identity.askConfiguration(node, from)),
-      onChange: (newest) => adoptConfiguration(session, newest.configuration),
+      calmMs,
+      onChange: (newest) => {
+        askSpareAgain(session, "over");
+        adoptConfiguration(session, newest.configuration);
+      },
       onConfirmed: (newest) => following.onChange?.(newest),
       onConflict: (reason) => void closeSession(session, new ConflictingChanges(reason)),
     },
@@ -180,6 +197,7 @@ export function openSession(config: SessionConfig): Session {
     matching,
     retry,
     preference,
+    spare: createSpareNodes(),
     numbering,
     pump: createPump({ pending, retry, preference, identity, numbering, send: links.send }),
     queries,
@@ -207,7 +225,7 @@ export function closeSession(session: Session, reason: Error = new Error("the cl
 
 function onOpen(session: Session, node: NodeId): void {
   const { preference, numbering, queries, pump } = session;
-  session.links.send(node, session.identity.hello(idForPaths(node)));
+  session.links.send(node, session.identity.hello(helloIdOf("paths", node)));
   addConnected(preference, node);
   session.grace ??= setTimeout(() => {
     endGrace(preference);
@@ -232,7 +250,8 @@ function onFrame(session: Session, node: NodeId, frame: Uint8Array): void {
   settle(session, agreements);
 }
 
-function settle({ retry, preference, pump }: Session, agreements: readonly Agreement[]): void {
+function settle(session: Session, agreements: readonly Agreement[]): void {
+  const { retry, preference, pump, matching, pending, links, identity } = session;
   const [first] = agreements;
   if (first === undefined) return;
   const now = performance.now();
@@ -241,6 +260,10 @@ function settle({ retry, preference, pump }: Session, agreements: readonly Agree
   if (quickest !== undefined) countFirst(preference, quickest);
   countAgreements(preference, agreements.length);
   if (isChosenLate(retry, first, preference.chosen)) chooseAnother(preference);
+  if (matching.isBusy && pending.requests.size + agreements.length <= sparingRequestsMax) {
+    for (const node of chooseSpare(session.spare, first.nodes, preference, now))
+      links.send(node, identity.hello(helloIdOf("spare", node)));
+  }
   for (const agreement of agreements) settleRequest(pump, agreement, now);
   wakePump(pump);
 }
@@ -254,6 +277,8 @@ function tick(session: Session): void {
   showLateRequest(session, now);
   const due = dueRequests(retry, pending, now);
   if (due.silent) chooseAnother(preference);
+  const spareEnd = due.silent ? "over" : endOfSpare(session.spare, pending, now);
+  if (spareEnd !== undefined) askSpareAgain(session, spareEnd);
   askNext(follower, now, due.silent);
   if (due.requests.length === 0) return;
   session.repeated += due.requests.length;
@@ -269,6 +294,13 @@ function showLateRequest(session: Session, now: number): void {
   if (command === undefined) return;
   const others = [...preference.connected].filter((node) => node !== preference.chosen);
   sendRepeat(session, command, others);
+}
+
+function askSpareAgain(session: Session, end: SpareEnd): void {
+  for (const node of endSpare(session.spare, end, performance.now())) {
+    session.links.send(node, session.identity.hello(helloIdOf("paths", node)));
+    if (end === "missing") repeatTo(session, node);
+  }
 }
 
 function sendRepeat({ links }: Session, frame: Uint8Array, nodes: Iterable<NodeId>): void {

@@ -15,6 +15,10 @@ const hashBytes = 32;
 /** With more levels, clients would hash for longer than the signatures take that are saved. */
 const levelsMax = 5;
 export const answersPerTreeMax: number = 2 ** levelsMax;
+/** A node that answers so many clients at once is busy. It then leaves out those that call it spare. */
+export const busyAnswersMin = 8;
+/** Nearly all paths of such a tree are at least this long. */
+export const busyPathBytes: number = Math.log2(busyAnswersMin) * hashBytes;
 
 export type AnswerTree = {
   readonly root: Uint8Array;
@@ -77,10 +81,18 @@ function forkOf(hash: Hash, one: Uint8Array, others: Uint8Array, at: number): Ui
   return hash(forkInput);
 }
 
+/** Which answers a connection wants: each signed alone; with paths; or with paths, and none while the node is busy. */
+export type AnswerMode = "alone" | "paths" | "spare";
+
 /**
- * A client says that it reads paths by a second HELLO, which names this id instead of the node's. Nodes before 0.3 take that
- * for a HELLO to another node, and ignore it.
+ * A client chooses by a further HELLO, which names this id instead of the node's. Nodes before 0.3 take that for a HELLO to another
+ * node, and ignore it.
  */
-export function idForPaths(node: NodeId): NodeId {
-  return (0xffff_ffff - node) as NodeId;
+export function helloIdOf(mode: AnswerMode, node: NodeId): NodeId {
+  return mode === "alone" ? node : (((mode === "paths" ? 0xffff_ffff : 0xbfff_ffff) - node) as NodeId);
+}
+
+/** Undefined for a HELLO to another node. */
+export function modeOfHello(id: NodeId, self: NodeId): AnswerMode | undefined {
+  return (["alone", "paths", "spare"] as const).find((mode) => helloIdOf(mode, self) === id);
 }

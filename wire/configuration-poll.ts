@@ -33,6 +33,8 @@ type Parts = {
   readonly checks: ChangeChecks;
   /** Asks a node for the configurations after the one of this index. */
   readonly ask: (node: NodeId, from: LogIndex) => void;
+  /** Milliseconds until the next request, while all connected nodes have answered and there is no news. Default: `restMs`. */
+  readonly calmMs?: number;
   /** A proven change, with its proof. */
   readonly onChange?: (newest: InForce, proof: ConfigurationProof) => void;
   /** f+1 validators of this configuration have confirmed it, or of a later one: it may be stored. */
@@ -48,6 +50,8 @@ export type Follower = Parts & {
   confirmed: Proven;
   readonly reports: Map<NodeId, NodeReport>;
   readonly connected: Set<NodeId>;
+  /** Those that have answered on their present connection. */
+  readonly answered: Set<NodeId>;
   /** When each node was last asked. */
   readonly askedAt: Map<NodeId, number>;
   /** Nodes of version 0.1 close the connection that brings a request: when they did. */
@@ -80,6 +84,7 @@ export function createFollower(parts: Parts, newest: InForce): Follower {
     confirmed: changes.trusted,
     reports: new Map(),
     connected: new Set(),
+    answered: new Set(),
     askedAt: new Map(),
     closedAt: new Map(),
     repeatedAt: new Map(),
@@ -91,12 +96,14 @@ export function createFollower(parts: Parts, newest: InForce): Follower {
 
 export function addNode(follower: Follower, node: NodeId, now: number): void {
   follower.connected.add(node);
+  follower.restsUntil = Math.min(follower.restsUntil, now + restMs);
   askNext(follower, now);
 }
 
 export function removeNode(follower: Follower, node: NodeId, now: number): void {
   const { connected, askedAt, reports, closedAt } = follower;
   connected.delete(node);
+  follower.answered.delete(node);
   const isAsked = now - (askedAt.get(node) ?? Number.NEGATIVE_INFINITY) < restMs;
   // No node of version 0.1 runs after a change: then the node has restarted, or refused the key.
   if (isAsked && !reports.has(node) && follower.newest.configuration.index === 0) closedAt.set(node, now);
@@ -146,6 +153,7 @@ export function receiveConfiguration(follower: Follower, from: NodeId, frame: Ui
   if (report === undefined) count(follower, "answer without a member's signature");
   else {
     follower.reports.set(from, report);
+    if (follower.connected.has(from)) follower.answered.add(from);
     if (follower.waitingFor === from) follower.waitingFor = undefined;
   }
   if (askAgainFrom !== undefined && (changes.all.size > known || mayRepeat(follower, from, now)))
@@ -153,7 +161,8 @@ export function receiveConfiguration(follower: Follower, from: NodeId, frame: Ui
   else if (follower.confirmed !== changes.newest) {
     follower.restsUntil = now;
     askNext(follower, now);
-  }
+  } else if (follower.calmMs !== undefined && follower.answered.size === follower.connected.size)
+    follower.restsUntil = now + follower.calmMs;
   return true;
 }
 

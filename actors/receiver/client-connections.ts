@@ -1,4 +1,5 @@
 /** The connections of each client. Its answers go to those on which it sent a HELLO. */
+import type { AnswerMode } from "../../wire/answer-tree.ts";
 import type { ClientId } from "../../wire/types.ts";
 import type { Account } from "./accounts.ts";
 
@@ -9,8 +10,8 @@ export type ClientConnections = {
   /** The client of each connection that delivered a valid message: the signer of the first one. */
   readonly known: Map<number, Owner>;
   readonly ofClient: Map<ClientId, readonly number[]>;
-  /** The connections that have asked for paths (wire/answer-tree.ts). */
-  readonly readPaths: Set<number>;
+  /** The connections that have asked for paths, with their last wish. */
+  readonly modes: Map<number, AnswerMode>;
   /** The clients whose connections have changed since the sender was told. */
   readonly changed: Set<ClientId>;
 };
@@ -19,21 +20,21 @@ export type ClientConnections = {
 const connectionsPerClientMax = 8;
 
 export function createClientConnections(): ClientConnections {
-  return { known: new Map(), ofClient: new Map(), readPaths: new Set(), changed: new Set() };
+  return { known: new Map(), ofClient: new Map(), modes: new Map(), changed: new Set() };
 }
 
 export function addConnection(
-  { known, ofClient, readPaths, changed }: ClientConnections,
+  { known, ofClient, modes, changed }: ClientConnections,
   client: ClientId,
   connection: number,
-  readsPaths: boolean,
+  mode: AnswerMode,
 ): void {
-  if (readsPaths) readPaths.add(connection);
+  if (mode !== "alone") modes.set(connection, mode);
   changed.add(client);
   const others = (ofClient.get(client) ?? []).filter((one) => one !== connection);
   const oldest = others.length === connectionsPerClientMax ? others.shift() : undefined;
   // A connection may have closed before its HELLO was verified, and then nothing else forgets it.
-  if (oldest !== undefined && !known.has(oldest)) readPaths.delete(oldest);
+  if (oldest !== undefined && !known.has(oldest)) modes.delete(oldest);
   ofClient.set(client, [...others, connection]);
 }
 
@@ -41,10 +42,17 @@ export function connectionsOf({ ofClient }: ClientConnections, client: ClientId)
   return ofClient.get(client) ?? [];
 }
 
+/** The mode that suits all connections of a client. */
+export function modeOf(clients: ClientConnections, client: ClientId): AnswerMode {
+  const modes = connectionsOf(clients, client).map((one) => clients.modes.get(one));
+  if (modes.length === 0 || modes.includes(undefined)) return "alone";
+  return modes.includes("paths") ? "paths" : "spare";
+}
+
 /** Forgets a connection that has ended, for every client on it. */
-export function forgetConnection({ known, ofClient, readPaths, changed }: ClientConnections, connection: number): void {
+export function forgetConnection({ known, ofClient, modes, changed }: ClientConnections, connection: number): void {
   known.delete(connection);
-  readPaths.delete(connection);
+  modes.delete(connection);
   for (const [client, connections] of ofClient) {
     if (!connections.includes(connection)) continue;
     changed.add(client);

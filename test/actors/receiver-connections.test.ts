@@ -1,5 +1,5 @@
 import test from "ava";
-import { idForPaths } from "../../wire/answer-tree.ts";
+import { helloIdOf } from "../../wire/answer-tree.ts";
 import { greetingOf } from "../../wire/greeting.ts";
 import type { ClientId, NodeId } from "../../wire/types.ts";
 import { bodyOf } from "../wire/bodies.ts";
@@ -110,30 +110,49 @@ test("a node's connection carries no messages of other nodes, and no greetings f
 
 test("answers share a signature only while all connections of their client read paths", (t) => {
   const bench = receiverBench();
-  const asksForPaths = frameOf({ $case: "hello", value: { client: 7 as ClientId, node: idForPaths(0 as NodeId) } });
-  const wanted = () => bench.posts.findLast(({ mail }) => mail.kind === "paths")?.mail;
+  const asksForPaths = frameOf({
+    $case: "hello",
+    value: { client: 7 as ClientId, node: helloIdOf("paths", 0 as NodeId) },
+  });
+  const wanted = () => bench.posts.findLast(({ mail }) => mail.kind === "answerMode")?.mail;
   hello(bench, 7, 1);
   bench.frame("client", asksForPaths, 1);
   bench.answerAll();
-  t.like(wanted(), { client: 7, wanted: true });
+  t.like(wanted(), { client: 7, mode: "paths" });
   hello(bench, 7, 2);
-  t.like(wanted(), { client: 7, wanted: false });
+  t.like(wanted(), { client: 7, mode: "alone" });
   bench.mail({ kind: "reply", client: 7 as ClientId, frame: answerFrame, hasPath: true });
   t.deepEqual(
     bench.replies.map(({ connection }) => connection),
     [1],
   );
   bench.mail({ kind: "closed", connection: 2 });
-  t.like(wanted(), { client: 7, wanted: true });
+  t.like(wanted(), { client: 7, mode: "paths" });
+  const callsSpare = frameOf({
+    $case: "hello",
+    value: { client: 7 as ClientId, node: helloIdOf("spare", 0 as NodeId) },
+  });
+  bench.frame("client", callsSpare, 3);
+  bench.answerAll();
+  t.like(wanted(), { mode: "paths" }, "a replay on another connection takes no answers away");
+  bench.frame("client", callsSpare, 1);
+  bench.answerAll();
+  t.like(wanted(), { mode: "spare" });
+  bench.frame("client", asksForPaths, 1);
+  bench.answerAll();
+  t.like(wanted(), { mode: "paths" });
 });
 
 test("connections that close before their HELLO is verified do not pile up", (t) => {
   const bench = receiverBench();
-  const asksForPaths = frameOf({ $case: "hello", value: { client: 7 as ClientId, node: idForPaths(0 as NodeId) } });
+  const asksForPaths = frameOf({
+    $case: "hello",
+    value: { client: 7 as ClientId, node: helloIdOf("paths", 0 as NodeId) },
+  });
   for (let connection = 1; connection <= 20; connection++) {
     bench.frame("client", asksForPaths, connection);
     bench.mail({ kind: "closed", connection });
     bench.answerAll();
   }
-  t.true(bench.state.clients.readPaths.size <= 8, `${bench.state.clients.readPaths.size} are kept`);
+  t.true(bench.state.clients.modes.size <= 8, `${bench.state.clients.modes.size} are kept`);
 });

@@ -9,7 +9,7 @@ import { isRootSigned, signedRootsMax } from "../../client/signed-roots.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { generateKeyPair } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { answersPerTreeMax, buildTree, rootOf } from "../../wire/answer-tree.ts";
+import { answersPerTreeMax, buildTree, busyAnswersMin, rootOf } from "../../wire/answer-tree.ts";
 import { splitHints, withHints } from "../../wire/hints.ts";
 import { putResult } from "../../wire/results.ts";
 
@@ -19,7 +19,7 @@ const [key, otherKey] = [generateKeyPair(), generateKeyPair()];
 const upTo = (count) => Array.from({ length: count }, (_, at) => at);
 
 /** A node's answers to request 1 of each client, by client, and the number of its signatures. */
-function answersTo(clients, readPaths = clients) {
+function answersTo(clients, readPaths = clients, { mode = "paths", ledTerm = 0 } = {}) {
   let signatures = 0;
   const sign = (input) => {
     signatures++;
@@ -27,7 +27,8 @@ function answersTo(clients, readPaths = clients) {
   };
   const inForce = { origin: { hash: cluster }, configuration: { validators: [{ id: 0 }] } };
   const sender = start({ cluster, self: 0, inForce, hash: sha256 }, { sign, transmit: () => undefined });
-  for (const client of readPaths) receive(sender, { kind: "paths", client, wanted: true });
+  for (const client of readPaths) receive(sender, { kind: "answerMode", client, mode });
+  sender.ledTerm = ledTerm;
   const results = new Uint8Array(1000);
   const ends = [];
   for (const client of clients) ends.push(putResult(results, ends.at(-1) ?? 0, 1, 9, Uint8Array.of(1, client)));
@@ -65,6 +66,15 @@ test("a client that reads no paths gets an answer with its own signature, and re
     upTo(5).map((client) => believed(client, frames.get(client)).length),
     [0, 1, 0, 1, 0],
   );
+});
+
+test("a spare node leaves answers out only while it is busy and does not lead", (t) => {
+  const answered = (count, ledTerm) => [
+    ...answersTo(upTo(count), [0, 1, 2, 3, 4, 5], { mode: "spare", ledTerm }).frames.keys(),
+  ];
+  t.deepEqual(answered(busyAnswersMin, 0), [6, 7]);
+  t.deepEqual(answered(busyAnswersMin - 1, 0), upTo(busyAnswersMin - 1));
+  t.deepEqual(answered(busyAnswersMin, 1), upTo(busyAnswersMin));
 });
 
 test("no changed byte makes a client believe something else, whether or not it knows the root", (t) => {

@@ -319,3 +319,43 @@ test("a wrong address is one clear line", async (t) => {
     message: /^validator 1: .*write tcp:/,
   });
 });
+
+/** Returns the validator that the client keeps next to the one that gets its commands, and the spare ones. */
+async function untilSpare(cluster: TestCluster, client: JunoClient) {
+  await allConnected(client);
+  await until(() => cluster.validators.every(({ mode }) => mode === "paths"));
+  for (const validator of cluster.validators) validator.isBusy = true;
+  await client.send("CreateAccount Acct1");
+  const spare = () => cluster.validators.filter(({ mode }) => mode === "spare");
+  await until(() => spare().length === 2);
+  const kept = cluster.validators.find(({ mode, commands }) => mode === "paths" && commands === 0);
+  if (kept === undefined) throw new Error("only the chosen validator is kept");
+  return { kept, spare: spare() };
+}
+
+for (const [fault, begin] of [
+  ["falls silent", (one: TestValidator) => Object.assign(one, { manner: "silent" })],
+  ["lies", (one: TestValidator) => Object.assign(one, { manner: "lying" })],
+  ["ends", (one: TestValidator) => one.listener.close()],
+] as const) {
+  test(`in a busy cluster f+1 validators answer; if one of them ${fault}, the spare ones do`, async (t) => {
+    const { cluster, client } = await setUp(t, fourHonest, patient);
+    const { kept, spare } = await untilSpare(cluster, client);
+    t.true((await client.send("CreateAccount Acct2")).nodes.includes(kept.id as never));
+    void begin(kept);
+    const receipt = await client.send("CreateAccount Acct3");
+    t.is(textOf(receipt), 'Created Account: "Acct3"');
+    t.true(receipt.nodes.some((node) => spare.some(({ id }) => id === node)));
+    t.is(client.status().repeated, 0, "no silence had to end");
+  });
+}
+
+test("a client of a cluster that is not busy calls nobody spare", async (t) => {
+  const { cluster, client } = await setUp(t, fourHonest, patient);
+  await allConnected(client);
+  for (const name of ["Acct1", "Acct2", "Acct3"]) await client.send(`CreateAccount ${name}`);
+  t.deepEqual(
+    cluster.validators.map(({ mode }) => mode === "spare"),
+    [false, false, false, false],
+  );
+});

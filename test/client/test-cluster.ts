@@ -11,12 +11,13 @@ import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { formatAddress } from "../../transport/address.ts";
 import type { Connection } from "../../transport/connection.ts";
 import { type Listener, listen } from "../../transport/listener.ts";
+import { type AnswerMode, buildTree, busyAnswersMin, modeOfHello } from "../../wire/answer-tree.ts";
 import { changersFrom } from "../../wire/commanders.ts";
 import { signersOf } from "../../wire/configuration.ts";
-import { encodeSigned, open } from "../../wire/envelope.ts";
+import { encodeEnvelope, encodeSigned, open } from "../../wire/envelope.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
-import { seal, signatureInput } from "../../wire/signature-input.ts";
+import { digestInput, seal, signatureInput } from "../../wire/signature-input.ts";
 import {
   type Body,
   type ClientId,
@@ -47,6 +48,10 @@ export type TestValidator = {
   readonly frames: Record<string, number>;
   /** Says that it leads. */
   leading: boolean;
+  /** Answers as if many other clients got answers too, and not at all while it is spare. */
+  isBusy: boolean;
+  /** What the last hello asked for. */
+  mode: AnswerMode;
   /** Commands that came, each time they came. */
   commands: number;
   /** Knows the question which numbers the client has used; those of earlier versions do not. */
@@ -161,6 +166,8 @@ async function startValidator(world: World, id: number, manner: Manner, key: Key
     manner,
     delayMs: 0,
     leading: false,
+    isBusy: false,
+    mode: "alone",
     frames: {},
     commands: 0,
     tellsNumbers: true,
@@ -185,6 +192,7 @@ function onFrame(world: World, member: Member, connection: Connection, frame: Ui
     return;
   }
   validator.frames[body.$case] = (validator.frames[body.$case] ?? 0) + 1;
+  if (body.$case === "hello") validator.mode = modeOfHello(body.value.node, validator.id as NodeId) ?? validator.mode;
   if (body.$case === "hello" && body.value.node === validator.id) {
     connections.add(connection);
     for (const answer of early.splice(0)) connection.send(answer);
@@ -243,7 +251,7 @@ function usedNumbers(
 
 function answer(world: World, member: Member, results: readonly Result[]): void {
   const { validator, connections, early } = member;
-  if (validator.manner === "silent") return;
+  if (validator.manner === "silent" || (validator.isBusy && validator.mode === "spare")) return;
   const frame = response(world, member, results);
   const send = (): void => {
     if (validator.frames.hello === undefined) early.push(frame);
@@ -260,7 +268,8 @@ function response(world: World, { validator, key, forger }: Member, results: rea
   const body: Body = { $case: "commandResponse", value: { node, client: testClient, results: answers, leading } };
   const signed = encodeSigned(world.cluster, node, body);
   const { secretSeed } = manner === "forging" ? forger : key;
-  return seal(sha256, body.$case, signed, (input) => world.engine.sign(input, secretSeed));
+  const { root, paths } = buildTree(sha256, Array(validator.isBusy ? busyAnswersMin : 1).fill(sha256(signed)));
+  return encodeEnvelope(signed, world.engine.sign(digestInput(root), secretSeed), paths[0]);
 }
 
 function lie(result: Result): Result {

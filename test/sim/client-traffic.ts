@@ -1,5 +1,5 @@
 /** All clients of a run: their connections and the schedule of their commands. */
-import { idForPaths } from "../../wire/answer-tree.ts";
+import { helloIdOf } from "../../wire/answer-tree.ts";
 import type { Body, ClientId, NodeId } from "../../wire/types.ts";
 import { type Client, createClient } from "./client.ts";
 import { clientName } from "./cluster.ts";
@@ -150,7 +150,7 @@ function again(traffic: State, client: Client): void {
 function greet(traffic: State, client: Client, node: SimNode): void {
   toNode(traffic, client.id, node, client.hello(node.id));
   // One client in three stands for a released one, which reads no paths.
-  if (client.id % 3 !== 2) toNode(traffic, client.id, node, client.hello(idForPaths(node.id)));
+  if (client.id % 3 !== 2) toNode(traffic, client.id, node, client.hello(helloIdOf("paths", node.id)));
 }
 
 function toNode(traffic: State, client: ClientId, node: SimNode, frame: Uint8Array): void {
