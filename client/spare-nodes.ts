@@ -14,19 +14,22 @@ export type SpareNodes = {
   until: number;
   /** The oldest request that has some answers but too few, and when that was first seen. */
   stuck: { readonly request: RequestId; readonly since: number } | undefined;
+  /** How long all validators answer after the next missing answer. */
+  pauseMs: number;
 };
 
 /** A validator that has become slow, or delays its answers on purpose, is replaced within this time. */
 export const spareMs = 30_000;
 /** The longest wait for further answers after the first one. */
 export const stuckMs = 250;
-/** After a missing answer, all validators answer for so long. */
-export const allAnswerMs = 2_000;
+/** After a missing answer, all validators answer for so long. It doubles each time, since a liar may be chosen again. */
+export const pauseMsMin = 2_000;
+const pauseMsMax = 600_000;
 /** With more requests under way, sending them all again would cost more than spare nodes save. */
 export const sparingRequestsMax = 64;
 
 export function createSpareNodes(): SpareNodes {
-  return { nodes: [], until: 0, stuck: undefined };
+  return { nodes: [], until: 0, stuck: undefined, pauseMs: pauseMsMin };
 }
 
 /**
@@ -65,8 +68,10 @@ export function endOfSpare(spare: SpareNodes, { requests }: Pending, now: number
 /** Returns the nodes that were spare. */
 export function endSpare(spare: SpareNodes, end: SpareEnd, now: number): readonly NodeId[] {
   const { nodes } = spare;
+  if (nodes.length === 0) return nodes;
   spare.nodes = [];
   // The next choice should follow an agreement that all validators took part in.
-  spare.until = now + (end === "missing" ? allAnswerMs : stuckMs);
+  spare.until = now + (end === "missing" ? spare.pauseMs : stuckMs);
+  spare.pauseMs = end === "missing" ? Math.min(2 * spare.pauseMs, pauseMsMax) : Math.max(spare.pauseMs / 2, pauseMsMin);
   return nodes;
 }

@@ -1,0 +1,63 @@
+import test from "ava";
+import { addRequest, createPending } from "../../client/pending.ts";
+import {
+  chooseSpare,
+  createSpareNodes,
+  endOfSpare,
+  endSpare,
+  pauseMsMin,
+  spareMs,
+  sparingRequestsMax,
+  stuckMs,
+} from "../../client/spare-nodes.ts";
+import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
+
+const ids = (...numbers: number[]) => numbers as NodeId[];
+const ofSeven = { chosen: 6 as NodeId, connected: new Set(ids(0, 1, 2, 3, 4, 5, 6)) };
+
+function pendingOf(count: number) {
+  const pending = createPending({ requestsMax: 1000, bytesMax: 1000 });
+  for (let request = 1; request <= count; request++) addRequest(pending, request as RequestId, new Uint8Array(1), 0);
+  return pending;
+}
+
+function spareFrom(now: number, spare = createSpareNodes()) {
+  chooseSpare(spare, ids(2, 4, 0), ofSeven, now);
+  return spare;
+}
+
+test("f+1 validators are kept: the one that gets the commands, and the fastest others", (t) => {
+  t.deepEqual(chooseSpare(createSpareNodes(), ids(2, 4, 0), ofSeven, 0), ids(0, 1, 3, 5));
+  t.deepEqual(chooseSpare(createSpareNodes(), ids(2, 6, 0), ofSeven, 0), ids(1, 3, 4, 5));
+  t.deepEqual(chooseSpare(createSpareNodes(), ids(2, 7, 0), ofSeven, 0), [], "one of them is gone");
+  t.deepEqual(chooseSpare(spareFrom(0), ids(1, 3, 5), ofSeven, 1), [], "the choice stays");
+});
+
+test("a request without any answer may wait; one with too few answers may not", (t) => {
+  const [spare, pending] = [spareFrom(0), pendingOf(2)];
+  t.is(endOfSpare(spare, pending, 0), undefined);
+  t.is(endOfSpare(spare, pending, 1000), undefined);
+  const claim = { index: 1 as LogIndex, outcomeBytes: 0, fingerprint: new Uint8Array(), nodes: ids(6) };
+  pending.requests.get(2 as RequestId)?.claims.push(claim);
+  t.deepEqual(
+    [1000, 1000 + stuckMs - 1, 1000 + stuckMs].map((now) => endOfSpare(spare, pending, now)),
+    [undefined, undefined, "missing"],
+  );
+});
+
+test("the choice ends after a while, and when many requests are under way", (t) => {
+  t.is(endOfSpare(spareFrom(0), pendingOf(sparingRequestsMax), spareMs - 1), undefined);
+  t.is(endOfSpare(spareFrom(0), pendingOf(0), spareMs), "over");
+  t.is(endOfSpare(spareFrom(0), pendingOf(sparingRequestsMax + 1), 0), "over");
+});
+
+test("after each missing answer, all validators answer for twice as long", (t) => {
+  const spare = spareFrom(0);
+  let now = 0;
+  for (const pauseMs of [pauseMsMin, 2 * pauseMsMin, 4 * pauseMsMin]) {
+    t.is(endSpare(spare, "missing", now).length, 4);
+    now += pauseMs;
+    t.deepEqual(spareFrom(now - 1, spare).nodes, []);
+    t.is(spareFrom(now, spare).nodes.length, 4);
+  }
+});
