@@ -114,7 +114,7 @@ function applied({ appliedIndex: index, spent }: State): Post {
 }
 
 function answer(state: State): Post[] {
-  const posts = collectAnswers(state.owed).map(
+  const posts = collectAnswers(state.owed, state.io.isSenderNear).map(
     (answers): Post => ({ to: "sender", mail: { kind: "results", ...answers } }),
   );
   state.owed.clear();

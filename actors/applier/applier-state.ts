@@ -57,6 +57,8 @@ export type Io = {
   readonly machine: StateMachine;
   /** Other threads' checks of the signatures inside these commands, by row. For a row without a result, the state machine checks. */
   readonly verifiedIn?: (entries: Entries) => readonly (string | undefined)[] | undefined;
+  /** True if the sender runs on this thread: answers then need no shared memory, which is slower to copy. */
+  readonly isSenderNear?: boolean;
   /** The file for results that do not fit into memory. */
   readonly spill: SpillFile;
   /** Opens the destination for the state at a checkpoint, which replaces an earlier one. */

@@ -16,7 +16,7 @@ type Gathered = { readonly clients: ClientId[]; readonly ends: number[]; readonl
 const sharedBytesMin: number = 64 * 1024;
 
 /** Removes the queued answers of these clients. Those of one client keep their order. */
-export function collectAnswers(owed: ReadonlyMap<ClientId, ResultsKept>): Answers[] {
+export function collectAnswers(owed: ReadonlyMap<ClientId, ResultsKept>, isSenderNear = false): Answers[] {
   const all: Gathered[] = [];
   for (const [client, kept] of owed) {
     for (const { runs, bytes } of removeAnswers(kept)) {
@@ -31,11 +31,12 @@ export function collectAnswers(owed: ReadonlyMap<ClientId, ResultsKept>): Answer
       for (const run of runs) last.runs.push(run);
     }
   }
-  return all.map(({ clients, ends, runs, bytes }) => ({ clients, ends, results: joined(runs, bytes) }));
+  return all.map(({ clients, ends, runs, bytes }) => ({ clients, ends, results: joined(runs, bytes, isSenderNear) }));
 }
 
-function joined(runs: readonly Run[], bytes: number): Uint8Array {
-  const results = bytes < sharedBytesMin ? new Uint8Array(bytes) : new Uint8Array(new SharedArrayBuffer(bytes));
+function joined(runs: readonly Run[], bytes: number, isSenderNear: boolean): Uint8Array {
+  const results =
+    isSenderNear || bytes < sharedBytesMin ? new Uint8Array(bytes) : new Uint8Array(new SharedArrayBuffer(bytes));
   let at = 0;
   for (const { chunk, start, end } of runs) {
     results.set(chunk.subarray(start, end), at);

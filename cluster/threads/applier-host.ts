@@ -186,6 +186,7 @@ async function open(own: HostState): Promise<OpenApplier | undefined> {
 function ioOf(own: HostState, machine: NodeStateMachine): Omit<Io, "spill"> {
   return {
     machine,
+    isSenderNear: own.setup.layout === "single",
     verifiedIn: (entries) => verifiedIn(own.signed, entries),
     checkpoint: own.files.begin,
     hashState: own.hashes.begin,
