@@ -1,26 +1,9 @@
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
-
-/** `npm run check:quick`: without clusters, and without files whose searches or hostile sizes take over five seconds. */
-const quick = [
-  "test/{actors,consensus,hopper,ledger,pages,pools,sdk,state-machine,transport,wire}/**/*.test.ts",
-  "!test/actors/message-costs.test.ts",
-  "!test/hopper/check/{conservation,forgery,speed}.test.ts",
-  "!test/hopper/{docs/pages,finance/state,tools/verbs}.test.ts",
-  "!test/hopper/run/{cbor-vectors,costs,flags,generated-*,hazards,hostile,laws,quorum,rows,straight}.test.ts",
-  "!test/hopper/soundness/**",
-  "!test/hopper/std/{deletion,payments,records}.test.ts",
-  "!test/hopper/values/{bounds,changed,random,singletons}.test.ts",
-  "!test/ledger/{backup,files,prune}.test.ts",
-  "!test/ledger/faults/**",
-  "!test/pools/{simd,verifier,wasm-build}.test.ts",
-  "!test/state-machine/{consortium,demo/ledger-laws,large-state,upgrades}.test.ts",
-  "!test/state-machine/total/**",
-  "!test/wire/{limits,tampering}.test.ts",
-];
+import { entryFiles } from "./test/together/groups.ts";
 
 /** These take a minute or more. They start first, so that no processor is idle at the end. */
-const longest = /\/(mutants|package|bench-verbs|liars|flags|schedules|walk|log-alone)\.test\.ts$/;
+const longest = /\/together\/|\/(mutants|package|bench-verbs|flags|walk|log-alone)\.test\.ts$/;
 
 const pathOf = (file) => fileURLToPath(new URL(file, import.meta.url));
 
@@ -31,7 +14,8 @@ const environmentVariables = {
 };
 
 export default {
-  files: process.env.JUNO_TESTS === "quick" ? quick : ["test/**/*.test.ts"],
+  // `npm run check` and `check:quick` set JUNO_TESTS.
+  files: process.env.JUNO_TESTS === undefined ? ["test/**/*.test.ts"] : entryFiles(),
   extensions: ["ts"],
   environmentVariables,
   workerThreads: false,

@@ -1,4 +1,4 @@
-/** Simulated schedules of fixed and of fresh seeds. `npm run sim` runs more. */
+/** Simulated schedules of fixed seeds. `npm run sim` runs more. */
 import test from "ava";
 import { runSchedules, sum } from "./run-schedules.ts";
 
@@ -12,9 +12,3 @@ for (const from of [1, 251]) {
     t.true(sum(reports, (report) => report.commands) > 900);
   });
 }
-
-test("12 schedules of fresh seeds keep every invariant and heal", async (t) => {
-  const fresh = 1_000_000 + Math.floor(Math.random() * 1_000_000_000);
-  t.log(`seeds ${fresh} to ${fresh + 11}`);
-  t.is((await runSchedules(fresh, 12)).length, 12);
-});

@@ -1,0 +1,27 @@
+/** Loads the test files of a group, and gives their tests to ava, to be run one after the other. */
+import { registerHooks } from "node:module";
+import test from "ava";
+import { type Declared, declared } from "./declared.ts";
+import { filesOf, type Group } from "./groups.ts";
+
+export async function runTogether(group: Group): Promise<void> {
+  const url = new URL("declared.ts", import.meta.url).href;
+  registerHooks({ resolve: (specifier, context, next) => next(specifier === "ava" ? url : specifier, context) });
+  const byFile = new Map<string, Declared[]>();
+  for (const file of filesOf(group)) {
+    await import(new URL(`../../${file}`, import.meta.url).href);
+    if (declared.length === 0) throw new Error(`${file} declares no test`);
+    byFile.set(file, declared.splice(0));
+  }
+  for (const [file, tests] of byFile) {
+    for (const { chain, args } of tests) {
+      const unknown = chain.find((name) => name !== "serial" && name !== "skip");
+      if (unknown !== undefined) throw new Error(`${file}: test.${unknown} needs its own process; see groups.ts`);
+      const [title, ...rest] = args;
+      Reflect.apply(chain.includes("skip") ? test.serial.skip : test.serial, undefined, [
+        `${file} › ${title}`,
+        ...rest,
+      ]);
+    }
+  }
+}
