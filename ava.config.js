@@ -7,15 +7,21 @@ const longest = /\/together\/|\/(mutants|package|bench-verbs|flags|walk|log-alon
 
 const pathOf = (file) => fileURLToPath(new URL(file, import.meta.url));
 
+/** `npm run check` and `check:quick` set JUNO_TESTS, after scripts/warm-cache.ts has written the bundles. */
+const isCheck = process.env.JUNO_TESTS !== undefined;
+const hooks = ["test/loading/quick-imports.cjs", ...(isCheck ? ["test/loading/use-bundles.cjs"] : [])];
+
 /** Test files and the processes that they start load faster with these. scripts/warm-cache.ts fills the cache. */
 const environmentVariables = {
   NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? pathOf("node_modules/.cache/compiled"),
-  NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ""} --require=${JSON.stringify(pathOf("test/quick-imports.cjs"))}`,
+  NODE_OPTIONS: [
+    process.env.NODE_OPTIONS ?? "",
+    ...hooks.map((hook) => `--require=${JSON.stringify(pathOf(hook))}`),
+  ].join(" "),
 };
 
 export default {
-  // `npm run check` and `check:quick` set JUNO_TESTS.
-  files: process.env.JUNO_TESTS === undefined ? ["test/**/*.test.ts"] : entryFiles(),
+  files: isCheck ? entryFiles() : ["test/**/*.test.ts"],
   extensions: ["ts"],
   environmentVariables,
   workerThreads: false,

@@ -4,7 +4,7 @@
  */
 
 /** Programs in other folders may import through symbolic links. */
-const root = new URL("..", require("node:url").pathToFileURL(__filename)).href;
+const root = new URL("../..", require("node:url").pathToFileURL(__filename)).href;
 
 // Some tests run older versions of Node, which have no hooks.
 require("node:module").registerHooks?.({

@@ -1,0 +1,1 @@
+export const bundles: readonly { readonly entry: string; readonly bundle: string }[];

@@ -1,0 +1,16 @@
+/**
+ * Loaded into each process and thread in `npm run check` (ava.config.js): Juno's processes and threads start from the files of bundle.ts.
+ * A module that changes Juno's source while it loads sets TEST_UNBUNDLED.
+ */
+const { pathToFileURL } = require("node:url");
+const { bundles } = require("./bundled.cjs");
+
+const urls = new Map(bundles.map(({ entry, bundle }) => [pathToFileURL(entry).href, pathToFileURL(bundle).href]));
+
+// Some tests run older versions of Node, which have no hooks.
+require("node:module").registerHooks?.({
+  resolve: (specifier, context, next) => {
+    const url = process.env.TEST_UNBUNDLED === undefined ? urls.get(specifier) : undefined;
+    return url === undefined ? next(specifier, context) : { url, format: "module", shortCircuit: true };
+  },
+});
