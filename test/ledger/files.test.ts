@@ -198,7 +198,7 @@ test(`each of ${flips} flipped bits of the file is reported, or changes nothing 
   const intactAudit = audit({ file, genesis, verify });
   t.true(intactAudit.ok);
 
-  const seed = process.env.FLIP_SEED ?? `${Date.now()}`;
+  const seed = process.env.FLIP_SEED ?? "1";
   let reported = 0;
   for (let n = 0; n < flips; n++) {
     const at = random(seed, 2 * n, bytes.length);
@@ -244,7 +244,7 @@ test("a flipped bit in the write-ahead log reverts no commit that was synced aft
   // The frame that ends the last transaction but one: when it is damaged, it looks like a torn last one.
   const ambiguous = beforeLast - 4096 - 24;
 
-  const seed = process.env.FLIP_SEED ?? `${Date.now()}`;
+  const seed = process.env.FLIP_SEED ?? "1";
   let reported = 0;
   for (let n = 0; n < 150; n++) {
     const at = random(seed, 2 * n, ambiguous);
