@@ -299,7 +299,8 @@ function showLateRequest(session: Session, now: number): void {
 function askSpareAgain(session: Session, end: SpareEnd): void {
   for (const node of endSpare(session.spare, end, performance.now())) {
     session.links.send(node, session.identity.hello(helloIdOf("paths", node)));
-    if (end === "missing") repeatTo(session, node);
+    // It may have left their answers out.
+    repeatTo(session, node);
   }
 }
 

@@ -12,13 +12,13 @@ export type SpareNodes = {
   nodes: readonly NodeId[];
   /** While there are spare nodes: when all are asked again. Otherwise: the earliest time to choose some. */
   until: number;
-  /** The oldest request that has some answers but too few, and when that was first seen. */
-  stuck: { readonly request: RequestId; readonly since: number } | undefined;
+  /** The requests that have some answers but too few, and since when. */
+  stuck: ReadonlyMap<RequestId, number>;
   /** How long all validators answer after the next missing answer. */
   pauseMs: number;
 };
 
-/** A validator that has become slow, or delays its answers on purpose, is replaced within this time. */
+/** After this time the fastest validators are chosen again. */
 export const spareMs = 30_000;
 /** The longest wait for further answers after the first one. */
 export const stuckMs = 250;
@@ -29,12 +29,12 @@ const pauseMsMax = 600_000;
 export const sparingRequestsMax = 64;
 
 export function createSpareNodes(): SpareNodes {
-  return { nodes: [], until: 0, stuck: undefined, pauseMs: pauseMsMin };
+  return { nodes: [], until: 0, stuck: new Map(), pauseMs: pauseMsMin };
 }
 
 /**
- * To be called with the validators of an agreement in a busy cluster, the fastest first. Returns those that become spare now. The one
- * that gets the commands is kept: most likely it leads, and a leader answers anyway.
+ * To be called with the validators of an agreement in a busy cluster. Returns those that become spare now: all others. The one that gets
+ * the commands has to be in the agreement, since most likely it leads, and a leader answers anyway.
  */
 export function chooseSpare(
   spare: SpareNodes,
@@ -42,27 +42,25 @@ export function chooseSpare(
   { chosen, connected }: Pick<Preference, "chosen" | "connected">,
   now: number,
 ): readonly NodeId[] {
-  if (spare.nodes.length > 0 || now < spare.until || chosen === undefined) return [];
-  const kept = [chosen, ...agreeing.filter((node) => node !== chosen)].slice(0, agreeing.length);
-  if (!kept.every((node) => connected.has(node))) return [];
-  spare.nodes = [...connected].filter((node) => !kept.includes(node));
+  if (spare.nodes.length > 0 || now < spare.until || chosen === undefined || !agreeing.includes(chosen)) return [];
+  if (!agreeing.every((node) => connected.has(node))) return [];
+  spare.nodes = [...connected].filter((node) => !agreeing.includes(node));
   if (spare.nodes.length > 0) spare.until = now + spareMs;
   return spare.nodes;
 }
 
-/** `missing`: the spare nodes have to answer requests under way, which they may have left out. `over`: only later ones. */
+/** `missing`: a kept validator has failed. `over`: any other reason. */
 export type SpareEnd = "missing" | "over";
 
 /** Whether all validators should answer again; to be called often. */
 export function endOfSpare(spare: SpareNodes, { requests }: Pending, now: number): SpareEnd | undefined {
   if (spare.nodes.length === 0) return undefined;
   if (now >= spare.until || requests.size > sparingRequestsMax) return "over";
-  for (const [request, { claims }] of requests) {
-    if (claims.length === 0) continue;
-    if (spare.stuck?.request !== request) spare.stuck = { request, since: now };
-    return now - spare.stuck.since >= stuckMs ? "missing" : undefined;
-  }
-  return undefined;
+  const stuck = new Map<RequestId, number>();
+  for (const [request, { claims }] of requests)
+    if (claims.length > 0) stuck.set(request, spare.stuck.get(request) ?? now);
+  spare.stuck = stuck;
+  return stuck.values().some((since) => now - since >= stuckMs) ? "missing" : undefined;
 }
 
 /** Returns the nodes that were spare. */
@@ -70,6 +68,7 @@ export function endSpare(spare: SpareNodes, end: SpareEnd, now: number): readonl
   const { nodes } = spare;
   if (nodes.length === 0) return nodes;
   spare.nodes = [];
+  spare.stuck = new Map();
   // The next choice should follow an agreement that all validators took part in.
   spare.until = now + (end === "missing" ? spare.pauseMs : stuckMs);
   spare.pauseMs = end === "missing" ? Math.min(2 * spare.pauseMs, pauseMsMax) : Math.max(spare.pauseMs / 2, pauseMsMin);

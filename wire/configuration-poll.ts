@@ -149,19 +149,25 @@ export function receiveConfiguration(follower: Follower, from: NodeId, frame: Ui
   }
   adopt(follower, before);
   const { report, flaw, askAgainFrom } = answer;
+  const wasAsked = follower.waitingFor === from;
   if (flaw !== undefined) count(follower, flaw);
   if (report === undefined) count(follower, "answer without a member's signature");
   else {
     follower.reports.set(from, report);
     if (follower.connected.has(from)) follower.answered.add(from);
-    if (follower.waitingFor === from) follower.waitingFor = undefined;
+    if (wasAsked) follower.waitingFor = undefined;
   }
   if (askAgainFrom !== undefined && (changes.all.size > known || mayRepeat(follower, from, now)))
     askNode(follower, from, now, askAgainFrom);
   else if (follower.confirmed !== changes.newest) {
     follower.restsUntil = now;
     askNext(follower, now);
-  } else if (follower.calmMs !== undefined && follower.answered.size === follower.connected.size)
+  } else if (
+    wasAsked &&
+    report !== undefined &&
+    follower.calmMs !== undefined &&
+    follower.answered.size === follower.connected.size
+  )
     follower.restsUntil = now + follower.calmMs;
   return true;
 }

@@ -324,13 +324,14 @@ test("a wrong address is one clear line", async (t) => {
 async function untilSpare(cluster: TestCluster, client: JunoClient) {
   await allConnected(client);
   await until(() => cluster.validators.every(({ mode }) => mode === "paths"));
-  for (const validator of cluster.validators) validator.isBusy = true;
+  // The first two agree first.
+  for (const [i, validator] of cluster.validators.entries())
+    Object.assign(validator, { isBusy: true, manner: i < 2 ? "honest" : "silent" });
   await client.send("CreateAccount Acct1");
   const spare = () => cluster.validators.filter(({ mode }) => mode === "spare");
   await until(() => spare().length === 2);
-  const kept = cluster.validators.find(({ mode, commands }) => mode === "paths" && commands === 0);
-  if (kept === undefined) throw new Error("only the chosen validator is kept");
-  return { kept, spare: spare() };
+  for (const validator of spare()) validator.manner = "honest";
+  return { kept: at(cluster, 1), spare: spare() };
 }
 
 for (const [fault, begin] of [

@@ -22,22 +22,33 @@ function pendingOf(count: number) {
 }
 
 function spareFrom(now: number, spare = createSpareNodes()) {
-  chooseSpare(spare, ids(2, 4, 0), ofSeven, now);
+  chooseSpare(spare, ids(2, 4, 6), ofSeven, now);
   return spare;
 }
 
-test("f+1 validators are kept: the one that gets the commands, and the fastest others", (t) => {
-  t.deepEqual(chooseSpare(createSpareNodes(), ids(2, 4, 0), ofSeven, 0), ids(0, 1, 3, 5));
+test("the validators of an agreement are kept, if the one that gets the commands is among them", (t) => {
   t.deepEqual(chooseSpare(createSpareNodes(), ids(2, 6, 0), ofSeven, 0), ids(1, 3, 4, 5));
-  t.deepEqual(chooseSpare(createSpareNodes(), ids(2, 7, 0), ofSeven, 0), [], "one of them is gone");
-  t.deepEqual(chooseSpare(spareFrom(0), ids(1, 3, 5), ofSeven, 1), [], "the choice stays");
+  t.deepEqual(chooseSpare(createSpareNodes(), ids(2, 4, 0), ofSeven, 0), []);
+  t.deepEqual(chooseSpare(createSpareNodes(), ids(2, 7, 6), ofSeven, 0), [], "one of them is gone");
+  t.deepEqual(chooseSpare(spareFrom(0), ids(1, 3, 6), ofSeven, 1), [], "the choice stays");
+});
+
+const claim = { index: 1 as LogIndex, outcomeBytes: 0, fingerprint: new Uint8Array(), nodes: ids(6) };
+
+test("a validator that releases one answer at a time gains nothing by it", (t) => {
+  const [spare, pending] = [spareFrom(0), pendingOf(8)];
+  for (const { claims } of pending.requests.values()) claims.push(claim);
+  t.is(endOfSpare(spare, pending, 0), undefined);
+  pending.requests.delete(1 as RequestId);
+  t.is(endOfSpare(spare, pending, stuckMs - 1), undefined);
+  pending.requests.delete(2 as RequestId);
+  t.is(endOfSpare(spare, pending, stuckMs), "missing");
 });
 
 test("a request without any answer may wait; one with too few answers may not", (t) => {
   const [spare, pending] = [spareFrom(0), pendingOf(2)];
   t.is(endOfSpare(spare, pending, 0), undefined);
   t.is(endOfSpare(spare, pending, 1000), undefined);
-  const claim = { index: 1 as LogIndex, outcomeBytes: 0, fingerprint: new Uint8Array(), nodes: ids(6) };
   pending.requests.get(2 as RequestId)?.claims.push(claim);
   t.deepEqual(
     [1000, 1000 + stuckMs - 1, 1000 + stuckMs].map((now) => endOfSpare(spare, pending, now)),

@@ -1,0 +1,72 @@
+/** How often a client asks for the configuration while nothing changes. */
+import test from "ava";
+import { checksFor } from "../../pools/change-checks.ts";
+import { opensslEngine } from "../../pools/openssl.ts";
+import { generateKeyPair } from "../../pools/public-key.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import { inForceAtFirst } from "../../wire/configuration.ts";
+import { addNode, askNext, createFollower, receiveConfiguration, removeNode } from "../../wire/configuration-poll.ts";
+import { encodeSigned } from "../../wire/envelope.ts";
+import { clusterIdOf } from "../../wire/genesis.ts";
+import { seal } from "../../wire/signature-input.ts";
+import type { LogIndex, NodeId } from "../../wire/types.ts";
+
+const keys = [generateKeyPair(), generateKeyPair()];
+const validators = keys.map(({ publicKey }, id) => ({ id, name: `node${id}`, publicKey }));
+const genesis = { name: "test", validators, clients: [], admins: [] };
+const cluster = clusterIdOf(sha256, genesis);
+const answers = keys.map(({ secretSeed }, node) => {
+  const [fromIndex, configurationIndex, commitIndex] = [0 as LogIndex, 0 as LogIndex, 0 as LogIndex];
+  const value = {
+    node: node as NodeId,
+    fromIndex,
+    configurationIndex,
+    commitIndex,
+    proofs: [],
+    version: "0.3.0",
+    rules: 1,
+  };
+  const signed = encodeSigned(cluster, node, { $case: "configurationResponse", value });
+  return seal(sha256, "configurationResponse", signed, (input) => opensslEngine.sign(input, secretSeed));
+});
+
+type Polling = { readonly follower: ReturnType<typeof createFollower>; readonly answer: (node: number) => void };
+
+/** The seconds of the first 40 in which two nodes are asked; they answer at once. */
+function secondsOfRequests(meanwhile: (polling: Polling, now: number) => void): number[] {
+  const asked: number[] = [];
+  const open: number[] = [];
+  let now = 0;
+  const ask = (node: NodeId) => void [asked.push(now / 1000), open.push(node)];
+  const parts = { hash: sha256, checks: checksFor(cluster), ask, calmMs: 15_000 };
+  const follower = createFollower(parts, inForceAtFirst(genesis, cluster));
+  const answer = (node: number) =>
+    void receiveConfiguration(follower, node as NodeId, answers[node] ?? new Uint8Array(), now);
+  for (const node of [0, 1]) addNode(follower, node as NodeId, now);
+  for (; now < 40_000; now += 1000) {
+    askNext(follower, now);
+    for (const node of open.splice(0)) answer(node);
+    meanwhile({ follower, answer }, now);
+  }
+  return asked;
+}
+
+test("once all nodes have answered, a client asks rarely, whatever a node sends unasked", (t) => {
+  t.deepEqual(
+    secondsOfRequests(() => undefined),
+    [0, 1, 16, 31],
+  );
+  t.deepEqual(
+    secondsOfRequests(({ answer }) => answer(0)),
+    [0, 1, 16, 31],
+  );
+});
+
+test("a new connection is asked without that pause: only then does its node send changes", (t) => {
+  const asked = secondsOfRequests(({ follower }, now) => {
+    if (now !== 12_000) return;
+    removeNode(follower, 0 as NodeId, now);
+    addNode(follower, 0 as NodeId, now);
+  });
+  t.deepEqual(asked, [0, 1, 13, 28]);
+});
