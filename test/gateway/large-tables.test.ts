@@ -6,30 +6,33 @@ import { keyedLedger, publish } from "../state-machine/keyed-ledger.ts";
 /** `JUNO_ROWS=1000000` is the long form. */
 const many = Number(process.env.JUNO_ROWS ?? 200_000);
 
-/** Returns a function that times one page. Other rows have filled the cache of open ones, as commands would. */
+/** Returns a function that gives the processor time of one page. All rows are packed before: a small table would soon have all open. */
 function ledgerWith(count: number): (place: number) => Promise<number> {
   const { send, machine } = keyedLedger(3);
-  send("bank", publish("module m\ntable rows : (group, n : Nat) => Text\ntable others : Nat => Nat\n"));
+  send("bank", publish("module m\ntable rows : (group, n : Nat) => Text\n"));
   const found = accepted(findTable(machine.contracts, "m.rows"));
-  const others = accepted(findTable(machine.contracts, "m.others")).table;
-  for (let n = 0; n < count + 20_000; n++) {
-    if (n < count) found.table.set([0, Math.floor(n / 100), n], `row ${n}`);
-    else others.set(n, n);
-    found.machine.home.openRows.trim();
+  const { openRows } = found.machine.home;
+  for (let n = 0; n < count; n++) {
+    found.table.set([0, Math.floor(n / 100), n], `row ${n}`);
+    openRows.trim();
   }
+  openRows.max = 0;
   return async (place) => {
-    const before = performance.now();
+    while (openRows.count > 0) openRows.trim();
+    const before = process.threadCpuUsage();
     const page = accepted(await readPage(found, { key: [Math.floor((place * count) / 100)], limit: 100 }, () => 0));
     if (page.rows.length !== 100) throw new Error(`a page of ${page.rows.length} rows`);
-    return performance.now() - before;
+    const { user, system } = process.threadCpuUsage(before);
+    return (user + system) / 1000;
   };
 }
 
 test(`a page takes at most twice as long among ${many} rows as among 10,000`, async (t) => {
   const ledgers = [10_000, many].map((count) => ({ time: ledgerWith(count), ms: [] as number[] }));
-  for (let round = 0; round < 15; round++) for (const { time, ms } of ledgers) ms.push(await time(round / 15));
-  // The lower quartile: a busy machine only adds time.
-  const [small = 0, large = 0] = ledgers.map(({ ms }) => ms.sort((a, b) => a - b)[3] ?? 0);
+  const rounds = 300;
+  for (let round = 0; round < rounds; round++) for (const { time, ms } of ledgers) ms.push(await time(round / rounds));
+  // The mean, since processor time may advance in steps of several milliseconds. The first rounds warm up.
+  const [small = 0, large = 0] = ledgers.map(({ ms }) => ms.slice(rounds / 2).reduce((a, b) => a + b) / (rounds / 2));
   t.log(`${small.toFixed(2)} and ${large.toFixed(2)} ms`);
   t.true(large <= 2 * small);
 });
