@@ -111,7 +111,7 @@ test("a brief status does not wait for the hash of the state, whenever it is ask
   t.is(JSON.parse(String(document)).stateHash, "");
 });
 
-test("a reader that asks for the brief status after a pause does not make the node hash its state", async (t) => {
+test.serial("a request for the brief status after a pause does not make the node hash its state", async (t) => {
   const asked: Wanted[] = [];
   const { path } = await served(t, async (wanted) => sampleStatus({ name: `${asked.push(wanted)}` }));
   const [slow, silent] = [connect({ path }), connect({ path })];
