@@ -49,7 +49,7 @@ export function chooseSpare(
   return spare.nodes;
 }
 
-/** `missing`: a kept validator has failed. `over`: any other reason. */
+/** `missing` if a kept validator has failed, otherwise `over`. */
 export type SpareEnd = "missing" | "over";
 
 /** Whether all validators should answer again; to be called often. */

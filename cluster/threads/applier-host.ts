@@ -40,6 +40,7 @@ type HostState = {
   readonly spill: ReturnType<typeof createScratchFile>;
   readonly hashes: HashRequests;
   readonly signed: SignedPool;
+  readonly isSenderNear: boolean;
   statementsTimer: NodeJS.Timeout | undefined;
 };
 
@@ -78,6 +79,7 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
     spill: createScratchFile(join(setup.dataFolder, "results")),
     hashes: createHashRequests((at) => shell.deliver({ kind: "hashState", at })),
     signed,
+    isSenderNear: ports.get("sender")?.isNear === true,
     statementsTimer: undefined,
   };
   return {
@@ -186,7 +188,7 @@ async function open(own: HostState): Promise<OpenApplier | undefined> {
 function ioOf(own: HostState, machine: NodeStateMachine): Omit<Io, "spill"> {
   return {
     machine,
-    isSenderNear: own.setup.layout === "single",
+    isSenderNear: own.isSenderNear,
     verifiedIn: (entries) => verifiedIn(own.signed, entries),
     checkpoint: own.files.begin,
     hashState: own.hashes.begin,

@@ -25,7 +25,7 @@ export function importing(module: URL | string): { readonly NODE_OPTIONS: string
 }
 
 /** These nodes mostly wait, and most of that time goes into their ticks. Timeouts stay as long as they are. */
-export const rareTicks = { JUNO_CONSENSUS_TICK_MS: "25" } as const;
+const rareTicks = { JUNO_CONSENSUS_TICK_MS: "25" } as const;
 
 export type NodeProcess = { readonly child: ChildProcess; readonly exited: Promise<number | null>; output: string };
 
