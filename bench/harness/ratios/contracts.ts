@@ -91,7 +91,9 @@ export const moneyRatios: RatioGroup = {
       usPerCommand(nodesUs(cluster), (length) => sendPayloads(sender.client, Array.from({ length }, next)), flood);
     const demo = new TextEncoder().encode(floodCommand);
     const sides = { money: usOf(() => payloadOf(transferCall(accounts, 0, session.random))), demo: usOf(() => demo) };
-    const us = await inTurn(sides, "µs of all nodes", sizes, session);
+    // The contract has far more code for V8 to compile than the demo: a node needs some 40,000 commands.
+    const longer = { runs: 3 * sizes.runs, warmUps: 3 * sizes.warmUps };
+    const us = await inTurn(sides, "µs of all nodes", longer, session);
     return [over(us("money"), us("demo"))];
   },
 };
