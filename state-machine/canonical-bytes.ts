@@ -2,7 +2,7 @@
  * The encoding of outcomes: counts as LEB128 in their shortest form, and texts as a count of bytes followed by UTF-8. Every value has
  * exactly one encoding, and the reader accepts no other.
  */
-import { decodeUtf8, encodeUtf8, writeUtf8 } from "../hopper/run/utf8.ts";
+import { decodeUtf8, utf8Size, writeUtf8 } from "../hopper/run/utf8.ts";
 
 /** Bytes being written; only the first `length` of `bytes` count. */
 export type Sink = { bytes: Uint8Array; length: number };
@@ -39,46 +39,31 @@ export function putCount(sink: Sink, count: number): void {
 }
 
 export function putText(sink: Sink, text: string): void {
-  if (text.length < longText ? putShortAscii(sink, text) : putLongAscii(sink, text)) return;
   if (!text.isWellFormed()) throw new Error("assert: a text with a lone surrogate has no bytes");
-  const bytes = encodeUtf8(text);
-  putCount(sink, bytes.length);
-  makeRoom(sink, bytes.length);
-  sink.bytes.set(bytes, sink.length);
-  sink.length += bytes.length;
+  const length = utf8Size(text);
+  putCount(sink, length);
+  makeRoom(sink, length);
+  sink.length += writeUtf8(text, sink.bytes.subarray(sink.length));
 }
 
-/** Texts of at least this length are written faster by the platform than by a loop. */
-const longText = 32;
+const spaces = ["", " ", "  ", "   ", "    ", "     ", "      "];
 
-/** Returns false and writes nothing if `text` is not pure ASCII. */
-function putLongAscii(sink: Sink, text: string): boolean {
-  const start = sink.length;
-  putCount(sink, text.length);
-  // Only pure ASCII takes one byte for each character.
-  makeRoom(sink, 3 * text.length);
-  const length = writeUtf8(text, sink.bytes.subarray(sink.length));
-  sink.length = length === text.length ? sink.length + length : start;
-  return length === text.length;
+/** As many spaces as this count has bytes, and `more`. */
+export function roomForCount(count: number, more: 0 | 1 = 0): string {
+  return spaces[Math.ceil((32 - Math.clz32(count | 1)) / 7) + more] ?? "";
 }
 
-/** The same for short texts, where a call of the platform costs more than the loop. */
-function putShortAscii(sink: Sink, text: string): boolean {
-  const start = sink.length;
+/** Writes a text to the start of an empty sink, which stays empty: for `skipText`. Returns false if it is not pure ASCII. */
+export function writeAscii(sink: Sink, text: string): boolean {
+  // If any character has several bytes, more is written than the text has characters. `putCount` needs the same room.
+  makeRoom(sink, text.length + 8);
+  return writeUtf8(text, sink.bytes) === text.length;
+}
+
+/** `putText` for a text that `writeAscii` has put into its place. */
+export function skipText(sink: Sink, text: string): void {
   putCount(sink, text.length);
-  makeRoom(sink, text.length);
-  const { bytes } = sink;
-  let at = sink.length;
-  for (let i = 0; i < text.length; i++) {
-    const unit = text.charCodeAt(i);
-    if (unit > 0x7f) {
-      sink.length = start;
-      return false;
-    }
-    bytes[at++] = unit;
-  }
-  sink.length = at;
-  return true;
+  sink.length += text.length;
 }
 
 function makeRoom(sink: Sink, bytesMore: number): void {

@@ -180,9 +180,9 @@ function applyCall(
   { signers, now }: CommandContext,
 ): Outcome {
   const { machine } = contracts;
+  const linked = moduleNamed(machine, module);
   // Only the demo's parser checks names of accounts; the module accepts any text.
-  if (moduleNamed(machine, module)?.ir.path === demoPath)
-    return failed(`Error: ${demoPath} is called by the demo's commands`);
+  if (linked?.ir.path === demoPath) return failed(`Error: ${demoPath} is called by the demo's commands`);
   const expect: Expectation[] = [];
   for (const one of wanted) {
     const read = expectationOf(machine, one);
@@ -191,7 +191,6 @@ function applyCall(
   }
   const ran = executeBytes(machine, module, command, args, { signers, now, gasLimit, expect });
   if (ran.failure !== undefined) return failed(faultText(ran));
-  const linked = moduleNamed(machine, module);
   const result = linked?.ir.commands.find(({ name }) => name === command)?.result;
   if (linked === undefined || result === undefined || ran.value === undefined) {
     throw new Error("assert: a command that ran is there");

@@ -11,10 +11,12 @@ import {
   faultAtEnd,
   putCount,
   putText,
-  type Sink,
+  roomForCount,
   type Source,
+  skipText,
   takeCount,
   takeText,
+  writeAscii,
   writtenInPlace,
 } from "./canonical-bytes.ts";
 import { compareCodePoints } from "./code-points.ts";
@@ -28,20 +30,30 @@ export function encodeOutcome(outcome: Outcome): Uint8Array {
 /** The same without a copy: the bytes are valid until the next call. */
 export function encodeOutcomeInPlace(outcome: Outcome): Uint8Array {
   const sink = createSink();
+  // Most outcomes are ASCII: one call of the platform then writes all their texts, and only the counts are left.
+  const put = writeAscii(sink, textsOf(outcome)) ? skipText : putText;
   putCount(sink, outcome.ok ? 1 : 0);
-  putText(sink, outcome.text);
+  put(sink, outcome.text);
   putCount(sink, outcome.diff.length);
-  for (const change of outcome.diff) {
-    putText(sink, change.key);
-    putSide(sink, change.before);
-    putSide(sink, change.after);
+  for (const { key, before, after } of outcome.diff) {
+    put(sink, key);
+    putCount(sink, before === null ? 0 : 1);
+    if (before !== null) put(sink, before);
+    putCount(sink, after === null ? 0 : 1);
+    if (after !== null) put(sink, after);
   }
   return writtenInPlace(sink);
 }
 
-function putSide(sink: Sink, amount: string | null): void {
-  putCount(sink, amount === null ? 0 : 1);
-  if (amount !== null) putText(sink, amount);
+/** All texts in the places that they have if they are ASCII, with spaces for flags and counts. */
+function textsOf({ text, diff }: Outcome): string {
+  let all = sideOf(text) + roomForCount(diff.length);
+  for (const { key, before, after } of diff) all += roomForCount(key.length) + key + sideOf(before) + sideOf(after);
+  return all;
+}
+
+function sideOf(text: string | null): string {
+  return text === null ? " " : roomForCount(text.length, 1) + text;
 }
 
 export type DecodedOutcome =

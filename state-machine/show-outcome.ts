@@ -1,11 +1,11 @@
 /** Writes the result of a contract command as the text and the rows of its outcome. */
 
-import type { NamedShape, Shape } from "../hopper/ir/ir.ts";
+import type { IrEvent, IrTable, NamedShape, Shape } from "../hopper/ir/ir.ts";
 import { bytesOfText, encode, textOfBytes } from "../hopper/run/canonical.ts";
 import type { Emitted } from "../hopper/run/execution.ts";
 import type { Change, Form } from "../hopper/run/journal.ts";
 import type { Machine, Outcome as Ran } from "../hopper/run/machine.ts";
-import { hexOf, showKeyUpTo, showUpTo } from "../hopper/run/show.ts";
+import { hexOf, type Printer, showKeyUpTo, showUpTo, smallKeyPrinterOf, smallPrinterOf } from "../hopper/run/show.ts";
 import { utf8Size } from "../hopper/run/utf8.ts";
 import type { Value } from "../hopper/run/value.ts";
 import { compareCodePoints } from "./code-points.ts";
@@ -60,10 +60,7 @@ function shortHash(machine: Machine, value: Value, shape: Shape, shapes: readonl
 /** Letters of fields that were printed and then left out. They count against the limit, which also bounds the work. */
 type Omitted = { letters: number };
 
-/**
- * From rules 3 on, no text can make the other fields of its event unreadable (typed-outcome.ts). A long field is left out as a whole, so
- * no quote stays open, and a text that looks like the older mark of a cut is escaped.
- */
+/** From rules 3 on, a long field is left out as a whole, so that no quote stays open. */
 function shownField(
   machine: Machine,
   omitted: Omitted,
@@ -74,7 +71,7 @@ function shownField(
 ): string {
   if (machine.rules.number < 3) return shown(machine, most, value, shape, shapes);
   const { text, whole } = showUpTo(most, value, shape, shapes);
-  if (whole) return text.includes("…") ? text.replace(/…(?=#[\da-f]{16})/g, "\\u2026") : text;
+  if (whole) return text;
   omitted.letters += most;
   return `<cut #${shortHash(machine, value, shape, shapes)}>`;
 }
@@ -89,28 +86,106 @@ export function shownEvents(machine: Machine, events: readonly Emitted[]): strin
   return text;
 }
 
+/** From rules 3 on, no text can make the other fields unreadable (typed-outcome.ts): one that looks like the older mark of a cut is escaped. */
 function shownEvent(machine: Machine, omitted: Omitted, { module, event, fields }: Emitted): string {
-  const shape = module.ir.events[event];
+  const { ir } = module;
+  const shape = ir.events[event];
   if (shape === undefined) throw new Error("assert: a module has the events that it tells");
   const most = Math.floor(textLettersMax / (fields.length + 1));
-  const parts = fields.map((field, i) => {
-    const one = shape.fields[i];
-    return one === undefined
-      ? ""
-      : `${one.name} = ${shownField(machine, omitted, most, field, one.shape, module.ir.shapes)}`;
-  });
   // Name the module too: events of two modules may have the same name, and recipients of payments rely on this text.
-  return `${module.ir.path}.${shape.name} { ${parts.join(", ")} }`;
+  let text = `${ir.path}.${shape.name} { `;
+  let i = 0;
+  for (const part of partsOf(shape, ir.shapes)) {
+    const field = fields[i++];
+    if (field === undefined) throw new Error("assert: an event has the fields of its shape");
+    text += part.lead;
+    text += wholeText(part.print, most, field) ?? shownField(machine, omitted, most, field, part.shape, ir.shapes);
+  }
+  text += " }";
+  return machine.rules.number >= 3 && text.includes("…") ? text.replace(/…(?=#[\da-f]{16})/g, "\\u2026") : text;
 }
 
+/** A field of an event, with the text in front of it. */
+type Part = { readonly lead: string; readonly shape: Shape; readonly print: Printer | undefined };
+
+const eventParts = new WeakMap<IrEvent, readonly Part[]>();
+
+function partsOf(event: IrEvent, shapes: readonly NamedShape[]): readonly Part[] {
+  const known = eventParts.get(event);
+  if (known !== undefined) return known;
+  const parts = event.fields.map(({ name, shape }, i) => ({
+    lead: [i === 0 ? "" : ", ", name, " = "].join(""),
+    shape,
+    print: smallPrinterOf(shape, shapes),
+  }));
+  eventParts.set(event, parts);
+  return parts;
+}
+
+/** The text of a small record, as most values are; undefined if the value is none, or has to be cut. */
+function wholeText(print: Printer | undefined, most: number, value: Value): string | undefined {
+  const text = print?.(value, most);
+  return text !== undefined && text.length <= most ? text : undefined;
+}
+
+type Row = Outcome["diff"][number];
+
 /** Rows before and after the command, in the order of the outcome's keys. */
-export function shownChanges(machine: Machine, changes: readonly Change[]): Outcome["diff"][number][] {
+export function shownChanges(machine: Machine, changes: readonly Change[]): Row[] {
   const most = Math.max(sideLettersMin, Math.floor(rowsLettersMax / (3 * changes.length)));
+  const small = smallRows(machine, changes, most);
+  if (small !== undefined) return small;
   const rows = shownRows(machine, changes, most);
   if (machine.rules.number < 3) return rows;
   const fits = rows.length < manyRows || bytesOfRows(rows) <= rowsBytesMax;
   // A migration may change a row and not its text, as when it reorders constructors. Clients refuse an outcome with such a row.
   return (fits ? rows : shownRows(machine, changes, shortSideLetters)).filter(({ before, after }) => before !== after);
+}
+
+/** The same for a few rows of small records that need no cut; undefined for others. */
+function smallRows(machine: Machine, changes: readonly Change[], most: number): Row[] | undefined {
+  if (changes.length > smallRowsMax) return undefined;
+  const rows: Row[] = [];
+  for (const { table, key, before, after, forms } of changes) {
+    if (forms !== undefined) return undefined;
+    const { printKey, print } = printersOf(table);
+    // The limit counts the parentheses of a tuple.
+    const inside = wholeText(printKey, most - 2, key);
+    const had = before === undefined ? null : wholeText(print, most, before);
+    const has = after === undefined ? null : wholeText(print, most, after);
+    if (inside === undefined || had === undefined || has === undefined) return undefined;
+    if (had === has) return undefined;
+    insertByKey(rows, { key: `${nameOf(machine, table)}[${inside}]`, before: had, after: has });
+  }
+  return rows;
+}
+
+const smallRowsMax = 8;
+
+/** For few rows this is several times as fast as `sort`. */
+function insertByKey(rows: Row[], row: Row): void {
+  let at = rows.length;
+  for (; at > 0; at--) {
+    const other = rows[at - 1] as Row;
+    if (byKey(other, row) <= 0) break;
+    rows[at] = other;
+  }
+  rows[at] = row;
+}
+
+type RowPrinters = { readonly printKey: Printer | undefined; readonly print: Printer | undefined };
+
+const rowPrinters = new WeakMap<IrTable, RowPrinters>();
+
+function printersOf({ shape, shapes }: Change["table"]): RowPrinters {
+  const known = rowPrinters.get(shape);
+  if (known !== undefined) return known;
+  const printers = {
+    printKey: smallKeyPrinterOf(shape.key, shapes),
+    print: smallPrinterOf(shape.value, shapes),
+  };
+  rowPrinters.set(shape, printers);
+  return printers;
 }
 
 function bytesOfRows(rows: Outcome["diff"]): number {

@@ -5,9 +5,11 @@
 
 import { limits } from "../ir/cost-table.ts";
 import type { IrFunction, IrModule, NamedShape, Shape } from "../ir/ir.ts";
+import { textOfRange, writeText } from "./byte-strings.ts";
 import { weight } from "./compare.ts";
 import { hasDeepKey, postpone, withDeepKeys } from "./deep-keys.ts";
 import { fault } from "./fault.ts";
+import { hasFewParts, haveFewParts } from "./few-parts.ts";
 import { straightWeigher, straightWeigherOfAll, straightWriter } from "./straight.ts";
 import { bytesAtOnce, textOf, utf8, utf8Size } from "./utf8.ts";
 import {
@@ -67,7 +69,7 @@ export function weigherForAll(
   shapes: readonly NamedShape[],
   general: (values: readonly Value[]) => number,
 ): (values: readonly Value[]) => number {
-  if (partsOfAll(fields, shapes, partsMax) >= partsMax) return general;
+  if (!haveFewParts(fields, shapes)) return general;
   return straightWeigherOfAll(fields, shapes, { weight: general, size: utf8Size }) ?? general;
 }
 
@@ -82,41 +84,6 @@ function writerFor(shape: Shape, shapes: readonly NamedShape[]): Encoder {
   const writer = writerOf(shape, { shapes, named: new Map() }, "");
   ofModule.set(shape, writer);
   return writer;
-}
-
-const partsMax = 64;
-
-/** Whether all values of this shape have the same small number of parts. */
-function hasFewParts(shape: Shape, shapes: readonly NamedShape[]): boolean {
-  return partsOf(shape, shapes, partsMax) < partsMax;
-}
-
-/** The number of parts of a value of this shape, counted up to `most`. Lists, maps and closures may have any number. */
-function partsOf(shape: Shape, shapes: readonly NamedShape[], most: number): number {
-  if (shape.of === "list" || shape.of === "map" || shape.of === "function" || most <= 0) return most;
-  if (shape.of === "tuple") return partsOfAll(shape.items, shapes, most);
-  if (shape.of !== "named") return 1;
-  return partsOfAll(firstFields(item(shapes, shape.index)), shapes, most);
-}
-
-const fieldsByShape = new WeakMap<NamedShape, readonly Shape[]>();
-
-/** The fields of all constructors, as far as they are counted. Cached, since a type may have thousands of constructors. */
-function firstFields(named: NamedShape): readonly Shape[] {
-  const before = fieldsByShape.get(named);
-  if (before !== undefined) return before;
-  const first: Shape[] = [];
-  for (const { fields } of named.constructors) {
-    if (fields.length > 0 && first.length < partsMax) first.push(...fields.slice(0, partsMax));
-  }
-  fieldsByShape.set(named, first);
-  return first;
-}
-
-function partsOfAll(inner: readonly Shape[], shapes: readonly NamedShape[], most: number): number {
-  let parts = 1;
-  for (const one of inner) if (parts < most) parts += partsOf(one, shapes, most - parts);
-  return Math.min(parts, most);
 }
 
 /** Types may contain themselves, so each named shape has one encoder. */
@@ -394,31 +361,13 @@ export function encodeFree(value: Value): string {
   return `\x82\x08${head(4, fields.length + 1)}${head(0, tag)}${fields.map(encodeFree).join("")}`;
 }
 
-/** By length: lists that are used again, since a call with a plain list takes half the time of one with a view. */
-const codeLists: number[][] = [];
-const listedBytesMax = 256;
-
 /** Bytes as a string of characters below 256. */
 export function textOfBytes(bytes: Uint8Array): string {
   return textOfRange(bytes, 0, bytes.length);
 }
 
-export function textOfRange(bytes: Uint8Array, start: number, end: number): string {
-  const length = end - start;
-  if (length > listedBytesMax) {
-    let text = "";
-    for (let at = start; at < end; at += bytesAtOnce)
-      text += Reflect.apply(String.fromCharCode, null, bytes.subarray(at, Math.min(end, at + bytesAtOnce)));
-    return text;
-  }
-  codeLists[length] ??= Array.from({ length }, () => 0);
-  const codes = codeLists[length];
-  for (let i = 0; i < length; i++) codes[i] = bytes[start + i] ?? 0;
-  return Reflect.apply(String.fromCharCode, null, codes);
-}
-
 export function bytesOfText(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
-  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
+  writeText(bytes, 0, text);
   return bytes;
 }

@@ -4,11 +4,14 @@
  */
 import { limits } from "../ir/cost-table.ts";
 import type { NamedShape, Shape } from "../ir/ir.ts";
-import { bytesOfText, encodeFree } from "./canonical.ts";
+import { copyOf, isSameRange, viewOf } from "./byte-strings.ts";
+import { encodeFree } from "./canonical.ts";
 import { nestingOfValue } from "./compare.ts";
 import type { Linked } from "./execution.ts";
 import { Fault } from "./fault.ts";
+import { hasFewParts } from "./few-parts.ts";
 import { canonical, gcd, isNegative } from "./integer.ts";
+import { keyBytes, recentKeyAt } from "./recent-keys.ts";
 import { isSameShape } from "./same-shape.ts";
 import { hexOf } from "./show.ts";
 import { decodeUtf8, isAscii } from "./utf8.ts";
@@ -36,6 +39,9 @@ type OpenEntry = { -readonly [name in keyof MapEntry]: MapEntry[name] };
 
 type Source = {
   readonly text: string;
+  /** The same as bytes, followed by others. From `copyOf`, so nothing may call that while a value is read. */
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
   at: number;
   depth: number;
   readonly depthMax: number;
@@ -61,8 +67,9 @@ export function decode(
   modules?: FindModule,
 ): Decoded {
   const depthMax = modules === undefined ? limits.valueNesting : storedNestingMax;
-  const source: Source = { text, at: 0, depth: 0, depthMax, modules, maps: [], postponed: [] };
   if (text.length > bytesMax) return { ok: false, reason: "too large", at: 0 };
+  const { bytes, view } = copyOf(text);
+  const source: Source = { text, bytes, view, at: 0, depth: 0, depthMax, modules, maps: [], postponed: [] };
   try {
     const value = read(source, shape, shapes);
     if (source.at !== text.length) return { ok: false, reason: "bytes are left over", at: source.at };
@@ -129,7 +136,7 @@ function readInner(source: Source, shape: Shape, shapes: readonly NamedShape[]):
       return readFields(source, 0, shape.items, shapes);
     }
     case "named":
-      return readConstructor(source, shapes[shape.index], shapes);
+      return readNamed(source, shape, shapes);
     case "function":
       return readClosure(source, shape, shapes);
   }
@@ -159,8 +166,61 @@ function readClosure(source: Source, shape: Shape, shapes: readonly NamedShape[]
   return { module, index, captured: stored.captures.map((one) => read(source, one, module.ir.shapes)) };
 }
 
-function readConstructor(source: Source, named: NamedShape | undefined, shapes: readonly NamedShape[]): Data {
+/** The value of a type that was decoded last. `room` is a remaining depth that was enough for it. */
+type Last = {
+  /** Room for its bytes; undefined if the type is no small record. */
+  readonly view: DataView | undefined;
+  length: number;
+  value: Data | undefined;
+  room: number;
+};
+
+const lastValues = new WeakMap<readonly NamedShape[], Last[]>();
+
+/** Longer values are not cached: each type has a cache, and anyone can publish types. */
+const lastBytesMax = 128;
+
+/**
+ * A small record is often the same as the last one of its type, such as the unit of a coin. It is then the same object too, which rows
+ * share, and whose encoding, weight and text are cached.
+ */
+function readNamed(source: Source, shape: Extract<Shape, { of: "named" }>, shapes: readonly NamedShape[]): Data {
+  const named = shapes[shape.index];
   if (named === undefined) throw new Error("assert: shapes are whole");
+  const last = lastOf(shape, shapes);
+  const { view, length } = last;
+  if (view === undefined) return readConstructor(source, named, shapes);
+  const { text, at } = source;
+  const room = source.depthMax - source.depth;
+  const mayBeSame = last.value !== undefined && room >= last.room && at + length <= text.length;
+  if (mayBeSame && isSameRange(view, 0, source.view, at, length)) {
+    source.at += length;
+    return last.value as Data;
+  }
+  const value = readConstructor(source, named, shapes);
+  if (text.length > lastBytesMax) return value;
+  last.length = source.at - at;
+  last.value = value;
+  last.room = room;
+  for (let i = 0; i < last.length; i += 4) view.setInt32(i, source.view.getInt32(at + i, true), true);
+  return value;
+}
+
+function lastOf(shape: Extract<Shape, { of: "named" }>, shapes: readonly NamedShape[]): Last {
+  let ofModule = lastValues.get(shapes);
+  if (ofModule === undefined) {
+    ofModule = [];
+    lastValues.set(shapes, ofModule);
+  }
+  const known = ofModule[shape.index];
+  if (known !== undefined) return known;
+  const view = hasFewParts(shape, shapes) ? viewOf(new Uint8Array(lastBytesMax)) : undefined;
+  const last = { view, length: 0, value: undefined, room: 0 };
+  ofModule[shape.index] = last;
+  return last;
+}
+
+function readConstructor(source: Source, named: NamedShape, shapes: readonly NamedShape[]): Data {
   const count = readHead(source, 4);
   const single = named.constructors.length === 1;
   const tag = single ? 0 : readHead(source, 0);
@@ -176,7 +236,10 @@ function readFields(source: Source, tag: number, fields: readonly Shape[], shape
   if (first === undefined) return [tag];
   if (second === undefined) return [tag, read(source, first, shapes)];
   if (third === undefined) return [tag, read(source, first, shapes), read(source, second, shapes)];
-  return [tag, ...fields.map((field) => read(source, field, shapes))];
+  const data = new Array<Value>(fields.length + 1) as [number, ...Value[]];
+  data[0] = tag;
+  for (let i = 0; i < fields.length; i++) data[i + 1] = read(source, fields[i] as Shape, shapes);
+  return data;
 }
 
 function readMap(source: Source, shape: Extract<Shape, { of: "map" }>, shapes: readonly NamedShape[]): Dictionary {
@@ -229,7 +292,7 @@ function finishMaps({ postponed, maps }: Source): void {
 
 function readByte(source: Source): number {
   if (source.at >= source.text.length) refuse("cut off");
-  return source.text.charCodeAt(source.at++);
+  return source.bytes[source.at++] ?? 0;
 }
 
 /** The argument of an item of this major type, in its shortest form. A length never exceeds the rest of the input. */
@@ -263,7 +326,7 @@ function readLong(source: Source): Int {
 }
 
 function readInt(source: Source): Int {
-  const lead = source.text.charCodeAt(source.at);
+  const lead = source.at < source.text.length ? (source.bytes[source.at] ?? 0) : 0;
   if (lead === 0xc2 || lead === 0xc3) {
     source.at++;
     const read = readBytes(source);
@@ -313,7 +376,7 @@ function readText(source: Source): string {
     return short;
   }
   if (length >= longTextBytes) {
-    const decoded = decodeUtf8(bytesOfText(source.text.slice(source.at, end)));
+    const decoded = decodeUtf8(source.bytes.subarray(source.at, end));
     source.at = end;
     return decoded.ok ? decoded.text : refuse("not UTF-8");
   }
@@ -355,6 +418,9 @@ function readPrincipalFields(source: Source, tag: number): Data {
     return [tag, least, { items }];
   }
   if (tag === principal.role) return [tag, readPrincipal(source), readText(source)];
-  const bytes = readBytes(source);
-  return bytes.bytes.length === 32 ? [tag, bytes] : refuse("a principal's hash is not 32 bytes");
+  const length = readHead(source, 2);
+  const { text, at } = source;
+  source.at += length;
+  if (length !== keyBytes) refuse("a principal's hash is not 32 bytes");
+  return tag === principal.key ? recentKeyAt(source.view, at).who : [tag, { bytes: text.slice(at, source.at) }];
 }

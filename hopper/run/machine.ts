@@ -6,7 +6,7 @@ import type { IrCommand, IrModule } from "../ir/ir.ts";
 import { type Rules, rules1 } from "../ir/rules.ts";
 import { weight } from "./compare.ts";
 import { compile, runCompiled } from "./compile.ts";
-import { type Decoded, decode } from "./decode.ts";
+import { decode } from "./decode.ts";
 import {
   type Circumstances,
   type Emitted,
@@ -117,8 +117,18 @@ export function execute(
   args: readonly Value[],
   circumstances: Circumstances,
 ): Outcome {
+  return executeIn(machine, moduleNamed(machine, module), command, args, circumstances);
+}
+
+function executeIn(
+  machine: Machine,
+  module: Linked | undefined,
+  command: string,
+  args: readonly Value[],
+  circumstances: Circumstances,
+): Outcome {
   return attempt(machine, circumstances, true, (execution) => {
-    const linked = findModule(machine, module);
+    const linked = module ?? fault("Missing", "NoSuchModule");
     const found = findCommand(machine, linked, command, args.length);
     let frame = args;
     if (found.signer !== null) {
@@ -169,7 +179,8 @@ export function executeBytes(
   args: readonly string[],
   circumstances: Circumstances,
 ): Outcome {
-  const values = decodeArguments(machine, module, command, args);
+  const linked = moduleNamed(machine, module);
+  const values = linked && decodeArguments(linked, command, args);
   if (values === undefined) {
     return attempt(machine, circumstances, true, () => {
       // Older rules do not name the cause.
@@ -177,21 +188,19 @@ export function executeBytes(
       return fault("BadArgument");
     });
   }
-  return execute(machine, module, command, values, circumstances);
+  return executeIn(machine, linked, command, values, circumstances);
 }
 
-function decodeArguments(
-  machine: Machine,
-  module: string,
-  command: string,
-  args: readonly string[],
-): readonly Value[] | undefined {
-  const linked = moduleNamed(machine, module);
-  if (linked === undefined) return undefined;
+function decodeArguments(linked: Linked, command: string, args: readonly string[]): readonly Value[] | undefined {
   const params = commandOf(linked, command)?.params;
   if (params === undefined || params.length !== args.length) return undefined;
-  const decoded = params.map(({ shape }, i): Decoded => decode(args[i] ?? "", shape, linked.ir.shapes));
-  return decoded.every((one) => one.ok) ? decoded.map(({ value }) => value) : undefined;
+  const values: Value[] = [];
+  for (const { shape } of params) {
+    const decoded = decode(args[values.length] ?? "", shape, linked.ir.shapes);
+    if (!decoded.ok) return undefined;
+    values.push(decoded.value);
+  }
+  return values;
 }
 
 /** Calls a function that may read but not write. */

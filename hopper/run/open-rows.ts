@@ -2,7 +2,7 @@
  * Bounds the number and weight of rows that are objects, over all tables of a machine: the platform's collection of garbage stops the thread for longer the
  * more objects there are.
  */
-import type { Page } from "./page.ts";
+import { type Page, pageRowsMax } from "./page.ts";
 import type { Pages } from "./pages.ts";
 import type { Row } from "./row.ts";
 
@@ -12,6 +12,8 @@ export const openRowsMax = 16_384;
 export const openWeightMax: number = 16 * 1024 * 1024;
 /** Pages packed after a small command, which takes up to half a millisecond. */
 const pagesAtOnce = 2;
+/** One in so many rows stays open although there is no room, so that rows in frequent use replace the others. A prime, so no pattern evades it. */
+const staysOneIn = 31;
 
 export class OpenRows {
   max: number;
@@ -22,8 +24,27 @@ export class OpenRows {
   /** Pages with open rows; those that have had some for the longest time come first. */
   readonly #pages = new Map<Page, Pages>();
 
+  /** The tables that have lent rows since the last `trim`. */
+  readonly #lenders: Pages[] = [];
+  #loans = 0;
+
   constructor(max: number = openRowsMax) {
     this.max = max;
+  }
+
+  /**
+   * Whether the next row should only be borrowed until `trim`. Without room it would displace another row, and V8 would move both to
+   * its old generation.
+   */
+  wantsLoan(): boolean {
+    if (this.count + pageRowsMax < this.max) return false;
+    if (++this.#loans === staysOneIn) this.#loans = 0;
+    return this.#loans !== 0;
+  }
+
+  /** The next `trim` returns the borrowed rows of this table. */
+  addLender(pages: Pages): void {
+    this.#lenders.push(pages);
   }
 
   /** Counts a row that was added to the page's open ones. */
@@ -56,6 +77,7 @@ export class OpenRows {
 
   /** To be called between commands, which hold rows while they run. It may pack a page for each row that the last one opened. */
   trim(): void {
+    for (let pages = this.#lenders.pop(); pages !== undefined; pages = this.#lenders.pop()) pages.returnBorrowed();
     let left = Math.max(pagesAtOnce, this.#grown);
     this.#grown = 0;
     if (this.#isWithinBounds()) return;

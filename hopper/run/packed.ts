@@ -4,12 +4,14 @@
  *
  * A row that is taken out stays in its place, which it gets back if its length is still the same.
  */
-import { head, textOfRange } from "./canonical.ts";
+import { copyOf, isSameRange, textOfRange, viewOf, writeText } from "./byte-strings.ts";
+import { head } from "./canonical.ts";
 import { afterHead, lengthAt, majorAt } from "./heads.ts";
 import { hashOfRange } from "./key-hash.ts";
 
 export type Packed = {
   readonly bytes: Uint8Array;
+  readonly view: DataView;
   /** Twice the offset of each row, and one more if the row is taken out. At the end twice the length of all rows. */
   readonly starts: Uint32Array;
   /** The number of rows that are not taken out. */
@@ -40,13 +42,9 @@ function isTaken({ starts }: Packed, place: number): boolean {
   return ((starts[place] ?? 0) & 1) === 1;
 }
 
-/** The key that is searched for: reading bytes is several times as fast as reading letters. */
-let wanted = new Uint8Array(256);
-
 /** The first place whose key is at least `key`. */
 export function placeFrom(packed: Packed, key: string): number {
-  if (wanted.length < key.length) wanted = new Uint8Array(2 * key.length);
-  write(wanted, 0, key);
+  const wanted = copyOf(key).bytes;
   const { bytes, starts } = packed;
   const { length } = key;
   let low = 0;
@@ -81,8 +79,9 @@ export function placeOf(packed: Packed, key: string, hash: number): number {
   if (guesses !== undefined) {
     const pair = hash & (guesses.length - 2);
     for (let slot = pair; slot < pair + 2; slot++) {
-      const guess = (guesses[slot] ?? 0) - 1;
-      if (guess >= 0 && hasKey(packed, guess, key)) return isTaken(packed, guess) ? -1 : guess;
+      const guess = ((guesses[slot] ?? 0) ^ tagOf(hash)) - 1;
+      if (guess >= 0 && guess < guessedPlaces && guesses[slot] !== 0 && hasKey(packed, guess, key))
+        return isTaken(packed, guess) ? -1 : guess;
     }
   } else if (++packed.searches === searchesBeforeGuesses && placesIn(packed) >= searchesBeforeGuesses)
     packed.guesses = guessesFor(packed);
@@ -94,21 +93,26 @@ function hasKey(packed: Packed, place: number, key: string): boolean {
   const { bytes } = packed;
   const at = startOf(packed, place) + 1;
   if (lengthAt(bytes, at) !== key.length) return false;
-  const start = afterHead(bytes, at);
-  // Neighbours begin alike.
-  for (let i = key.length - 1; i >= 0; i--) if (bytes[start + i] !== key.charCodeAt(i)) return false;
-  return true;
+  return isSameRange(packed.view, afterHead(bytes, at), copyOf(key).view, 0, key.length);
 }
 
-/** A search reads ten rows that are far apart in memory, and a right guess reads one. Each guess is one more than its place. */
+/** A guess has one more than its place in its low 11 bits, and above them five bits of the hash, so that few wrong ones are tried. */
+const guessedPlaces: number = 2 ** 11 - 1;
+
+function tagOf(hash: number): number {
+  return (hash >>> 25) << 11;
+}
+
+/** A search reads ten rows that are far apart in memory, and a right guess reads one. */
 function guessesFor(packed: Packed): Uint16Array {
   const { bytes } = packed;
   const guesses = new Uint16Array(2 << (32 - Math.clz32(placesIn(packed) - 1)));
-  for (let place = 0; place < placesIn(packed); place++) {
+  for (let place = 0; place < Math.min(placesIn(packed), guessedPlaces); place++) {
     const at = startOf(packed, place) + 1;
     const start = afterHead(bytes, at);
-    const pair = hashOfRange(bytes, start, start + lengthAt(bytes, at)) & (guesses.length - 2);
-    guesses[guesses[pair] === 0 ? pair : pair + 1] = place + 1;
+    const hash = hashOfRange(packed.view, start, start + lengthAt(bytes, at));
+    const pair = hash & (guesses.length - 2);
+    guesses[guesses[pair] === 0 ? pair : pair + 1] = tagOf(hash) | (place + 1);
   }
   return guesses;
 }
@@ -122,15 +126,20 @@ export function takeOut(packed: Packed, place: number): void {
 
 /** Puts a row back into the place from which it was taken, with another value; returns false if that does not fit. */
 export function putBack(packed: Packed, place: number, value: string): boolean {
-  const { bytes } = packed;
-  const key = startOf(packed, place) + 1;
-  const length = lengthAt(bytes, key);
-  const at = afterHead(bytes, key) + length;
-  if (lengthAt(bytes, at) !== value.length) return false;
-  write(bytes, afterHead(bytes, at), value);
+  if (!overwrite(packed, place, value)) return false;
   packed.starts[place] = (packed.starts[place] ?? 0) & ~1;
   packed.left++;
-  packed.keyBytes += length;
+  packed.keyBytes += lengthAt(packed.bytes, startOf(packed, place) + 1);
+  return true;
+}
+
+/** Replaces the value in this place; returns false if the new one has another length. */
+export function overwrite(packed: Packed, place: number, value: string): boolean {
+  const { bytes } = packed;
+  const key = startOf(packed, place) + 1;
+  const at = afterHead(bytes, key) + lengthAt(bytes, key);
+  if (lengthAt(bytes, at) !== value.length) return false;
+  writeText(bytes, afterHead(bytes, at), value);
   return true;
 }
 
@@ -192,7 +201,7 @@ export function joined(parts: readonly Part[]): Run {
   const bytes = new Uint8Array(parts.reduce((sum, { run }) => sum + run.length, 0));
   let [rows, at] = [0, 0];
   for (const part of parts) {
-    if (typeof part.run === "string") write(bytes, at, part.run);
+    if (typeof part.run === "string") writeText(bytes, at, part.run);
     else bytes.set(part.run, at);
     rows += part.rows;
     at += part.run.length;
@@ -214,7 +223,7 @@ export function packedFrom(state: Uint8Array, at: number, rows: number): Packed 
   }
   starts[rows] = 2 * (next - at);
   const bytes = at === 0 && next === state.length ? state : state.slice(at, next);
-  return { bytes, starts, left: rows, keyBytes, searches: 0, guesses: undefined };
+  return { bytes, view: viewOf(bytes), starts, left: rows, keyBytes, searches: 0, guesses: undefined };
 }
 
 /** Whether each row is a pair of byte strings with heads in their shortest form, and inside of the bytes. */
@@ -240,8 +249,4 @@ function sizeOfItem(length: number): number {
 /** A row as a state has it. */
 export function rowText({ bytes, value }: RowBytes): string {
   return `\x82${head(2, bytes.length)}${bytes}${head(2, value.length)}${value}`;
-}
-
-function write(bytes: Uint8Array, at: number, text: string): void {
-  for (let i = 0; i < text.length; i++) bytes[at + i] = text.charCodeAt(i);
 }

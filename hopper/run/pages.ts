@@ -2,12 +2,15 @@
  * The rows of a table in pages, since sorting all rows at once to read them in order would take too long. Rows in use are open: objects that a
  * command finds by their keys. All others are packed into bytes (packed.ts), when open-rows.ts says so.
  *
+ * While there is no room for more open rows, a command borrows a row: it gets an object, and the bytes stay in their place until the
+ * next `trim` overwrites them. Everything that reads or changes a page as a whole first makes the borrowed rows open ones.
+ *
  * A freeze preserves the rows of one moment for a reader that takes one page at a time while commands go on: the first change of a row
  * that is still unread saves its value.
  */
 import { hashOfKey } from "./key-hash.ts";
 import type { OpenRows } from "./open-rows.ts";
-import { keyAt, type Packed, placeOf, type Run, rowsIn, takeOut, valueAt } from "./packed.ts";
+import { keyAt, overwrite, type Packed, placeOf, type Run, rowsIn, takeOut, valueAt } from "./packed.ts";
 import {
   byBytes,
   type Held,
@@ -24,6 +27,7 @@ import {
   runOf,
   sizeOf,
 } from "./page.ts";
+import { indexByMarks, marksOf, type PageMarks } from "./page-marks.ts";
 import type { Row } from "./row.ts";
 import { RowIndex } from "./row-index.ts";
 import type { Value } from "./value.ts";
@@ -36,11 +40,25 @@ export type Form = {
   readonly nameOf: (bytes: string) => string;
 };
 
+/** A borrowed row, with its page and the value that its bytes have. */
+type Loan = { readonly row: Row; readonly page: Page; readonly value: Value | undefined };
+
+/** Borrowed rows are searched one by one. */
+const loansMax = 8;
+/** Larger rows stay open, since decoding them again takes long. */
+const loanBytesMax = 512;
+
 export class Pages {
   readonly #pages: Page[] = [newPage("")];
+  #marks: PageMarks | undefined;
+  /** Searches for a page since the pages changed. */
+  #searches = 0;
   readonly #open: RowIndex;
   readonly #form: Form;
   readonly #openRows: OpenRows;
+  readonly #loans: Loan[] = [];
+  /** Whether `#openRows` will call `returnBorrowed`. */
+  #isLender = false;
   #size = 0;
   #keyBytes = 0;
   /** Rows from this key on are still to be read by the freeze; undefined if there is none. */
@@ -75,16 +93,48 @@ export class Pages {
       if (this.#staged > 0) this.#pageOf(bytes);
       return row;
     }
+    for (const loan of this.#loans) if (loan.row.hash === hash && loan.row.bytes === bytes) return loan.row;
     const page = this.#pageOf(bytes);
     const { packed } = page;
     const place = packed.left === 0 ? -1 : placeOf(packed, bytes, hash);
     if (place < 0) return undefined;
     // Decoded first: if that throws in a query, the node goes on and the row has to be there still.
     const opened = this.#form.open(bytes, valueAt(packed, place));
-    takeOut(packed, place);
     opened.packed = packed;
     opened.place = place;
-    return this.#addOpen(page, opened, hash);
+    opened.hash = hash;
+    const mayLend = this.#loans.length < loansMax && this.#staged === 0 && bytes.length + opened.weight <= loanBytesMax;
+    if (mayLend && this.#openRows.wantsLoan()) this.#lend(page, opened);
+    else this.#takeOut(page, opened);
+    return opened;
+  }
+
+  #lend(page: Page, row: Row): void {
+    if (!this.#isLender) this.#openRows.addLender(this);
+    this.#isLender = true;
+    this.#loans.push({ row, page, value: row.value });
+  }
+
+  #takeOut(page: Page, row: Row): void {
+    takeOut(page.packed, row.place);
+    this.#addOpen(page, row, row.hash);
+  }
+
+  /** Writes borrowed rows back, which no command may hold. Those that no longer fit into their places stay open. */
+  returnBorrowed(): void {
+    this.#isLender = false;
+    for (let loan = this.#loans.pop(); loan !== undefined; loan = this.#loans.pop()) {
+      const { row, page, value } = loan;
+      if (row.value === undefined) throw new Error("assert: between commands each row has a value");
+      if (row.value === value || overwrite(page.packed, row.place, this.#form.valueBytes(row.value)))
+        row.isOpen = false;
+      else this.#takeOut(page, row);
+    }
+  }
+
+  /** Makes the borrowed rows open ones. */
+  keepBorrowed(): void {
+    for (let loan = this.#loans.pop(); loan !== undefined; loan = this.#loans.pop()) this.#takeOut(loan.page, loan.row);
   }
 
   #addOpen(page: Page, row: Row, hash?: number): Row {
@@ -97,6 +147,7 @@ export class Pages {
 
   /** The row must be new. */
   add(row: Row): void {
+    this.keepBorrowed();
     const page = this.#pageOf(row.bytes);
     this.#addOpen(page, row);
     this.#size++;
@@ -106,6 +157,7 @@ export class Pages {
 
   /** The row must exist and be open. */
   remove(row: Row): void {
+    this.keepBorrowed();
     const { bytes } = row;
     const page = this.#pageOf(bytes);
     this.#open.delete(row);
@@ -136,15 +188,18 @@ export class Pages {
 
   /** Adds rows above all others. */
   append(packed: Packed): void {
+    this.keepBorrowed();
     const page = newPage(this.#size === 0 ? "" : keyAt(packed, 0), packed);
     if (this.#size === 0) this.#pages.pop();
     this.#pages.push(page);
+    this.#forgetMarks();
     this.#size += packed.left;
     this.#keyBytes += packed.keyBytes;
     if (isTooLarge(page)) this.#split(page);
   }
 
   #openAll(page: Page): readonly Row[] {
+    this.keepBorrowed();
     const { packed } = page;
     if (packed.left > 0) {
       for (const { bytes, value } of rowsIn(packed)) this.#addOpen(page, this.#form.open(bytes, value));
@@ -155,12 +210,14 @@ export class Pages {
 
   /** All rows of the page at this position as they are now; undefined after the last page. */
   itemsAt(position: number): (Held | Run)[] | undefined {
+    this.keepBorrowed();
     const page = this.#pages[position];
     return page && itemsOf({ ...this.#upToDate(page), saved: undefined }, "", undefined);
   }
 
   /** Turns the open rows of a page into bytes, which no command may hold; returns false if some have to stay open. */
   pack(page: Page): boolean {
+    this.keepBorrowed();
     if (this.#upToDate(page).staged !== undefined) return false;
     const rows = lightRows(page);
     const isWhole = rows.length === page.open.length;
@@ -195,6 +252,7 @@ export class Pages {
     if (this.#frozenFrom === undefined || row.bytes < this.#frozenFrom) return;
     const page = this.#pageOf(row.bytes);
     if (page.early !== undefined) return;
+    this.keepBorrowed();
     page.saved ??= new Map();
     if (!page.saved.has(row)) page.saved.set(row, row.value);
   }
@@ -203,6 +261,7 @@ export class Pages {
   readFrozen(): readonly (Held | Run)[] | undefined {
     const from = this.#frozenFrom;
     if (from === undefined) return undefined;
+    this.keepBorrowed();
     const at = indexIn(this.#pages, from);
     const page = this.#pageAt(at);
     const end = this.#pages[at + 1]?.from;
@@ -224,10 +283,12 @@ export class Pages {
   #dropIfEmpty(page: Page): void {
     if (sizeOf(page) > 0 || page.saved !== undefined || page.early !== undefined || this.#pages.length === 1) return;
     this.#pages.splice(this.#pages.indexOf(page), 1);
+    this.#forgetMarks();
   }
 
   /** Stores a row's value after the upgrade, which nobody else sees until all rows are migrated. */
   stage(row: Row, staged: NewValue): void {
+    this.keepBorrowed();
     const page = this.#pageOf(row.bytes);
     this.#upgrade ??= { isInForce: false, freezes: 0 };
     if (page.staged === undefined) this.#staged++;
@@ -265,7 +326,16 @@ export class Pages {
   }
 
   #pageOf(bytes: string): Page {
-    return this.#pageAt(this.#pages.length === 1 ? 0 : indexIn(this.#pages, bytes));
+    const pages = this.#pages;
+    if (pages.length === 1) return this.#pageAt(0);
+    // Making marks takes less time than a search for each page.
+    if (this.#marks === undefined && ++this.#searches > pages.length) this.#marks = marksOf(pages);
+    return this.#pageAt(this.#marks === undefined ? indexIn(pages, bytes) : indexByMarks(this.#marks, pages, bytes));
+  }
+
+  #forgetMarks(): void {
+    this.#marks = undefined;
+    this.#searches = 0;
   }
 
   #pageAt(index: number): Page {
@@ -279,6 +349,7 @@ export class Pages {
     const second = halve(page);
     this.#openRows.split(this, page, second);
     this.#pages.splice(this.#pages.indexOf(page) + 1, 0, second);
+    this.#forgetMarks();
     for (const half of [page, second]) if (isTooLarge(half)) this.#split(half);
   }
 }

@@ -22,7 +22,7 @@ export class Row {
   /** The bytes from which the row was taken, and its place there. */
   packed: Packed | undefined = undefined;
   place = 0;
-  /** The hash of its key, while it is open (row-index.ts). */
+  /** The hash of its key, while it is open or borrowed (row-index.ts). */
   hash = 0;
 
   constructor(table: Table, bytes: string, value: Value | undefined, weight: number) {

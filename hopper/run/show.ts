@@ -1,7 +1,9 @@
 /** Prints values by their shapes, in the notation of Hopper. */
 import type { NamedShape, Shape } from "../ir/ir.ts";
 import { hasDeepKey, postpone, withDeepKeys } from "./deep-keys.ts";
+import { hasFewParts } from "./few-parts.ts";
 import { firstDigits } from "./integer.ts";
+import { recentKey } from "./recent-keys.ts";
 import { bytesAtOnce, textOf } from "./utf8.ts";
 import {
   type Bytes,
@@ -44,15 +46,38 @@ const deceiving = /[\x7f-\x9f\xad\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u2
 /** All but the printable ASCII characters that need no escape. */
 const unusual = /[^ !#-[\]-~]/;
 
+/** Up to this length a loop is faster than the regular expression. */
+const shortMax = 16;
+
+function isUsual(text: string): boolean {
+  if (text.length > shortMax) return !unusual.test(text);
+  for (let i = 0; i < text.length; i++) {
+    const unit = text.charCodeAt(i);
+    if (unit < 0x20 || unit > 0x7e || unit === 0x22 || unit === 0x5c) return false;
+  }
+  return true;
+}
+
 function quoted(text: string, most: number): string {
-  if (text.length <= most && !unusual.test(text)) return `"${text}"`;
+  if (text.length <= most && isUsual(text)) return `"${text}"`;
   return JSON.stringify(text.slice(0, most)).replace(deceiving, (one) => {
     return `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`;
   });
 }
 
 /** The first `room` letters are right, and the text is longer only if the whole text is. So a cut bounds the work. */
-type Printer = (value: Value, room: number) => string;
+export type Printer = (value: Value, room: number) => string;
+
+/** The printer of a small record, which needs no `withDeepKeys`; undefined for other shapes. */
+export function smallPrinterOf(shape: Shape, shapes: readonly NamedShape[]): Printer | undefined {
+  return hasFewParts(shape, shapes) ? printerOf(shape, shapes) : undefined;
+}
+
+/** The same for a table's key, as in `showKeyUpTo`. */
+export function smallKeyPrinterOf(shape: Shape, shapes: readonly NamedShape[]): Printer | undefined {
+  const print = smallPrinterOf(shape, shapes);
+  return print !== undefined && shape.of === "tuple" ? fieldsPrinter("", shape.items, [], "", shapes) : print;
+}
 
 const printers = new WeakMap<readonly NamedShape[], WeakMap<Shape | NamedShape, Printer>>();
 
@@ -98,17 +123,38 @@ function newPrinter(shape: Shape, shapes: readonly NamedShape[]): Printer {
       return shape.items.length === 0 ? () => "()" : fieldsPrinter("(", shape.items, [], ")", shapes);
     case "named": {
       const constructors: Printer[] = [];
-      return (value, room) => {
+      const print: Printer = (value, room) => {
         const tag = (value as Data)[0];
         constructors[tag] ??= constructorPrinter(shapes[shape.index]?.constructors[tag], shapes);
         return constructors[tag](value, room);
       };
+      return hasFewParts(shape, shapes) ? cachingLast(print) : print;
     }
     case "function":
       return printFunction;
     default:
       return (value, room) => (typeof value === "bigint" ? firstDigits(value, room) : String(value));
   }
+}
+
+/** Longer texts are not cached: each type has a cache, and anyone can publish types. */
+const cachedLettersMax = 512;
+
+/** Caches the texts of the last two values: an outcome names one unit and two accounts in its event, and again in its rows. */
+function cachingLast(print: Printer): Printer {
+  let [newer, older]: (Value | undefined)[] = [];
+  let [newerText, olderText] = ["", ""];
+  return (value, room) => {
+    if (value === newer) return newerText;
+    if (value === older) return olderText;
+    const text = print(value, room);
+    if (text.length > Math.min(room, cachedLettersMax)) return text;
+    older = newer;
+    olderText = newerText;
+    newer = value;
+    newerText = text;
+    return text;
+  };
 }
 
 function printAll<T>(
@@ -196,18 +242,10 @@ function printPrincipal(value: Value, room: number): string {
   }
 }
 
-/** Recently printed keys, placed by their first bits. An outcome names the same few keys again and again. */
-const printedKeys = new Array<{ readonly bytes: string; readonly text: string } | undefined>(4096).fill(undefined);
-
 function printKey(key: Bytes): string {
-  const { bytes } = key;
-  const place = (bytes.charCodeAt(0) * 256 + bytes.charCodeAt(1)) & (printedKeys.length - 1);
-  const known = printedKeys[place];
-  if (known?.bytes === bytes) return known.text;
-  const text = ['key("', hexOf(key), '")'].join("");
-  // A copy, since a slice would keep its whole command or row in memory.
-  printedKeys[place] = { bytes: [bytes.slice(0, 1), bytes.slice(1)].join(""), text };
-  return text;
+  const recent = recentKey(key.bytes);
+  recent.printed ??= ['key("', hexOf(key), '")'].join("");
+  return recent.printed;
 }
 
 const hexDigits = "0123456789abcdef";

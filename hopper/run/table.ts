@@ -170,6 +170,7 @@ export class Table {
 
   /** To be called after a command has changed a row's weight. */
   reweigh(row: Row): void {
+    this.#rows.keepBorrowed();
     this.#home.openRows.reweigh(row);
   }
 

@@ -60,8 +60,7 @@ export function putAccounts(ledger: LedgerBytes, sink: Sink, from: NamedAccount,
 function linesOf(ledger: LedgerBytes): readonly Line[] {
   if (ledger.names?.isOpen !== true) ledger.names = ledger.tables.firstNames.row(0);
   const names = ledger.names?.value;
-  // So few rows are on one page, which is packed as a whole.
-  if (names === ledger.linesOf && ledger.lines[0]?.row.isOpen !== false) return ledger.lines;
+  if (names === ledger.linesOf && ledger.lines.every(({ row }) => row.isOpen)) return ledger.lines;
   ledger.linesOf = names;
   ledger.lines = ((names as List).items as readonly string[]).flatMap((name) => {
     const row = ledger.tables.balances.row(name);

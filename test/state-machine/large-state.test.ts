@@ -78,3 +78,18 @@ test("outcomes and states are the same whether rows are objects or bytes", (t) =
     t.deepEqual(packed.snapshot(), open.snapshot());
   }
 });
+
+test("the demo prints current balances when some of its rows are objects and others bytes", (t) => {
+  const [open, packed] = [start(Number.POSITIVE_INFINITY), start(0)];
+  const random = seeded(1);
+  const names = ["a", "b", "c"];
+  const texts = names.flatMap((name) => [`CreateAccount ${name}`, `AdjustAccount ${name} 5000%1`]);
+  for (let i = 0; i < 1000; i++) texts.push(`transfer(${random.pick(names)}->${random.pick(names)}, 1%1)`);
+  const outcomesOf = (machine: StateMachine): string[] =>
+    texts.map((text, i) => {
+      // With some room, the few rows that are not borrowed stay objects.
+      if (machine === packed) machine.contracts.machine.home.openRows.max = i % 100 < 5 ? 0 : 100;
+      return Buffer.from(machine.apply(utf8.encode(text), 1, i + 2)).toString();
+    });
+  t.deepEqual(outcomesOf(packed), outcomesOf(open));
+});

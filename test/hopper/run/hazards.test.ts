@@ -456,6 +456,8 @@ test("words that are looked for are found", (t) => {
  */
 const allowed: Readonly<Record<string, RegExp>> = {
   "generated code": /run\/function-of-text\.ts$/,
+  // Only Node's two copies of bytes, which caches.test.ts compares with loops.
+  "the process": /run\/byte-strings\.ts$/,
   // Only messages of Juno's own errors, of a refused state, and of tests.
   "messages of the platform": /run\/(?:decode|state-bytes|run-tests)\.ts$/,
   "shifts and remainders":

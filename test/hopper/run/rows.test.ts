@@ -231,3 +231,48 @@ for (const [what, source, fault] of cases) {
     });
   }
 }
+
+test("a table acts like a map while most of its rows are only borrowed", (t) => {
+  const random = seeded(1);
+  const home = homeOf(sha256, 0);
+  const table = new Table("a/t", shape, [], home);
+  const model = new Map<number, number>();
+  const keys = 3 * pageRowsMax;
+  const set = (key: number, value: number): void => {
+    table.set(key, value);
+    model.set(key, value);
+  };
+  const values = (): number[] => [...model].sort(([a], [b]) => a - b).map(([, value]) => value);
+  const valuesIn = (frozen: FrozenTable): number[] | undefined => nextRows(frozen)?.map(([, value]) => value);
+  for (let key = 0; key < keys; key++) set(key, 1000);
+  let reading: { frozen: FrozenTable; left: number[] } | undefined;
+  let [found, borrowed] = [0, 0];
+  for (let command = 0; command < 6000; command++) {
+    home.openRows.trim();
+    // Neighbours, so that a command meets its own rows and pages again.
+    const near = random.between(0, keys);
+    for (let steps = random.between(1, 6); steps > 0; steps--) {
+      const [key, kind, open] = [near + random.between(0, 3), random.between(0, 99), home.openRows.count];
+      const row = table.row(key);
+      if (row?.value !== model.get(key)) t.fail(`key ${key} in command ${command}`);
+      found++;
+      if (row !== undefined && home.openRows.count === open) borrowed++;
+      if (kind < 50) set(key, random.between(1000, 2000));
+      else if (kind < 52) set(key, random.between(0, 300));
+      else if (kind < 54 && row !== undefined && model.delete(key)) table.remove(row);
+    }
+    if (command % 500 === 0) reading = { frozen: table.freeze(), left: values() };
+    if (command % 50 === 25 && reading !== undefined) {
+      const page = valuesIn(reading.frozen);
+      t.deepEqual(page ?? [], reading.left.splice(0, page?.length ?? keys));
+    }
+    if (command % 300 !== 150) continue;
+    const current = table.now();
+    t.deepEqual(Array.from({ length: 20 }, () => valuesIn(current) ?? []).flat(), values());
+  }
+  t.true(borrowed > found * 0.7, `${borrowed} of ${found}`);
+  t.deepEqual(
+    now(table).map(([, value]) => value),
+    values(),
+  );
+});

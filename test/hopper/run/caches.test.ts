@@ -1,0 +1,87 @@
+/** Caches and copies that make commands faster change no result. */
+import test from "ava";
+import fc from "fast-check";
+import { limits } from "../../../hopper/ir/cost-table.ts";
+import type { NamedShape, Shape } from "../../../hopper/ir/ir.ts";
+import { copyOf, textOfRange, writeText } from "../../../hopper/run/byte-strings.ts";
+import { encode } from "../../../hopper/run/canonical.ts";
+import { decode } from "../../../hopper/run/decode.ts";
+import { indexIn, newPage } from "../../../hopper/run/page.ts";
+import { indexByMarks, marksOf } from "../../../hopper/run/page-marks.ts";
+import { showUpTo } from "../../../hopper/run/show.ts";
+import type { Value } from "../../../hopper/run/value.ts";
+
+test("bytes and strings convert alike at every length and offset", (t) => {
+  for (const length of [...Array(100).keys(), 256, 257, 65_535, 65_536, 65_537]) {
+    const bytes = Uint8Array.from({ length: length + 3 }, (_, i) => i * 37 + length);
+    const text = Array.from(bytes.subarray(2, -1), (byte) => String.fromCharCode(byte)).join("");
+    t.true(textOfRange(bytes.subarray(1), 1, length + 1) === text, `${length}`);
+    const written = bytes.slice().fill(0, 2, -1);
+    writeText(written.subarray(1), 1, text);
+    t.is(Buffer.compare(written, bytes), 0);
+    t.is(Buffer.compare(copyOf(text).bytes.subarray(0, length), bytes.subarray(2, -1)), 0);
+  }
+});
+
+test("marks find the same page as a search among strings", (t) => {
+  const ending = fc.string({ unit: fc.constantFrom("\x00", "\x01", "\xff"), maxLength: 9 });
+  const key = fc.tuple(fc.constantFrom("", "a", "ab", "a".repeat(300)), ending).map((parts) => parts.join(""));
+  fc.assert(
+    fc.property(key, fc.uniqueArray(ending, { maxLength: 30 }), fc.array(key), (start, endings, others) => {
+      const froms = [...new Set(["", ...endings.map((one) => start + one)])].sort();
+      const pages = froms.map((from) => newPage(from));
+      const keys = [...others, ...froms.flatMap((from) => [from, `${from}\x00`, from.slice(0, -1)])];
+      const marks = marksOf(pages);
+      t.deepEqual(
+        keys.map((one) => indexByMarks(marks, pages, one)),
+        keys.map((one) => indexIn(pages, one)),
+      );
+    }),
+    { seed: 1 },
+  );
+});
+
+const account: Shape = { of: "named", index: 0 };
+const fields: Shape[] = [{ of: "Principal" }, { of: "Text" }];
+const shapes = [
+  { name: "Account", constructors: [{ name: "Account", fields, labels: [null, null] }], amount: null },
+] as unknown as NamedShape[];
+
+test("a record decodes and prints the same, whatever came before it", (t) => {
+  // These keys share one place in the cache.
+  const key = fc.nat(32).map((at) => `kk${"k".repeat(at)}x`.padEnd(32, "k").slice(0, 32));
+  const step = fc.tuple(key, fc.constantFrom("", "a", "ab", "é"), fc.nat(120));
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 30, size: "max" }), (steps) => {
+      for (const [bytes, name, most] of steps.flatMap((one) => [one, one])) {
+        const value: Value = [0, [0, { bytes }], name];
+        const encoded = encode(value, account, shapes);
+        const decoded = decode(encoded, account, shapes);
+        if (!decoded.ok) throw new Error(decoded.reason);
+        t.deepEqual(decoded.value, value);
+        // The rest of the bytes is still in the shared copy.
+        t.regex(JSON.stringify(decode(encoded.slice(0, -1), account, shapes)), /cut off|longer than what is there/);
+        const whole = `Account(key("${Buffer.from(bytes, "latin1").toString("hex")}"), "${name}")`;
+        for (const room of [most, 200, most])
+          t.is(
+            showUpTo(room, decoded.value, account, shapes).text,
+            whole.length > room ? `${whole.slice(0, room)}…` : whole,
+          );
+      }
+    }),
+    { seed: 1, numRuns: 30 },
+  );
+});
+
+test("a record that was decoded before is still refused where it lies too deep", (t) => {
+  const bytes = encode([0, [0, { bytes: "k".repeat(32) }], "a"], account, shapes);
+  const isReadAt = (depth: number): boolean => {
+    let shape: Shape = account;
+    for (let i = 0; i < depth; i++) shape = { of: "list", item: shape };
+    return decode(bytes, account, shapes).ok && decode("\x81".repeat(depth) + bytes, shape, shapes).ok;
+  };
+  t.deepEqual(
+    [4, 3, 2, 1].map((less) => isReadAt(limits.valueNesting - less)),
+    [true, true, false, false],
+  );
+});
