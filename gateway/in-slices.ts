@@ -22,3 +22,17 @@ export async function eachInSlices<T>(items: Iterable<T>, act: (item: T) => void
     until = performance.now() + applyMs;
   }
 }
+
+/** Work that may pause at each `yield`. */
+export type Steps<T> = Generator<void, T, undefined>;
+
+/** The result of the steps, which run in the same slices. */
+export async function runInSlices<T>(steps: Steps<T>): Promise<T> {
+  for (let until = performance.now() + applyMs; ; ) {
+    const step = steps.next();
+    if (step.done) return step.value;
+    if (performance.now() < until) continue;
+    await nextTurn();
+    until = performance.now() + applyMs;
+  }
+}

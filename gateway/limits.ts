@@ -64,6 +64,11 @@ export const callCharactersMax: number = 8 * 1024;
 export const argumentGasMax = 1_000_000;
 /** Steps of the checker for one call or query: a third of what a validator gives each pass, or 50 to 100 ms. */
 export const checkStepsMax = 1_000_000;
+/** Steps and gas that a text gets on the replica's thread, some 25 and 5 ms. The checker's thread takes a text that needs more. */
+export const turnStepsMax = 300_000;
+export const turnGasMax = 100_000;
+/** The checker's thread ends after this long without work, since it keeps a copy of every module. */
+export const checkerIdleMs = 60_000;
 
 /** Clients that have their commands passed on, each with a connection to every validator. */
 export const guestsMax = 64;

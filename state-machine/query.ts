@@ -7,13 +7,15 @@
 import { addedCommandOffset, checkAddedCommand } from "../hopper/check/added-command.ts";
 import type { CheckedModule } from "../hopper/check/checked-module.ts";
 import { checkModule, type Imports } from "../hopper/check/module.ts";
+import { spendAllowance } from "../hopper/core/budget.ts";
 import type { IrCommand, IrModule } from "../hopper/ir/ir.ts";
-import { compileByForm, createForms, type Forms, type Learning } from "../hopper/lower/forms.ts";
+import type { Rules } from "../hopper/ir/rules.ts";
+import { type Compiled, compileByForm, createForms, type Forms, type Learning } from "../hopper/lower/forms.ts";
 import { lowerAddedCommand, lowerWithinBudget } from "../hopper/lower/lower-module.ts";
 import { weight } from "../hopper/run/compare.ts";
 import type { Linked } from "../hopper/run/execution.ts";
 import { interpret } from "../hopper/run/interpret.ts";
-import { attempt, type Machine, moduleNamed, renew } from "../hopper/run/machine.ts";
+import { attempt, moduleNamed, renew } from "../hopper/run/machine.ts";
 import { cutAfter } from "../hopper/run/show.ts";
 import { decodeUtf8 } from "../hopper/run/utf8.ts";
 import { compareCodePoints } from "./code-points.ts";
@@ -61,79 +63,117 @@ type Asked = { readonly linked: Linked; readonly command: IrCommand } | { readon
 /** Clients often repeat questions, and more often their forms. */
 const known = new WeakMap<Contracts, Forms<Asked>>();
 
+/** A published module, with all that compiling a query needs of the ledger. */
+export type QueriedModule = {
+  readonly module: CheckedModule;
+  readonly source: string;
+  /** Lowered under `rules`, which are those in force. */
+  readonly ir: IrModule;
+  readonly rules: Rules;
+  readonly isStopped: boolean;
+  /** By hash; has at least the module's imports. */
+  readonly checked: ReadonlyMap<string, CheckedModule>;
+};
+
+/** Plain data, so it can come from another thread. */
+export type CompiledQuery = { readonly ir: IrModule; readonly command: IrCommand } | { readonly refused: string };
+
+/** Parsing and checking a letter of a module takes about as long as this many steps of the checker. */
+const stepsPerLetter = 20;
+
 /** Valid until the next call. */
-function compiled(contracts: Contracts, published: Linked, text: string): Asked {
+function compiled(contracts: Contracts, published: Linked, expression: string): Asked {
+  return cached(contracts, published, expression, (queried, learning) => {
+    const parts = partsOf(queried, expression);
+    const alone = compileAlone(parts, learning);
+    if (alone !== undefined) return { value: alone, isOfForm: true };
+    spendAllowance(stepsPerLetter * queried.source.length);
+    return { value: compileWithModule(parts), isOfForm: false, letters: queried.source.length };
+  });
+}
+
+/** Compiles as `answerQuestion` does, without the state and without a cache. */
+export function compileQuery(queried: QueriedModule, expression: string): CompiledQuery {
+  const parts = partsOf(queried, expression);
+  return compileAlone(parts, { check: (_, run) => run(), constants: new Map() }) ?? compileWithModule(parts);
+}
+
+/** Spares the next `answerQuestion` the compiling. `value` is the result of `compileQuery` under the rules in force. */
+export function cacheQuery(contracts: Contracts, published: Linked, expression: string, value: CompiledQuery): void {
+  cached(contracts, published, expression, ({ source }) => ({ value, isOfForm: false, letters: source.length }));
+}
+
+function cached(
+  contracts: Contracts,
+  published: Linked,
+  text: string,
+  compile: (queried: QueriedModule, learning: Learning) => Compiled<CompiledQuery>,
+): Asked {
   const { machine, checked } = contracts;
+  const { rules } = machine;
   const { hash } = published.ir;
   const { source } = machine.modules.get(hash) ?? {};
   const module = checked.get(hash);
   if (source === undefined || module === undefined) throw new Error("assert: a published module was checked");
   const forms = known.get(contracts) ?? createForms();
   known.set(contracts, forms);
-  return compileByForm(forms, { scope: `${machine.rules.number} ${hash}`, text, rules: module.rules }, (learning) => {
-    const name = unused(source);
-    const parts = { published, module, source, name, head: `command ${name} () =\n  `, expression: text };
-    const alone = compileAlone(machine, parts, learning);
-    if (alone !== undefined) return { value: alone, isOfForm: true };
-    return { value: compileWithModule(contracts, parts), isOfForm: false, letters: source.length };
+  return compileByForm(forms, { scope: `${rules.number} ${hash}`, text, rules: module.rules }, (learning) => {
+    renew(machine, published);
+    const queried = { module, source, ir: published.ir, rules, isStopped: published.isStopped === true, checked };
+    const made = compile(queried, learning);
+    return { ...made, value: askedOf(published, made.value) };
   });
 }
 
 /** The expression becomes the body of the command `name`, which `head` declares. */
-type Parts = {
-  readonly published: Linked;
-  readonly module: CheckedModule;
-  readonly source: string;
-  readonly name: string;
-  readonly head: string;
-  readonly expression: string;
-};
+type Parts = QueriedModule & { readonly name: string; readonly head: string; readonly expression: string };
 
-function compileWithModule(contracts: Contracts, { published, module, source, name, head, expression }: Parts): Asked {
-  const { machine } = contracts;
-  const { path } = published.ir;
+function partsOf(queried: QueriedModule, expression: string): Parts {
+  const name = unused(queried.source);
+  return { ...queried, name, head: `command ${name} () =\n  `, expression };
+}
+
+function compileWithModule(parts: Parts): CompiledQuery {
+  const { source, rules, isStopped, name, head, expression } = parts;
   const before = `${source}\n${head}`;
   const text = `${before}${expression}\n`;
-  const result = checkModule(text, path, importsOf(contracts, module), machine.rules.number);
+  const result = checkModule(text, parts.ir.path, importsOf(parts), rules.number);
   if (!result.ok) {
     // A stopped module has errors of its own.
-    const first = result.diagnostics.find(({ span }) => !published.isStopped || span.start >= before.length);
+    const first = result.diagnostics.find(({ span }) => !isStopped || span.start >= before.length);
     if (first === undefined) return { refused: "Error: a query of a stopped module is one short expression" };
     const at = Math.max(0, Math.min(first.span.start - before.length, expression.length));
     const message = cutAfter(messageLettersMax, first.message);
     return { refused: `Error: the query does not check at ${placeOf(expression, at)}: ${message}` };
   }
-  const ir = lowerWithinBudget(result.module, machine.rules);
+  const ir = lowerWithinBudget(result.module, rules);
   if (ir === null) return { refused: "Error: the query's types grow too large" };
   const command = ir.commands.find((one) => one.name === name);
-  if (command === undefined || !isOneCommandMore(ir, published.ir))
-    return { refused: "Error: a query is one expression" };
-  return askedOf(published, ir, command);
+  if (command === undefined || !isOneCommandMore(ir, parts.ir)) return { refused: "Error: a query is one expression" };
+  return { ir, command };
 }
 
 /**
  * Compiles the command without its module. Undefined where the answer depends on the whole text: for errors, for functions declared after
  * the expression, and for a function in the result, which is shown with the hash of that text.
  */
-function compileAlone(
-  machine: Machine,
-  { published, module, head, expression }: Parts,
-  { check, constants }: Learning,
-): Asked | undefined {
+function compileAlone(parts: Parts, { check, constants }: Learning): CompiledQuery | undefined {
+  const { module, rules, isStopped, head, expression } = parts;
   // All that checks under rules 1 means the same under rules 2. The rows of a stopped module are read by the rules that accepted it.
-  const { number } = machine.rules;
-  const hasItsChecker = module.rules === number || number === 2 || published.isStopped === true;
+  const { number } = rules;
+  const hasItsChecker = module.rules === number || number === 2 || isStopped;
   if (!hasItsChecker) return undefined;
   const text = `${head}${expression}\n`;
   const checked = check(addedCommandOffset + head.length, () => checkAddedCommand(module, text, number));
   if (checked === undefined) return undefined;
-  renew(machine, published);
-  const ir = lowerAddedCommand(module, published.ir, checked, machine.rules, constants);
+  const ir = lowerAddedCommand(module, parts.ir, checked, rules, constants);
   const command = ir?.commands.at(-1);
-  return ir === null || command === undefined || command.withFunctions ? undefined : askedOf(published, ir, command);
+  return ir === null || command === undefined || command.withFunctions ? undefined : { ir, command };
 }
 
-function askedOf({ lineage, tables, eventWeighers, modules }: Linked, ir: IrModule, command: IrCommand): Asked {
+function askedOf({ lineage, tables, eventWeighers, modules }: Linked, query: CompiledQuery): Asked {
+  if ("refused" in query) return query;
+  const { ir, command } = query;
   return { linked: { ir, lineage, tables, eventWeighers, modules, compiled: [] }, command };
 }
 
@@ -148,8 +188,8 @@ function isOneCommandMore(ir: IrModule, published: IrModule): boolean {
 }
 
 /** Finds the modules that a module was compiled with. */
-function importsOf({ checked }: Contracts, { core }: CheckedModule): Imports {
-  const used = core.imports.flatMap((hash) => checked.get(hash) ?? []);
+function importsOf({ checked, module }: QueriedModule): Imports {
+  const used = module.core.imports.flatMap((hash) => checked.get(hash) ?? []);
   return (path, hash) => used.find((one) => one.path === path && (hash === null || one.hash === hash));
 }
 

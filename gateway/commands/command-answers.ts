@@ -4,12 +4,12 @@ import { ReadOnly, type Receipt, RequestTaken, StillPending, TooOldToTell } from
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { resultCodeOf } from "../../ledger/sqlite.ts";
 import type { Effect, Problem, Result } from "../../sdk/types.ts";
-import { typedOutcome, typedRows } from "../../state-machine/typed-outcome.ts";
 import { payloadBytesMax } from "../../wire/limits.ts";
-import { eachInSlices } from "../in-slices.ts";
+import { eachInSlices, runInSlices } from "../in-slices.ts";
 import { type ProblemCode, problem } from "../routes/problems.ts";
 import { type Answer, json, type Route } from "../routes/route.ts";
 import { pendingSchema, problemAnswer, resultSchema } from "../routes/schemas.ts";
+import { sliceRows, slicesOf, typedInSteps } from "../typed-in-steps.ts";
 
 /** Why a request gets no result. */
 export type Failure = Pick<Problem, "code" | "detail"> & Partial<Problem> & { readonly effect: Effect };
@@ -62,26 +62,13 @@ export function failureAnswer(failure: Failure, headers: Answer["headers"] = {})
   return problem(code, detailOf(failure), more, headers);
 }
 
-/** More changed rows than this are read and written in slices: one result can have megabytes of them. */
-const sliceRows = 256;
-
-function* slicesOf<T>(items: readonly T[]): Generator<readonly T[], void, undefined> {
-  for (let from = 0; from < items.length; from += sliceRows) yield items.slice(from, from + sliceRows);
-}
-
 export async function resultOf(
   client: number,
   { request, index, nodes, outcome }: Omit<Receipt, "latencyMs">,
 ): Promise<Result> {
   const { ok, text, diff: changes } = showOutcome(outcome);
   const shown = { client, request, index, ok, text, nodes, changes };
-  if (changes.length <= sliceRows) return { ...shown, ...typedOutcome(shown) };
-  const typed = typedOutcome({ ok, text });
-  if (typed.rows === undefined) return { ...shown, ...typed };
-  const parts: ReturnType<typeof typedRows>[] = [];
-  await eachInSlices(slicesOf(changes), (slice) => parts.push(typedRows(slice)));
-  const rows = parts.flatMap((part) => part.rows);
-  return { ...shown, ...typed, rows, ...(parts.some(({ isCut }) => isCut) && { cut: true }) };
+  return { ...shown, ...(await runInSlices(typedInSteps(shown))) };
 }
 
 export async function jsonOfResult(result: Result): Promise<string> {

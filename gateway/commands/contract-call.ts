@@ -1,12 +1,12 @@
 /** Makes the payloads of contracts' commands: calls in either notation, and commands that end users have signed. */
-import { encodeCall, type FindModule, moduleOfExpectation } from "../../client/contracts/encode-call.ts";
-import { withinAllowance } from "../../hopper/core/budget.ts";
+import { type FindModule, moduleOfExpectation } from "../../client/contracts/encode-call.ts";
 import type { Call } from "../../sdk/types.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { messageOf, readSignedFile, type SignedFile, signedCommandOf } from "../../state-machine/proposal.ts";
 import { payloadBytesMax } from "../../wire/limits.ts";
-import { inSlices } from "../in-slices.ts";
-import { argumentGasMax, callCharactersMax, checkStepsMax, lagMs } from "../limits.ts";
+import { eachInSlices, inSlices } from "../in-slices.ts";
+import { callCharactersMax, lagMs } from "../limits.ts";
+import { type Checker, encodeCallInTurns } from "../replica/checker-link.ts";
 import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
 import { detailOfProgress } from "../replica/progress.ts";
 import { publishedSources, standardModule } from "../replica/published-sources.ts";
@@ -15,7 +15,7 @@ import { type Failure, notSent, stopping, tooLong } from "./command-answers.ts";
 
 export type ContractBody = { readonly call: Call } | { readonly signed: SignedFile };
 
-type ContractSource = Freshness & Pick<Replica, "state">;
+type ContractSource = Freshness & Pick<Replica, "state"> & { readonly checker: Checker };
 
 /** The list ends with the first failure. */
 export async function encodeContractBodies(
@@ -45,11 +45,12 @@ async function payloadOfCall(replica: ContractSource, call: Call, signal: AbortS
   const published = publishedSources(replica);
   const find: FindModule = (path) => published(path) ?? standardModule(path);
   const paths = [module, ...expect.map((one) => moduleOfExpectation(module, one))];
+  // The first use of a standard module checks it.
+  if (paths.length > 1) await eachInSlices(paths, find);
   const hasAll = await waitForReplica(replica, () => paths.every((path) => find(path) !== undefined), lagMs, signal);
   if (!hasAll && !replica.progress().isReady) return notSent("behind", detailOfProgress(replica.progress()));
-  const encoded = withinAllowance(checkStepsMax, () =>
-    encodeCall(call, find, Math.floor(argumentGasMax / texts.length)),
-  );
+  const encoded = await encodeCallInTurns(replica.checker, { call, paths, published }, signal);
+  if (encoded === undefined && signal.aborted) return stopping;
   if (encoded === undefined)
     return notSent("malformed", "this call takes too long to check; give its arguments as values, in `args`");
   return encoded.ok ? encodeContractCommand(encoded.value) : notSent("malformed", encoded.reason);

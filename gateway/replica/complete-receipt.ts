@@ -2,8 +2,7 @@
 import type { Receipt } from "../../sdk/check-receipt.ts";
 import type { Checked, LogIndex } from "../../wire/types.ts";
 import { atLeastMs } from "../limits.ts";
-import { waitForReplica } from "./fresh-reads.ts";
-import { proofOf } from "./proof.ts";
+import { waitForProof } from "./proof.ts";
 import type { StartedReplica } from "./start-replica.ts";
 
 export async function completeReceipt(
@@ -11,10 +10,9 @@ export async function completeReceipt(
   draft: Receipt,
   { index, signal }: { readonly index?: number; readonly signal?: AbortSignal },
 ): Promise<Checked<Receipt>> {
-  const prove = () => (index === undefined ? undefined : proofOf(replica.results, index as LogIndex));
-  const isProven = await waitForReplica(replica, () => index === undefined || prove() !== undefined, atLeastMs, signal);
-  if (!isProven) return { ok: false, reason: `the gateway does not have entry ${index}` };
-  const proof = prove();
+  const proof = index === undefined ? undefined : await waitForProof(replica, index as LogIndex, atLeastMs, signal);
+  if (index !== undefined && proof === undefined)
+    return { ok: false, reason: `the gateway does not have entry ${index}` };
   const changes = (await replica.changes.answers()).map((frame) => Buffer.from(frame).toString("base64"));
   return { ok: true, value: { ...draft, ...(proof === undefined ? {} : { proof }), changes } };
 }

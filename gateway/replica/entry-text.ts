@@ -12,11 +12,12 @@ import {
 import type { Contracts } from "../../state-machine/contracts.ts";
 import type { Outcome } from "../../state-machine/outcome.ts";
 import { type ShownCall, showTypedCall } from "../../state-machine/typed-call.ts";
-import { lacksEvents, type TypedOutcome, typedOutcome } from "../../state-machine/typed-outcome.ts";
+import { lacksEvents, type TypedOutcome } from "../../state-machine/typed-outcome.ts";
 import type { CommandReader } from "../../wire/command-reader.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import type { Configuration } from "../../wire/types.ts";
-import { eachInSlices } from "../in-slices.ts";
+import { runInSlices, type Steps } from "../in-slices.ts";
+import { typedInSteps } from "../typed-in-steps.ts";
 import type { Chunk } from "./chunk.ts";
 import { changeText, commandText } from "./command-text.ts";
 import { rowNameOf } from "./row-history.ts";
@@ -80,20 +81,20 @@ export type EntryWriter = {
 
 export function createEntryWriter(sources: EntrySources): EntryWriter {
   const known = new WeakMap<Chunk, (Read | undefined)[]>();
-  return {
-    write: async (chunk, from, filter) => {
-      const all = known.get(chunk) ?? [];
-      known.set(chunk, all);
-      const written: WrittenEntry[] = [];
-      await eachInSlices(chunk.commands.keys().drop(Math.max(0, from - chunk.first)), (row) => {
-        const entry = all[row] ?? readEntry(chunk, row, sources.reader);
-        all[row] = entry;
-        if (passes(entry, filter) && passesTyped(sources, entry, filter))
-          written.push({ index: entry.head.index, json: jsonOf(sources, entry, filter) });
-      });
-      return written;
-    },
-  };
+  function* write(chunk: Chunk, from: number, filter: Filter): Steps<WrittenEntry[]> {
+    const all = known.get(chunk) ?? [];
+    known.set(chunk, all);
+    const written: WrittenEntry[] = [];
+    for (let row = Math.max(0, from - chunk.first); row < chunk.commands.length; row++) {
+      const entry = all[row] ?? readEntry(chunk, row, sources.reader);
+      all[row] = entry;
+      if (passes(entry, filter) && (yield* passesTyped(sources, entry, filter)))
+        written.push({ index: entry.head.index, json: yield* jsonOf(sources, entry, filter) });
+      yield;
+    }
+    return written;
+  }
+  return { write: (chunk, from, filter) => runInSlices(write(chunk, from, filter)) };
 }
 
 function readEntry({ first, terms, commands, outcomes }: Chunk, row: number, reader: CommandReader): Read {
@@ -115,9 +116,9 @@ function passes({ head, outcome }: Read, { client, account, row, hidesReports }:
   );
 }
 
-function passesTyped(sources: EntrySources, entry: Read, { module, event, table }: Filter): boolean {
+function* passesTyped(sources: EntrySources, entry: Read, { module, event, table }: Filter): Steps<boolean> {
   if (module === undefined && event === undefined && table === undefined) return true;
-  const { call, published, events = [], rows = [] } = typedOf(sources, entry);
+  const { call, published, events = [], rows = [] } = yield* typedOf(sources, entry);
   const isWanted = (one: (typeof events)[number]): boolean =>
     event === `${one.module}.${one.name}` || (event === one.name && (module ?? one.module) === one.module);
   return (
@@ -129,34 +130,34 @@ function passesTyped(sources: EntrySources, entry: Read, { module, event, table 
   );
 }
 
-function jsonOf(sources: EntrySources, entry: Read, { withText, isTyped }: Filter): string {
+function* jsonOf(sources: EntrySources, entry: Read, { withText, isTyped }: Filter): Steps<string> {
   const { head, payload, outcome } = entry;
   entry.json ??= JSON.stringify({
     ...head,
     command: changeText(head.client, payload) ?? commandText(payload, sources.contracts.machine),
     ...(outcome === undefined ? { repeat: true } : { ok: outcome.ok, changes: outcome.diff }),
   });
-  const mayBeCut = head.index <= sources.cutUpTo() && typedOf(sources, entry).cut;
+  const mayBeCut = head.index <= sources.cutUpTo() && (yield* typedOf(sources, entry)).cut;
   const more = JSON.stringify({
     ...(withText && { text: outcome?.text }),
-    ...(isTyped ? typedOf(sources, entry) : mayBeCut && { cut: true }),
+    ...(isTyped ? yield* typedOf(sources, entry) : mayBeCut && { cut: true }),
   });
   return more === "{}" ? entry.json : `${entry.json.slice(0, -1)},${more.slice(1)}`;
 }
 
-function typedOf(sources: EntrySources, entry: Read): Typed {
-  entry.typed ??= readTyped(sources, entry);
+function* typedOf(sources: EntrySources, entry: Read): Steps<Typed> {
+  entry.typed ??= yield* readTyped(sources, entry);
   return entry.typed;
 }
 
-function readTyped(sources: EntrySources, entry: Read): Typed {
+function* readTyped(sources: EntrySources, entry: Read): Steps<Typed> {
   const { head, payload, outcome } = entry;
   const command = decodeContractCommand(payload);
   if (outcome === undefined || command === undefined || isValidatorCommand(command)) return {};
   const inner = command.kind === "signed" ? command.inner : command;
   const typed: Typed = {
     signers: signersOf(sources, entry, command),
-    ...typedOutcome({ ...outcome, changes: outcome.diff }),
+    ...(yield* typedInSteps({ ...outcome, changes: outcome.diff })),
     ...(outcome.ok && head.index <= sources.cutUpTo() && { cut: true }),
   };
   if (inner.kind === "publish" && outcome.text.startsWith("Published ")) return { published: inner.path, ...typed };

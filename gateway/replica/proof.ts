@@ -4,17 +4,40 @@ import { sha256 } from "../../pools/sha256.ts";
 import type { Proof } from "../../sdk/check-proof.ts";
 import { chainer, leafHash } from "../../wire/chain.ts";
 import type { LogIndex, Term } from "../../wire/types.ts";
+import { runInSlices, type Steps } from "../in-slices.ts";
 import { type Chunk, lastIndexOf } from "./chunk.ts";
+import { type Freshness, waitForReplica } from "./fresh-reads.ts";
 import type { Results } from "./results.ts";
 
-/** Undefined if no certificate covers the entry yet. */
-export function proofOf(results: Results, index: LogIndex): Proof | undefined {
-  const chunks = chunksToCertificate(results, index);
+/** Undefined if no certificate covers the entry within this time. */
+export async function waitForProof(
+  replica: Freshness,
+  index: LogIndex,
+  ms: number,
+  signal?: AbortSignal,
+): Promise<Proof | undefined> {
+  const { results } = replica;
+  for (const until = performance.now() + ms; ; ) {
+    const { last } = results;
+    const proof = await runInSlices(proofOf(results, index));
+    const leftMs = until - performance.now();
+    if (proof !== undefined || leftMs <= 0 || signal?.aborted) return proof;
+    if (!(await waitForReplica(replica, () => results.last !== last, leftMs, signal))) return undefined;
+  }
+}
+
+/** A step for each chunk: after catching up, many megabytes may lie before the next certificate. */
+export function* proofOf(results: Results, index: LogIndex): Steps<Proof | undefined> {
+  const chunks = yield* chunksToCertificate(results, index);
   const [first] = chunks;
   const certificate = chunks.at(-1)?.certificate;
   if (first === undefined || certificate === undefined) return undefined;
   const row = index - first.first;
-  const leaves = chunks.flatMap(({ commands }) => commands.map((command) => leafHash(sha256, command)));
+  const leaves: Uint8Array[] = [];
+  for (const { commands } of chunks) {
+    for (const command of commands) leaves.push(leafHash(sha256, command));
+    yield;
+  }
   const terms = chunks.flatMap((chunk) => chunk.terms);
   const chain = chainer(sha256);
   let prevHash = first.prevHash;
@@ -32,12 +55,16 @@ export function proofOf(results: Results, index: LogIndex): Proof | undefined {
 }
 
 /** The chunks from the entry's own to the next one that ends in a certificate. */
-function chunksToCertificate(results: Results, index: LogIndex): Chunk[] {
+function* chunksToCertificate(results: Results, index: LogIndex): Steps<Chunk[]> {
   const chunks: Chunk[] = [];
   for (let chunk = results.chunkAt(index); chunk !== undefined; ) {
     chunks.push(chunk);
     if (chunk.certificate !== undefined) return chunks;
-    chunk = results.chunkAt((lastIndexOf(chunk) + 1) as LogIndex);
+    yield;
+    const next = (lastIndexOf(chunk) + 1) as LogIndex;
+    chunk = results.chunkAt(next);
+    // Small chunks were joined during the pause.
+    if (chunk !== undefined && chunk.first !== next) return yield* chunksToCertificate(results, index);
   }
   return [];
 }

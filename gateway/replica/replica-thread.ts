@@ -4,7 +4,7 @@
  *
  * In    calls by Comlink from replica-link.ts: requests of its routes, commands to encode, searches of the log
  * Out   their results, and the replica's standing whenever that changes
- * Owns  the replica: its state, its files, and its connections to the nodes
+ * Owns  the replica: its state, its files, and its connections to the nodes; the checker's thread
  */
 import { type MessagePort, workerData } from "node:worker_threads";
 import { expose, wrap } from "comlink";

@@ -19,11 +19,12 @@ import type { Route } from "../routes/route.ts";
 import { stateRoutes } from "../routes/state-routes.ts";
 import { tableRoutes } from "../routes/table-routes.ts";
 import { type Changes, openChanges } from "./changes.ts";
+import { type Checker, closeChecker, createChecker } from "./checker-link.ts";
 import { createEntryWriter } from "./entry-text.ts";
 import type { Freshness } from "./fresh-reads.ts";
 import { openReplica, type Replica } from "./replica.ts";
 
-export type StartedReplica = Replica & Freshness & { readonly changes: Changes };
+export type StartedReplica = Replica & Freshness & { readonly changes: Changes; readonly checker: Checker };
 
 /** Keeps its files in the folder `data`. */
 export async function startReplica(
@@ -49,8 +50,10 @@ export async function startReplica(
     };
     const replica = openReplica({ ...asker, folder, keepEntries, onNote });
     const changes = openChanges(asker, replica.newest);
-    const close = async (): Promise<void> => void (await Promise.all([changes.close(), replica.close()]));
-    return { ok: true, value: { ...replica, changes, written: { index: 0 }, close } };
+    const checker = createChecker(replica.state.machine);
+    const close = async (): Promise<void> =>
+      void (await Promise.all([changes.close(), closeChecker(checker), replica.close()]));
+    return { ok: true, value: { ...replica, changes, checker, written: { index: 0 }, close } };
   } catch (error) {
     return { ok: false, reason: because(error) };
   }

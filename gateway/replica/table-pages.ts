@@ -23,6 +23,7 @@ import type { Table } from "../../hopper/run/table.ts";
 import type { Contracts } from "../../state-machine/contracts.ts";
 import { jsonOfBytes, splitTable } from "../../state-machine/typed-call.ts";
 import type { Checked } from "../../wire/types.ts";
+import { runInSlices, type Steps } from "../in-slices.ts";
 import { applyMs, pageBytesMax, rowsLookedMax, turnBytesMax } from "../limits.ts";
 
 export type FoundTable = {
@@ -46,6 +47,9 @@ export type Page = { readonly index: number; readonly rows: readonly JsonRow[]; 
 
 type Condition = (row: JsonRow) => boolean;
 
+/** A row as show.ts prints it. */
+type Printed = { readonly columns: string; readonly text: string };
+
 type Scan = {
   readonly prefix: string;
   readonly conditions: readonly Condition[];
@@ -53,6 +57,8 @@ type Scan = {
   readonly rows: JsonRow[];
   /** The next row has this key, or a higher one; undefined at the end. */
   from: string | undefined;
+  /** A large row that is printed, and is read in the next turn. */
+  large?: Printed | undefined;
   looked: number;
   letters: number;
 };
@@ -141,14 +147,19 @@ export async function readPage(
     if (!condition.ok) return condition;
     conditions.push(condition.value);
   }
-  const start = startOf(found.table, after);
+  const start = await runInSlices(startOf(found.table, after));
   const from = start > prefix.value ? start : prefix.value;
   const scan: Scan = { prefix: prefix.value, conditions, limit, rows: [], from, looked: 0, letters: 0 };
   const index = appliedIndex();
   do {
     scanSlice(found, scan);
     found.machine.home.openRows.trim();
-    if (!isFull(scan)) await nextTurn();
+    if (scan.large !== undefined) {
+      await nextTurn();
+      addRow(scan, scan.large);
+      scan.large = undefined;
+      await nextTurn();
+    } else if (!isFull(scan)) await nextTurn();
   } while (!isFull(scan) && appliedIndex() === index);
   return { ok: true, value: { index, rows: scan.rows, next: scan.from === undefined ? null : cursorOf(scan.from) } };
 }
@@ -161,22 +172,30 @@ function scanSlice({ table }: FoundTable, scan: Scan): void {
   const until = performance.now() + applyMs;
   for (const row of table.rowsFrom(scan.from ?? "")) {
     if (!row.bytes.startsWith(scan.prefix)) break;
-    if (isFull(scan)) return;
-    const shown = showRow(scan, row);
-    if (shown !== undefined && scan.conditions.every((holds) => holds(shown))) scan.rows.push(shown);
+    if (isFull(scan) || scan.large !== undefined) return;
+    const printed = printRow(row);
+    const letters = printed === undefined ? 0 : printed.columns.length + printed.text.length;
+    scan.letters += letters;
+    scan.looked++;
     // No key lies between this one and itself with a zero byte added.
     scan.from = `${row.bytes}\0`;
-    if ((++scan.looked > scan.limit || scan.letters > turnBytesMax) && performance.now() > until) return;
+    if (letters > turnBytesMax) scan.large = printed;
+    else if (printed !== undefined) addRow(scan, printed);
+    if ((scan.looked > scan.limit || scan.letters > turnBytesMax) && performance.now() > until) return;
   }
   scan.from = undefined;
 }
 
-function showRow(scan: Scan, { table: { shape, shapes }, key, value }: Row): JsonRow | undefined {
+function printRow({ table: { shape, shapes }, key, value }: Row): Printed | undefined {
   if (value === undefined) return undefined;
   const columns = `[${showKeyUpTo(pageBytesMax, key, shape.key, shapes).text}]`;
   const { text } = showUpTo(2 * pageBytesMax, value, shape.value, shapes);
-  scan.letters += columns.length + text.length;
-  return { key: readColumns(columns) ?? [{ $cut: columns }], value: readValue(text) ?? { $cut: text } };
+  return { columns, text };
+}
+
+function addRow({ conditions, rows }: Scan, { columns, text }: Printed): void {
+  const row = { key: readColumns(columns) ?? [{ $cut: columns }], value: readValue(text) ?? { $cut: text } };
+  if (conditions.every((holds) => holds(row))) rows.push(row);
 }
 
 /** A cursor has to fit into an address. That of a longer key has the key's beginning, and the hash of all of it. */
@@ -188,12 +207,15 @@ function cursorOf(from: string): string {
 }
 
 /** If the row of a long cursor is gone, the rows that begin like it come again. */
-function startOf(table: Table, cursor: string): string {
+function* startOf(table: Table, cursor: string): Steps<string> {
   const [start = "", whole] = cursor.split(".");
   const from = Buffer.from(start, "base64url").toString("latin1");
-  for (const { bytes } of whole === undefined ? [] : table.rowsFrom(from)) {
-    if (!bytes.startsWith(from)) break;
-    if (hash("sha256", `${bytes}\0`) === whole) return `${bytes}\0`;
+  if (whole === undefined) return from;
+  for (let next = from; ; yield) {
+    // A new search for each row, since the table may change during a pause.
+    const [row] = table.rowsFrom(next);
+    if (!row?.bytes.startsWith(from)) return from;
+    next = `${row.bytes}\0`;
+    if (hash("sha256", next) === whole) return next;
   }
-  return from;
 }

@@ -10,7 +10,7 @@ import { type Chunk, lastIndexOf } from "../replica/chunk.ts";
 import type { EntryWriter, Filter, WrittenEntry } from "../replica/entry-text.ts";
 import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
 import { behind } from "../replica/progress.ts";
-import { proofOf } from "../replica/proof.ts";
+import { waitForProof } from "../replica/proof.ts";
 import { findTable, namesOfRow } from "../replica/table-pages.ts";
 import { problem } from "./problems.ts";
 import { type Answer, type Call, json, type Route, route, type Values } from "./route.ts";
@@ -318,13 +318,9 @@ async function proofAnswer(replica: Freshness, index: number, signal: AbortSigna
   const { results, progress, written } = replica;
   if (index < results.first) return gone(results.first);
   const isKnown = index <= Math.max(written.index, progress().committed ?? 0);
-  let proof: Proof | undefined;
-  const isProven = (): boolean => {
-    proof ??= proofOf(results, index as LogIndex);
-    return proof !== undefined;
-  };
-  await waitForReplica(replica, isProven, isKnown ? atLeastMs : lagMs, signal);
+  const proof = await waitForProof(replica, index as LogIndex, isKnown ? atLeastMs : lagMs, signal);
   if (proof !== undefined) return json(proof);
+  if (index < results.first) return gone(results.first);
   return progress().isReady && !isKnown
     ? problem("not-found", `entry ${index} is not committed yet`)
     : behind(progress());

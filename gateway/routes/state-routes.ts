@@ -4,21 +4,26 @@ import { z } from "zod";
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
 import { type Prover, queryWithReceipt } from "../../client/receipts/with-receipt.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
-import { withinAllowance } from "../../hopper/core/budget.ts";
 import { showType } from "../../hopper/core/type.ts";
 import { type Machine, moduleNamed } from "../../hopper/run/machine.ts";
 import type { List, Rat, Value } from "../../hopper/run/value.ts";
 import { demoPath } from "../../state-machine/demo/front.ts";
+import type { Outcome } from "../../state-machine/outcome.ts";
 import { typedAnswer } from "../../state-machine/typed-outcome.ts";
 import { questionBytesMax } from "../../wire/limits.ts";
 import type { ClientId } from "../../wire/types.ts";
-import { atLeastMs, checkStepsMax } from "../limits.ts";
+import { atLeastMs } from "../limits.ts";
+import { type Checker, queryInTurns } from "../replica/checker-link.ts";
 import { type Freshness, whenFresh } from "../replica/fresh-reads.ts";
+import { behind } from "../replica/progress.ts";
 import { publishedSources } from "../replica/published-sources.ts";
 import type { Replica } from "../replica/replica.ts";
 import { problem } from "./problems.ts";
 import { type Answer, type Call, json, type Route, route } from "./route.ts";
 import { accountSchema, moduleSchema, moduleSummarySchema, queryResultSchema, receiptParameter } from "./schemas.ts";
+import { withList } from "./with-list.ts";
+
+type Source = Replica & Freshness & { readonly checker: Checker };
 
 const questionSchema = z.object({
   module: z.string().regex(/^[^\n]*$/, "expected the path of a module"),
@@ -26,7 +31,7 @@ const questionSchema = z.object({
   atLeast: z.int().min(0).default(0).describe("Waits until this entry has taken effect."),
 });
 
-export function stateRoutes(replica: Replica & Freshness, prover: Prover): readonly Route[] {
+export function stateRoutes(replica: Source, prover: Prover): readonly Route[] {
   const { contracts } = replica.state.machine;
   const index = () => replica.state.appliedIndex();
   return [
@@ -110,8 +115,14 @@ function moduleRoutes(replica: Replica & Freshness): readonly Route[] {
       },
       handle: (call) =>
         whenFresh(replica, call, () => {
-          const modules = [...names.keys()].sort().flatMap((path) => describe(replica, path) ?? []);
-          return json({ index: replica.state.appliedIndex(), modules: modules.map(({ source: _, ...rest }) => rest) });
+          // The versions of this moment: entries take effect between the slices.
+          const versions = [...names.keys()].sort().map((path) => ({ path, hash: names.get(path)?.current ?? "" }));
+          return withList(
+            json({ index: replica.state.appliedIndex() }),
+            "modules",
+            summariesOf(replica, versions),
+            JSON.stringify,
+          );
         }),
     }),
     route({
@@ -123,7 +134,7 @@ function moduleRoutes(replica: Replica & Freshness): readonly Route[] {
       answers: { 200: { about: "Its newest version.", schema: moduleSchema } },
       handle: ({ params: { path }, signal }) =>
         whenFresh(replica, { signal }, () => {
-          const module = describe(replica, path);
+          const module = describe(replica, path, names.get(path)?.current ?? "");
           const checked = publishedSources(replica)(path);
           return module === undefined || checked === undefined
             ? problem("not-found", `no module ${path} is published`)
@@ -157,9 +168,18 @@ type Described = {
   readonly source: string;
 };
 
-function describe({ state }: Replica, path: string): Described | undefined {
+function* summariesOf(
+  replica: Replica,
+  versions: readonly Pick<Described, "path" | "hash">[],
+): Generator<object, void, undefined> {
+  for (const { path, hash } of versions) {
+    const module = describe(replica, path, hash);
+    if (module !== undefined) yield { path, hash, commands: module.commands, tables: module.tables };
+  }
+}
+
+function describe({ state }: Replica, path: string, hash: string): Described | undefined {
   const { machine, checked } = state.machine.contracts;
-  const hash = machine.names.get(path)?.current ?? "";
   const core = checked.get(hash)?.core;
   const published = machine.modules.get(hash);
   if (core === undefined || published === undefined) return undefined;
@@ -172,7 +192,7 @@ function describe({ state }: Replica, path: string): Described | undefined {
 }
 
 async function queryAnswer(
-  replica: Replica & Freshness,
+  replica: Source,
   prover: Prover,
   { body, query, signal }: Call<{ receipt: number }, z.output<typeof questionSchema>>,
 ): Promise<Answer> {
@@ -180,8 +200,9 @@ async function queryAnswer(
   const text = new TextEncoder().encode(`${module}\n${expression}`);
   if (text.length > questionBytesMax) return problem("malformed", `a query has at most ${questionBytesMax} bytes`);
   const fromReplica = (more: object = {}): Promise<Answer> =>
-    whenFresh(replica, { signal, atLeast }, () => {
-      const outcome = withinAllowance(checkStepsMax, () => replica.state.machine.query(text));
+    whenFresh(replica, { signal, atLeast }, async () => {
+      const outcome = await queryInTurns(replica.checker, text, signal);
+      if (outcome === undefined && signal.aborted) return behind(replica.progress());
       return outcome === undefined
         ? problem("malformed", "this query takes too long to check here; with ?receipt=1 the validators answer it")
         : answerWith(replica.state.appliedIndex(), outcome, more);
@@ -189,12 +210,11 @@ async function queryAnswer(
   if (query.receipt === 0) return fromReplica();
   const options = { atLeast: Math.max(atLeast, replica.written.index), signal: AbortSignal.timeout(atLeastMs) };
   return queryWithReceipt(prover, `${module}\n${expression}`, options).then(
-    ({ index, outcome, receipt, noReceipt }) => answerWith(index, outcome, { receipt, noReceipt }),
+    ({ index, outcome, receipt, noReceipt }) => answerWith(index, showOutcome(outcome), { receipt, noReceipt }),
     (error: unknown) => fromReplica({ receipt: null, noReceipt: `no answer of the validators: ${error}` }),
   );
 }
 
-function answerWith(index: number, outcome: Uint8Array, more: object): Answer {
-  const { ok, text } = showOutcome(outcome);
+function answerWith(index: number, { ok, text }: Outcome, more: object): Answer {
   return json({ index, ok, text, ...typedAnswer({ ok, text }), ...more });
 }

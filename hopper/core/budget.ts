@@ -118,6 +118,14 @@ export function withinAllowance<T>(steps: number, run: () => T): T | undefined {
   }
 }
 
+/** Counts work against the allowance alone, before that work begins. */
+export function spendAllowance(steps: number): void {
+  allowance.steps -= steps;
+  if (allowance.steps >= 0) return;
+  allowance = { steps: 0, isExceeded: true };
+  throw new Error("the checker's allowance is used up");
+}
+
 function start(budget: Budget): void {
   current = budget;
   left.steps = budget.steps;

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import test from "ava";
 import type { Chunk } from "../../gateway/replica/chunk.ts";
+import { proofOf } from "../../gateway/replica/proof.ts";
 import { openResults } from "../../gateway/replica/results.ts";
 import { logRoutes } from "../../gateway/routes/log-routes.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";
@@ -110,4 +111,20 @@ test("entries before the first stored one are gone, and the answer names the fir
   t.regex(streamed, /^event: problem\ndata: .*"code":"gone","first":20\}\n\n$/);
   t.like(results.beginning(), { index: 19 });
   t.deepEqual([results.lastCommandBefore(20), results.lastCommandBefore(21)], [0, 20]);
+});
+
+test("a proof is made a chunk at a time, also while small chunks are joined", (t) => {
+  const folder = temporaryFolder();
+  t.teardown(folder.remove);
+  const results = openResults(join(folder.path, "results.sqlite"), digest(7));
+  t.teardown(results.close);
+  for (const first of [1, 11, 21]) results.write({ ...chunkOf(first, 10), certificate: undefined });
+  results.write(chunkOf(31, 10));
+  t.is([...proofOf(results, 5 as LogIndex)].length, 7, "three pauses while it reads, four while it hashes");
+
+  const steps = proofOf(results, 5 as LogIndex);
+  let step = steps.next();
+  results.write(chunkOf(41, 260));
+  while (!step.done) step = steps.next();
+  t.deepEqual([step.value?.certificate.index, step.value?.leaves.length], [300, 296]);
 });

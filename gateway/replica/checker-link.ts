@@ -1,0 +1,134 @@
+/**
+ * Compiles calls and queries without holding up the replica's thread, since a check cannot be cut into slices. A text is first tried in
+ * place, within `turnStepsMax` and `turnGasMax`. One that needs more goes to checker-thread.ts, which starts then.
+ *
+ * Rule  the answer does not depend on the thread, and a cheap text never waits for a dear one
+ */
+import { extname } from "node:path";
+import { MessageChannel, Worker } from "node:worker_threads";
+import { type Remote, wrap } from "comlink";
+import type { ContractCall, FindModule } from "../../client/contracts/encode-call.ts";
+import { showOutcome } from "../../client/shown-outcome.ts";
+import { withinAllowance } from "../../hopper/core/budget.ts";
+import { moduleNamed } from "../../hopper/run/machine.ts";
+import { endpointOf } from "../../pools/endpoint.ts";
+import { threadMemory } from "../../pools/thread-memory.ts";
+import type { Outcome } from "../../state-machine/outcome.ts";
+import { cacheQuery, decodeQuestion } from "../../state-machine/query.ts";
+import { publishedSources } from "../../state-machine/recheck.ts";
+import type { StateMachine } from "../../state-machine/state-machine.ts";
+import { checkerIdleMs, turnGasMax, turnStepsMax } from "../limits.ts";
+import type { CheckerService } from "./checker-thread.ts";
+import { type Encoded, encodeWithin } from "./encode-within.ts";
+import { standardModule } from "./published-sources.ts";
+
+export type Checker = {
+  readonly stateMachine: Pick<StateMachine, "contracts" | "query">;
+  thread: Thread | undefined;
+  /** The end of the last job. Jobs queue here, so that those whose callers have gone can be skipped. */
+  last: Promise<unknown>;
+  idle: NodeJS.Timeout | undefined;
+  isClosed: boolean;
+};
+
+type Thread = {
+  readonly worker: Worker;
+  readonly remote: Remote<CheckerService>;
+  /** It has checked this many modules under these rules. */
+  known: { readonly rules: number; readonly count: number };
+};
+
+export function createChecker(stateMachine: Checker["stateMachine"]): Checker {
+  return { stateMachine, thread: undefined, last: Promise.resolve(), idle: undefined, isClosed: false };
+}
+
+/** A job under way never ends. */
+export function closeChecker(checker: Checker): Promise<void> {
+  checker.isClosed = true;
+  return endThread(checker);
+}
+
+/** Evaluates in the turn in which it resolves. Undefined if the check takes more than `checkStepsMax`, or if the signal aborts. */
+export async function queryInTurns(
+  checker: Checker,
+  bytes: Uint8Array,
+  signal: AbortSignal,
+): Promise<Outcome | undefined> {
+  const { contracts, query } = checker.stateMachine;
+  const { machine } = contracts;
+  // A third round happens only if the module or the rules changed during the check.
+  for (;;) {
+    const outcome = withinAllowance(turnStepsMax, () => query(bytes));
+    if (outcome !== undefined) return showOutcome(outcome);
+    const question = decodeQuestion(bytes);
+    const published = question && moduleNamed(machine, question.module);
+    if (question === undefined || published === undefined) throw new Error("assert: only a module's query is checked");
+    const { rules } = machine;
+    const compiled = await runJob(checker, signal, async (remote) =>
+      remote.compileQuery(published.ir.hash, question.expression),
+    );
+    if (compiled === undefined) return undefined;
+    if (machine.rules.number === rules.number) cacheQuery(contracts, published, question.expression, compiled);
+  }
+}
+
+/** `paths` are all that the call names. A path that is not published means the standard module. */
+type CallToEncode = { readonly call: ContractCall; readonly paths: readonly string[]; readonly published: FindModule };
+
+/** Undefined if the check takes more than `checkStepsMax`, or if the signal aborts. */
+export async function encodeCallInTurns(
+  checker: Checker,
+  { call, paths, published }: CallToEncode,
+  signal: AbortSignal,
+): Promise<Encoded> {
+  const find: FindModule = (path) => published(path) ?? standardModule(path);
+  const encoded = encodeWithin({ steps: turnStepsMax, gas: turnGasMax }, call, find);
+  if (encoded !== undefined && (encoded.ok || encoded.reason !== "an argument fails with OutOfGas")) return encoded;
+  const hashes = new Map(paths.map((path) => [path, published(path)?.hash]));
+  return runJob(checker, signal, async (remote) => remote.encodeCall(call, hashes));
+}
+
+function runJob<T>(
+  checker: Checker,
+  signal: AbortSignal,
+  job: (remote: Remote<CheckerService>) => Promise<T>,
+): Promise<T | undefined> {
+  const result = checker.last.then(async () => {
+    if (signal.aborted || checker.isClosed) return undefined;
+    clearTimeout(checker.idle);
+    checker.thread ??= startThread();
+    try {
+      await sendModules(checker.thread, checker.stateMachine);
+      return await job(checker.thread.remote);
+    } finally {
+      checker.idle = setTimeout(endThread, checkerIdleMs, checker).unref();
+    }
+  });
+  checker.last = result.catch(() => undefined);
+  return result;
+}
+
+/** An uncaught error of the thread ends the process. */
+function startThread(): Thread {
+  const { port1, port2: port } = new MessageChannel();
+  const worker = new Worker(new URL(`./checker-thread${extname(import.meta.filename)}`, import.meta.url), {
+    name: "gateway/checker",
+    workerData: port,
+    transferList: [port],
+    resourceLimits: threadMemory,
+  });
+  return { worker, remote: wrap<CheckerService>(endpointOf(port1)), known: { rules: 0, count: 0 } };
+}
+
+async function sendModules(thread: Thread, { contracts: { machine } }: Checker["stateMachine"]): Promise<void> {
+  const [rules, sources] = [machine.rules.number, publishedSources(machine)];
+  await thread.remote.learn(rules, sources.slice(rules === thread.known.rules ? thread.known.count : 0));
+  thread.known = { rules, count: sources.length };
+}
+
+async function endThread(checker: Checker): Promise<void> {
+  const { thread } = checker;
+  clearTimeout(checker.idle);
+  checker.thread = undefined;
+  await thread?.worker.terminate();
+}
