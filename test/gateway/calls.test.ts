@@ -312,7 +312,12 @@ test.serial("a text that takes too long to check is declined, and validators ans
   const question = { module: "std/money", expression: doubling };
   for (const _ of ["first", "again"])
     t.regex((await post("/v1/query", question)).detail, /too long to check here; with \?receipt=1/);
-  t.regex((await post("/v1/query?receipt=1", question)).text, /^Error: the query does not check .* too long/);
+  // On a loaded machine, the validator's own check may outlast the gateway's wait for it.
+  const text = await eventually(
+    "the validator's answer",
+    async () => (await post("/v1/query?receipt=1", question)).text,
+  );
+  t.regex(text, /^Error: the query does not check .* too long/);
   const refused = await post("/v1/commands", { call: { module: "till", command: `double(${doubling})` } });
   t.like(refused, { status: 400, effect: "never" });
   t.regex(refused.detail, /too long to check; give its arguments as values/);

@@ -96,6 +96,9 @@ test("a large row is printed and read in different turns", async (t) => {
   });
   const page = accepted(await readPage(found, { limit: 4 }, () => 0));
   clearImmediate(ticker);
-  t.deepEqual(page.rows.map(({ value }, i) => value === values[i]), [true, true, true, true]);
+  t.deepEqual(
+    page.rows.map(({ value }, i) => value === values[i]),
+    [true, true, true, true],
+  );
   t.true(turns >= 4, `${turns} turns`);
 });
