@@ -3,8 +3,8 @@
 import { adversaryOf } from "../liars/perform.ts";
 import { rows } from "../liars/registry.ts";
 import { type Adversary, nobody } from "../sim/adversary.ts";
-import { type Run, simulate as simulateSound } from "../sim/simulation.ts";
-import { simulatorWith, storeRunWith } from "./load-mutant.ts";
+import type { Run } from "../sim/simulation.ts";
+import { simulatorWith, soundSimulator, storeRunWith } from "./load-mutant.ts";
 import { malleableCrypto } from "./malleable-crypto.ts";
 import type { Mutant } from "./mutant.ts";
 import { malleatingRogue, rogue } from "./rogue.ts";
@@ -41,7 +41,7 @@ export async function hunt(mutant: Mutant, seeds: Iterable<number>, short = fals
     schedules++;
     const { failure, events } = simulate({ ...runOf(mutant, seed), healMsMax });
     if (failure === undefined || events >= fewest) continue;
-    if (!healsQuicklyWithout(mutant, seed)) continue;
+    if (!(await healsQuicklyWithout(mutant, seed))) continue;
     if (found.caught === undefined) {
       found = { ...found, schedules };
       until = short ? schedules + seedsForAShortRun : schedules;
@@ -54,10 +54,19 @@ export async function hunt(mutant: Mutant, seeds: Iterable<number>, short = fals
   return found.caught === undefined ? { ...found, schedules } : found;
 }
 
+/** Runs that have healed quickly with no rule broken. Many mutants are caught by the same run. */
+const healedQuickly = new Set<string>();
+
 /** Repeats a run without the mutant, since a failure counts only if the mutant caused it. Throws if the program itself fails. */
-function healsQuicklyWithout(mutant: Mutant, seed: number): boolean {
-  if (simulateSound({ ...runOf(mutant, seed), healMsMax: healMsMax / 2 }).failure === undefined) return true;
-  const { failure } = simulateSound(runOf(mutant, seed));
+async function healsQuicklyWithout(mutant: Mutant, seed: number): Promise<boolean> {
+  const simulate = await soundSimulator();
+  const run = runOf(mutant, seed);
+  const key = JSON.stringify([seed, run.options, mutant.liars, mutant.malleable]);
+  if (healedQuickly.has(key) || simulate({ ...run, healMsMax: healMsMax / 2 }).failure === undefined) {
+    healedQuickly.add(key);
+    return true;
+  }
+  const { failure } = simulate(runOf(mutant, seed));
   if (failure !== undefined) throw new Error(`seed ${seed} fails without ${mutant.name} too: ${failure.message}`);
   return false;
 }

@@ -1,23 +1,64 @@
 /**
- * Loads the simulator with one rule broken: the mutant's file with another text, and every module that imports it, directly or not, once
- * more under the mutant's name. All other modules are shared. Nothing in the program itself knows of it.
+ * Loads code with one rule broken: the mutant's file with another text, and every module that imports it, directly or not, once more
+ * under the name of the copy. All other modules are shared. Nothing in the program itself knows of it.
  */
 import { readFileSync } from "node:fs";
 import { registerHooks, stripTypeScriptTypes } from "node:module";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { fileURLToPath } from "node:url";
 import type * as Exploration from "../model/explore.ts";
 import type * as Replay from "../model/replay.ts";
 import type * as Simulation from "../sim/simulation.ts";
+import { allMutants } from "./catalogue/all.ts";
 import type { Mutant } from "./mutant.ts";
 import type * as StoreRun from "./store-run.ts";
 
 const root = new URL("../../", import.meta.url);
-const loaded = new Map<string, Mutant>();
+
+/** A second instance of some files, with changed texts, and of the modules that import them. */
+type Copy = { readonly name: string; readonly files: readonly string[]; readonly change: (source: string) => string };
+
+const copies = new Map<string, Copy>();
+const switchedIn = new Map<string, Mutant>();
 let hooked = false;
 
-export async function simulatorWith(mutant: Mutant): Promise<(typeof Simulation)["simulate"]> {
-  const module: typeof Simulation = await import(urlWith(mutant, "test/sim/simulation.ts"));
+type Simulate = (typeof Simulation)["simulate"];
+type Switchable = { readonly switchTo: (functions: object) => void };
+
+/**
+ * All mutants of the catalogue share one simulator, since compiling a copy for each takes longer than its run. Their files get one more
+ * export, which replaces the exported functions; importers see that, because imports are live bindings.
+ */
+const switchable: Copy = {
+  name: "switchable",
+  files: [...new Set(allMutants.map(({ file }) => file))],
+  change: (source) => {
+    const names = Array.from(source.matchAll(/^export function\*? (\w+)/gm), ([, name]) => name);
+    return `${source}\nexport function switchTo(functions) { ({ ${names.join(", ")} } = functions); }`;
+  },
+};
+
+/** The simulator that the mutants share, with no rule broken. */
+export async function soundSimulator(): Promise<Simulate> {
+  const module: typeof Simulation = await import(urlIn(switchable, "test/sim/simulation.ts").href);
   return module.simulate;
+}
+
+/** For a mutant of the catalogue. The rule is broken only during a call. */
+export async function simulatorWith(mutant: Mutant): Promise<Simulate> {
+  const simulate = await soundSimulator();
+  const url = urlIn(switchable, mutant.file);
+  const module: Switchable = await import(url.href);
+  switchedIn.set(mutant.name, mutant);
+  url.searchParams.set("mutant", mutant.name);
+  const [sound, broken] = [{ ...module }, await import(url.href)];
+  return (run) => {
+    module.switchTo(broken);
+    try {
+      return simulate(run);
+    } finally {
+      module.switchTo(sound);
+    }
+  };
 }
 
 /** What breaks in a real store; undefined if nothing does. */
@@ -41,11 +82,15 @@ export async function importWith<Module>(mutant: Mutant, path: string): Promise<
 }
 
 function urlWith(mutant: Mutant, path: string): string {
+  return urlIn({ name: mutant.name, files: [mutant.file], change: (source) => mutated(mutant, source) }, path).href;
+}
+
+function urlIn(copy: Copy, path: string): URL {
   hook();
-  loaded.set(mutant.name, mutant);
+  copies.set(copy.name, copy);
   const url = new URL(path, root);
-  url.searchParams.set("mutant", mutant.name);
-  return url.href;
+  url.searchParams.set("copy", copy.name);
+  return url;
 }
 
 /** The text of a mutant's file; throws where the place is not there just once. */
@@ -61,18 +106,19 @@ function hook(): void {
   registerHooks({
     resolve: (specifier, context, next) => {
       const resolved = next(specifier, context);
-      const name = mutantIn(context.parentURL);
-      const mutant = loaded.get(name ?? "");
-      if (name === null || mutant === undefined || !isOurs(resolved.url)) return resolved;
-      if (!importedBy(resolved.url).has(new URL(mutant.file, root).href)) return resolved;
+      const copy = copies.get(parameterOf(context.parentURL, "copy"));
+      if (copy === undefined || !isOurs(resolved.url)) return resolved;
+      const imported = importedBy(resolved.url);
+      if (!copy.files.some((file) => imported.has(`${root.href}${file}`))) return resolved;
       const url = new URL(resolved.url);
-      url.searchParams.set("mutant", name);
+      url.searchParams.set("copy", copy.name);
       return { ...resolved, url: url.href };
     },
     load: (url, context, next) => {
-      const mutant = loaded.get(mutantIn(url) ?? "");
-      if (mutant === undefined) return next(url, context);
-      return { format: "module", source: javaScriptOf(fileURLToPath(url), mutant), shortCircuit: true };
+      const copy = copies.get(parameterOf(url, "copy"));
+      if (copy === undefined) return next(url, context);
+      const source = javaScriptOf(fileURLToPath(url), copy, switchedIn.get(parameterOf(url, "mutant")));
+      return { format: "module", source, shortCircuit: true };
     },
   });
 }
@@ -80,9 +126,10 @@ function hook(): void {
 const stripped = new Map<string, string>();
 
 /** Node would strip the types of an unchanged file again for each mutant. */
-function javaScriptOf(file: string, mutant: Mutant): string {
-  const isMutated = file === fileURLToPath(new URL(mutant.file, root));
-  if (isMutated) return stripTypeScriptTypes(mutated(mutant, readFileSync(file, "utf8")));
+function javaScriptOf(file: string, copy: Copy, mutant: Mutant | undefined): string {
+  if (mutant !== undefined) return stripTypeScriptTypes(mutated(mutant, readFileSync(file, "utf8")));
+  const isChanged = copy.files.some((one) => file === fileURLToPath(new URL(one, root)));
+  if (isChanged) return stripTypeScriptTypes(copy.change(readFileSync(file, "utf8")));
   const source = stripped.get(file) ?? stripTypeScriptTypes(readFileSync(file, "utf8"));
   stripped.set(file, source);
   return source;
@@ -114,8 +161,8 @@ function importsOf(url: string): readonly string[] {
   return found;
 }
 
-function mutantIn(url: string | undefined): string | null {
-  return url?.startsWith(pathToFileURL("/").href) === true ? new URL(url).searchParams.get("mutant") : null;
+function parameterOf(url: string | undefined, name: string): string {
+  return url?.startsWith("file:") === true ? (new URL(url).searchParams.get(name) ?? "") : "";
 }
 
 /** Packages and Node's own modules are the same for all mutants. */

@@ -7,7 +7,7 @@ export type Mutant = {
   readonly breaks: string;
   /** From the repository's root. */
   readonly file: string;
-  /** Stands in the file exactly once. */
+  /** Stands in the file exactly once. In the simulator it takes effect through the file's exported functions only. */
   readonly find: string;
   readonly replace: string;
   /** Options that the hunt needs beyond those that each seed draws. */

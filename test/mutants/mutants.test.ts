@@ -2,10 +2,9 @@
 import { readFileSync } from "node:fs";
 import test from "ava";
 import { faultyRules } from "../chaos/faulty-rules.ts";
-import { simulate } from "../sim/simulation.ts";
 import { allMutants } from "./catalogue/all.ts";
 import { type Hunted, hunt, runOf, seedsFrom } from "./hunt.ts";
-import { mutated } from "./load-mutant.ts";
+import { mutated, soundSimulator } from "./load-mutant.ts";
 import { readResults, readTable, renderTable, writeResults } from "./results.ts";
 
 const results = readResults();
@@ -30,7 +29,8 @@ test("the table in README.md matches caught.json", (t) => {
   t.is(readTable(), renderTable(results));
 });
 
-test("commands repeated with the second form of their signature take effect once", (t) => {
+test("commands repeated with the second form of their signature take effect once", async (t) => {
+  const simulate = await soundSimulator();
   const mutant = allMutants.find(({ malleable }) => malleable === true);
   if (mutant === undefined) throw new Error("no mutant with malleable signatures");
   // The seed by which the broken rule shows, and a few more.
