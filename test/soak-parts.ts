@@ -1,4 +1,13 @@
 /** The long searches of a soak. Add each new one here. */
+import { globSync, readFileSync } from "node:fs";
+
+const root = new URL("..", import.meta.url);
+
+/** Test files whose searches grow with JUNO_SEARCH. */
+function filesWithSearches(): string[] {
+  const hasSearch = (file: string) => /\/(search-size|hold)\.ts"/.test(readFileSync(new URL(file, root), "utf8"));
+  return globSync("test/**/*.test.ts", { cwd: root }).filter(hasSearch).sort();
+}
 
 export type Part = {
   readonly name: string;
@@ -144,6 +153,20 @@ export const parts: readonly Part[] = [
       "ava",
       "--timeout=10h",
       "test/state-machine/total/*.test.ts",
+    ],
+  },
+  {
+    name: "properties",
+    share: 1,
+    // The short form of these takes about two minutes.
+    command: (minutes, seed) => [
+      "env",
+      `JUNO_SEARCH=${Math.max(2, Math.round(minutes / 2))}`,
+      `JUNO_SEED=${seed}`,
+      "npx",
+      "ava",
+      "--timeout=10h",
+      ...filesWithSearches(),
     ],
   },
   {

@@ -5,6 +5,7 @@ import { dial } from "../../transport/dialer.ts";
 import { encodeFrames } from "../../transport/frame.ts";
 import { encodeHello, type Protocol } from "../../transport/hello.ts";
 import { listen } from "../../transport/listener.ts";
+import { cases } from "../search-size.ts";
 import { seededTape } from "../sim/tape.ts";
 import { limits } from "../transport/setting.ts";
 import { bodies } from "../wire/bodies.ts";
@@ -14,7 +15,7 @@ import { joined, mutate } from "./mutate.ts";
 const frames = bodies.map((body) => frameOf(body));
 const backoffMs = { min: 5, max: 50 };
 const streamsMax = 20;
-const connections = 2000;
+const connections = cases(400);
 const inputsOfEach = 10;
 
 for (const protocol of ["pull", "pair0"] as const) {

@@ -5,6 +5,7 @@ import { inForceAtFirst } from "../../wire/configuration.ts";
 import type { Vote, Write } from "../../wire/durable.ts";
 import { gather, lastOf, type Row, type Segment } from "../../wire/entries.ts";
 import type { Certificate, Digest, LogIndex, NodeId, Term } from "../../wire/types.ts";
+import { seededRuns } from "../search-size.ts";
 import {
   certificate,
   chained,
@@ -171,6 +172,6 @@ test("after any appends, truncations, commits and promises a store returns the l
       check();
       store.close();
     }),
-    { numRuns: 40 },
+    seededRuns(20),
   );
 });

@@ -10,6 +10,7 @@ import { generateKeyPair } from "../../pools/public-key.ts";
 import { numbersPerCheck } from "../../pools/signature-batch.ts";
 import { createSimdEngine } from "../../pools/simd.ts";
 import { sodiumEngine } from "../../pools/sodium.ts";
+import { cases } from "../search-size.ts";
 import { batchOf, type OneCheck, oneByOne, together } from "./batch-of.ts";
 import { drawnHints } from "./drawn-hints.ts";
 import { drawsOf, kinds, type Signer } from "./mutated-checks.ts";
@@ -58,10 +59,10 @@ test("every small-order key with every small-order R, however encoded, among hon
   );
 });
 
-test("mutated and odd signatures have the reference's verdict, in batches and by themselves (3000, seeded)", (t) => {
+test("mutated and odd signatures have the reference's verdict, in batches and by themselves (seeded)", (t) => {
   const draw = drawsOf(20_260_101);
   const seen = new Map<string, Set<boolean>>();
-  for (let done = 0; done < 3000; ) {
+  for (let done = 0; done < cases(1000); ) {
     const length = 1 + draw(120);
     // Mostly honest batches, mostly bad ones, and mixed ones.
     const badPercent = [2, 30, 95][draw(3)] ?? 0;

@@ -15,6 +15,7 @@ import {
 import { type Contracts, createContracts, exportContracts, importContracts } from "../../state-machine/contracts.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { createStateMachine } from "../../state-machine/state-machine.ts";
+import { seededRuns } from "../search-size.ts";
 import { demoSource } from "./demo/start-front.ts";
 import { signatures, stepBy } from "./step-contracts.ts";
 
@@ -119,7 +120,7 @@ test("each contract command has one encoding, and no text is one", (t) => {
         t.false(isContractCommand(new TextEncoder().encode(source)));
       },
     ),
-    { numRuns: 100 },
+    seededRuns(40),
   );
 });
 

@@ -6,6 +6,7 @@ import { encodeEnvelope, encodeSigned, type Opened, open, senderOf } from "../..
 import { frameBytesMax } from "../../wire/limits.ts";
 import { signatureInput } from "../../wire/signature-input.ts";
 import { type Body, type Checked, sameBytes } from "../../wire/types.ts";
+import { cases } from "../search-size.ts";
 import { arbitraryBody } from "./arbitrary-body.ts";
 import { bodies, bodyOf } from "./bodies.ts";
 import { cluster, engine, frameOf, genesis, isClients } from "./cluster.ts";
@@ -134,9 +135,9 @@ test("whatever is opened has the one form that encoding its meaning gives", (t) 
       openedCount++;
       return sameBytes(encodeSigned(cluster, result.value.signer, result.value.body), signed);
     }),
-    { numRuns: 5000, seed: 11 },
+    { numRuns: cases(2000), seed: 11 },
   );
-  t.log(`${openedCount} of 5000 edits left a message that opens`);
+  t.log(`${openedCount} edits left a message that opens`);
   t.true(openedCount > 0);
 });
 

@@ -9,6 +9,7 @@ import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { createMachine, execute, type Machine } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
 import { type Data, principal, type Value } from "../../../hopper/run/value.ts";
+import { seededRuns } from "../../search-size.ts";
 import { changeLines } from "./change-lines.ts";
 import { accepted, check, coinSource, imports } from "./modules.ts";
 
@@ -161,9 +162,9 @@ test("changed programs without errors keep every coin", (t) => {
       ran++;
       did += conserves(source, plan);
     }),
-    { numRuns: 1500, seed: 20261123 },
+    seededRuns(500),
   );
-  t.log(`${ran} of 1,500 changed programs still check; they carried out ${did} commands`);
+  t.log(`${ran} changed programs still check; they carried out ${did} commands`);
   t.true(ran >= 50, `${ran} programs`);
   t.true(did >= 200, `${did} commands`);
 });

@@ -9,6 +9,7 @@ import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { createMachine, execute, type Machine } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
 import { type Data, type List, principal, type Value } from "../../../hopper/run/value.ts";
+import { seededRuns } from "../../search-size.ts";
 import { changeLines } from "./change-lines.ts";
 import { accepted, check, coinSource, imports } from "./modules.ts";
 
@@ -192,9 +193,9 @@ test("changed programs without errors take coins of signers only", (t) => {
       ran++;
       keepsOwners(source, plan, seen);
     }),
-    { numRuns: 2000, includeErrorInReport: true },
+    { ...seededRuns(600), includeErrorInReport: true },
   );
-  t.log(`${ran} of 2,000 changed programs still check: ${JSON.stringify(seen)}`);
+  t.log(`${ran} changed programs still check: ${JSON.stringify(seen)}`);
   t.true(ran >= 200, `${ran} programs`);
   for (const [what, times] of Object.entries(seen)) t.true(times >= 100, `${what}: ${times}`);
 });

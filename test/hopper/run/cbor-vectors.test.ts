@@ -9,6 +9,7 @@ import { encode, textOfBytes } from "../../../hopper/run/canonical.ts";
 import { equal } from "../../../hopper/run/compare.ts";
 import { decode } from "../../../hopper/run/decode.ts";
 import type { Value } from "../../../hopper/run/value.ts";
+import { cases, searchSeed } from "../../search-size.ts";
 import { anyShape, baseShapes, namedShapes, valueOfShape } from "./shaped-values.ts";
 
 const list = (item: Shape): Shape => ({ of: "list", item });
@@ -156,7 +157,7 @@ for (const [what, hex, shape] of otherForms) {
   test(`${what} is refused`, (t) => t.false(decode(fromHex(hex), shape, namedShapes).ok));
 }
 
-const runs = Number(process.env.HOPPER_CBOR_RUNS ?? 2000);
+const runs = Number(process.env.HOPPER_CBOR_RUNS ?? cases(600));
 const shaped = anyShape.chain((shape) => valueOfShape(shape).map((value) => ({ shape, value })));
 
 test("decoding the bytes of a value gives the same value", (t) => {
@@ -167,7 +168,7 @@ test("decoding the bytes of a value gives the same value", (t) => {
     if (!equal(read.value, value)) throw new Error(`another value came of ${toHex(bytes)}`);
     if (encode(read.value, shape, namedShapes) !== bytes) throw new Error(`other bytes than ${toHex(bytes)}`);
   };
-  t.notThrows(() => fc.assert(fc.property(shaped, check), { numRuns: runs }));
+  t.notThrows(() => fc.assert(fc.property(shaped, check), { numRuns: runs, seed: searchSeed }));
 });
 
 const edit = fc.record({
@@ -199,8 +200,8 @@ test("encoding a decoded value gives the same bytes, also for changed input", (t
   const raw = fc.property(anyShape, fc.uint8Array({ maxLength: 12 }), (shape, bytes) =>
     check(textOfBytes(bytes), shape),
   );
-  fc.assert(changed, { numRuns: 2 * runs });
-  fc.assert(raw, { numRuns: runs });
+  fc.assert(changed, { numRuns: 2 * runs, seed: searchSeed });
+  fc.assert(raw, { numRuns: runs, seed: searchSeed });
   t.log(`${accepted} of ${3 * runs} were accepted`);
   t.true(accepted > runs / 20, `${accepted}`);
 });
@@ -232,7 +233,7 @@ test("a map is sorted by the bytes of its keys", (t) => {
     const written = entries.map((one) => encode(one.key, key, namedShapes));
     return written.every((one, i) => i === 0 || (written[i - 1] ?? "") < one);
   };
-  t.notThrows(() => fc.assert(fc.property(maps, check), { numRuns: runs / 2 }));
+  t.notThrows(() => fc.assert(fc.property(maps, check), { numRuns: runs / 2, seed: searchSeed }));
 });
 
 test("texts of any length have the platform's UTF-8 bytes", (t) => {

@@ -25,6 +25,7 @@ import { showUpTo } from "../../../hopper/run/show.ts";
 import { exportState } from "../../../hopper/run/state-bytes.ts";
 import type { Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { cases } from "../../search-size.ts";
 import { show } from "../check/modules.ts";
 import { generateProgram, libSource } from "./generated-programs.ts";
 import { smallest, tapeOf } from "./smallest.ts";
@@ -151,7 +152,7 @@ function failureOf(numbers: readonly number[]): Error | undefined {
 }
 
 test("random programs are valid, never get stuck, and give the same in both evaluators", (t) => {
-  const programs = Number(process.env.HOPPER_PROGRAMS ?? 500);
+  const programs = Number(process.env.HOPPER_PROGRAMS ?? cases(200));
   const first = Number(process.env.HOPPER_SEED ?? 1);
   for (let seed = first; seed < first + programs; seed++) {
     const tape = tapeOf(seed, 40 + (seed % 12) * 60);
@@ -171,5 +172,5 @@ test("random programs are valid, never get stuck, and give the same in both eval
     "emitted events",
     "kept functions",
   ])
-    t.true(programs < 500 || (seen.get(what) ?? 0) > programs / 200, `${what}: ${seen.get(what)}`);
+    t.true(programs < 200 || (seen.get(what) ?? 0) > programs / 200, `${what}: ${seen.get(what)}`);
 });

@@ -10,6 +10,7 @@ import { createMachine, execute, type Machine } from "../../../hopper/run/machin
 import { install } from "../../../hopper/run/run-tests.ts";
 import { exportState, importState } from "../../../hopper/run/state-bytes.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { cases } from "../../search-size.ts";
 import { commandArguments, generateRows } from "./generated-rows.ts";
 import { smallest, tapeOf } from "./smallest.ts";
 import { Tape } from "./tape.ts";
@@ -63,7 +64,7 @@ function failureOf(numbers: readonly number[]): Error | undefined {
 }
 
 test("commands that reach rows in many ways give the same in both evaluators, wherever their gas runs out", (t) => {
-  const programs = Number(process.env.HOPPER_PROGRAMS ?? 300);
+  const programs = Number(process.env.HOPPER_PROGRAMS ?? cases(100));
   const first = Number(process.env.HOPPER_SEED ?? 1);
   for (let seed = first; seed < first + programs; seed++) {
     const tape = tapeOf(seed, 100 + (seed % 10) * 150);
@@ -73,5 +74,5 @@ test("commands that reach rows in many ways give the same in both evaluators, wh
   }
   t.log(`${programs} programs: ${[...seen].map(([what, count]) => `${what} ${count}`).join(", ")}`);
   for (const what of ["changed rows", "Fail", "OutOfGas", "Exists", "DepthExceeded"])
-    t.true(programs < 300 || (seen.get(what) ?? 0) > programs / 100, `${what}: ${seen.get(what)}`);
+    t.true(programs < 100 || (seen.get(what) ?? 0) > programs / 100, `${what}: ${seen.get(what)}`);
 });

@@ -26,6 +26,7 @@ import { exportState } from "../../../hopper/run/state-bytes.ts";
 import type { Int, Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { takesLessThan } from "../../processor-time.ts";
+import { seededRuns } from "../../search-size.ts";
 import { runPlain, writePlainJavaScript } from "./plain-javascript.ts";
 import { anyInt } from "./shaped-values.ts";
 import { isCanonical } from "./tape-values.ts";
@@ -197,7 +198,7 @@ test("whole numbers are exact on both sides of 2^53", (t) => {
     if (integer.compareInt(a, b) !== (BigInt(a) < BigInt(b) ? -1 : BigInt(a) > BigInt(b) ? 1 : 0))
       throw new Error("order");
   });
-  t.notThrows(() => fc.assert(exact, { numRuns: 2000 }));
+  t.notThrows(() => fc.assert(exact, seededRuns(600)));
 });
 
 test("a quotient of doubles does not round up to the next whole number", (t) => {
@@ -380,7 +381,7 @@ test("texts are in the order of their code points, which is that of their bytes,
     const [a, b] = [begin + one, begin + other];
     return Math.sign(compareText(a, b)) === Buffer.compare(Buffer.from(a), Buffer.from(b));
   });
-  t.notThrows(() => fc.assert(ordered, { numRuns: 5000 }));
+  t.notThrows(() => fc.assert(ordered, seededRuns(1500)));
   const sorted = ["ä", "z", "Z", "ß", "i", "I", "ı", "é", "e\u0301"];
   t.is(said(`command go () = "ä" == "a\u0308"`), false, "nothing is normalised");
   t.deepEqual(

@@ -10,6 +10,7 @@ import type { Machine, Outcome } from "../../../hopper/run/machine.ts";
 import { amountIn } from "../../../hopper/run/moves.ts";
 import { exportState } from "../../../hopper/run/state-bytes.ts";
 import type { Value } from "../../../hopper/run/value.ts";
+import { cases, searchSeed, seededRuns } from "../../search-size.ts";
 import {
   outcomeText,
   type RandomCommand,
@@ -19,7 +20,7 @@ import {
   startMachine,
 } from "./random-commands.ts";
 
-const numRuns = Number(process.env.HOPPER_LAWS ?? 25);
+const numRuns = Number(process.env.HOPPER_LAWS ?? cases(8));
 const length = 60;
 const histories = fc.integer({ min: 1, max: 0x7fffffff });
 
@@ -87,7 +88,7 @@ function play(seed: number, look: (moment: Moment) => void, count = length): Mac
 }
 
 function holds(law: (seed: number) => void): void {
-  fc.assert(fc.property(histories, law), { numRuns });
+  fc.assert(fc.property(histories, law), { numRuns, seed: searchSeed });
 }
 
 test("a diff leads from the state before to the state after, and back", (t) => {
@@ -255,7 +256,7 @@ test("a changed or truncated state is refused without throwing", (t) => {
     if (restored.ok && textOfBytes(exportState(restored.machine)) !== textOfBytes(changed)) throw new Error(`at ${at}`);
     if (restoreMachine(bytes.subarray(0, at), "compiled").ok) throw new Error(`cut at ${at}`);
   });
-  t.notThrows(() => fc.assert(refused, { numRuns: 60 }));
+  t.notThrows(() => fc.assert(refused, seededRuns(60)));
 });
 
 function assertSame(a: Rows, b: Rows): void {

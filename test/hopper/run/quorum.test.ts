@@ -14,6 +14,7 @@ import { install } from "../../../hopper/run/run-tests.ts";
 import { setPolicy } from "../../../hopper/run/set-policy.ts";
 import { type Data, type Int, just, type List, nothing, principal, type Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { seededRuns } from "../../search-size.ts";
 
 const source = `module a
 command made (count : Nat, of : List(Principal)) =
@@ -123,7 +124,7 @@ test("evidence exists exactly if enough different principals have signed, and is
     if (policies.size > 0) seen.changed++;
     if (wantedToSign && items.some((one) => one[0] === principal.atLeast)) seen.nested++;
   });
-  fc.assert(property, { numRuns: 1500, includeErrorInReport: true });
+  fc.assert(property, { ...seededRuns(700), includeErrorInReport: true });
   t.log(JSON.stringify(seen));
   for (const [what, times] of Object.entries(seen)) t.true(times >= 50, `${what}: ${times}`);
 });

@@ -11,6 +11,7 @@ import { showDiagnostics } from "../../../hopper/tools/show-diagnostics.ts";
 import { testModule } from "../../../hopper/tools/test-module.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { takesLessThan } from "../../processor-time.ts";
+import { cases } from "../../search-size.ts";
 import { show } from "../check/modules.ts";
 import { expectedLines, programsOf, writeExpected } from "../rejected/programs.ts";
 import { hopFiles } from "../tools/hop-files.ts";
@@ -105,7 +106,7 @@ test("8,000 changed modules: no throw, spans in the text and in order", (t) => {
         last = span.start;
       }
     }),
-    { numRuns: Number(process.env.HOPPER_FUZZ ?? 8_000), seed: 11 },
+    { numRuns: Number(process.env.HOPPER_FUZZ ?? cases(3_000)), seed: 11 },
   );
   t.true(broken > 1000);
 });

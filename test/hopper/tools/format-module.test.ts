@@ -7,6 +7,7 @@ import { declarationWords } from "../../../hopper/check/reader/recover.ts";
 import { readTokens } from "../../../hopper/check/reader/tokens.ts";
 import { widthMax } from "../../../hopper/tools/break-line.ts";
 import { formatModule } from "../../../hopper/tools/format-module.ts";
+import { cases, searchSeed } from "../../search-size.ts";
 import { hopFiles } from "./hop-files.ts";
 
 const modules = hopFiles();
@@ -68,7 +69,7 @@ test("whatever is done to spaces and lines, the tokens stay, and a second time c
         }
       },
     ),
-    { numRuns: Number(process.env.HOPPER_FORMATS ?? 300) },
+    { numRuns: Number(process.env.HOPPER_FORMATS ?? cases(100)), seed: searchSeed },
   );
 });
 

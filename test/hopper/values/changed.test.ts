@@ -4,6 +4,7 @@
  */
 import test from "ava";
 import fc from "fast-check";
+import { seededRuns } from "../../search-size.ts";
 import { changeLines } from "../check/change-lines.ts";
 import { check } from "../check/modules.ts";
 import { ann, bob, eur, runKeeping, startBank, usd } from "./bank.ts";
@@ -100,9 +101,9 @@ test("changed programs never mix two units, and never spend without the owner", 
         done.set(what, (done.get(what) ?? 0) + 1);
       }
     }),
-    { numRuns: 1500, includeErrorInReport: true },
+    { ...seededRuns(1500), includeErrorInReport: true },
   );
-  t.log(`${ran} of 1,500 changed programs still check: ${[...done].map(([what, n]) => `${what} ${n}`).join(", ")}`);
+  t.log(`${ran} changed programs still check: ${[...done].map(([what, n]) => `${what} ${n}`).join(", ")}`);
   t.true(ran >= 50, `${ran} programs`);
   for (const command of commands) t.true((done.get(command) ?? 0) >= 5, command);
 });

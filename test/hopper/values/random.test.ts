@@ -2,6 +2,7 @@
 import test from "ava";
 import type { Outcome } from "../../../hopper/run/machine.ts";
 import { mulberry32 } from "../../../hopper/tools/mulberry32.ts";
+import { cases } from "../../search-size.ts";
 import { ann, bob, eur, runKeeping, startBank, usd } from "./bank.ts";
 import { commandNames, randomModule } from "./random-module.ts";
 
@@ -13,7 +14,7 @@ const written = ({ failure, gasUsed, changes }: Outcome): string =>
 
 test("random modules check, keep every unit and every owner's coins, and both evaluators agree", (t) => {
   const seen = new Map<string, number>();
-  for (let seed = 1; seed <= 150; seed++) {
+  for (let seed = 1; seed <= cases(60); seed++) {
     const next = mulberry32(seed);
     const random = (below: number): number => Math.floor(next() * below);
     const source = randomModule(random);

@@ -9,6 +9,7 @@ import { createMachine, execute } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
 import { mulberry32 } from "../../../hopper/tools/mulberry32.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { cases } from "../../search-size.ts";
 import { accepted } from "../check/modules.ts";
 import { tagsSource, usesTags } from "./singletons.ts";
 
@@ -40,7 +41,7 @@ function changed(random: (below: number) => number): string {
 test("a value is of no type that names another number", (t) => {
   const faults = new Map<string, number>();
   const first = Number(process.env.HOPPER_SEED ?? 1);
-  const programs = Number(process.env.HOPPER_FUZZ ?? 800);
+  const programs = Number(process.env.HOPPER_FUZZ ?? cases(250));
   let ran = 0;
   for (let seed = first; seed < first + programs; seed++) {
     const next = mulberry32(seed);

@@ -1,12 +1,15 @@
 import type { ExecutionContext } from "ava";
 import fc from "fast-check";
+import { cases, seededRuns } from "../../search-size.ts";
 
 /** Checks a property. If it fails, the log has the counterexample and the command that repeats the run. */
 export function hold<Values>(t: ExecutionContext, property: fc.IProperty<Values>, runs = 300): void {
-  const chosen = process.env.JUNO_SEED;
-  const details = fc.check(property, { numRuns: runs, ...(chosen === undefined ? {} : { seed: Number(chosen) }) });
+  const details = fc.check(property, seededRuns(runs));
   if (details.failed) {
-    t.log(`JUNO_SEED=${details.seed} npx ava --match='${t.title}'`, fc.defaultReportMessage(details));
+    t.log(
+      `JUNO_SEARCH=${cases(1)} JUNO_SEED=${details.seed} npx ava --match='${t.title}'`,
+      fc.defaultReportMessage(details),
+    );
   }
   t.false(details.failed);
 }

@@ -91,7 +91,7 @@ test("the ledger agrees with a naive model, command by command", (t) => {
         t.deepEqual(amountsOf(modelOf(ledger)), amountsOf(predicted ?? before), text);
       }
     }),
-    300,
+    80,
   );
 });
 
@@ -113,7 +113,7 @@ test("transfers conserve the total, and no balance is ever negative", (t) => {
         t.is(total(ledger), "500%1");
       }
     }),
-    300,
+    80,
   );
 });
 
@@ -130,7 +130,7 @@ test("failed commands and observations change nothing", (t) => {
         t.deepEqual(ledger.stateHash(), before);
       }
     }),
-    200,
+    50,
   );
 });
 
@@ -154,7 +154,7 @@ test("replayed diffs give the state; each is sorted and has every changed accoun
       }
       t.deepEqual(Object.fromEntries(replayed), amountsOf(modelOf(ledger)));
     }),
-    300,
+    80,
   );
 });
 
@@ -169,7 +169,7 @@ test("a restored ledger has the same hash and the same further outcomes", (t) =>
       for (const text of then) t.deepEqual(run(restored, text), run(ledger, text));
       t.is(restored.stateHash(), ledger.stateHash());
     }),
-    200,
+    50,
   );
 });
 
@@ -194,6 +194,7 @@ test("equal balances are equal states, whatever commands led to them", (t) => {
         t.is(one.stateHash(), two.stateHash());
       },
     ),
+    60,
   );
 });
 

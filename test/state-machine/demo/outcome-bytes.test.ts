@@ -42,7 +42,7 @@ test("an outcome is encoded in its own memory and decoded again", (t) => {
       t.is(bytes.byteLength, bytes.buffer.byteLength);
       t.deepEqual(decodeOutcome(bytes), { ok: true, outcome: original });
     }),
-    1000,
+    400,
   );
 });
 
@@ -105,7 +105,7 @@ test("decoding is total, and accepts one encoding for each outcome", (t) => {
       if (decoded.ok) t.deepEqual(encodeOutcome(decoded.outcome), bytes);
       else t.regex(decoded.reason, /\(byte \d+\)$/);
     }),
-    5000,
+    1500,
   );
 });
 
