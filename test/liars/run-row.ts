@@ -12,12 +12,11 @@ export type Result = {
 };
 
 /**
- * Seeds of the quick form, by size of the cluster: odd ones have a calm network, even ones a rough one. The long form also runs larger
- * clusters, which take most of the time.
+ * Seeds of the quick form, by size of the cluster: odd ones have a calm network, even ones a rough one. The long form runs every size on
+ * both.
  */
 const seedsInTests: ReadonlyMap<number, readonly number[]> = new Map([
-  [4, [1, 2]],
-  [5, [1]],
+  [4, [1]],
   [7, [2]],
 ]);
 

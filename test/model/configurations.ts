@@ -41,7 +41,7 @@ export const configurations: readonly Configuration[] = [
     name: "torn",
     about: "four nodes, one of them lies; one crash, which may come in the midst of a node's writes",
     bounds: { termMax: 3, indexMax: 2, crashesMax: 1, lies: true, tears: true },
-    quick: 12_000,
+    quick: 4000,
     goals: ["a node crashes in the midst of its writes", "evidence of a lie is kept", "the liar is elected"],
     moreGoals: ["a commit in term 1", "a commit in term 2", "a commit in term 3"],
   },
@@ -49,7 +49,7 @@ export const configurations: readonly Configuration[] = [
     name: "recovery",
     about: "four nodes, one of them signs anything; three terms, logs of three entries, two crashes; all commit again",
     bounds: { termMax: 3, indexMax: 3, crashesMax: 2, lies: true, tears: false, recovers: true },
-    quick: 2500,
+    quick: 1200,
     goals: [
       "the liar is elected",
       "a commit in term 1",

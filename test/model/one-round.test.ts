@@ -1,5 +1,6 @@
 /** The rule of docs/decisions/0022-one-round-commit.md holds within small bounds, and each of its parts is needed. */
 import test from "ava";
+import { cases } from "../search-size.ts";
 import { seededTape } from "../sim/tape.ts";
 import { exploreAll, firstWorld, fork, movesOf, type Rule, soundRule, wander } from "./one-round.ts";
 
@@ -10,7 +11,7 @@ test("no fork in all worlds of two terms, nor on random ways through three", (t)
   const { worlds, fork: found } = exploreAll(soundRule, { termMax: 2, lengthMax: 1 });
   t.is(found, undefined);
   t.true(worlds > 15_000);
-  t.is(wander(soundRule, terms, seededTape(1, false).stream("one round"), 500), undefined);
+  t.is(wander(soundRule, terms, seededTape(1, false).stream("one round"), cases(150)), undefined);
 });
 
 const all = [0, 1, 2];

@@ -123,6 +123,7 @@ function basesOf(world: World, term: number, rule: Rule, certified: readonly Poi
 export function movesOf(world: World, rule: Rule, { termMax, lengthMax }: Bounds): Move[] {
   const moves: Move[] = [];
   const certified = replicated(world, termMax);
+  const bases: Set<string>[] = [];
   for (const [id, node] of world.entries()) {
     const add = (text: string, change: Partial<Node>): void =>
       void moves.push({ text: `node ${id} ${text}`, world: world.with(id, { ...node, ...change }) });
@@ -136,7 +137,9 @@ export function movesOf(world: World, rule: Rule, { termMax, lengthMax }: Bounds
       add(`locks ${point.log} of term ${point.term}`, { lock: point, votes });
     }
     const before = node.acks[term] ?? "";
-    for (const base of term === 0 ? [] : basesOf(world, term, rule, certified)) {
+    if (term === 0) continue;
+    bases[term] ??= basesOf(world, term, rule, certified);
+    for (const base of bases[term]) {
       const start = before.startsWith(base) ? before : base;
       for (const log of [start, `${start}a${term}`, `${start}b${term}`]) {
         if (log === before || !log.startsWith(before) || log.length > 2 * lengthMax) continue;
@@ -147,14 +150,19 @@ export function movesOf(world: World, rule: Rule, { termMax, lengthMax }: Bounds
   return moves;
 }
 
+const texts = new WeakMap<Node, string>();
+
+/** Cached, since a move changes one node only. */
+function textOf(node: Node): string {
+  const text = texts.get(node) ?? JSON.stringify(node);
+  texts.set(node, text);
+  return text;
+}
+
 /** Visits every world within the bounds; returns their number, and the first fork. */
 export function exploreAll(rule: Rule, bounds: Bounds): { worlds: number; fork: string | undefined } {
   // Honest nodes have equal roles: worlds that differ in their order only are one.
-  const keyOf = (world: World): string =>
-    world
-      .map((node) => JSON.stringify(node))
-      .sort()
-      .join("\n");
+  const keyOf = (world: World): string => world.map(textOf).sort().join("\n");
   const seen = new Set([keyOf(firstWorld)]);
   const open = [firstWorld];
   for (let world = open.pop(); world !== undefined; world = open.pop()) {

@@ -142,7 +142,9 @@ function lastIndex(disk: State): number {
 }
 
 function slice(disk: State, from: number, to: number): Segment[] {
-  return disk.segments.flatMap((segment) => {
+  // Invariants ask for the end of the log at each signature: skip the segments before it.
+  const firstNeeded = disk.segments.findLastIndex(({ first }) => first <= from);
+  return disk.segments.slice(Math.max(0, firstNeeded)).flatMap((segment) => {
     const start = Math.max(from, segment.first) as LogIndex;
     const end = Math.min(to, lastOf(segment)) as LogIndex;
     return start <= end ? [sliceSegment(segment, start, end)] : [];

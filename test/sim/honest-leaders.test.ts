@@ -1,6 +1,7 @@
 /** Honest leaders are not replaced while the cluster is busy or slow, since no other node would be faster. */
 import test from "ava";
 import { createStory } from "../liars/story.ts";
+import { cases } from "../search-size.ts";
 import { calm, type Options } from "./options.ts";
 import { simulate } from "./simulation.ts";
 
@@ -28,7 +29,7 @@ const places: Readonly<Record<string, Partial<Options>>> = {
 
 for (const [place, options] of Object.entries(places)) {
   test(`honest leaders keep their office ${place}`, (t) => {
-    for (const seed of [2, 4]) {
+    for (let seed = 2; seed <= 2 * cases(1); seed += 2) {
       const story = createStory();
       const { failure } = simulate({ seed, options: { ...busy, ...options }, watch: [story.watch] });
       t.is(failure, undefined);

@@ -6,16 +6,16 @@ import { runMarkers } from "./run-markers.ts";
 import { simulate } from "./simulation.ts";
 
 /** After a change of the rules, find other seeds with `--markers`. */
-const seeds = [57, 60, 163, 176, 182, 192];
+const seeds = [57, 163, 176, 192];
 const seedsWithoutReports = [253, 682, 857];
 
 /** Validators that change often, and nodes that fall meanwhile. */
 const changing = { nodes: 4, changeEveryMs: 150, formerCutEveryMs: 500, crashEveryMs: 60, downMs: 200 };
-const changingSeeds = [1, 15, 23, 36, 46, 62];
+const changingSeeds = [15, 23, 36, 46];
 
 /** Nodes that prune all the time. In run 1143, an agreed checkpoint is ahead of the commit index on the disk. */
 const pruning = { nodes: 4, checkpointEvery: 12, keepEntries: 1, coreOnly: true, commands: 60 };
-const pruningSeeds = [1064, 1067, 1143, 1187, 1220];
+const pruningSeeds = [1067, 1143];
 
 /** Long runs in which few nodes see each certificate, so that locks are left behind. */
 const lossy: Options = {

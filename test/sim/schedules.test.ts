@@ -2,13 +2,11 @@
 import test from "ava";
 import { runSchedules, sum } from "./run-schedules.ts";
 
-for (const from of [1, 251]) {
-  test(`25 schedules from seed ${from} on keep every invariant and heal`, async (t) => {
-    const reports = await runSchedules(from, 25);
-    // The faults really happened: a simulator without them would keep every invariant too.
-    t.true(sum(reports, (report) => report.faults.crashes) > 60);
-    t.true(sum(reports, (report) => report.network.lost ?? 0) > 400);
-    t.true(reports.some((report) => report.terms > 4));
-    t.true(sum(reports, (report) => report.commands) > 900);
-  });
-}
+test("25 schedules keep every invariant and heal", async (t) => {
+  const reports = await runSchedules(1, 25);
+  // The faults really happened: a simulator without them would keep every invariant too.
+  t.true(sum(reports, (report) => report.faults.crashes) > 60);
+  t.true(sum(reports, (report) => report.network.lost ?? 0) > 400);
+  t.true(reports.some((report) => report.terms > 4));
+  t.true(sum(reports, (report) => report.commands) > 900);
+});

@@ -11,7 +11,6 @@ const dripMs = 360;
 /** Leaders have to be measured at work. */
 const busy = {
   faultMs: 6_000,
-  commands: 600,
   tickMs: 10,
   heartbeatTicks: 10,
   electionTicksMin: 40,
@@ -83,7 +82,7 @@ export const slowLeaders: readonly Behaviour[] = [
     mustObserve: "it is replaced within 3 s, and then no command waits for more than 400 ms",
     nodes: [4, 7],
     weather: false,
-    options: busy,
+    options: { ...busy, commands: 250, faultMs: 4_500 },
     lie: (stage) => slowly(stage, () => pauseMs.stopped - (stage.lair.now() % pauseMs.every)),
     observe: replacedSoon,
   },

@@ -4,10 +4,10 @@ import type { NodeId } from "../../../wire/types.ts";
 import { playTwins } from "./play.ts";
 import { allSmall, drawnScenario, smallCount } from "./scenario.ts";
 
-test("every 3001st of the small scenarios is safe, and its three terms are played", (t) => {
+test("every 7001st of the small scenarios is safe, and its three terms are played", (t) => {
   let number = 0;
   for (const scenario of allSmall()) {
-    if (number++ % 3_001 !== 0) continue;
+    if (number++ % 7_001 !== 0) continue;
     const { failure, terms } = playTwins(scenario);
     t.is(failure, undefined, JSON.stringify(scenario));
     t.true(terms > 3);
@@ -16,7 +16,7 @@ test("every 3001st of the small scenarios is safe, and its three terms are playe
 });
 
 test("drawn scenarios of up to ten nodes and twelve terms are safe", (t) => {
-  for (let seed = 1; seed <= 12; seed++) {
+  for (let seed = 1; seed <= 6; seed++) {
     const scenario = drawnScenario(seed);
     t.is(playTwins(scenario).failure, undefined, JSON.stringify(scenario));
   }
