@@ -63,7 +63,7 @@ test("a backup has committed entries and the state, but no promises; a new node 
   chmodSync(target, 0o444);
   restoreBackup(backup.value, data, 9 as NodeId);
   t.is(statSync(join(data, "ledger.sqlite")).mode & 0o777, 0o600, "also from a read-only backup");
-  t.deepEqual(readFileSync(join(data, "checkpoint")), readFileSync(checkpoint));
+  t.true(readFileSync(join(data, "checkpoint")).equals(readFileSync(checkpoint)));
   const restored = opened(join(data, "ledger.sqlite"), { node: 9 as NodeId });
   const durable = loaded(restored);
   t.like(durable, { term: 0, vote: undefined, lock: undefined, acknowledged: undefined, tail: [] });

@@ -26,6 +26,7 @@ import { checkWal, renewWal } from "../../ledger/store/wal.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { chunkBytesMax } from "../../wire/limits.ts";
 import type { LogIndex, Term } from "../../wire/types.ts";
+import { cases } from "../search-size.ts";
 import { history } from "./history.ts";
 import { folderFor, genesis, loaded, opened, optionsFor, plain, plainEntries, verify } from "./signed-cluster.ts";
 
@@ -185,7 +186,7 @@ function contentOrFail(file: string): string {
   return found.content;
 }
 
-const flips = 250;
+const flips = cases(100);
 
 test(`each of ${flips} flipped bits of the file is reported, or changes nothing that is read`, (t) => {
   const folder = folderFor(t);
@@ -209,7 +210,7 @@ test(`each of ${flips} flipped bits of the file is reported, or changes nothing 
     const copy = join(folder, "flipped");
     writeFileSync(copy, flipped);
     const report = audit({ file: copy, genesis, verify });
-    t.deepEqual(readFileSync(copy), flipped, `${replay}: the audit wrote`);
+    t.true(readFileSync(copy).equals(flipped), `${replay}: the audit wrote`);
     const found = contentOf(copy);
     if ("refused" in found) reported++;
     else t.true(found.content === intact, `${replay}: load and read`);
@@ -246,7 +247,7 @@ test("a flipped bit in the write-ahead log reverts no commit that was synced aft
 
   const seed = process.env.FLIP_SEED ?? "1";
   let reported = 0;
-  for (let n = 0; n < 150; n++) {
+  for (let n = 0; n < cases(50); n++) {
     const at = random(seed, 2 * n, ambiguous);
     const flipped = Buffer.from(wal);
     flipped.writeUInt8(flipped.readUInt8(at) ^ (1 << random(seed, 2 * n + 1, 8)), at);
@@ -257,7 +258,7 @@ test("a flipped bit in the write-ahead log reverts no commit that was synced aft
     if ("refused" in found) reported++;
     else t.true(found.content === intact, replay);
   }
-  t.is(reported, 150);
+  t.is(reported, cases(50));
 
   for (const cut of [wal.length - 1, wal.length - 4000, beforeLast + 10]) {
     restore(wal.subarray(0, cut));

@@ -34,6 +34,11 @@ for (let first = 1; first <= 4 * entriesMax; first += 10) {
   const before = segments.at(-1);
   segments.push(segment(first, before === undefined ? cluster : headOf(before), 10));
 }
+const writes = segments.map((append, i) =>
+  i === segments.length - 1
+    ? { append }
+    : { append, commit: certificate("commit", 1, append.first + 9, headOf(append)) },
+);
 
 function auditOf(...files: string[]): ReturnType<typeof auditFiles> {
   return auditFiles({ files, genesis, verify });
@@ -43,11 +48,6 @@ function storeIn(t: ExecutionContext): { store: Store; file: string; folder: str
   const folder = folderFor(t);
   const file = join(folder, "ledger.sqlite");
   const store = opened(file, { create: true });
-  const writes = segments.map((append, i) =>
-    i === segments.length - 1
-      ? { append }
-      : { append, commit: certificate("commit", 1, append.first + 9, headOf(append)) },
-  );
   store.write(writes);
   return { store, file, folder };
 }

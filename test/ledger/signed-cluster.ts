@@ -38,9 +38,17 @@ function rawPublicKey(key: KeyObject): Uint8Array {
   return new Uint8Array(createPublicKey(key).export({ format: "der", type: "spki" }).subarray(publicPrefix.length));
 }
 
+/** Tests open and audit copies of one store hundreds of times, with the same signatures each time. */
+const verdicts = new Map<string, boolean>();
+
 export function verify(signature: Uint8Array, message: Uint8Array, publicKey: Uint8Array): boolean {
+  const check = `${hex(signature)} ${hex(sha256(message))} ${hex(publicKey)}`;
+  const known = verdicts.get(check);
+  if (known !== undefined) return known;
   const der = Buffer.concat([publicPrefix, publicKey]);
-  return verifyEd25519(null, message, createPublicKey({ key: der, format: "der", type: "spki" }), signature);
+  const verdict = verifyEd25519(null, message, createPublicKey({ key: der, format: "der", type: "spki" }), signature);
+  verdicts.set(check, verdict);
+  return verdict;
 }
 
 const validatorKeys = [1, 2, 3, 4].map(keyOf);

@@ -39,6 +39,7 @@ function start(max?: number): StateMachine {
 }
 
 const utf8 = new TextEncoder();
+const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
 
 test("of 20,000 rows, hardly more stay objects than may", (t) => {
   const machine = start(1000);
@@ -71,7 +72,7 @@ test("outcomes and states are the same whether rows are objects or bytes", (t) =
     };
     for (let i = 0; i < 3000; i++) {
       const command = i === 0 ? encodeContractCommand(call("fill", 0, 2500)) : next();
-      t.deepEqual(packed.apply(command, 1, i + 2).slice(), open.apply(command, 1, i + 2).slice());
+      t.is(hex(packed.apply(command, 1, i + 2)), hex(open.apply(command, 1, i + 2)));
       if (i % 1000 === 500) t.deepEqual(packed.stateHash(), open.stateHash());
     }
     t.true(packed.contracts.machine.home.openRows.count < 10);

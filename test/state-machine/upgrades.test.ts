@@ -28,6 +28,8 @@ const second = first
 const good = `${second}migrate table stock (old : Old) = Item(next(old.n), false)\n`;
 const rows = 10_000;
 
+const stateOf = (contracts: Contracts): string => Buffer.from(sha256(exportContracts(contracts))).toString("hex");
+
 function publish(contracts: Contracts, source: string, who = [owner], path = "shop"): Outcome {
   return stepBy(contracts, who, { kind: "publish", path, source });
 }
@@ -54,7 +56,7 @@ for (const evaluator of ["compiled", "reference"] as const) {
   const restored = (t: ExecutionContext, contracts: Contracts): Contracts => {
     const again = importContracts(exportContracts(contracts), { sha256, evaluator, signatures });
     if (!again.ok) throw new Error(again.reason);
-    t.deepEqual(exportContracts(again.contracts), exportContracts(contracts));
+    t.is(stateOf(again.contracts), stateOf(contracts));
     return again.contracts;
   };
 
@@ -89,7 +91,7 @@ for (const evaluator of ["compiled", "reference"] as const) {
       while (/^Turned/.test(texts.at(-1) ?? ""));
       t.regex(call(one, "read", 7), /^14 for/);
       t.regex(call(one, "read", rows - 1), /^19998 for/);
-      return { texts, state: exportContracts(restored(t, one)) };
+      return { texts, state: stateOf(restored(t, one)) };
     });
     t.regex(outcomes[0]?.texts.at(-1) ?? "", /^Published shop, version/);
     t.deepEqual(outcomes[1], outcomes[0]);
@@ -97,7 +99,7 @@ for (const evaluator of ["compiled", "reference"] as const) {
 
   test(`if a late row cannot be migrated, the upgrade ends and changes nothing: ${evaluator}`, (t) => {
     let contracts = filled(t, evaluator);
-    const before = exportContracts(contracts);
+    const before = stateOf(contracts);
     const bad = good.replace("Item(next(old.n), false)", "match old.n { 9000 => fail Odd, n => Item(n, false) }");
     let outcome = publish(contracts, bad);
     while (outcome.text.startsWith("Turned")) {
@@ -113,7 +115,7 @@ for (const evaluator of ["compiled", "reference"] as const) {
       outcome.diff.map(({ key, after }) => [key, after]),
       [['upgrade["shop"]', null]],
     );
-    t.deepEqual(exportContracts(contracts), before);
+    t.is(stateOf(contracts), before);
     t.regex(call(contracts, "read", 7), /^7 for/);
     t.regex(publish(contracts, good).text, /^Turned/);
   });

@@ -18,7 +18,7 @@ export type Group = keyof typeof groups;
 
 /** Hooks would apply to all files of a group. The others start processes, change their own, or measure its time or memory. */
 const needsOwnProcess =
-  /test\.(serial\.)?(before|after)|child_process|cluster-processes|new Worker|registerHooks|load-mutant|setFlagsFromString|processor-time|[cC]puUsage|memoryUsage|process\.env\.\w+ =|chdir/;
+  /test\.(serial\.)?(before|after)|child_process|cluster-processes|new Worker|registerHooks|load-mutant|setFlagsFromString|processor-time|[cC]puUsage|memoryUsage|queryObjects|process\.env\.\w+ =|chdir/;
 
 /** `npm run check:quick`: without clusters, and without files whose searches or hostile sizes take over five seconds. */
 const quick = "test/{actors,consensus,hopper,ledger,pages,pools,sdk,state-machine,transport,wire}/**";

@@ -1,4 +1,5 @@
 /** Commands in place: read, written, carried. */
+import { isDeepStrictEqual } from "node:util";
 import test, { type ExecutionContext } from "ava";
 import fc from "fast-check";
 import { createCommandReader } from "../../wire/command-reader.ts";
@@ -183,7 +184,8 @@ test("with a flipped, cut or added byte anywhere it is taken or refused alike, f
     for (let at = 0; at < frame.length; at++) for (const bit of [1, 4, 128]) others.push(withFlip(frame, at, bit));
     for (const other of others) {
       const { whole, inPlace } = openedBothWays(other);
-      t.deepEqual(inPlace, whole);
+      // ava's comparison is slow on bytes: it only shows the difference.
+      if (!isDeepStrictEqual(inPlace, whole)) t.deepEqual(inPlace, whole);
       if (typeof whole !== "string") taken++;
     }
   }

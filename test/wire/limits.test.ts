@@ -184,15 +184,16 @@ test("digests and signatures: exactly 32 and 64 bytes", (t) => {
 
 // Decoded first, each would be two million objects before anybody counted them.
 const flood = (item: Field): Field => {
-  const bytes = new Uint8Array(frameBytesMax - 2000);
-  for (let at = 0; at + item.length <= bytes.length; at += item.length) bytes.set(item, at);
-  return Array.from(bytes.subarray(0, bytes.length - (bytes.length % item.length)));
+  const length = frameBytesMax - 2000;
+  const bytes = new Array<number>(length - (length % item.length));
+  for (let at = 0; at < bytes.length; at++) bytes[at] = item[at % item.length] ?? 0;
+  return bytes;
 };
 const nothing = (number: number): Field => [...tag(number, 2), 0];
 const floods: readonly [string, number, string, Field][] = [
-  ["entries of an AE", 20, "juno/ae", [...scalar(1, 5), ...scalar(2, 2), ...flood(nothing(5))]],
+  ["entries of an AE", 20, "juno/ae", scalar(1, 5).concat(scalar(2, 2), flood(nothing(5)))],
   ["entries of an answer to SYNC", 28, "juno/sync!", flood(nothing(4))],
-  ["commands of a relay", 14, "juno/relay", [...scalar(1, 2), ...flood(nothing(2))]],
+  ["commands of a relay", 14, "juno/relay", scalar(1, 2).concat(flood(nothing(2)))],
   ["commands of a batch", 11, "juno/cmdb", flood(nothing(2))],
   ["results", 13, "juno/cmdr", flood(nothing(3))],
   ["endorsements", 25, "juno/rv", block(4, flood(nothing(2)))],

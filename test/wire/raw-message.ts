@@ -26,7 +26,7 @@ export function scalar(number: number, value: number | bigint): Field {
 
 /** A field with a length: bytes, text or a message. */
 export function block(number: number, content: Uint8Array | readonly number[]): Field {
-  return [...tag(number, 2), ...varint(content.length), ...content];
+  return tag(number, 2).concat(varint(content.length), Array.from(content));
 }
 
 export function text(number: number, words: string): Field {
@@ -34,5 +34,6 @@ export function text(number: number, words: string): Field {
 }
 
 export function bytesOf(...fields: readonly Field[]): Uint8Array {
-  return Uint8Array.from(fields.flat());
+  // Fields may have millions of bytes, which `flat` copies one by one.
+  return new Uint8Array(Buffer.concat(fields.map((field) => new Uint8Array(field))));
 }

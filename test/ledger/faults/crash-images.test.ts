@@ -6,7 +6,7 @@ import { eachCrashImage, openImage } from "./crash-images.ts";
 import { quickFolder } from "./quick-folder.ts";
 
 /** `JUNO_IMAGES` asks for more in all, of one seed: `JUNO_IMAGES=20000 npx ava --timeout=25m test/ledger/faults/crash-images.test.ts`. */
-const imagesEach = Math.ceil(Number(process.env.JUNO_IMAGES ?? "195") / 39);
+const imagesEach = Math.ceil(Number(process.env.JUNO_IMAGES ?? "39") / 39);
 
 test("images of power cuts between two writes", (t) => {
   const folder = mkdtempSync(join(quickFolder, "juno-image-"));

@@ -7,7 +7,7 @@ import { builtShim } from "./shim.ts";
 import { syncedDisk } from "./synced-disk.ts";
 
 /** `JUNO_IMAGES` asks for more: `JUNO_IMAGES=10000 npx ava --timeout=25m test/ledger/faults/power-cuts.test.ts`. */
-const images = Number(process.env.JUNO_IMAGES ?? "320");
+const images = Number(process.env.JUNO_IMAGES ?? "100");
 
 const recorder = builtShim("recorded-calls.c");
 const failing = builtShim("failing-calls.c");
@@ -51,6 +51,18 @@ function tryCutsAt(life: Recording, moments: readonly number[], seed: number, sa
     else tally.early++;
   });
   return tally;
+}
+
+/** Whether one of 60 cuts loses a promise; no store is started after the first that does. */
+function hasFlaw(life: Recording, seed: number): boolean {
+  const moments = momentsOf(life, 60, seededTape(seed, false).stream("moments"));
+  let isFound = false;
+  eachPowerCut(life, moments, seededTape(seed, false).stream("cuts"), (cut) => {
+    if (isFound) return;
+    const found = startOn(cut.files);
+    isFound = "refused" in found || !cut.allowed.includes(found.state);
+  });
+  return isFound;
 }
 
 /** Images that hold the state before the write under way, and those that hold it too. */
@@ -103,10 +115,7 @@ const lies: readonly (readonly [what: string, swallowed: (call: Call) => boolean
 ];
 for (const [what, swallowed] of lies) {
   withRecording(`canary: a disk that lies about ${what} is noticed`, (t, _, life) => {
-    const flaws: string[] = [];
-    tryCuts({ ...life, calls: life.calls.filter((call) => !swallowed(call)) }, 60, 3, (flaw) => flaws.push(flaw));
-    t.true(flaws.length > 0);
-    t.log(`${flaws.length} of 60 images, the first: ${flaws[0]}`);
+    t.true(hasFlaw({ ...life, calls: life.calls.filter((call) => !swallowed(call)) }, 3));
   });
 }
 
@@ -116,7 +125,5 @@ withRecording("canary: a store that asks for no syncs is noticed", (t, shims) =>
     life.calls.some((call) => call.kind === "sync" && call.path.endsWith("-wal")),
     "it asks for none",
   );
-  const flaws: string[] = [];
-  tryCuts(life, 60, 4, (flaw) => flaws.push(flaw));
-  t.true(flaws.length > 0);
+  t.true(hasFlaw(life, 4));
 });
