@@ -56,6 +56,7 @@ export const readonlyRoutes: RouteMap<Context> = buildRouteMap<"on" | "off", Con
         brief: "Refuse all commands but changes",
         example: '"stolen key"',
         does: "one admin is enough",
+        description: "The cluster then accepts only queries and changes of its configuration, until juno readonly off.",
       },
     ),
     off: buildCommand<ChangeFlags, [], Context>({

@@ -66,7 +66,7 @@ export const approvals: string = "With several admins, writes a file for the nex
 export function changing(
   load: () => Promise<(this: Context, flags: ChangeFlags, name: string) => Promise<void>>,
   [brief, placeholder]: readonly [string, string],
-  docs: { readonly brief: string; readonly example: string; readonly does: string },
+  docs: { readonly brief: string; readonly example: string; readonly does: string; readonly description?: string },
 ): Command<Context> {
   return buildCommand<ChangeFlags, [string], Context>({
     loader: load,
@@ -74,7 +74,7 @@ export function changing(
     docs: {
       brief: docs.brief,
       customUsage: [{ input: docs.example, brief: docs.does }],
-      fullDescription: approvals,
+      fullDescription: docs.description ?? approvals,
     },
   });
 }

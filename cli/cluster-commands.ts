@@ -107,7 +107,7 @@ export const gatewayCommand: Command<Context> = buildCommand<GatewayFlags, [], C
   parameters: {
     flags: {
       config: { kind: "parsed", parse: pathOf, brief: "The gateway's config.toml", placeholder: "file" },
-      set: setFlag,
+      set: { ...setFlag, brief: "A setting that overrides the file, as in gateway.flood=false" },
     },
   },
   docs: {
@@ -202,7 +202,7 @@ export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, strin
     },
   },
   docs: {
-    brief: "Found a successor when too few nodes are left for a quorum",
+    brief: "Create a new cluster when too few nodes are left for a quorum",
     customUsage: [
       { input: "juno-data/node1 juno-data/node3 --dir successor", brief: "from the two nodes that are left" },
     ],
@@ -274,7 +274,10 @@ export const configRoutes: RouteMap<Context> = buildRouteMap<"check" | "print", 
   routes: {
     check: buildCommand<ConfigFlags, [string], Context>({
       loader: async () => (await import("./verbs/config.ts")).configCheck,
-      parameters: { flags: { set: setFlag }, positional: oneArgument("A config.toml of a node or a client", "file") },
+      parameters: {
+        flags: { set: setFlag },
+        positional: oneArgument("The config.toml of a member or a gateway", "file"),
+      },
       docs: {
         brief: "Check a configuration, its genesis and its key",
         customUsage: [

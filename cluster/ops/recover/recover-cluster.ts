@@ -1,5 +1,5 @@
 /**
- * Founds a successor of a cluster that has lost its quorum forever: new validators, and the log, state, clients and admins of the
+ * Creates a successor of a cluster that has lost its quorum forever: new validators, and the log, state, clients and admins of the
  * cluster before. Source: docs/operating/recovery.md.
  */
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
