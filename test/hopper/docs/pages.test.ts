@@ -133,9 +133,9 @@ test("its built-in functions are those of the checker", (t) => {
 test("its costs, limits and faults are those of the machine", (t) => {
   const firstTwo = (head: string) => tableBelow(head).map((row) => row.slice(0, 2));
   t.deepEqual(firstTwo("| entry | gas | |"), numbered(costTable));
-  t.deepEqual(firstTwo("| limit | value |"), numbered(limits));
+  t.deepEqual(firstTwo("| limit | value | on |"), numbered(limits));
   t.deepEqual(
-    firstTwo("| no. | kind |"),
+    firstTwo("| no. | kind | when |"),
     Object.entries(faultNumbers).map(([kind, number]) => [String(number), kind]),
   );
 });
