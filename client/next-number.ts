@@ -2,7 +2,7 @@
  * Numbers for commands and queries: slightly above all that the client has used. A client may have several processes. So that these
  * choose different numbers, the clock determines how far above; it does not matter whether it shows the right time.
  *
- * Rule  docs/internals/requests.md, Clients
+ * Rule  docs/internals/requests.md, Request ids
  */
 
 /**

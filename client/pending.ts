@@ -2,7 +2,7 @@
  * The requests of this client that are under way: their numbers, their signed commands, and the results that validators claim.
  * Pure: the caller passes the time.
  *
- * Rule  docs/internals/requests.md, Clients: numbers are used once, and the cluster remembers a window of them, so numbers under way must be
+ * Rule  docs/internals/requests.md, Request ids: numbers are used once, and the cluster remembers a window of them, so numbers under way must be
  *       close together.
  */
 import type { LogIndex, NodeId, RequestId } from "../wire/types.ts";

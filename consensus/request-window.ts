@@ -3,7 +3,7 @@
  * and each request takes effect at most once, forever. Ids below the window are stale: no request with such an id takes
  * effect any more.
  *
- * Source: docs/internals/requests.md, Clients.
+ * Source: docs/internals/requests.md, Request ids.
  */
 import type { RequestId } from "../wire/types.ts";
 

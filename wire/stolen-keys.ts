@@ -1,7 +1,7 @@
 /**
  * Request numbers after a theft. A thief can use the highest number, after which no other is valid. So the numbers of a
  * member begin again when its key is replaced without the old key's consent. No command can take effect twice by that,
- * since a retired key never becomes valid again. Source: docs/internals/requests.md, Clients.
+ * since a retired key never becomes valid again. Source: docs/internals/requests.md, Request ids.
  */
 import { decodeChange, type Put, type Step } from "./change.ts";
 import { clientIdOf, standbyClientsFrom } from "./commanders.ts";

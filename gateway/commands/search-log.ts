@@ -1,7 +1,7 @@
 /**
  * Finds out from the gateway's copy of the log whether a command took effect, after the validators have answered that it is too old to tell.
  *
- * Rule  docs/internals/requests.md, Clients: no request takes effect after one that is a whole window above it
+ * Rule  docs/internals/requests.md, Request ids: no request takes effect after one that is a whole window above it
  */
 import type { Receipt } from "../../client/job.ts";
 import { requestWindowWidth } from "../../consensus/request-window.ts";

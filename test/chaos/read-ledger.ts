@@ -32,7 +32,7 @@ export function readLedger(file: string, cluster: Digest): readonly Entry[] {
   }
 }
 
-/** Ids this far below a client's highest take no effect any more: docs/internals/requests.md, Clients. */
+/** Ids this far below a client's highest take no effect any more: docs/internals/requests.md, Request ids. */
 const windowWidth = 16_384;
 
 /** The entries that took effect: of each request the first. Told by the protocol's text, not by the nodes' code. */

@@ -8,6 +8,6 @@ export const waiting: readonly Waiting[] = [
     family: "memory",
     name: "a node whose state differs from the others'",
     mustObserve: "it is detected and stops; clients never believe its answers",
-    why: "covered by test/e2e/checkpoints; the simulator's validators compare no states",
+    why: "covered by test/e2e/checkpoints; no fault of the simulator changes a node's state",
   },
 ];
