@@ -13,9 +13,10 @@ import { withinAllowance } from "../../hopper/core/budget.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import { endpointOf } from "../../pools/endpoint.ts";
 import { threadMemory } from "../../pools/thread-memory.ts";
+import type { Contracts } from "../../state-machine/contracts.ts";
 import type { Outcome } from "../../state-machine/outcome.ts";
 import { cacheQuery, decodeQuestion } from "../../state-machine/query.ts";
-import { publishedSources } from "../../state-machine/recheck.ts";
+import { type PublishedSource, publishedSources } from "../../state-machine/recheck.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
 import { checkerIdleMs, turnGasMax, turnStepsMax } from "../limits.ts";
 import type { CheckerService } from "./checker-thread.ts";
@@ -34,8 +35,6 @@ export type Checker = {
 type Thread = {
   readonly worker: Worker;
   readonly remote: Remote<CheckerService>;
-  /** It has checked this many modules under these rules. */
-  known: { readonly rules: number; readonly count: number };
 };
 
 export function createChecker(stateMachine: Checker["stateMachine"]): Checker {
@@ -64,7 +63,7 @@ export async function queryInTurns(
     const published = question && moduleNamed(machine, question.module);
     if (question === undefined || published === undefined) throw new Error("assert: only a module's query is checked");
     const { rules } = machine;
-    const compiled = await runJob(checker, signal, async (remote) =>
+    const compiled = await runJob(checker, [published.ir.path], signal, async (remote) =>
       remote.compileQuery(published.ir.hash, question.expression),
     );
     if (compiled === undefined) return undefined;
@@ -85,11 +84,12 @@ export async function encodeCallInTurns(
   const encoded = encodeWithin({ steps: turnStepsMax, gas: turnGasMax }, call, find);
   if (encoded !== undefined && (encoded.ok || encoded.reason !== "an argument fails with OutOfGas")) return encoded;
   const hashes = new Map(paths.map((path) => [path, published(path)?.hash]));
-  return runJob(checker, signal, async (remote) => remote.encodeCall(call, hashes));
+  return runJob(checker, paths, signal, async (remote) => remote.encodeCall(call, hashes));
 }
 
 function runJob<T>(
   checker: Checker,
+  paths: readonly string[],
   signal: AbortSignal,
   job: (remote: Remote<CheckerService>) => Promise<T>,
 ): Promise<T | undefined> {
@@ -98,8 +98,9 @@ function runJob<T>(
     clearTimeout(checker.idle);
     checker.thread ??= startThread();
     try {
-      await sendModules(checker.thread, checker.stateMachine);
-      return await job(checker.thread.remote);
+      const [{ remote }, { contracts }] = [checker.thread, checker.stateMachine];
+      await remote.learn(contracts.machine.rules.number, sourcesFor(contracts, paths));
+      return await job(remote);
     } finally {
       checker.idle = setTimeout(endThread, checkerIdleMs, checker).unref();
     }
@@ -117,13 +118,20 @@ function startThread(): Thread {
     transferList: [port],
     resourceLimits: threadMemory,
   });
-  return { worker, remote: wrap<CheckerService>(endpointOf(port1)), known: { rules: 0, count: 0 } };
+  return { worker, remote: wrap<CheckerService>(endpointOf(port1)) };
 }
 
-async function sendModules(thread: Thread, { contracts: { machine } }: Checker["stateMachine"]): Promise<void> {
-  const [rules, sources] = [machine.rules.number, publishedSources(machine)];
-  await thread.remote.learn(rules, sources.slice(rules === thread.known.rules ? thread.known.count : 0));
-  thread.known = { rules, count: sources.length };
+/** All versions of these modules and of those that they import, in the order of publication: checking every module could take seconds. */
+export function sourcesFor({ machine, checked }: Contracts, named: readonly string[]): PublishedSource[] {
+  const all = publishedSources(machine);
+  const versions = Map.groupBy(all, ({ path }) => path);
+  const paths = new Set(named);
+  // The loop also visits the paths that it adds.
+  for (const path of paths) {
+    const imports = (versions.get(path) ?? []).flatMap(({ hash }) => checked.get(hash)?.core.imports ?? []);
+    for (const hash of imports) paths.add(checked.get(hash)?.path ?? path);
+  }
+  return all.filter(({ path }) => paths.has(path));
 }
 
 async function endThread(checker: Checker): Promise<void> {

@@ -3,7 +3,7 @@
  *
  * In    calls by Comlink from checker-link.ts: the published sources, and texts
  * Out   encoded calls and compiled queries; undefined for a text that takes more than `checkStepsMax`
- * Owns  a checked copy of each published module, and no rows
+ * Owns  a checked copy of each module that a text has needed, and no rows
  */
 import { workerData } from "node:worker_threads";
 import { expose } from "comlink";
@@ -19,7 +19,7 @@ import { type Encoded, encodeWithin } from "./encode-within.ts";
 import { standardModule } from "./published-sources.ts";
 
 export type CheckerService = {
-  /** The modules that were published since the last call; all of them if the rules have changed. */
+  /** The modules for the next text, each after its imports and its earlier versions. */
   readonly learn: (rules: number, sources: readonly PublishedSource[]) => void;
   readonly compileQuery: (hash: string, expression: string) => CompiledQuery | undefined;
   /** `hashes` has the version of each published path that the call names. */
@@ -31,7 +31,7 @@ let modules = startRecheck(rulesOf(1));
 const service: CheckerService = {
   learn: (rules, sources) => {
     if (rules !== modules.rules.number) modules = startRecheck(rulesOf(rules));
-    for (const source of sources) if (source.position >= modules.sources.length) recheck(modules, source);
+    for (const source of sources) if (!modules.checked.has(source.hash)) recheck(modules, source);
   },
   compileQuery: (hash, expression) => {
     const { rules, checked, stopped, sources } = modules;

@@ -3,7 +3,13 @@ import test, { type ExecutionContext } from "ava";
 import { type ContractCall, encodeCall, type FindModule } from "../../client/contracts/encode-call.ts";
 import { runInSlices } from "../../gateway/in-slices.ts";
 import { argumentGasMax, turnBytesMax } from "../../gateway/limits.ts";
-import { closeChecker, createChecker, encodeCallInTurns, queryInTurns } from "../../gateway/replica/checker-link.ts";
+import {
+  closeChecker,
+  createChecker,
+  encodeCallInTurns,
+  queryInTurns,
+  sourcesFor,
+} from "../../gateway/replica/checker-link.ts";
 import { findTable, readPage } from "../../gateway/replica/table-pages.ts";
 import { sliceRows, typedInSteps } from "../../gateway/typed-in-steps.ts";
 import { rulesOf } from "../../hopper/ir/rules.ts";
@@ -74,6 +80,20 @@ test("dear texts go to the checker's thread with the same answers, and cheap one
     t.not(checker.last, before, "it was a job of the thread");
   }
   t.is(await encode({ module: "small", command: `one(${doubling(40)})` }), undefined);
+});
+
+test("the checker's thread gets only the modules that a text needs, in any order of texts", async (t) => {
+  const { ledger, query } = ledgerWithChecker(t, 3);
+  const using = (name: string, used: string) => long().replace("module long\n", `module ${name}\nuse ${used}\n`);
+  const sources = [using("middle", "long"), using("top", "middle"), using("other", "small")];
+  for (const source of sources) t.true(ledger.send("bank", publish(source)).ok);
+  const needed = sourcesFor(ledger.machine.contracts, ["top", "unpublished"]);
+  t.deepEqual(
+    needed.map(({ path }) => path),
+    ["long", "middle", "top"],
+  );
+  for (const question of ["other\nnothing", "top\nmiddle.twice", "middle\nnothing"])
+    t.is(await query(question), ledger.restored().ask(question));
 });
 
 test("the rows of a large outcome are read a slice at a time", async (t) => {
