@@ -93,7 +93,8 @@ function superviseProcess(options: UpOptions, view: View, index: number, { name,
     args: [...flags, options.entry ?? junoEntry(), verb, "--config", config],
     env: options.env,
     backOff: options.backOff ?? backOffDefault,
-    stopMs: options.stopMs ?? 5_000,
+    // A gateway waits up to five seconds for open requests, and then still answers them.
+    stopMs: options.stopMs ?? (verb === "gateway" ? 8_000 : 5_000),
   };
   const log = openNodeLog(join(dirname(config), verb === "start" ? "node.log" : "gateway.log"), (error) =>
     view.log(undefined, `${name}: its log is no longer written to a file: ${because(error)}`),
