@@ -173,7 +173,7 @@ export function* runsIn(packed: Packed, from: number, to: number): Generator<Run
       place++;
       rows++;
     }
-    if (rows > 0) yield { rows, run: packed.bytes.slice(start, startOf(packed, place)) };
+    if (rows > 0) yield { rows, run: ownCopy(packed.bytes, start, startOf(packed, place)) };
   }
 }
 
@@ -222,7 +222,7 @@ export function packedFrom(state: Uint8Array, at: number, rows: number): Packed 
     next = afterHead(state, value) + lengthAt(state, value);
   }
   starts[rows] = 2 * (next - at);
-  const bytes = at === 0 && next === state.length ? state : state.slice(at, next);
+  const bytes = at === 0 && next === state.length ? state : ownCopy(state, at, next);
   return { bytes, view: viewOf(bytes), starts, left: rows, keyBytes, searches: 0, guesses: undefined };
 }
 
@@ -249,4 +249,9 @@ function sizeOfItem(length: number): number {
 /** A row as a state has it. */
 export function rowText({ bytes, value }: RowBytes): string {
   return `\x82${head(2, bytes.length)}${bytes}${head(2, value.length)}${value}`;
+}
+
+/** Not `slice`, which gives a view for Node's kind of Uint8Array. */
+function ownCopy(bytes: Uint8Array, start: number, end: number): Uint8Array {
+  return new Uint8Array(bytes.subarray(start, end));
 }

@@ -276,3 +276,13 @@ test("a table acts like a map while most of its rows are only borrowed", (t) => 
     values(),
   );
 });
+
+test("rows that were read from a freeze do not change later, also if the state came in a Buffer", (t) => {
+  const home = homeOf(sha256, 0);
+  const table = new Table("a/t", shape, [], home);
+  table.load(Buffer.from("\x82\x41\x00\x41\x07", "latin1"), 0, 1);
+  const read = table.freeze().read();
+  table.set(0, 8);
+  home.openRows.trim();
+  t.deepEqual(nextRows({ ...table.now(), read: () => read }), [["\x00", 7]]);
+});
