@@ -1,12 +1,10 @@
 /**
- * Writes the tests' bundles, and fills Node's compile cache with them and with every TypeScript file, but runs none. Otherwise each
+ * Writes the tests' bundles, and fills Node's compile cache with every TypeScript file, but runs none. Otherwise each
  * test file would load the type stripper for its own source, and so would every node until one has ended in order.
  */
 import { globSync } from "node:fs";
 import { enableCompileCache } from "node:module";
-import { pathToFileURL } from "node:url";
 import { writeBundles } from "../test/loading/bundle.ts";
-import { bundles } from "../test/loading/bundled.cjs";
 
 const root = new URL("..", import.meta.url);
 // The folder of ava.config.js.
@@ -18,11 +16,10 @@ const files = globSync(
     exclude: ["pools/wasm/**", "gateway/console/**", "**/*.d.ts"],
   },
 );
-await writeBundles();
-const urls = [...files.map((file) => new URL(file, root)), ...bundles.map(({ bundle }) => pathToFileURL(bundle))];
-const imports = urls.map((url) => `import "${url}";`);
+const imports = files.map((file) => `import "${new URL(file, root)}";`);
 // The missing export stops the import after all modules are compiled, and before any of them runs.
 const source = `${imports.join("")} import { missing } from "node:os";`;
 await import(`data:text/javascript,${encodeURIComponent(source)}`).catch((error: Error) => {
   if (!error.message.includes("'missing'")) throw error;
 });
+await writeBundles();

@@ -1,13 +1,17 @@
-/** Joins the modules of each entry into one file. A node loads up to 1,300 modules, which takes longer than most tests use it. */
-import { readFile } from "node:fs/promises";
-import { isBuiltin } from "node:module";
+/** Joins the modules of each entry into one script. A node loads up to 1,300 modules, which takes longer than most tests use it. */
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { createRequire, isBuiltin } from "node:module";
 import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
+import { setFlagsFromString } from "node:v8";
+import { Script } from "node:vm";
 import { build, type Plugin } from "esbuild";
-import { bundles } from "./bundled.cjs";
+import { type Bundle, bundles, codeFileOf, folder, serverFlags } from "./bundled.cjs";
 
-/** Other packages look for their own files, or are rarely loaded. */
-const bundledPackages = /^(@bufbuild\/protobuf|@noble\/|@stricli\/|comlink|smol-toml|zod)/;
+/** Other packages are rarely loaded. */
+const bundledPackages = /^(@bufbuild\/protobuf|@noble\/|@stricli\/|comlink|pino$|piscina|smol-toml|sodium-native|zod)/;
+
+const require = createRequire(import.meta.url);
 
 const asInTheCheckout: Plugin = {
   name: "as in the checkout",
@@ -18,11 +22,21 @@ const asInTheCheckout: Plugin = {
       const source = await readFile(path, "utf8");
       return { loader: "ts", contents: source.replaceAll("import.meta.", `(${JSON.stringify(meta)}).`) };
     });
+    onLoad({ filter: /\/(piscina|pino|thread-stream)\/.*\.js$/ }, async ({ path }) => ({
+      contents: (await readFile(path, "utf8")).replaceAll("__dirname", JSON.stringify(dirname(path))),
+    }));
+    // The search for this machine's add-on takes longer than loading it.
+    onLoad({ filter: /\/sodium-native\/binding\.js$/ }, ({ path }) => {
+      const binding: unknown = require(path);
+      const file = Object.values(require.cache).find((one) => one?.exports === binding && one?.id.endsWith(".node"));
+      return file && { contents: `module.exports = require(${JSON.stringify(file.id)});` };
+    });
     // A bundle's imports load at once; `require` loads when the importing module runs.
-    onResolve({ filter: /^[^./]/ }, ({ path, kind, importer }) => {
-      if (kind !== "import-statement") return kind === "entry-point" ? undefined : { path, external: true };
-      const isBundled = !isBuiltin(path) && (bundledPackages.test(path) || !importer.endsWith(".ts"));
-      return isBundled ? undefined : { path, namespace: "required" };
+    onResolve({ filter: /^[^./]|\.node$/ }, ({ path, kind, importer }) => {
+      if (kind === "entry-point") return undefined;
+      const isOfPackage = importer.includes("/node_modules/") && !/\.node$|^@napi-rs\//.test(path);
+      if (!isBuiltin(path) && (bundledPackages.test(path) || isOfPackage)) return undefined;
+      return kind === "import-statement" ? { path, namespace: "required" } : { path, external: true };
     });
     onLoad({ filter: /./, namespace: "required" }, ({ path }) => ({
       contents: `module.exports = require("${path}");`,
@@ -30,19 +44,44 @@ const asInTheCheckout: Plugin = {
   },
 };
 
+/** The module as the function that run-script.cjs calls. V8 keeps and scans a text of ASCII in half the time. */
+function scriptOf(module: string): string {
+  const body = module
+    .replace(/^#!.*/, "")
+    .replace(/^export (?:default )?(\{[\w\s,]*\}|\w+\(\));$/m, "module.exports = $1;")
+    .replaceAll("await import(", "await importOutsideBundle(")
+    .replaceAll(/[^\0-\x7f]/g, (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  return `(async function (require, importOutsideBundle, module) { "use strict"; ${body}\n})`;
+}
+
+/** Compiles all functions. Node's compile cache has the top level only, and each thread would compile the rest. */
+function compileAll(source: string, filename: string): Script {
+  setFlagsFromString("--no-lazy");
+  const script = new Script(source, { filename });
+  setFlagsFromString("--lazy");
+  return script;
+}
+
+/** Returns the script. */
+async function writeBundle({ entry, script, starter }: Bundle): Promise<string> {
+  const options = { bundle: true, format: "esm", platform: "node", write: false } as const;
+  const { outputFiles } = await build({ ...options, plugins: [asInTheCheckout], entryPoints: [entry] });
+  const source = scriptOf(outputFiles[0]?.text ?? "");
+  await writeFile(script, source);
+  const runner = JSON.stringify(require.resolve("./run-script.cjs"));
+  await writeFile(starter, `require(${runner})(${JSON.stringify(script)}, require, (name) => import(name), module);\n`);
+  return source;
+}
+
+/** Changes the flags of V8 in this process, so it has to be its last job. */
 export async function writeBundles(): Promise<void> {
-  const banner = { js: 'const require = process.getBuiltinModule("node:module").createRequire(import.meta.url);' };
-  await Promise.all(
-    bundles.map(({ entry, bundle: outfile }) =>
-      build({
-        entryPoints: [entry],
-        outfile,
-        bundle: true,
-        format: "esm",
-        platform: "node",
-        banner,
-        plugins: [asInTheCheckout],
-      }),
-    ),
-  );
+  await rm(folder, { recursive: true, force: true });
+  await mkdir(folder, { recursive: true });
+  const sources = await Promise.all(bundles.map(writeBundle));
+  const scripts = bundles.map(({ script }, i) => [script, compileAll(sources[i] ?? "", script)] as const);
+  for (const hasServerFlags of [false, true]) {
+    if (hasServerFlags) setFlagsFromString(serverFlags);
+    // The code is marked with the flags that hold when it is serialized.
+    for (const [file, script] of scripts) await writeFile(codeFileOf(file, hasServerFlags), script.createCachedData());
+  }
 }

@@ -5,12 +5,17 @@
 const { pathToFileURL } = require("node:url");
 const { bundles } = require("./bundled.cjs");
 
-const urls = new Map(bundles.map(({ entry, bundle }) => [pathToFileURL(entry).href, pathToFileURL(bundle).href]));
+// Piscina names its threads' modules by their paths.
+const urls = new Map(
+  bundles.flatMap(({ entry, starter }) =>
+    [entry, pathToFileURL(entry).href].map((name) => [name, pathToFileURL(starter).href]),
+  ),
+);
 
 // Some tests run older versions of Node, which have no hooks.
 require("node:module").registerHooks?.({
   resolve: (specifier, context, next) => {
     const url = process.env.TEST_UNBUNDLED === undefined ? urls.get(specifier) : undefined;
-    return url === undefined ? next(specifier, context) : { url, format: "module", shortCircuit: true };
+    return url === undefined ? next(specifier, context) : { url, format: "commonjs", shortCircuit: true };
   },
 });

@@ -5,6 +5,7 @@ import test from "ava";
 /** Makes Node fail to find sodium-native, as on a machine for which it was not built; threads inherit it. */
 const withoutSodium = `data:text/javascript,${encodeURIComponent(`
   import { registerHooks } from "node:module";
+  process.env.TEST_UNBUNDLED = "1";
   registerHooks({
     resolve(name, context, next) {
       if (name === "sodium-native") throw new Error("no native add-on for this machine\\nwith a second line");
