@@ -2,6 +2,7 @@ import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { type Manner, startTestCluster } from "../client/test-cluster.ts";
+import { runJunoHere } from "./juno-here.ts";
 import { runJuno, temporaryFolder, writeClientFiles } from "./juno-process.ts";
 
 function folderOf(t: ExecutionContext): string {
@@ -39,17 +40,21 @@ for (const [title, args, stderr] of [
   ["a ledger that is not there", ["audit", "/nonexistent", "--genesis", "/nonexistent"], /--genesis FILE/],
 ] as const) {
   test(`${title} ends with 2 and a line on stderr`, async (t) => {
-    const ended = await runJuno(args);
+    const ended = await runJunoHere(args);
     t.is(ended.code, 2);
     t.is(ended.stdout, "");
     t.regex(ended.stderr, stderr);
   });
 }
 
+test("the process ends with the verb's exit code", async (t) => {
+  t.like(await runJuno(["sned"]), { code: 2, stdout: "" });
+});
+
 test("help shows an example first, and every verb", async (t) => {
   const [all, ...verbs] = await Promise.all(
     [["--help"], ["help", "up"], ["send", "--help"], ["audit", "--help"], ["config", "check", "--help"]].map((words) =>
-      runJuno(words),
+      runJunoHere(words),
     ),
   );
   t.is(all?.code, 0);
@@ -71,7 +76,7 @@ test("help shows an example first, and every verb", async (t) => {
 test("version tells the package's, in every form", async (t) => {
   const { version } = JSON.parse(readFileSync(new URL("../../package.json", import.meta.url), "utf8"));
   const [text, json, flag] = await Promise.all(
-    [["version"], ["version", "-o", "ndjson"], ["--version"]].map((args) => runJuno(args)),
+    [["version"], ["version", "-o", "ndjson"], ["--version"]].map((args) => runJunoHere(args)),
   );
   t.true(text?.stdout.startsWith(`juno ${version} (Node v`));
   t.is(JSON.parse(json?.stdout ?? "").juno, version);
@@ -97,7 +102,15 @@ test("send prints results in order and ends with 0", async (t) => {
 
 test("send -o json gives request, index, ok, text and diff; a refused command ends with 1", async (t) => {
   const config = await clientOf(t, fourHonest);
-  const ended = await runJuno(["send", "--config", config, "-o", "json", "CreateAccount Acct1", "CreateAccount Acct1"]);
+  const ended = await runJunoHere([
+    "send",
+    "--config",
+    config,
+    "-o",
+    "json",
+    "CreateAccount Acct1",
+    "CreateAccount Acct1",
+  ]);
   t.is(ended.code, 1);
   const [first, second] = JSON.parse(ended.stdout);
   t.true(Number.isSafeInteger(first.request));
@@ -115,10 +128,10 @@ test("send -o json gives request, index, ok, text and diff; a refused command en
   t.deepEqual({ ...second, request: 0 }, { request: 0, index: 2, ok: false, text: "Account Already Exists", diff: [] });
 });
 
-test("send that is not answered in time ends with 4 and names the request", async (t) => {
+test.serial("send that is not answered in time ends with 4 and names the request", async (t) => {
   const config = await clientOf(t, ["silent", "silent", "silent", "silent"]);
   const args = ["send", "--config", config, "--timeout", "4", "CreateAccount A", "CreateAccount B"];
-  const [text, json] = await Promise.all([runJuno(args), runJuno([...args, "-o", "ndjson"])]);
+  const [text, json] = await Promise.all([runJuno(args), runJunoHere([...args, "-o", "ndjson"])]);
   t.is(text.code, 4);
   t.is(text.stdout, "");
   t.regex(
@@ -133,7 +146,7 @@ test("send that is not answered in time ends with 4 and names the request", asyn
 test("init writes a cluster whose files hold, and writes over nothing", async (t) => {
   const dir = join(folderOf(t), "cluster");
   const args = ["init", "-n", "2", "--clients", "1", "--base-port", "0", "--dir", dir];
-  const made = await runJuno(args);
+  const made = await runJunoHere(args);
   t.is(made.code, 0);
   const files = made.stdout.trim().split("\n");
   t.deepEqual(
@@ -144,13 +157,13 @@ test("init writes a cluster whose files hold, and writes over nothing", async (t
     ].map((file) => join(dir, file)),
   );
   const [node, client, gateway, admin, again, keys, print] = await Promise.all([
-    runJuno(["config", "check", join(dir, "node0/config.toml")]),
-    runJuno(["config", "check", join(dir, "client0/config.toml")]),
-    runJuno(["config", "check", join(dir, "gateway/config.toml")]),
-    runJuno(["config", "check", join(dir, "admin0/config.toml")]),
-    runJuno(args),
-    runJuno(["keys", "show", join(dir, "node0/key.pem")]),
-    runJuno(["config", "print", join(dir, "node0/config.toml"), "--set", "log.level=warn"]),
+    runJunoHere(["config", "check", join(dir, "node0/config.toml")]),
+    runJunoHere(["config", "check", join(dir, "client0/config.toml")]),
+    runJunoHere(["config", "check", join(dir, "gateway/config.toml")]),
+    runJunoHere(["config", "check", join(dir, "admin0/config.toml")]),
+    runJunoHere(args),
+    runJunoHere(["keys", "show", join(dir, "node0/key.pem")]),
+    runJunoHere(["config", "print", join(dir, "node0/config.toml"), "--set", "log.level=warn"]),
   ]);
   t.is(node.stdout, `${join(dir, "node0/config.toml")}: ok\n`);
   t.is(client.code, 0);
@@ -166,7 +179,7 @@ test("init writes a cluster whose files hold, and writes over nothing", async (t
     readFileSync(join(dir, "client0/config.toml"), "utf8").replace("id = 0", "id = 9"),
   );
   const [wrongNode, wrongClient] = await Promise.all(
-    ["node1", "client0"].map((member) => runJuno(["config", "check", join(dir, member, "config.toml")])),
+    ["node1", "client0"].map((member) => runJunoHere(["config", "check", join(dir, member, "config.toml")])),
   );
   t.is(wrongNode?.code, 2);
   t.regex(wrongNode?.stderr ?? "", /public key/);
@@ -175,11 +188,11 @@ test("init writes a cluster whose files hold, and writes over nothing", async (t
 
 test("status of a cluster that is down ends with 1, with a row for each node", async (t) => {
   const dir = join(folderOf(t), "cluster");
-  await runJuno(["init", "-n", "2", "--base-port", "0", "--dir", dir]);
+  await runJunoHere(["init", "-n", "2", "--base-port", "0", "--dir", dir]);
   const [table, json, up] = await Promise.all([
-    runJuno(["status", "--dir", dir]),
-    runJuno(["status", "--dir", dir, "-o", "json"]),
-    runJuno(["up", "--dir", dir, "-n", "3"]),
+    runJunoHere(["status", "--dir", dir]),
+    runJunoHere(["status", "--dir", dir, "-o", "json"]),
+    runJunoHere(["up", "--dir", dir, "-n", "3"]),
   ]);
   t.is(table.code, 1);
   t.regex(table.stdout, /^NODE .*\nnode0 .*down.*\nnode1 .*down/);
@@ -198,9 +211,9 @@ test("status of a cluster that is down ends with 1, with a row for each node", a
 
 test("keys new makes a key that keys show reads, once", async (t) => {
   const file = join(folderOf(t), "key.pem");
-  const made = await runJuno(["keys", "new", file]);
+  const made = await runJunoHere(["keys", "new", file]);
   t.regex(made.stdout, /^[0-9a-f]{64}\n$/);
-  const [shown, again] = await Promise.all([runJuno(["keys", "show", file]), runJuno(["keys", "new", file])]);
+  const [shown, again] = await Promise.all([runJunoHere(["keys", "show", file]), runJunoHere(["keys", "new", file])]);
   t.is(shown.stdout, made.stdout);
   t.is(again.code, 1);
 });

@@ -11,6 +11,7 @@ const root = new URL("../..", import.meta.url);
 const groups = {
   simulator: "test/{actors,consensus,liars,model,sim}/**",
   language: "test/hopper/**",
+  programs: "test/{bench,cli,cluster,gateway,sdk}/**",
   ledger: "test/{ledger,pages,pools,state-machine,wire}/**",
 } as const;
 
