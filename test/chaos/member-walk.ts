@@ -47,7 +47,7 @@ const [steady, flooding, newcomer, clientCount] = [0, 2, 3, 4];
 const waitMs = 120_000;
 
 /** A cluster of one validator, with two clients that send commands until the end. */
-export async function startWalk(note: MemberWalk["note"]): Promise<MemberWalk> {
+export async function startWalk(note: MemberWalk["note"], restMs = 20): Promise<MemberWalk> {
   const dir = mkdtempSync(join(tmpdir(), "juno-walk-"));
   const made = must(await initCluster({ dir, nodes: 1, clients: clientCount, admins: 1, basePort: 0, threads: 1 }));
   const nodes = [...made.nodes];
@@ -61,7 +61,7 @@ export async function startWalk(note: MemberWalk["note"]): Promise<MemberWalk> {
   await present(cluster, 1);
   const walk: MemberWalk = { cluster, dir, nodes, loads: [], clients: [], newcomers: [], note };
   const clients = [await cluster.client(steady), await cluster.client(steady + 1)];
-  addLoad(walk, steady, clients, 4, 20);
+  addLoad(walk, steady, clients, 4, restMs);
   return walk;
 }
 

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { changerIdOf } from "../../wire/configuration.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
 import { type Ended, runJuno, temporaryFolder } from "../cli/juno-process.ts";
 
 test("juno up makes and runs a cluster that send, status and audit work with, and ends with 0 on SIGTERM", async (t) => {
@@ -16,7 +17,7 @@ test("juno up makes and runs a cluster that send, status and audit work with, an
   });
   let up: Ended | undefined;
   try {
-    await Promise.race([cluster, until(async () => (await runJuno(["status", "--dir", dir])).code === 0)]);
+    await Promise.race([cluster, until(async () => (await runJunoHere(["status", "--dir", dir])).code === 0)]);
     const sent = await runJuno(["send", "--dir", dir, "CreateAccount Acct1", "ObserveAccount Acct1"]);
     t.deepEqual(sent, { code: 0, stdout: 'Created Account: "Acct1"\nJust (0 % 1)\n', stderr: "" });
     const status = await runJuno(["status", "--dir", dir, "-o", "ndjson"]);

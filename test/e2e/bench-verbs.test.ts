@@ -207,10 +207,9 @@ test.serial("flood", async (t) => {
   t.true(committed > 0 && committed < 500 * 1.1, `${committed} of 500 committed`);
 });
 
-// These two mostly wait, so they run in parallel, as processes.
-test("latency", async (t) => {
+test.serial("latency", async (t) => {
   const line = "latency --nodes 1 --rates 50,100 --seconds 1 --runs 1 --workload balances --keys 2 --accounts 10";
-  const { rows, samples } = await measured(t, line, { pictures: ["latency", "latency-percentiles"], run: runBench });
+  const { rows, samples } = await measured(t, line, { pictures: ["latency", "latency-percentiles"] });
   for (const rate of [50, 100]) {
     const at = rows.filter(({ x }) => x === rate);
     const percentiles = ["p50", "p90", "p99", "p99.9", "max"].map((name) => oneOf(at, "latency", name));
@@ -230,7 +229,7 @@ test("latency", async (t) => {
   }
 });
 
-test("recovery", async (t) => {
+test("recovery, as a process", async (t) => {
   const { rows, samples, settings } = await measured(t, "recovery --quick --rate 50", { run: runBench });
   const gap = oneOf(rows, "gap from the kill to the next commit");
   t.true(gap > 0 && gap <= oneOf(rows, "longest silence") + 1000, `gap ${gap}`);

@@ -25,7 +25,10 @@ export function importing(module: URL | string): { readonly NODE_OPTIONS: string
 }
 
 /** These nodes mostly wait, and most of that time goes into their ticks. Timeouts stay as long as they are. */
-const rareTicks = { JUNO_CONSENSUS_TICK_MS: "25" } as const;
+export const rareTicks = { JUNO_CONSENSUS_TICK_MS: "25" } as const;
+
+/** For nodes whose threads are not the point of a test: each further thread loads and compiles its own copy of the code. */
+export const oneThread = { JUNO_THREADS_LAYOUT: "single" } as const;
 
 export type NodeProcess = { readonly child: ChildProcess; readonly exited: Promise<number | null>; output: string };
 
@@ -88,7 +91,7 @@ function start(
   const child = spawn(process.execPath, [entry, "start", "--config", config], {
     // The open pipe ties the node's life to ours: should this process die, the node stops.
     stdio: ["pipe", "pipe", "pipe"],
-    // All layouts in every cluster: they have to get on with each other.
+    // By default all layouts in a cluster: they have to get on with each other.
     env: {
       JUNO_THREADS_LAYOUT: layouts[node % layouts.length],
       ...rareTicks,
@@ -122,11 +125,15 @@ async function status({ layout }: State, node: number): Promise<NodeStatus | und
   return result.ok && result.value.starting === undefined ? result.value : undefined;
 }
 
-/** Of all running nodes; empty until each of them has started. */
+/** Of all running nodes; empty until each of them has started. Asks them in turn, so that it can stop at one that has not. */
 async function statuses(state: State): Promise<NodeStatus[]> {
-  const running = state.processes.flatMap((one, node) => (one === undefined ? [] : [node]));
-  const found = await Promise.all(running.map((node) => status(state, node)));
-  return found.every((one) => one !== undefined) ? found : [];
+  const found: NodeStatus[] = [];
+  for (const node of state.processes.flatMap((one, node) => (one === undefined ? [] : [node])).reverse()) {
+    const one = await status(state, node);
+    if (one === undefined) return [];
+    found.unshift(one);
+  }
+  return found;
 }
 
 async function leader(state: State): Promise<number | undefined> {
@@ -156,11 +163,13 @@ async function connectClient(layout: ClusterLayout, number: number): Promise<Jun
 
 /** Asks again and again until there is an answer; throws after a generous time, since machines under test are slow. */
 export async function eventually<T>(what: string, ask: () => Promise<T | undefined>, withinMs = 60_000): Promise<T> {
-  const deadline = Date.now() + withinMs;
+  const startedAt = Date.now();
   for (;;) {
     const answer = await ask();
     if (answer !== undefined) return answer;
-    if (Date.now() > deadline) throw new Error(`waited ${withinMs} ms for ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    const waitedMs = Date.now() - startedAt;
+    if (waitedMs > withinMs) throw new Error(`waited ${withinMs} ms for ${what}`);
+    // A status costs a node some milliseconds, so long waits ask less often.
+    await new Promise((resolve) => setTimeout(resolve, Math.min(100 + waitedMs / 8, 500)));
   }
 }

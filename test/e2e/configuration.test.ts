@@ -17,7 +17,7 @@ import { consentInput, encodeChange, possessionInput, type Step } from "../../wi
 import { changerIdOf } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Genesis } from "../../wire/types.ts";
-import { eventually, makeCluster, type TestCluster } from "./cluster-processes.ts";
+import { eventually, makeCluster, oneThread, type TestCluster } from "./cluster-processes.ts";
 import { changeAndKill, startWatched, switchSteps } from "./switch-steps.ts";
 
 type Context = { cluster: TestCluster; genesis: Genesis; admin: JunoClient; client: JunoClient };
@@ -104,9 +104,12 @@ test.serial("kill -9 at steps between a change's commit and the next configurati
     const victims = new Map(steps.slice(from, from + 4).map((step, node) => [node, step]));
     const flood = startFlood(client, 5);
     t.teardown(flood.stop);
-    await changeAndKill(cluster, victims, async () =>
-      t.regex(await change(t.context, newClient(genesis, 20 + from)), /^Configuration \d+ is in force$/),
-    );
+    const addClient = async () =>
+      t.regex(await change(t.context, newClient(genesis, 20 + from)), /^Configuration \d+ is in force$/);
+    // Only a node that has to die again needs the many threads of a watched one.
+    const isLast = from + 4 >= steps.length;
+    const restart = (node: number) => (isLast ? cluster.start(node, oneThread) : startWatched(cluster, node));
+    await changeAndKill(cluster, victims, addClient, restart);
     total += await flood.stop();
     // The next change is built on the configuration of one node, which may still lack this one.
     await cluster.agreement();
@@ -143,7 +146,7 @@ test.serial("a running node goes on with its new key", async (t) => {
   await cluster.end(3, "SIGKILL");
   t.false(existsSync(join(dir, "key.next.pem")));
   await cluster.end(2, "SIGKILL");
-  startWatched(cluster, 2);
+  cluster.start(2, oneThread);
   await client.send("AdjustAccount a 1%1");
   total++;
   t.truthy(await cluster.agreement());

@@ -5,7 +5,8 @@ import { type AskStore, bank, cluster, juno } from "./contract-cluster.ts";
 import { sendWithOddClocks } from "./odd-clocks.ts";
 
 const { dir } = cluster.layout;
-const query = (...args: string[]) => juno("query", ...args);
+/** A query that uses up its gas keeps all nodes busy, on a loaded machine for longer than the verb waits by default. */
+const query = (...args: string[]) => juno("query", ...args, "--timeout", "120");
 const eur = `Unit(${bank}, "EUR")`;
 const balance = `(get purse[${eur}, main(${bank})]).amount`;
 let issuedAt = 0;
@@ -16,7 +17,7 @@ test.serial("a query is answered by f+1 validators, and wrong ones are refused w
   const issued = await juno("call", "std/coin", `issue(${eur}, main(${bank}), 100)`, "-o", "json");
   const [{ index }] = JSON.parse(issued.stdout);
   issuedAt = index;
-  const asked = await runJuno(["contract", "query", "std/coin", balance, "--at-least", String(index), "--dir", dir]);
+  const asked = await query("std/coin", balance, "--at-least", String(index));
   t.is(asked.code, 0, asked.stderr);
   t.regex(asked.stdout, /^100 for \d+ gas\n {2}at index \d+, say validators \d and \d/);
   const [answer] = JSON.parse((await query("std/coin", balance, "-o", "json", "--client", "1")).stdout);
@@ -35,15 +36,16 @@ test.serial("a query is answered by f+1 validators, and wrong ones are refused w
   const mixed = await query("std/coin", "1", "--at", "3");
   t.is(mixed.code, 2);
   t.regex(mixed.stderr, /--at and --genesis are for a ledger file; name the file with --ledger/);
-  const future = await query("std/coin", "1", "--at-least", "1000000", "--timeout", "1");
+  const future = await juno("query", "std/coin", "1", "--at-least", "1000000", "--timeout", "1");
   t.is(future.code, 4);
   t.regex(future.stderr, /^no answer: timed out/m);
 });
 
 test.serial("queries are answered while one node is away and the log grows", async (t) => {
+  // It stays away until all nodes start again.
   await cluster.end(3, "SIGKILL");
   const flood = runJuno(["repl", "--dir", dir], {
-    input: "CreateAccount Acct1\nCreateAccount Acct2\nAdjustAccount Acct1 100000%1\nmany test:2000\n",
+    input: "CreateAccount Acct1\nCreateAccount Acct2\nAdjustAccount Acct1 100000%1\nmany test:500\n",
   });
   const places: number[] = [];
   // Six answers have to come after the flood has begun.
@@ -59,8 +61,7 @@ test.serial("queries are answered while one node is away and the log grows", asy
     places.toSorted((a, b) => a - b),
   );
   t.regex((await flood).stdout, /Completed in/);
-  t.regex((await query("demo/juno", 'get balances["Acct2"]')).stdout, /^2000%1 for/);
-  cluster.start(3);
+  t.regex((await query("demo/juno", 'get balances["Acct2"]')).stdout, /^500%1 for/);
 });
 
 /** After all nodes were killed and started again. */

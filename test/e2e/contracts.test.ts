@@ -1,7 +1,8 @@
 /** Contracts on a real cluster, by the `juno` command: published, called, refused, upgraded and asked, and the same after a restart. */
 import { join } from "node:path";
 import test from "ava";
-import { runJuno } from "../cli/juno-process.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
+import { oneThread } from "./cluster-processes.ts";
 import { cluster, juno } from "./contract-cluster.ts";
 // These declare their tests when they are imported, in this order.
 import * as coins from "./contract-coins.ts";
@@ -13,8 +14,8 @@ test.after.always(() => cluster.dispose());
 
 test.serial("after all nodes were killed, the contracts are as before", async (t) => {
   const before = await cluster.agreement();
-  for (let node = 0; node < 4; node++) await cluster.end(node, "SIGKILL");
-  for (let node = 0; node < 4; node++) cluster.start(node);
+  for (let node = 0; node < 3; node++) await cluster.end(node, "SIGKILL");
+  for (let node = 0; node < 4; node++) cluster.start(node, oneThread);
   const after = await cluster.agreement();
   t.true(after.appliedIndex >= before.appliedIndex);
   for (const { afterRestart } of parts) await afterRestart(t);
@@ -25,7 +26,7 @@ test.serial("the store of a stopped node passes the audit, and answers questions
   for (let node = 0; node < 4; node++) await cluster.end(node, "SIGTERM");
   const store = join(cluster.layout.nodes[1]?.dir ?? "", "data");
   const { genesis } = cluster.layout;
-  const audited = await runJuno(["audit", store, "--genesis", genesis]);
+  const audited = await runJunoHere(["audit", store, "--genesis", genesis]);
   t.is(audited.code, 0, audited.stderr);
   const query = (...args: string[]) => juno("query", "--ledger", store, "--genesis", genesis, ...args);
   t.regex(

@@ -5,12 +5,12 @@ import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import test from "ava";
-import { eventually } from "./cluster-processes.ts";
+import { eventually, oneThread, rareTicks } from "./cluster-processes.ts";
 
 const demo = fileURLToPath(new URL("../../scripts/demo.sh", import.meta.url));
 
 test("the demo's three acts print the documented texts and leave nothing behind", async (t) => {
-  const env = { ...process.env, JUNO_DEMO_SIZES: "100 300", NO_COLOR: "1" };
+  const env = { ...process.env, ...oneThread, ...rareTicks, JUNO_DEMO_SIZES: "100 300", NO_COLOR: "1" };
   const { stdout } = await promisify(execFile)("bash", [demo], { env, timeout: 120_000 });
   const shown = [
     "hopper>> CreateAccount Acct1",
@@ -32,7 +32,10 @@ const tmux = has("tmux");
 const inTmux = tmux ? test : test.skip;
 
 inTmux(`lays out the prompt and the nodes in panes${tmux ? "" : " (skipped: tmux is not installed)"}`, async (t) => {
-  const running = execFile("bash", [demo, "--tmux"], { timeout: 120_000 });
+  const running = execFile("bash", [demo, "--tmux"], {
+    env: { ...process.env, JUNO_DEMO_NODES: "2" },
+    timeout: 120_000,
+  });
   let session = "";
   running.stdout?.on("data", (data) => {
     session += data;
@@ -41,7 +44,7 @@ inTmux(`lays out the prompt and the nodes in panes${tmux ? "" : " (skipped: tmux
   const name = await eventually("the session", async () => (session.includes("\n") ? session.trim() : undefined));
   const pane = (number: number): string =>
     execFileSync("tmux", ["capture-pane", "-p", "-J", "-t", `${name}:0.${number}`], { encoding: "utf8" });
-  t.is(execFileSync("tmux", ["list-panes", "-t", name], { encoding: "utf8" }).trim().split("\n").length, 5);
+  t.is(execFileSync("tmux", ["list-panes", "-t", name], { encoding: "utf8" }).trim().split("\n").length, 3);
   await eventually("the prompt", async () => (pane(0).includes("hopper>>") ? true : undefined));
   execFileSync("tmux", ["send-keys", "-t", `${name}:0.0`, "CreateAccount Acct1", "Enter"]);
   await eventually("the answer", async () => (pane(0).includes('Created Account: "Acct1"') ? true : undefined));

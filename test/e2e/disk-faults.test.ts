@@ -11,7 +11,7 @@ import test, { type ExecutionContext } from "ava";
 import type { JunoClient } from "../../client/client.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { builtShim, type Fault, faultyEnvironment, writeFault } from "../ledger/faults/shim.ts";
-import { makeCluster, type NodeProcess, type TestCluster } from "./cluster-processes.ts";
+import { makeCluster, type NodeProcess, oneThread, type TestCluster } from "./cluster-processes.ts";
 
 let cluster: TestCluster;
 let client: JunoClient;
@@ -45,8 +45,8 @@ const storeOf = (node: number): string => join(folderOf(node), "data", "ledger.s
 const faultsOf = (node: number): string => join(folderOf(node), "faults");
 
 /** With a disk that gets faults when the test writes them down. */
-function startNode(node: number): NodeProcess {
-  return cluster.start(node, shim === undefined ? {} : faultyEnvironment(shim, faultsOf(node)));
+function startNode(node: number, more: Readonly<Record<string, string>> = {}): NodeProcess {
+  return cluster.start(node, { ...more, ...(shim === undefined ? {} : faultyEnvironment(shim, faultsOf(node))) });
 }
 
 /** Each adds 1 to the account. */
@@ -122,8 +122,8 @@ for (const [row, call, pick] of [
 }
 
 /** Does not start; returns what it said. */
-async function refuses(t: ExecutionContext, node: number, code: number): Promise<string> {
-  const running = startNode(node);
+async function refuses(t: ExecutionContext, node: number, code: number, more = {}): Promise<string> {
+  const running = startNode(node, more);
   t.is(await ended(node, running), code, running.output);
   const words = wordsOf(running);
   t.is(words.length, 1, words.join("\n"));
@@ -164,6 +164,67 @@ for (const [whose, pick] of [
   });
 }
 
+/** Changes a file; undefined removes it. */
+type Harm = (bytes: Buffer) => Buffer | undefined;
+const gone: Harm = () => undefined;
+const emptied: Harm = () => Buffer.alloc(0);
+const cut: Harm = (bytes) => bytes.subarray(0, bytes.length >> 1);
+function flipped(at: number): Harm {
+  return (bytes) => {
+    bytes[at] = (bytes[at] ?? 0) ^ 1;
+    return bytes;
+  };
+}
+
+/** How the one line begins that the node says. */
+type Harmed = readonly [file: string, harm: Harm, code: number, said: string];
+
+/** On each of them the node does not start; then the file is put back. */
+async function refusesEach(t: ExecutionContext, node: number, harms: readonly Harmed[]): Promise<void> {
+  for (const [file, harm, code, line] of harms) {
+    const whole = readFileSync(file);
+    const { mode } = statSync(file);
+    const left = harm(Buffer.from(whole));
+    if (left === undefined) rmSync(file);
+    else writeFileSync(file, left);
+    const said = await refuses(t, node, code, oneThread);
+    t.true(said.startsWith(line), said);
+    t.is(existsSync(file), left !== undefined, "nothing is made in its place");
+    writeFileSync(file, whole, { mode });
+  }
+}
+
+test.serial(
+  "D08, D16 a file of the node is gone, empty, cut or damaged: it does not start until it is put back",
+  async (t) => {
+    const node = ((await cluster.leader()) + 1) % 4;
+    const { dir = "", config = "" } = cluster.layout.nodes[node] ?? {};
+    const [store, key, { genesis }] = [storeOf(node), join(dir, "key.pem"), cluster.layout];
+    const changed: Harm = (bytes) => Buffer.from(bytes.toString().replace('"client0"', '"client9"'));
+    t.is(await cluster.end(node, "SIGTERM"), 0);
+    await refusesEach(t, node, [
+      [store, gone, 1, `${store}: this node's store is missing; restore it from a copy of its latest state`],
+      [store, emptied, 1, `${store}: this node's store is missing; restore it from a copy of its latest state`],
+      [store, cut, 1, `${store} is damaged; run \`juno audit\` on it, then restore the file`],
+      [store, flipped(0), 1, `${store} is damaged or not a Juno store; if it was one, run \`juno audit\` on it`],
+      [key, gone, 2, `${key}: there is no such file or folder; correct the path`],
+      [key, cut, 2, `${key}: holds 0 private keys; give the PKCS #8 file`],
+      [config, gone, 2, `${config}: there is no such file or folder; correct the path`],
+      [genesis, gone, 2, `${genesis}: there is no such file or folder; copy the cluster's genesis.json there`],
+      [genesis, cut, 2, `${genesis}: not JSON (`],
+      [genesis, changed, 2, `${genesis}: clusterId is `],
+    ]);
+    await comesBack(t, node);
+    await send(5);
+    await cluster.end(node, "SIGKILL");
+    await refusesEach(t, node, [
+      [`${store}-wal`, flipped(20), 1, `${store}: its write-ahead log has a damaged header; run \`juno audit\` on it`],
+      [`${store}-wal`, flipped(100), 1, `${store}: its write-ahead log is damaged before byte `],
+    ]);
+    await comesBack(t, node);
+  },
+);
+
 function mount(folder: string, options: string): boolean {
   return spawnSync("mount", ["-t", "tmpfs", "-o", options, "tmpfs", folder]).status === 0;
 }
@@ -177,6 +238,7 @@ const mounts = ((): boolean => {
   return may;
 })();
 const onSmallDisk = mounts ? test.serial : test.serial.skip;
+// Last, since each later start would replay its flood.
 onSmallDisk(
   "D14 a full disk, and one that may not be written (skipped where no tmpfs can be mounted: needs root on Linux)",
   async (t) => {
@@ -214,67 +276,6 @@ onSmallDisk(
     const readOnly = await refuses(t, node, 1);
     t.true(readOnly.startsWith(`${data} cannot be written; give this user the right to write it`), readOnly);
     t.true(mount(data, "remount,rw"));
-    await comesBack(t, node);
-  },
-);
-
-/** Changes a file; undefined removes it. */
-type Harm = (bytes: Buffer) => Buffer | undefined;
-const gone: Harm = () => undefined;
-const emptied: Harm = () => Buffer.alloc(0);
-const cut: Harm = (bytes) => bytes.subarray(0, bytes.length >> 1);
-function flipped(at: number): Harm {
-  return (bytes) => {
-    bytes[at] = (bytes[at] ?? 0) ^ 1;
-    return bytes;
-  };
-}
-
-/** How the one line begins that the node says. */
-type Harmed = readonly [file: string, harm: Harm, code: number, said: string];
-
-/** On each of them the node does not start; then the file is put back. */
-async function refusesEach(t: ExecutionContext, node: number, harms: readonly Harmed[]): Promise<void> {
-  for (const [file, harm, code, line] of harms) {
-    const whole = readFileSync(file);
-    const { mode } = statSync(file);
-    const left = harm(Buffer.from(whole));
-    if (left === undefined) rmSync(file);
-    else writeFileSync(file, left);
-    const said = await refuses(t, node, code);
-    t.true(said.startsWith(line), said);
-    t.is(existsSync(file), left !== undefined, "nothing is made in its place");
-    writeFileSync(file, whole, { mode });
-  }
-}
-
-test.serial(
-  "D08, D16 a file of the node is gone, empty, cut or damaged: it does not start until it is put back",
-  async (t) => {
-    const node = ((await cluster.leader()) + 1) % 4;
-    const { dir = "", config = "" } = cluster.layout.nodes[node] ?? {};
-    const [store, key, { genesis }] = [storeOf(node), join(dir, "key.pem"), cluster.layout];
-    const changed: Harm = (bytes) => Buffer.from(bytes.toString().replace('"client0"', '"client9"'));
-    t.is(await cluster.end(node, "SIGTERM"), 0);
-    await refusesEach(t, node, [
-      [store, gone, 1, `${store}: this node's store is missing; restore it from a copy of its latest state`],
-      [store, emptied, 1, `${store}: this node's store is missing; restore it from a copy of its latest state`],
-      [store, cut, 1, `${store} is damaged; run \`juno audit\` on it, then restore the file`],
-      [store, flipped(0), 1, `${store} is damaged or not a Juno store; if it was one, run \`juno audit\` on it`],
-      [key, gone, 2, `${key}: there is no such file or folder; correct the path`],
-      [key, cut, 2, `${key}: holds 0 private keys; give the PKCS #8 file`],
-      [config, gone, 2, `${config}: there is no such file or folder; correct the path`],
-      [genesis, gone, 2, `${genesis}: there is no such file or folder; copy the cluster's genesis.json there`],
-      [genesis, cut, 2, `${genesis}: not JSON (`],
-      [genesis, changed, 2, `${genesis}: clusterId is `],
-    ]);
-    await comesBack(t, node);
-    await send(5);
-    await cluster.end(node, "SIGKILL");
-    await refusesEach(t, node, [
-      [`${store}-wal`, flipped(20), 1, `${store}: its write-ahead log has a damaged header; run \`juno audit\` on it`],
-      [`${store}-wal`, flipped(100), 1, `${store}: its write-ahead log is damaged before byte `],
-    ]);
     await comesBack(t, node);
   },
 );

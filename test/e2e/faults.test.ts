@@ -1,21 +1,26 @@
-/** The faults that a cluster has to live through, on real processes: each stage goes on where the one before ended. */
-import { execFile } from "node:child_process";
+/** Crashes and orderly stops of real processes, under load: each stage goes on where the one before ended. */
+import { once } from "node:events";
 import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { promisify } from "node:util";
-import test from "ava";
+import test, { type ExecutionContext } from "ava";
 import type { JunoClient } from "../../client/client.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
-import { eventually, junoEntry, makeCluster, type TestCluster } from "./cluster-processes.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
+import { waitUntil } from "../transport/wait-until.ts";
+import { eventually, importing, makeCluster, type NodeProcess, type TestCluster } from "./cluster-processes.ts";
 
 let cluster: TestCluster;
 let client: JunoClient;
 let sent = 0;
+const all = [0, 1, 2, 3];
+/** A node sets itself deadlines below this. test/cluster/stop-while-starting.test.ts lets one expire. */
+const stopMsMax = 2_000;
+const actors = ["receiver", "consensus", "log", "commit-tracker", "applier", "sender"];
 
 test.before(async () => {
   cluster = await makeCluster(4);
-  for (let node = 0; node < 4; node++) cluster.start(node);
+  for (const node of all) start(node);
   client = await cluster.client();
 });
 
@@ -23,6 +28,37 @@ test.after.always(async () => {
   await client?.close();
   await cluster?.dispose();
 });
+
+function start(node: number): void {
+  cluster.start(node, importing(new URL("held-deadlines.ts", import.meta.url)));
+}
+
+async function endsInOrder(t: ExecutionContext, node: number, signal: NodeJS.Signals): Promise<void> {
+  const running = processOf(node);
+  const closed = once(running.child, "close");
+  const late = setTimeout(() => running.child.kill("SIGKILL"), 60_000);
+  const code = await cluster.end(node, signal);
+  clearTimeout(late);
+  await closed;
+  t.is(code, 0, running.output);
+  t.false(alive(running.child.pid ?? 0));
+  const deadlines = [...running.output.matchAll(/^deadline of (\d+) ms$/gm)].map(([, ms]) => Number(ms));
+  t.true(deadlines.length > 0 && Math.max(...deadlines) < stopMsMax, `deadlines: ${deadlines}`);
+}
+
+function processOf(node: number): NodeProcess {
+  const running = cluster.processes[node];
+  if (running === undefined) throw new Error(`node ${node} does not run`);
+  return running;
+}
+
+function alive(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}
 
 async function say(command: string): Promise<string> {
   const { outcome } = await client.send(command);
@@ -59,42 +95,100 @@ test.serial("accounts and transfers: every node agrees on the result", async (t)
   t.is(appliedIndex, 704);
 });
 
-test.serial("kill -9 of the leader under load: every command takes effect exactly once", async (t) => {
-  const leader = await cluster.leader();
-  const floods = Promise.all([flood(3000, false), flood(1000, true)]);
-  await new Promise((resolve) => setTimeout(resolve, 150));
-  await cluster.end(leader, "SIGKILL");
-  await floods;
+/** Transfers until it is ended, in batches and one by one. */
+function startFlood(): { readonly goesOn: () => Promise<unknown>; readonly end: () => Promise<unknown> } {
+  let isEnded = false;
+  let rounds = 0;
+  const flooding = (async () => {
+    for (; !isEnded; rounds++) await Promise.all([flood(150, false), flood(50, true)]);
+  })();
+  return {
+    // The round that is under way may have been committed before.
+    goesOn: () => {
+      const wanted = rounds + 2;
+      return Promise.race([flooding, waitUntil("the flood goes on", () => rounds >= wanted)]);
+    },
+    end: () => {
+      isEnded = true;
+      return flooding;
+    },
+  };
+}
+
+async function eachTookEffectOnce(t: ExecutionContext): Promise<void> {
   t.is(await say("ObserveAccount Acct2"), `Just (${sent} % 1)`);
   t.is(await say("ObserveAccount Acct1"), `Just (${100_000 - sent} % 1)`);
-  t.not(await cluster.leader(), leader);
-  const before = await cluster.agreement();
-  cluster.start(leader);
-  const after = await cluster.agreement();
-  t.is(after.logHash, before.logHash);
-  t.is((await cluster.status(leader))?.stateHash, before.stateHash);
+}
+
+test.serial("SIGINT to all nodes under a flood: each ends in order, and no process is left", async (t) => {
+  const flooding = startFlood();
+  await flooding.goesOn();
+  await Promise.all(all.map((node) => endsInOrder(t, node, "SIGINT")));
+  for (const node of all) start(node);
+  // Commands under way when all stopped are sent again.
+  await flooding.end();
+  await eachTookEffectOnce(t);
+  await cluster.agreement();
 });
 
-test.serial("a follower that missed a flood catches up", async (t) => {
-  const leader = await cluster.leader();
-  const follower = (leader + 1) % 4;
-  t.is(await cluster.end(follower, "SIGTERM"), 0);
-  await flood(5000, true);
-  cluster.start(follower);
-  const { commitIndex, logHash } = await cluster.agreement();
-  const caughtUp = await cluster.status(follower);
-  t.is(caughtUp?.commitIndex, commitIndex);
-  t.is(caughtUp?.logHash, logHash);
-});
+test.serial(
+  "SIGUSR2 prints each mailbox's depth and each actor's counters, on every node, and the node runs on",
+  async (t) => {
+    for (const node of all) {
+      const running = processOf(node);
+      running.child.kill("SIGUSR2");
+      const line = await eventually("the report", async () =>
+        running.output.split("\n").find((text) => text.includes('"mailboxes"') && text.endsWith("}")),
+      );
+      const { status } = JSON.parse(line);
+      t.like(status, { name: `node${node}`, rejects: {} });
+      for (const actor of actors) {
+        const { depth, max } = status.mailboxes[actor];
+        t.true(Number.isInteger(depth) && depth >= 0 && depth <= max && max > 0, `${actor}: ${depth} of ${max}`);
+        t.is(typeof status.counters[actor], "object", actor);
+      }
+      t.true(status.counters.applier.applied >= sent, "its own counters, of this life");
+      t.is((await cluster.status(node))?.pid, running.child.pid);
+    }
+  },
+);
 
-test.serial("after kill -9 and restart of all nodes nothing acknowledged is lost", async (t) => {
-  await flood(300, false);
-  await Promise.all([0, 1, 2, 3].map((node) => cluster.end(node, "SIGKILL")));
-  for (const node of [0, 1, 2, 3]) cluster.start(node);
-  t.is(await say("ObserveAccount Acct2"), `Just (${sent} % 1)`);
-  const { appliedIndex } = await cluster.agreement();
-  t.true(appliedIndex >= sent + 4);
-});
+for (const [title, stop] of [
+  ["kill -9 of", (_: ExecutionContext, node: number) => cluster.end(node, "SIGKILL")],
+  ["SIGTERM to", (t: ExecutionContext, node: number) => endsInOrder(t, node, "SIGTERM")],
+] as const) {
+  test.serial(`${title} the leader under a flood: every command takes effect exactly once`, async (t) => {
+    const leader = await cluster.leader();
+    const flooding = startFlood();
+    await flooding.goesOn();
+    await stop(t, leader);
+    await flooding.goesOn();
+    await flooding.end();
+    await eachTookEffectOnce(t);
+    t.not(await cluster.leader(), leader);
+    const before = await cluster.agreement();
+    start(leader);
+    const after = await cluster.agreement();
+    t.is(after.logHash, before.logHash);
+    t.is((await cluster.status(leader))?.stateHash, before.stateHash);
+  });
+}
+
+test.serial(
+  "SIGTERM to a follower under a flood: it ends in order, misses a large flood, and catches up",
+  async (t) => {
+    const follower = ((await cluster.leader()) + 1) % 4;
+    const flooding = startFlood();
+    await flooding.goesOn();
+    await endsInOrder(t, follower, "SIGTERM");
+    await flooding.end();
+    await flood(5000, true);
+    await eachTookEffectOnce(t);
+    start(follower);
+    const { commitIndex, logHash } = await cluster.agreement();
+    t.like(await cluster.status(follower), { commitIndex, logHash });
+  },
+);
 
 test.serial("a second start on the same folder is refused", async (t) => {
   const running = cluster.processes[0];
@@ -105,35 +199,17 @@ test.serial("a second start on the same folder is refused", async (t) => {
   t.truthy(await cluster.status(0));
 });
 
-test.serial("SIGUSR2 shows mailboxes and counters", async (t) => {
-  const node = cluster.processes[0];
-  node?.child.kill("SIGUSR2");
-  const line = await eventually("the report", async () =>
-    node?.output.split("\n").find((text) => text.includes('"mailboxes"')),
-  );
-  const { status } = JSON.parse(line);
-  t.like(status, { name: "node0", rejects: {} });
-  t.true(status.counters.applier.applied > 0);
-  t.true(status.mailboxes.consensus.max > 0);
+test.serial("an idle cluster ends in order too", async (t) => {
+  await cluster.agreement();
+  await Promise.all(all.map((node) => endsInOrder(t, node, "SIGTERM")));
 });
 
 test.serial("audit accepts every node; a changed byte is found by the audit and at the node's start", async (t) => {
-  await cluster.agreement();
-  const codes = await Promise.all([0, 1, 2, 3].map((node) => cluster.end(node, "SIGTERM")));
-  t.deepEqual(codes, [0, 0, 0, 0]);
   const file = (node: number): string => join(cluster.layout.nodes[node]?.dir ?? "", "data", "ledger.sqlite");
-  const run = promisify(execFile);
-  const audit = (path: string) =>
-    run(process.execPath, [junoEntry, "audit", path, "--genesis", cluster.layout.genesis]).then(
-      ({ stdout }) => ({ code: 0, text: stdout }),
-      (error: { code: number; stdout: string; stderr: string }) => ({
-        code: error.code,
-        text: error.stdout + error.stderr,
-      }),
-    );
+  const audit = (path: string) => runJunoHere(["audit", path, "--genesis", cluster.layout.genesis]);
   const good = await audit(file(1));
-  t.is(good.code, 0, good.text);
-  t.regex(good.text, /ok/);
+  t.is(good.code, 0, good.stderr);
+  t.regex(good.stdout, /ok/);
 
   const copy = `${file(1)}.damaged`;
   const db = new DatabaseSync(file(1));
@@ -146,8 +222,8 @@ test.serial("audit accepts every node; a changed byte is found by the audit and 
   bytes[at] = 0x54;
   writeFileSync(copy, bytes);
   const bad = await audit(copy);
-  t.is(bad.code, 5, bad.text);
-  t.regex(bad.text, /\d+/);
+  t.is(bad.code, 5, bad.stderr);
+  t.regex(bad.stdout + bad.stderr, /\d+/);
 
   copyFileSync(copy, file(1));
   const damaged = cluster.start(1);

@@ -16,7 +16,7 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import type { Ended } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
-import { clusterOf, eventually } from "./cluster-processes.ts";
+import { clusterOf, eventually, oneThread } from "./cluster-processes.ts";
 
 const names = ["east", "north", "south", "west"];
 
@@ -97,7 +97,7 @@ test.serial(
     const nodes = names.flatMap((name) => accepted(findCluster(join(root, name))).nodes);
     const cluster = clusterOf({ ...accepted(findCluster(dir)), dir: root, nodes });
     t.teardown(() => cluster.dispose());
-    const settings = { JUNO_LISTEN_HTTP: httpOff, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "1200" };
+    const settings = { ...oneThread, JUNO_LISTEN_HTTP: httpOff, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "1200" };
     const pruning = { JUNO_LOG_KEEP_ENTRIES: "10", JUNO_LOG_ARCHIVE_FOLDER: join(root, "archives") };
     for (const { id } of nodes) cluster.start(id, { ...settings, ...(id < 2 ? pruning : {}) });
     await cluster.leader();

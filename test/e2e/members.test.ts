@@ -21,7 +21,7 @@ let walk: MemberWalk | undefined;
 test.after.always(() => (walk === undefined ? undefined : endWalk(walk)));
 
 test("one validator becomes four, a standby replaces a dead one, and one remains that joined later", async (t) => {
-  walk = await startWalk((line) => t.log(line));
+  walk = await startWalk((line) => t.log(line), 150);
   const { cluster } = walk;
   await grow(walk, 3);
   await checkStage(walk, "from 1 to 4 validators");

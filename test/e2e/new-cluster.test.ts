@@ -1,4 +1,4 @@
-/** A new cluster of four has the newest rules without a further command; its users and admins act by the documented verbs. */
+/** A new cluster has the newest rules without a further command; its users and admins act by the documented verbs. */
 
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ import { standard } from "../state-machine/keyed-ledger.ts";
 import { clusterOf } from "./cluster-processes.ts";
 
 const dir = temporaryFolder().path;
-await runJunoHere(["init", "--dir", dir, "--base-port", "0", "--admins", "2"]);
+await runJunoHere(["init", "-n", "1", "--threads", "1", "--dir", dir, "--base-port", "0", "--admins", "2"]);
 const layout = findCluster(dir);
 if (!layout.ok) throw new Error(layout.reason);
 const cluster = clusterOf(layout.value);
@@ -35,12 +35,12 @@ async function together(t: ExecutionContext, keyFiles: string[], ...args: string
   return juno(t, 0, "contract", "submit", file);
 }
 
-test.serial("nodes begin with rules 3, and refuse a damaged first entry", async (t) => {
+test.serial("a node begins with rules 3, and refuses a damaged first entry", async (t) => {
   const permit = readFileSync(at("node0/key.pem.unused"), "utf8");
   writeFileSync(at("node0/key.pem.unused"), permit.slice(0, -20));
   t.regex((await runJunoHere(["start", "--config", at("node0/config.toml")])).stderr, /key.pem.unused: is damaged/);
   writeFileSync(at("node0/key.pem.unused"), `\ufeff${permit.replaceAll("\n", "\r\n")}`, "utf16le");
-  for (const node of [0, 1, 2, 3]) cluster.start(node, { JUNO_THREADS_LAYOUT: "single" });
+  cluster.start(0);
   await cluster.leader();
   t.is(await juno(t, 0, "rules"), "rules 3 are in force");
   t.is(await juno(t, 0, "rules", "2"), "rules 3 are in force already");

@@ -1,11 +1,12 @@
 /** Loaded into a node by `--import`: its demo contract has one more line, so it computes another state than its peers. */
-import { registerHooks } from "node:module";
+import fs from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 
-process.env.TEST_UNBUNDLED = "1";
-registerHooks({
-  load: (url, context, next) => {
-    const loaded = next(url, context);
-    if (!url.endsWith("/node-state-machine.ts")) return loaded;
-    return { ...loaded, source: String(loaded.source).replace("demo: demoSource", 'demo: demoSource + "\\n"') };
-  },
-});
+const read = fs.readFileSync;
+
+function readOtherDemo(...args: Parameters<typeof read>): ReturnType<typeof read> {
+  return String(args[0]).endsWith("/hopper/demo/juno.hop") ? `${read(...args)}\n` : read(...args);
+}
+
+Object.assign(fs, { readFileSync: readOtherDemo });
+syncBuiltinESMExports();

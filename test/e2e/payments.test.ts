@@ -19,7 +19,7 @@ import type { Effect, PublishedModule } from "../../sdk/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { bankOf } from "../gateway/bank.ts";
 import { hasNginx, startNginx } from "../gateway/nginx.ts";
-import { eventually, junoEntry, makeCluster } from "./cluster-processes.ts";
+import { eventually, junoEntry, makeCluster, oneThread } from "./cluster-processes.ts";
 
 const seed = Number(process.env.PAYMENTS_SEED ?? 1);
 const rounds = Number(process.env.PAYMENTS_ROUNDS ?? 1);
@@ -28,7 +28,7 @@ const { dir } = cluster.layout;
 const bank = await bankOf(cluster);
 const { genesis, pay, principal, user } = bank;
 const listen = `http://127.0.0.1:${await freePorts(1, "127.0.0.1")}`;
-const startNode = (node: number) => cluster.start(node, { JUNO_THREADS_LAYOUT: "single" });
+const startNode = (node: number) => cluster.start(node, oneThread);
 
 function startGateway() {
   const child = spawn(process.execPath, [junoEntry, "gateway", "--config", join(dir, "gateway.toml")], {

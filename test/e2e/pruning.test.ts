@@ -9,11 +9,12 @@ import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { type RunningGateway, startGateway } from "../../gateway/start-gateway.ts";
 import { snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
 import { GatewayError, openLedger } from "../../sdk/index.ts";
-import { runJuno } from "../cli/juno-process.ts";
-import { clusterOf, eventually } from "./cluster-processes.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
+import { clusterOf, eventually, oneThread } from "./cluster-processes.ts";
 import { makeLaterNode, must, sendChange } from "./member-changes.ts";
 
 const keeping = (entries: number): Record<string, string> => ({
+  ...oneThread,
   JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "1000",
   JUNO_LOG_KEEP_ENTRIES: String(entries),
 });
@@ -43,7 +44,8 @@ test("pruned nodes start from their checkpoint, serve what they have, and send t
   const standby = await makeLaterNode(layout, 4);
   const cluster = clusterOf({ ...layout, nodes: [...layout.nodes, standby] });
   t.teardown(() => cluster.dispose());
-  for (let node = 0; node < 4; node++) cluster.start(node, keeping(node === 0 ? 0 : 100));
+  for (let node = 0; node < 4; node++)
+    cluster.start(node, { ...keeping(node === 0 ? 0 : 100), JUNO_THREADS_LAYOUT: node === 1 ? "packed" : "single" });
   await cluster.leader();
   const client = await cluster.client();
   t.teardown(() => client.close());
@@ -74,11 +76,11 @@ test("pruned nodes start from their checkpoint, serve what they have, and send t
   const copy = join(cluster.layout.dir, "backup.sqlite");
   const inDir = ["--dir", dir];
   t.regex(
-    (await runJuno(["backup", "node1", copy, ...inDir])).stdout,
+    (await runJunoHere(["backup", "node1", copy, ...inDir])).stdout,
     /entries \d{4} to \d+, and the state at index \d000;/,
   );
-  t.is((await runJuno(["audit", copy, ...inDir])).code, 0);
-  const again = await runJuno(["backup", "node1", copy, ...inDir]);
+  t.is((await runJunoHere(["audit", copy, ...inDir])).code, 0);
+  const again = await runJunoHere(["backup", "node1", copy, ...inDir]);
   t.deepEqual([again.code, /already exists/.test(again.stderr)], [2, true]);
 
   t.is(await cluster.end(3, "SIGKILL"), null);
@@ -107,7 +109,7 @@ test("pruned nodes start from their checkpoint, serve what they have, and send t
   t.regex(late.output, /starting again with the state of other nodes/);
   t.true(((await cluster.status(3))?.logFrom ?? 0) > lastIndex);
   // A new node needs the change in which it was added, too.
-  const added = cluster.start(4, keeping(100));
+  const added = cluster.start(4, { ...keeping(100), JUNO_THREADS_LAYOUT: "packed" });
   await flood(50);
   await cluster.agreement();
   t.regex(added.output, /starting again with the state of other nodes/);
@@ -118,7 +120,7 @@ test("pruned nodes start from their checkpoint, serve what they have, and send t
   const data = join(cluster.layout.nodes[2]?.dir ?? "", "data");
   for (const name of readdirSync(data)) if (/^checkpoint|^snapshot/.test(name)) rmSync(join(data, name));
   cluster.start(3, keeping(100));
-  const healed = cluster.start(2, keeping(100));
+  const healed = cluster.start(2, { ...keeping(100), JUNO_THREADS_LAYOUT: "spread" });
   await cluster.agreement();
   t.regex(healed.output, /state before the log's first entry is missing/);
   const files = readdirSync(join(cluster.layout.nodes[3]?.dir ?? "", "data"));

@@ -17,7 +17,7 @@ import type { NodeId } from "../../wire/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted, reasonOf } from "../cluster/reason-of.ts";
 import { standard } from "../state-machine/keyed-ledger.ts";
-import { makeCluster } from "./cluster-processes.ts";
+import { makeCluster, oneThread } from "./cluster-processes.ts";
 
 const cluster = await makeCluster(4, 2, 1, 3);
 const { dir } = cluster.layout;
@@ -83,7 +83,7 @@ function signedAgain(answer: string, id: number, seed: Uint8Array): string {
 }
 
 test.serial("juno verify shows a call with its result, and a balance", async (t) => {
-  for (const node of [0, 1, 2, 3]) cluster.start(node, { JUNO_THREADS_LAYOUT: "single" });
+  for (const node of [0, 1, 2, 3]) cluster.start(node, oneThread);
   await cluster.leader();
   await juno("contract", "publish", "std/money");
   await juno("member", "card", "--host", "127.0.0.1");

@@ -9,8 +9,9 @@ import { historyToContinue } from "../../ledger/backup/history-to-continue.ts";
 import { openSurvivor } from "../../ledger/backup/survivor.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
 import { type Ended, runJuno } from "../cli/juno-process.ts";
-import { clusterOf, eventually, makeCluster } from "./cluster-processes.ts";
+import { clusterOf, eventually, makeCluster, oneThread } from "./cluster-processes.ts";
 
 const { verify } = await loadEngine("simd");
 
@@ -19,7 +20,7 @@ test("each choice of survivors keeps all answered commands, or says that there a
   t.teardown(() => cluster.dispose());
   const folder = mkdtempSync(join(tmpdir(), "juno-successors-"));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  for (let node = 0; node < 4; node++) cluster.start(node);
+  for (let node = 0; node < 4; node++) cluster.start(node, oneThread);
   await cluster.leader();
   const client = await cluster.client();
   t.teardown(() => client.close());
@@ -51,11 +52,11 @@ test("each choice of survivors keeps all answered commands, or says that there a
   }
   for (const { close } of survivors) close();
 
-  const recover = async (nodes: readonly number[]): Promise<Ended> => {
+  const recover = async (nodes: readonly number[], run = runJunoHere): Promise<Ended> => {
     const paths = nodes.map((node) => cluster.layout.nodes[node]?.dir ?? "");
-    return runJuno(["recover", ...paths, "--dir", join(folder, nodes.join("")), "--base-port", "0", "--threads", "1"]);
+    return run(["recover", ...paths, "--dir", join(folder, nodes.join("")), "--base-port", "0", "--threads", "1"]);
   };
-  const both = await recover([1, 3]);
+  const both = await recover([1, 3], runJuno);
   const alone = await recover([1]);
   t.regex(both.stdout, /every command that was answered is in it, if 2 of these 2 validators were honest/);
   t.regex(both.stderr, /Never start the old cluster's nodes again. Next: .*up --dir/);
@@ -65,7 +66,7 @@ test("each choice of survivors keeps all answered commands, or says that there a
   if (!layout.ok) return t.fail(layout.reason);
   const successor = clusterOf(layout.value);
   t.teardown(() => successor.dispose());
-  for (let node = 0; node < 4; node++) successor.start(node);
+  for (let node = 0; node < 4; node++) successor.start(node, oneThread);
   await successor.leader();
   const again = await successor.client();
   t.teardown(() => again.close());
@@ -84,7 +85,7 @@ test("each choice of survivors keeps all answered commands, or says that there a
 
   const [copy, dir] = [join(folder, "backup.sqlite"), ["--dir", layout.value.dir]];
   const did = async (...words: readonly string[]): Promise<string> => {
-    const { code, stdout, stderr } = await runJuno([...words, ...dir]);
+    const { code, stdout, stderr } = await runJunoHere([...words, ...dir]);
     t.is(code, 0, stderr);
     return stdout;
   };
@@ -95,7 +96,7 @@ test("each choice of survivors keeps all answered commands, or says that there a
   const own = join(layout.value.dir, "node4");
   const member = { id: 4, name: "node4", dir: own, config: join(own, "config.toml") };
   const wider = clusterOf({ ...layout.value, nodes: [...layout.value.nodes, member] });
-  wider.start(4);
+  wider.start(4, oneThread);
   t.teardown(() => wider.end(4, "SIGKILL"));
   await eventually("the restored node to follow", async () => {
     const status = await wider.status(4);

@@ -44,6 +44,7 @@ export async function changeAndKill(
   cluster: TestCluster,
   victims: ReadonlyMap<number, SwitchStep>,
   change: () => Promise<unknown>,
+  restart: (node: number) => unknown = (node) => startWatched(cluster, node),
 ): Promise<void> {
   for (const [node, step] of victims) writeFileSync(stepFile(cluster, node), step);
   const changed = change();
@@ -53,7 +54,7 @@ export async function changeAndKill(
       // Nodes that were killed before may have to start again first.
       await eventually(`node ${node} to reach "${step}"`, died);
       await cluster.processes[node]?.exited;
-      startWatched(cluster, node);
+      restart(node);
     });
     await Promise.all(deaths);
     await changed;

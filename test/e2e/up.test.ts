@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import test from "ava";
+import { runJunoHere } from "../cli/juno-here.ts";
 import { runJuno, temporaryFolder } from "../cli/juno-process.ts";
 import { eventually } from "./cluster-processes.ts";
 
@@ -14,7 +15,9 @@ test("a second `juno up` names the first and ends; SIGTERM to npm ends all nodes
   const folder = temporaryFolder();
   t.teardown(folder.remove);
   const dir = join(folder.path, "cluster");
-  const npm = spawn("npm", ["run", "juno", "--", "up", "-n", "1", "--dir", dir, "--base-port", "0", "--no-gateway"], {
+  // Other tests let `up` create the cluster.
+  await runJunoHere(["init", "-n", "1", "--threads", "1", "--dir", dir, "--base-port", "0"]);
+  const npm = spawn("npm", ["run", "juno", "--", "up", "--dir", dir, "--no-gateway"], {
     cwd: checkout,
     stdio: ["ignore", "pipe", "pipe"],
   });

@@ -15,7 +15,7 @@ import { clusterIdOf } from "../../wire/genesis.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { Body, Digest, LogIndex, NodeId } from "../../wire/types.ts";
-import { eventually, makeCluster, type TestCluster } from "../e2e/cluster-processes.ts";
+import { eventually, makeCluster, oneThread, type TestCluster } from "../e2e/cluster-processes.ts";
 import { sendChange } from "../e2e/member-changes.ts";
 
 let cluster: TestCluster;
@@ -45,7 +45,7 @@ test.before("a cluster and its gateway", async (t) => {
   cluster = await makeCluster(4, 2, 1);
   await start(t);
   t.like(await read("/v1/accounts"), { status: 503, json: { code: "behind", applied: 0 } });
-  for (const node of cluster.layout.nodes.keys()) cluster.start(node);
+  for (const node of cluster.layout.nodes.keys()) cluster.start(node, oneThread);
   await cluster.leader();
   await ledger.batch(["CreateAccount Acct1", "CreateAccount Acct2", "AdjustAccount Acct1 100%1"]);
   await ready();
@@ -110,7 +110,7 @@ test.serial("readers that are cut at random while nodes are killed see each inde
   for (const node of [0, 2]) {
     await cluster.end(node, "SIGKILL");
     await eventually("commands without it", async () => sent > 5 * (node + 1) || undefined);
-    cluster.start(node);
+    cluster.start(node, oneThread);
   }
   ended = true;
   await writing;

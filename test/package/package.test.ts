@@ -12,7 +12,7 @@ import { type Browser, chromium } from "playwright-core";
 import { tooOldNode } from "../../client/node-version.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { openLedger, principalOf } from "../../sdk/index.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { eventually, oneThread, rareTicks } from "../e2e/cluster-processes.ts";
 import { hasNginx, startNginx } from "../gateway/nginx.ts";
 import { checkReceipts, readLog, useContract } from "./console-tour.ts";
 import { blocksOf, follow, type Reader, stopAll } from "./follow-page.ts";
@@ -29,7 +29,16 @@ const [shopPort] = await freePorts(1, "127.0.0.1");
 const shop = `http://localhost:${shopPort}`;
 const config = join(folder, "shop/juno-data/gateway/config.toml");
 const { PATH, TMPDIR, NODE_COMPILE_CACHE } = process.env;
-const env = { PATH, TMPDIR, NODE_COMPILE_CACHE, HOME: folder, GATEWAY: "", PORT: String(shopPort) };
+const env = {
+  ...rareTicks,
+  ...oneThread,
+  PATH,
+  TMPDIR,
+  NODE_COMPILE_CACHE,
+  HOME: folder,
+  GATEWAY: "",
+  PORT: String(shopPort),
+};
 const reader: Reader = {
   folder,
   env,
@@ -150,7 +159,8 @@ withNginx("serves the console behind nginx, with TLS and a token, under a path",
       command: "offer",
       args: { seller, item: `<b>item</b> ${i}`, price: 1 },
     });
-  await stopAll(reader);
+  // The shop has no token.
+  await stopAll({ ...reader, running: reader.running.splice(1) });
 
   const recipe = (language: string) => blocksOf(join(own, "docs/operating/reverse-proxy.md"), language).join("");
   const token = "0123456789abcdef".repeat(4);
@@ -159,7 +169,13 @@ withNginx("serves the console behind nginx, with TLS and a token, under a path",
     readFileSync(config, "utf8").replace("hosts = []\n", "").replace("[gateway]\n", recipe("toml")),
   );
   writeFileSync(join(config, "../token"), `${token}\n`, { mode: 0o600 });
-  await follow(t, reader, ["$ npx juno up --dir juno-data &"], clusterIsUp);
+  // `juno up` starts it again.
+  process.kill(Number(/"pid":(\d+)/.exec(readFileSync(join(config, "../gateway.log"), "utf8"))?.[1]), "SIGKILL");
+  await eventually("the gateway to ask for its token", async () => {
+    const answer = await fetch(`${env.GATEWAY}/v1/accounts`).catch(() => undefined);
+    return answer?.status === 401 || undefined;
+  });
+  await clusterIsUp();
   const request = "req -x509 -newkey rsa:2048 -nodes -subj /CN=books.example -keyout books.key -out books.crt";
   await execute("openssl", request.split(" "), { cwd: folder });
   const [port] = await freePorts(1, "127.0.0.1");
@@ -212,10 +228,13 @@ test.serial("runs the commands of getting started, and the README's program", as
         .replace("localhost:10300", env.GATEWAY),
   };
   const isUp = () => clusterIsUp(join(folder, "juno-data/gateway/config.toml"));
-  await follow(t, newcomer, blocksOf(started, "console"), isUp);
-  await stopAll(newcomer);
+  const [first, second] = [blocksOf(started, "console").join(""), blocksOf(readme, "console").join("")];
+  await follow(t, newcomer, [first], isUp);
+  // Both pages begin with the same command, so its cluster serves both.
+  const up = first.slice(0, first.indexOf("\n") + 1);
+  t.true(second.startsWith(up), up);
   writeFileSync(join(folder, "pay.mjs"), blocksOf(readme, "js").join(""));
-  await follow(t, newcomer, blocksOf(readme, "console"), isUp);
+  await follow(t, newcomer, [second.slice(up.length)]);
   t.deepEqual(await stopAll(newcomer), [0]);
 });
 

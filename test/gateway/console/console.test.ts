@@ -13,7 +13,7 @@ import { findCluster } from "../../../cluster/files/cluster-layout.ts";
 import { readStatus } from "../../../cluster/status/read-status.ts";
 import { openLedger } from "../../../sdk/index.ts";
 import { temporaryFolder } from "../../cli/juno-process.ts";
-import { eventually, junoEntry } from "../../e2e/cluster-processes.ts";
+import { eventually, junoEntry, oneThread, rareTicks } from "../../e2e/cluster-processes.ts";
 import { sendChange } from "../../e2e/member-changes.ts";
 import { breakingProxy } from "../../sdk/breaking-proxy.ts";
 import { runExamples } from "./run-examples.ts";
@@ -32,7 +32,10 @@ if (!existsSync(executablePath)) console.log("the console is not tested: chromiu
 
 test.before(async () => {
   const args = [junoEntry, "up", "-n", "4", "--dir", dir, "--base-port", "0"];
-  up = spawn(process.execPath, args, { stdio: ["ignore", "ignore", "pipe"] });
+  up = spawn(process.execPath, args, {
+    env: { ...process.env, ...oneThread, ...rareTicks },
+    stdio: ["ignore", "ignore", "pipe"],
+  });
   let shown = "";
   up.stderr?.on("data", (data) => (shown += data));
   url = await eventually("the page's address", async () => /In a browser: (\S+)/.exec(shown)?.[1]);
