@@ -6,9 +6,9 @@ import { startTestCluster, type TestCluster, testClient } from "./test-cluster.t
 
 const rightNow = Date.now;
 
-function dial(t: ExecutionContext, { genesis, urls, clientKey }: TestCluster): Promise<JunoClient> {
-  // A loaded machine must not cause repeats.
-  const limits = { minMs: 60_000, maxMs: 60_000, lateMs: Number.POSITIVE_INFINITY };
+/** By default, a loaded machine causes no repeats. */
+function dial(t: ExecutionContext, { genesis, urls, clientKey }: TestCluster, repeatMs = 60_000): Promise<JunoClient> {
+  const limits = { minMs: repeatMs, maxMs: repeatMs, lateMs: Number.POSITIVE_INFINITY };
   const client = connect({ genesis, urls, client: testClient, secretSeed: clientKey.secretSeed, limits });
   t.teardown(async () => (await client).close());
   return client;
@@ -65,7 +65,8 @@ test.serial(
   "commands that fell below the window because of another process take effect under new numbers, once",
   async (t) => {
     const cluster = await setUp(t);
-    const first = await dial(t, cluster);
+    // Its batch is answered only after a repeat.
+    const first = await dial(t, cluster, 500);
     await first.send("CreateAccount a");
     // It numbers by the clock, as programs of earlier versions do.
     for (const validator of cluster.validators) validator.tellsNumbers = false;
