@@ -6,8 +6,8 @@ import { hash, randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { registerHooks, stripTypeScriptTypes } from "node:module";
 import { fileURLToPath } from "node:url";
-import { mutated } from "../mutants/load-mutant.ts";
-import type { Mutant } from "../mutants/mutant.ts";
+// Nothing here may import the program: a module that has loaded cannot be changed.
+import { type Mutant, mutated } from "../mutants/mutant.ts";
 import { faultyRules } from "./faulty-rules.ts";
 
 const rules: readonly Mutant[] = [

@@ -1,14 +1,14 @@
 /** Repeated commands, in a cluster whose leaders append them again: they take effect once, and chaos notices if they do not. */
 import { rmSync } from "node:fs";
 import test from "ava";
-import { importing } from "../e2e/cluster-processes.ts";
+import { importing, oneThread } from "../e2e/cluster-processes.ts";
 import { runKillCycles } from "./kill-cycles.ts";
 
 const loader = new URL("broken-rules.ts", import.meta.url).href;
 
 /** Nodes inherit the environment; each test file has a process of its own. */
 function breakRules(...rules: readonly string[]): void {
-  Object.assign(process.env, importing(loader));
+  Object.assign(process.env, importing(loader), oneThread);
   process.env.JUNO_BROKEN_RULES = rules.join(",");
 }
 

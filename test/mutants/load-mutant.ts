@@ -9,7 +9,7 @@ import type * as Exploration from "../model/explore.ts";
 import type * as Replay from "../model/replay.ts";
 import type * as Simulation from "../sim/simulation.ts";
 import { allMutants } from "./catalogue/all.ts";
-import type { Mutant } from "./mutant.ts";
+import { type Mutant, mutated } from "./mutant.ts";
 import type * as StoreRun from "./store-run.ts";
 
 const root = new URL("../../", import.meta.url);
@@ -91,13 +91,6 @@ function urlIn(copy: Copy, path: string): URL {
   const url = new URL(path, root);
   url.searchParams.set("copy", copy.name);
   return url;
-}
-
-/** The text of a mutant's file; throws where the place is not there just once. */
-export function mutated(mutant: Mutant, source: string): string {
-  const parts = source.split(mutant.find);
-  if (parts.length !== 2) throw new Error(`${mutant.name}: ${mutant.file} has its place ${parts.length - 1} times`);
-  return parts.join(mutant.replace);
 }
 
 function hook(): void {

@@ -19,3 +19,10 @@ export type Mutant = {
   /** Signatures have a second form, and liars make use of it. */
   readonly malleable?: true;
 };
+
+/** The text of a mutant's file; throws where the place is not there just once. */
+export function mutated(mutant: Mutant, source: string): string {
+  const parts = source.split(mutant.find);
+  if (parts.length !== 2) throw new Error(`${mutant.name}: ${mutant.file} has its place ${parts.length - 1} times`);
+  return parts.join(mutant.replace);
+}

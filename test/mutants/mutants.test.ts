@@ -4,7 +4,8 @@ import test from "ava";
 import { faultyRules } from "../chaos/faulty-rules.ts";
 import { allMutants } from "./catalogue/all.ts";
 import { type Hunted, hunt, runOf, seedsFrom } from "./hunt.ts";
-import { mutated, soundSimulator } from "./load-mutant.ts";
+import { soundSimulator } from "./load-mutant.ts";
+import { mutated } from "./mutant.ts";
 import { readResults, readTable, renderTable, writeResults } from "./results.ts";
 
 const results = readResults();
