@@ -144,7 +144,8 @@ export const signedRatios: RatioGroup = {
       signed: usOf(await signedTransfers({ cluster, sender, accounts }, users, random)),
       plain: usOf(() => payloadOf(transferCall(accounts, 0, random))),
     };
-    const us = await inTurn(sides, "µs of an applier", sizes, session);
+    // Each run has a quarter of the usual commands.
+    const us = await inTurn(sides, "µs of an applier", { runs: 2 * sizes.runs, warmUps: 4 * sizes.warmUps }, session);
     return [over(us("signed"), us("plain"))];
   },
 };
