@@ -85,8 +85,22 @@ export class OpenRows {
       if (this.#isWithinBounds() || left-- === 0) return;
       // A page that cannot be packed now has its next turn after all others.
       this.#pages.delete(page);
-      if (!pages.pack(page)) this.#pages.set(page, pages);
+      if (this.#spares(page) || !pages.pack(page)) this.#pages.set(page, pages);
     }
+  }
+
+  /**
+   * True if most of the page's open rows were found again since its last turn, unless there are far too many. Otherwise a table that
+   * only grows, such as that of signed commands, would displace the rows in frequent use.
+   */
+  #spares({ open }: Page): boolean {
+    if (this.count > this.max + this.max / 8 || this.weight > openWeightMax) return false;
+    let used = 0;
+    for (const row of open) {
+      if (row.isFoundAgain) used++;
+      row.isFoundAgain = false;
+    }
+    return 2 * used > open.length;
   }
 
   #isWithinBounds(): boolean {

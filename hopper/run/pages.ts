@@ -91,6 +91,7 @@ export class Pages {
     const row = this.#open.get(bytes, hash);
     if (row !== undefined) {
       if (this.#staged > 0) this.#pageOf(bytes);
+      row.isFoundAgain = true;
       return row;
     }
     for (const loan of this.#loans) if (loan.row.hash === hash && loan.row.bytes === bytes) return loan.row;

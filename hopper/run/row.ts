@@ -15,6 +15,8 @@ export class Row {
   isTouched = false;
   /** The number of the last command that looked it up (journal.ts). */
   usedBy = 0;
+  /** Whether it was looked up as an open row since open-rows.ts last asked. */
+  isFoundAgain = false;
   /** Its share of the weight of all open rows (open-rows.ts). */
   counted = 0;
   /** False after the row became bytes between two commands: its table has to be asked for it again. */

@@ -286,3 +286,20 @@ test("rows that were read from a freeze do not change later, also if the state c
   home.openRows.trim();
   t.deepEqual(nextRows({ ...table.now(), read: () => read }), [["\x00", 7]]);
 });
+
+test("a table that only grows does not displace the rows in frequent use, and the bound still holds", (t) => {
+  const max = 4 * pageRowsMax;
+  const home = homeOf(sha256, max);
+  const [used, growing] = [new Table("a/u", shape, [], home), new Table("a/g", shape, [], home)];
+  for (let key = 0; key < 100; key++) used.set(key, key);
+  const first = used.row(0);
+  let most = 0;
+  for (let key = 0; key < 3 * max; key++) {
+    used.row(key % 100);
+    growing.set(key, key);
+    home.openRows.trim();
+    most = Math.max(most, home.openRows.count);
+  }
+  t.true(first?.isOpen);
+  t.true(most <= max + 10, `${most}`);
+});
