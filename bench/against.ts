@@ -17,6 +17,7 @@ import { hasMoney } from "./harness/money-accounts.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { commitOf } from "./harness/setup.ts";
 import { busiestDuring, serialThreads, threadsObstacle } from "./harness/thread-times.ts";
+import { warmUpTransfers } from "./harness/transfers.ts";
 import { demoOf, settingsOf, type Workload, workloadOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
@@ -36,8 +37,18 @@ const full = {
   coins: 10_000,
   warmUp: warmUpCommands,
   warmUpAlone: 2000,
+  warmUpTransfers,
 };
-const quick = { runs: 2, commands: 500, alone: 20, blocks: 2, coins: 1000, warmUp: 500, warmUpAlone: 20 };
+const quick = {
+  runs: 2,
+  commands: 100,
+  alone: 10,
+  blocks: 1,
+  coins: 1000,
+  warmUp: 0,
+  warmUpAlone: 0,
+  warmUpTransfers: 0,
+};
 
 const transfersPart = moduleFile("bench/harness/against-transfers");
 
@@ -88,7 +99,7 @@ async function measureClusters(
   await using ours = await startLoadedCluster({ nodes, layout, checkout: checkouts.this }, workload, session);
   await using theirs = await startLoadedCluster({ nodes, layout, checkout: checkouts.other }, workload, session);
   // In turn as well: otherwise the cluster that warms up last answers a few percent faster.
-  for (let part = 0; part < warmUpParts; part++) {
+  for (let part = 0; part < warmUpParts && sizes.warmUp > 0; part++) {
     for (const one of session.random.shuffled([ours, theirs])) {
       await warmUp(one, sizes.warmUp / warmUpParts);
       if (isDemo) await measureOneByOne(one, sizes.warmUpAlone / warmUpParts);
@@ -109,13 +120,20 @@ async function measureClusters(
 /** Transfers of std/coin by both contract machines, in a process for each order of making them. */
 async function measureMachines(
   checkouts: Checkouts,
-  { coins: accounts, blocks }: Sizes,
+  { coins: accounts, blocks, warmUpTransfers: warmUp }: Sizes,
   { runs, seed }: { readonly runs: number; readonly seed: number },
   { say, signal }: Session,
 ): Promise<Row[]> {
   say("measuring transfers of std/coin");
   const measureIn = (first: Side, second: Side): Promise<readonly TransferTimes[]> => {
-    const job: TransfersJob = { checkouts: [checkouts[first], checkouts[second]], runs, blocks, accounts, seed };
+    const job: TransfersJob = {
+      checkouts: [checkouts[first], checkouts[second]],
+      runs,
+      blocks,
+      accounts,
+      warmUp,
+      seed,
+    };
     return askProcess([process.execPath, transfersPart], job, signal);
   };
   const thisFirst = await measureIn("this", "other");

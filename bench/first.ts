@@ -19,7 +19,7 @@ export type FirstFlags = CommonFlags & {
  * paths for tens of thousands of commands in a flood, and for some eight thousand single ones, which use other paths.
  */
 const full = { commands: 5000, runs: 5, alone: 200, warmUp: 40_000, warmUpAlone: 8000 };
-const quick = { commands: 1000, runs: 2, alone: 50, warmUp: 1000, warmUpAlone: 50 };
+const quick = { commands: 1000, runs: 2, alone: 50, warmUp: 200, warmUpAlone: 10 };
 
 export const firstBenchmark: Benchmark<FirstFlags> = { name: "first", measure, pictures };
 

@@ -24,7 +24,7 @@ export type PeersFlags = CommonFlags & WorkloadFlags;
 
 /** In each run, each place of a load sends `singles` commands or `batches`; a load has at least `alone` commands. */
 const full = { runs: 5, singles: 15, batches: 3, alone: 400, warmUps: 3 };
-const quick = { runs: 2, singles: 3, batches: 1, alone: 20, warmUps: 1 };
+const quick = { runs: 2, singles: 1, batches: 0.125, alone: 20, warmUps: 0 };
 type Sizes = typeof full;
 
 const members = 4;

@@ -38,12 +38,13 @@ const waves = [
   { size: 300, count: 15 },
   { size: 1000, count: 6 },
 ];
-const full = { nodes: [1, 4, 7, 10], rounds: 3, waves, idleMs: 2000 };
+const full = { nodes: [1, 4, 7, 10], rounds: 3, waves, idleMs: 2000, warmUp: 1000 };
 const quick = {
-  nodes: [1, 4],
+  nodes: [1, 2],
   rounds: 1,
-  waves: waves.map(({ size, count }) => ({ size, count: Math.ceil(count / 4) })),
+  waves: waves.map(({ size, count }) => ({ size, count: Math.ceil(count / 8) })),
   idleMs: 500,
+  warmUp: 100,
 };
 
 const places = predictedFor.cores.flatMap((cores) => predictedFor.gigabits.map((gigabits) => ({ cores, gigabits })));
@@ -62,11 +63,12 @@ async function measure(flags: ScalingFlags, session: Session): Promise<Measured>
   const made = makeNetworkNamespace();
   if (!made.ok) say(`skipping narrow networks and byte counts: ${made.reason}`);
   using network: NetworkNamespace | undefined = made.ok ? made.value : undefined;
+  const { idleMs, warmUp } = base;
   const samples: Sample[] = [];
   const bar = session.bar("clusters", base.nodes.length);
   for (const [done, nodes] of session.random.shuffled(base.nodes).entries()) {
     // The layout of machines with many cores, which is what the model predicts.
-    const job = { nodes, engine, layout: "spread", rounds, idleMs: base.idleMs, flood: 0, alone: 0 } as const;
+    const job = { nodes, engine, layout: "spread", rounds, idleMs, warmUp, flood: 0, alone: 0 } as const;
     const shuffled = session.random.shuffled(base.waves);
     samples.push(...(await runShapedProcess({ ...job, waves: shuffled }, network, signal)).samples);
     bar(done + 1);

@@ -16,6 +16,8 @@ export type TransfersJob = {
   /** Blocks of a thousand transfers in each run. */
   readonly blocks: number;
   readonly accounts: number;
+  /** Transfers before the first run. */
+  readonly warmUp: number;
   readonly seed: number;
 };
 
@@ -25,10 +27,10 @@ export type TransferTimes = { readonly first: number; readonly second: number };
 if (import.meta.main) await answerJob(measureTransfers);
 
 async function measureTransfers(job: TransfersJob, signal: AbortSignal): Promise<TransferTimes[]> {
-  const { checkouts, runs, blocks, accounts, seed } = job;
+  const { checkouts, runs, blocks, accounts, warmUp, seed } = job;
   const random = createRandom(seed);
-  const first = await transfersOf(checkouts[0], "compiled", accounts, { random, signal });
-  const second = await transfersOf(checkouts[1], "compiled", accounts, { random, signal });
+  const first = await transfersOf(checkouts[0], "compiled", accounts, { random, signal, warmUp });
+  const second = await transfersOf(checkouts[1], "compiled", accounts, { random, signal, warmUp });
   const times: TransferTimes[] = [];
   for (let run = 0; run < runs; run++) {
     const us = { first: 0, second: 0 };

@@ -11,7 +11,7 @@ import { yieldToSignals } from "./yield-to-signals.ts";
 
 const blockTransfers = 1000;
 /** V8 still compiles hot paths until then. */
-const warmUpTransfers = 100_000;
+export const warmUpTransfers = 100_000;
 const gasLimit = 1_000_000;
 
 export type CoinModule = "std/coin" | "std/money";
@@ -39,7 +39,7 @@ export async function transfersOf(
   checkout: string,
   evaluator: Evaluator,
   accounts: number,
-  { random, signal }: Pick<Session, "random" | "signal">,
+  { random, signal, warmUp = warmUpTransfers }: Pick<Session, "random" | "signal"> & { readonly warmUp?: number },
   path: CoinModule = "std/coin",
   rules?: Rules,
 ): Promise<Block> {
@@ -72,7 +72,7 @@ export async function transfersOf(
     if (bytes === 0) throw new Error("assert: transfers have diffs");
     return bytes;
   };
-  for (let done = 0; done < warmUpTransfers; done += blockTransfers) {
+  for (let done = 0; done < warmUp; done += blockTransfers) {
     await pause(done);
     run();
   }

@@ -31,6 +31,8 @@ export type ShapedJob = {
   readonly rounds: number;
   /** Time for measuring the idle cluster, whose work is subtracted from that of the batches; 2 s unless given. */
   readonly idleMs?: number;
+  /** Warm-up commands of each kind; `warmUpMin` unless given. */
+  readonly warmUp?: number;
   /** Commands in a flood of single ones, and commands one at a time; 0 for none. */
   readonly flood: number;
   readonly alone: number;
@@ -85,7 +87,7 @@ export async function runShaped(job: ShapedJob, given: AbortSignal): Promise<Sha
   const { client, signal } = cluster;
   await openDemoAccounts(client, signal);
   for (const batched of [true, false]) {
-    await runFlood(client, { batched, count: Math.max(job.flood, warmUpMin) }, signal, () => undefined);
+    await runFlood(client, { batched, count: Math.max(job.flood, job.warmUp ?? warmUpMin) }, signal, () => undefined);
   }
   const samples: Sample[] = [];
   if (waves.length > 0) {
