@@ -8,18 +8,18 @@ import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import test from "ava";
-import { type Browser, chromium } from "playwright-core";
+import type { Browser } from "playwright-core";
 import { tooOldNode } from "../../client/node-version.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { openLedger, principalOf } from "../../sdk/index.ts";
-import { eventually, oneThread, rareTicks } from "../e2e/cluster-processes.ts";
+import { eventually, junoEntry, oneThread, rareTicks } from "../e2e/cluster-processes.ts";
+import { executablePath, launchChromium } from "../gateway/console/launch-chromium.ts";
 import { hasNginx, startNginx } from "../gateway/nginx.ts";
 import { checkReceipts, readLog, useContract } from "./console-tour.ts";
 import { blocksOf, follow, type Reader, stopAll } from "./follow-page.ts";
 import { installPackage, linkPackage } from "./installed-package.ts";
 
 const execute = promisify(execFile);
-const executablePath = "/usr/bin/chromium";
 const withBrowser = existsSync(executablePath) ? test.serial : test.serial.skip;
 const withNginx = hasNginx ? withBrowser : test.serial.skip;
 if (!existsSync(executablePath) || !hasNginx) console.log("parts of the package's test need chromium and nginx");
@@ -36,6 +36,7 @@ const env = {
   TMPDIR,
   NODE_COMPILE_CACHE,
   HOME: folder,
+  HOOKS: process.env.NODE_OPTIONS,
   GATEWAY: "",
   PORT: String(shopPort),
 };
@@ -61,11 +62,7 @@ async function clusterIsUp(file = config) {
 }
 
 async function openPage(url: string) {
-  // Root needs --no-sandbox. The pages are this checkout's own.
-  browser ??= await chromium.launch({
-    executablePath,
-    args: ["--no-sandbox", "--no-proxy-server", "--host-resolver-rules=MAP books.example 127.0.0.1"],
-  });
+  browser ??= await launchChromium("--no-proxy-server", "--host-resolver-rules=MAP books.example 127.0.0.1");
   const page = await browser.newPage({ ignoreHTTPSErrors: true });
   page.setDefaultTimeout(30_000);
   await eventually(url, () => page.goto(url).catch(() => undefined));
@@ -222,7 +219,11 @@ test.serial("runs the commands of getting started, and the README's program", as
     folder,
     adapt: (command) =>
       command
-        .replace(/ up -n 4$/, "$& --base-port 0")
+        // The shop has run the package's `up`. The checkout's starts from bundles, in half the time.
+        .replace(
+          /^npm run (--silent )?juno -- up -n 4$/,
+          `env NODE_OPTIONS="$HOOKS" node "${junoEntry}" up -n 4 --base-port 0`,
+        )
         .replace(/npm run (--silent )?juno --/, `node "${own}/dist/cli/juno.js"`)
         .replace("npx node", "node")
         .replace("localhost:10300", env.GATEWAY),

@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { type Browser, chromium, type Page } from "playwright-core";
+import type { Browser, Page } from "playwright-core";
 import { openClientOf } from "../../../client/open-client.ts";
 import { findCluster } from "../../../cluster/files/cluster-layout.ts";
 import { readStatus } from "../../../cluster/status/read-status.ts";
@@ -16,9 +16,9 @@ import { temporaryFolder } from "../../cli/juno-process.ts";
 import { eventually, junoEntry, oneThread, rareTicks } from "../../e2e/cluster-processes.ts";
 import { sendChange } from "../../e2e/member-changes.ts";
 import { breakingProxy } from "../../sdk/breaking-proxy.ts";
+import { executablePath, launchChromium } from "./launch-chromium.ts";
 import { runExamples } from "./run-examples.ts";
 
-const executablePath = "/usr/bin/chromium";
 const folder = temporaryFolder();
 const dir = join(folder.path, "cluster");
 const errors: string[] = [];
@@ -44,8 +44,7 @@ test.before(async () => {
     async () => (await fetch(`${url}/v1/accounts`).catch(() => undefined))?.ok || undefined,
   );
   if (!existsSync(executablePath)) return;
-  // Root needs --no-sandbox. The page is this checkout's own.
-  browser = await chromium.launch({ executablePath, args: ["--no-sandbox"] });
+  browser = await launchChromium();
   page = await browser.newPage({ viewport: { width: 360, height: 800 } });
   page.setDefaultTimeout(60_000);
   page.on("console", (message) => message.type() === "error" && errors.push(message.text()));

@@ -1,0 +1,20 @@
+/** Starts Debian's Chromium for the tests of pages. */
+import { type Browser, chromium } from "playwright-core";
+
+export const executablePath = "/usr/bin/chromium";
+
+const unusedFeatures = [
+  // Chromium renders its own address bar as pages, which takes longer than most tests.
+  "WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,InitialWebUI,WebUIReloadButton",
+  "SpareRendererForSitePerProcess",
+  // This flag replaces Playwright's, so it repeats that one's features.
+  "AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose,HttpsUpgrades,HttpsFirstBalancedModeAutoEnable",
+  "LensOverlay,MediaRouter,PaintHolding,ThirdPartyStoragePartitioning,AvoidCorsURLLoaderRestartOnRedirect",
+  "OptimizationHints,NetworkTimeServiceQuerying,AimEnabled,PreconnectToSearch",
+];
+
+export function launchChromium(...more: readonly string[]): Promise<Browser> {
+  // Root needs --no-sandbox. The pages are this checkout's own.
+  const args = ["--no-sandbox", "--disable-gpu", `--disable-features=${unusedFeatures.join()}`, ...more];
+  return chromium.launch({ executablePath, args });
+}
