@@ -9,7 +9,7 @@ import { placement, readSetup, setupLine } from "../../bench/harness/setup.ts";
 import { renderTable, shown } from "../../bench/report/result-table.ts";
 import { csvField, renderCsv, renderJson, writeRunFile } from "../../bench/report/run-file.ts";
 import { type Row, spreadOf, summarize } from "../../bench/report/series.ts";
-import { runJuno } from "../cli/juno-process.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
 import { sampleRows, sampleRun } from "./sample-run.ts";
 
 const row = (x: number, run: number, value: number, series = "a"): Row => {
@@ -158,7 +158,7 @@ test("juno bench compare reads files and folders, and warns of different setups"
   mkdirSync(a);
   writeFileSync(join(a, "first.json"), renderJson(run));
   writeFileSync(b, renderJson({ ...run, setup: { ...run.setup, cores: run.setup.cores + 1 } }));
-  const same = await runJuno(["bench", "compare", a, b]);
+  const same = await runJunoHere(["bench", "compare", a, b]);
   t.is(same.code, 0, same.stderr);
   t.regex(same.stdout, / 1\.00 x /);
   t.regex(same.stdout, /^Warning: cores differs: /m);
@@ -176,7 +176,7 @@ test("a file that is no run file, or of another benchmark, is refused by name", 
     [join(folder, "missing"), /missing: ENOENT/],
     [folder, /has no run file or several/],
   ] as const) {
-    const { code, stderr } = await runJuno(["bench", "compare", good, second]);
+    const { code, stderr } = await runJunoHere(["bench", "compare", good, second]);
     t.is(code, 2, stderr);
     t.regex(stderr, reason);
   }

@@ -7,33 +7,14 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "
 import { registerHooks, stripTypeScriptTypes } from "node:module";
 import { fileURLToPath } from "node:url";
 // Nothing here may import the program: a module that has loaded cannot be changed.
-import { type Mutant, mutated } from "../mutants/mutant.ts";
+import { mutated } from "../mutants/mutant.ts";
 import { faultyRules } from "./faulty-rules.ts";
-
-const rules: readonly Mutant[] = [
-  {
-    name: "repeats-taken",
-    breaks: "leaders take a command again that is committed",
-    file: "consensus/pacing/command-pool.ts",
-    find: 'if (standingOf(client.committed, request) !== "fresh" || !mayEnter(id)) {',
-    replace: "if (request < 0) {",
-  },
-  {
-    name: "repeats-applied",
-    breaks: "a command that is in the log twice takes effect twice",
-    file: "actors/applier/apply-segment.ts",
-    find: '      case "repeat":\n        tally(state.counters, "repeats");\n        queueResultAgain(client.results, request, digestAt(entries.leaves, row), unaskedBytesMax);\n        break;',
-    replace:
-      '      case "repeat":\n        state.io.machine.apply(payloadAt(entries, row), id, index);\n        queueResultAgain(client.results, request, digestAt(entries.leaves, row));\n        break;',
-  },
-  ...faultyRules,
-];
 
 const root = new URL("../../", import.meta.url);
 const broken = new Map(
   (process.env.JUNO_BROKEN_RULES ?? "")
     .split(",")
-    .flatMap((name) => rules.filter((rule) => rule.name === name))
+    .flatMap((name) => faultyRules.filter((rule) => rule.name === name))
     .map((rule) => [fileURLToPath(new URL(rule.file, root)), rule]),
 );
 

@@ -2,14 +2,12 @@
  * Judges a cluster and its clients' history at the end of a run: all ledgers are sound and equal, contain everything that was acknowledged,
  * and the history is linearizable.
  */
-import { execFile } from "node:child_process";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import type { JunoClient } from "../../client/client.ts";
 import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
 import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { changersFrom, validatorClientsFrom } from "../../wire/commanders.ts";
-import { junoEntry } from "../e2e/cluster-processes.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
 import { apply, createLedger } from "../state-machine/demo/model-ledger.ts";
 import type { ChaosCluster } from "./chaos-cluster.ts";
 import { accountsModel } from "./linearizability/accounts-model.ts";
@@ -96,12 +94,8 @@ export function withFlaws(judgement: Judgement, more: readonly string[]): Judgem
 }
 
 async function flawByAudit(store: string, genesis: string): Promise<string | undefined> {
-  try {
-    await promisify(execFile)(process.execPath, [junoEntry, "audit", store, "--genesis", genesis]);
-    return undefined;
-  } catch (error) {
-    return error instanceof Error ? error.message : String(error);
-  }
+  const { code, stdout, stderr } = await runJunoHere(["audit", store, "--genesis", genesis]);
+  return code === 0 ? undefined : `ended with ${code}: ${stdout}${stderr}`;
 }
 
 /** One may have more at its end where validators, who say their state in the log, were stopped in the middle of it. */

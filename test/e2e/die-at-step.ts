@@ -1,5 +1,5 @@
 /**
- * Loaded into a node before its own code (`node --import`): ends the process by SIGKILL at a named step of the way to the next
+ * Loaded into a node before its own code (by `importing`): ends the process by SIGKILL at a named step of the way to the next
  * configuration. It watches what the node's threads do with Node's own modules, so the node runs the code that it always runs.
  *
  * The steps are named in actors/configured.ts: a mail or a write that goes from one actor to the next. The threads need the layout `spread`.

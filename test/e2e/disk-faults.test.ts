@@ -99,9 +99,9 @@ async function stopsBy(t: ExecutionContext, node: number, fault: Fault): Promise
 const stoppedBy = (said: string): string => said.replace(/^the node has stopped: (log: )?/, "");
 
 /** The others have gone on, and with the node repaired all four agree on everything that was ever acknowledged. */
-async function comesBack(t: ExecutionContext, node: number): Promise<void> {
+async function comesBack(t: ExecutionContext, node: number, more = {}): Promise<void> {
   await send(2);
-  startNode(node);
+  startNode(node, more);
   await cluster.agreement();
   t.is(await balance(), `Just (${sent} % 1)`);
 }
@@ -214,14 +214,14 @@ test.serial(
       [genesis, cut, 2, `${genesis}: not JSON (`],
       [genesis, changed, 2, `${genesis}: clusterId is `],
     ]);
-    await comesBack(t, node);
+    await comesBack(t, node, oneThread);
     await send(5);
     await cluster.end(node, "SIGKILL");
     await refusesEach(t, node, [
       [`${store}-wal`, flipped(20), 1, `${store}: its write-ahead log has a damaged header; run \`juno audit\` on it`],
       [`${store}-wal`, flipped(100), 1, `${store}: its write-ahead log is damaged before byte `],
     ]);
-    await comesBack(t, node);
+    await comesBack(t, node, oneThread);
   },
 );
 
@@ -270,12 +270,12 @@ onSmallDisk(
     const stillFull = await refuses(t, node, 1);
     t.true(stoppedBy(stillFull).startsWith(`${storeOf(node)} has no room to grow; make room on the disk`), stillFull);
     t.true(mount(data, "remount,size=64m"));
-    await comesBack(t, node);
+    await comesBack(t, node, oneThread);
     t.is(await cluster.end(node, "SIGTERM"), 0);
     t.true(mount(data, "remount,ro"));
     const readOnly = await refuses(t, node, 1);
     t.true(readOnly.startsWith(`${data} cannot be written; give this user the right to write it`), readOnly);
     t.true(mount(data, "remount,rw"));
-    await comesBack(t, node);
+    await comesBack(t, node, oneThread);
   },
 );

@@ -1,5 +1,5 @@
 /**
- * Loaded into a node by `--import`. After a stop signal, each timer of a second or more on the main thread is printed and never fires.
+ * Loaded into a node by `importing`. After a stop signal, each timer of a second or more on the main thread is printed and never fires.
  * So the node can only end in order, however slow the machine is, and a test sees which deadlines would have ended it.
  */
 import { isMainThread } from "node:worker_threads";

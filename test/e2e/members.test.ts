@@ -15,7 +15,10 @@ import {
   running,
   startWalk,
 } from "../chaos/member-walk.ts";
-import { eventually } from "./cluster-processes.ts";
+import { eventually, oneThread } from "./cluster-processes.ts";
+
+// Nodes inherit it. configuration.test.ts changes the members with a thread for each actor.
+Object.assign(process.env, oneThread);
 
 let walk: MemberWalk | undefined;
 test.after.always(() => (walk === undefined ? undefined : endWalk(walk)));

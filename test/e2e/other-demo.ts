@@ -1,4 +1,4 @@
-/** Loaded into a node by `--import`: its demo contract has one more line, so it computes another state than its peers. */
+/** Loaded into a node by `importing`: its demo contract has one more line, so it computes another state than its peers. */
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 

@@ -4,7 +4,6 @@
  */
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import type { TestCluster } from "./cluster-processes.ts";
 import { eventually, importing } from "./cluster-processes.ts";
 
@@ -25,7 +24,7 @@ export const switchSteps = [
 
 export type SwitchStep = (typeof switchSteps)[number];
 
-const watcher = pathToFileURL(join(import.meta.dirname, "die-at-step.ts")).href;
+const watcher = new URL("die-at-step.ts", import.meta.url);
 
 function stepFile({ layout }: TestCluster, node: number): string {
   return join(layout.dir, `die-at-${node}`);

@@ -376,7 +376,11 @@ test.serial("no request keeps the gateway from others for 100 ms", async (t) => 
   // Processor time also depends on the load of other processes, so a request that takes too long is measured again.
   const slow = new Set(cases(0).keys());
   for (let round = 0; round < 4 && slow.size > 0; round++) {
-    for (const [i, [name, path, body, status]] of cases(round).entries()) {
+    const all = cases(round);
+    // Cases of one name share a key, so they run together.
+    const names = new Set([...slow].map((i) => all[i]?.[0]));
+    for (const [i, [name, path, body, status]] of all.entries()) {
+      if (!names.has(name)) continue;
       const request = {
         method: "POST",
         headers: { "Idempotency-Key": `${name} ${round}` },

@@ -3,7 +3,7 @@ import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { reachedFile } from "../../cluster/files/reached.ts";
-import { eventually, makeCluster } from "../e2e/cluster-processes.ts";
+import { eventually, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 
 test("a node that goes on from an old backup of its store ends, and says why", async (t) => {
   t.timeout(240_000);
@@ -13,14 +13,14 @@ test("a node that goes on from an old backup of its store ends, and says why", a
   const data = join(layout.nodes[2]?.dir ?? "", "data");
   const backup = join(layout.dir, "backup");
   // Three of four are a quorum that needs each of them: its name is in every certificate.
-  for (const node of [0, 1, 2]) cluster.start(node);
+  for (const node of [0, 1, 2]) cluster.start(node, oneThread);
   await cluster.leader();
   const client = await cluster.client();
   t.teardown(() => client.close());
   await client.send("CreateAccount a");
   await cluster.end(2, "SIGTERM");
   cpSync(data, backup, { recursive: true });
-  cluster.start(2);
+  cluster.start(2, oneThread);
   for (const amount of [1, 2, 3]) await client.send(`AdjustAccount a ${amount}`);
   // Two nodes answer the client, and a commit certificate may wait for the next write: the note has only what is on the disk.
   await eventually(
@@ -31,7 +31,7 @@ test("a node that goes on from an old backup of its store ends, and says why", a
   rmSync(data, { recursive: true });
   cpSync(backup, data, { recursive: true });
   // The note next to its key is newer than the data folder.
-  t.is(await cluster.start(2).exited, 1);
+  t.is(await cluster.start(2, oneThread).exited, 1);
   t.regex(
     cluster.processes[2]?.output ?? "",
     /an old copy: it ends at index \d+ in term \d+, and this node was at index 4 in term /,

@@ -1,25 +1,28 @@
 /** Joins the modules of each entry into one script. A node loads up to 1,300 modules, which takes longer than most tests use it. */
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { createRequire, isBuiltin } from "node:module";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { setFlagsFromString } from "node:v8";
 import { Script } from "node:vm";
 import { build, type Plugin } from "esbuild";
+import { type Mutant, mutated } from "../mutants/mutant.ts";
 import { type Bundle, bundles, codeFileOf, folder, serverFlags } from "./bundled.cjs";
 
 /** Other packages are rarely loaded. */
 const bundledPackages = /^(@bufbuild\/protobuf|@noble\/|@stricli\/|comlink|pino$|piscina|smol-toml|sodium-native|zod)/;
 
+const root = join(import.meta.dirname, "../..");
 const require = createRequire(import.meta.url);
 
-const asInTheCheckout: Plugin = {
+const asInTheCheckout = (mutants: readonly Mutant[]): Plugin => ({
   name: "as in the checkout",
   setup: ({ onLoad, onResolve }) => {
     // Files and threads are found from each module's own place.
     onLoad({ filter: /\.ts$/ }, async ({ path }) => {
       const meta = { url: pathToFileURL(path).href, filename: path, dirname: dirname(path) };
-      const source = await readFile(path, "utf8");
+      const own = mutants.filter(({ file }) => join(root, file) === path);
+      const source = own.reduce((text, mutant) => mutated(mutant, text), await readFile(path, "utf8"));
       return { loader: "ts", contents: source.replaceAll("import.meta.", `(${JSON.stringify(meta)}).`) };
     });
     onLoad({ filter: /\/(piscina|pino|thread-stream)\/.*\.js$/ }, async ({ path }) => ({
@@ -42,7 +45,7 @@ const asInTheCheckout: Plugin = {
       contents: `module.exports = require("${path}");`,
     }));
   },
-};
+});
 
 /** The module as the function that run-script.cjs calls. V8 keeps and scans a text of ASCII in half the time. */
 function scriptOf(module: string): string {
@@ -63,9 +66,9 @@ function compileAll(source: string, filename: string): Script {
 }
 
 /** Returns the script. */
-async function writeBundle({ entry, script, starter }: Bundle): Promise<string> {
+async function writeBundle({ entry, script, starter }: Bundle, mutants: readonly Mutant[] = []): Promise<string> {
   const options = { bundle: true, format: "esm", platform: "node", write: false } as const;
-  const { outputFiles } = await build({ ...options, plugins: [asInTheCheckout], entryPoints: [entry] });
+  const { outputFiles } = await build({ ...options, plugins: [asInTheCheckout(mutants)], entryPoints: [entry] });
   const source = scriptOf(outputFiles[0]?.text ?? "");
   await writeFile(script, source);
   const runner = JSON.stringify(require.resolve("./run-script.cjs"));
@@ -73,11 +76,25 @@ async function writeBundle({ entry, script, starter }: Bundle): Promise<string> 
   return source;
 }
 
+/** Bundles the actors' thread with broken rules. Returns a file for `--require` with which a node uses that bundle. */
+export async function writeMutatedActors(mutants: readonly Mutant[]): Promise<string> {
+  // Below node_modules, where the bundle finds its packages.
+  const into = join(folder, mutants.map(({ name }) => name).join("+"));
+  await mkdir(into, { recursive: true });
+  const entry = join(root, "cluster/threads/actor-thread.ts");
+  const [script, starter, hook] = [join(into, "actors.js"), join(into, "actors.cjs"), join(into, "hook.cjs")];
+  await writeBundle({ entry, script, starter }, mutants);
+  const found = JSON.stringify({ url: pathToFileURL(starter).href, format: "commonjs", shortCircuit: true });
+  const resolve = `(name, context, next) => name.endsWith("/actor-thread.ts") ? ${found} : next(name, context)`;
+  await writeFile(hook, `require("node:module").registerHooks({ resolve: ${resolve} });\n`);
+  return hook;
+}
+
 /** Changes the flags of V8 in this process, so it has to be its last job. */
 export async function writeBundles(): Promise<void> {
   await rm(folder, { recursive: true, force: true });
   await mkdir(folder, { recursive: true });
-  const sources = await Promise.all(bundles.map(writeBundle));
+  const sources = await Promise.all(bundles.map((bundle) => writeBundle(bundle)));
   const scripts = bundles.map(({ script }, i) => [script, compileAll(sources[i] ?? "", script)] as const);
   for (const hasServerFlags of [false, true]) {
     if (hasServerFlags) setFlagsFromString(serverFlags);

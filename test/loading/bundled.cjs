@@ -6,8 +6,10 @@ const folder = join(root, "node_modules/.cache/bundled");
 const entries = [
   "cli/juno.ts",
   "cluster/threads/actor-thread.ts",
+  "cluster/threads/archive-thread.ts",
   "cluster/threads/reader-thread.ts",
   "cluster/threads/signed-thread.ts",
+  "gateway/replica/checker-thread.ts",
   "gateway/replica/replica-thread.ts",
   "pools/verify-worker.ts",
   "node_modules/piscina/dist/worker.js",

@@ -1,5 +1,5 @@
 /** Runs a script of bundle.ts from its compiled code. */
-const { readFileSync } = require("node:fs");
+const { existsSync, readFileSync } = require("node:fs");
 const { Script } = require("node:vm");
 const { isMainThread } = require("node:worker_threads");
 const { codeFileOf, serverFlags } = require("./bundled.cjs");
@@ -11,6 +11,8 @@ if (isMainThread && ["start", "gateway"].includes(process.argv[2])) {
 }
 
 module.exports = (filename, ...parameters) => {
-  const cachedData = readFileSync(codeFileOf(filename, process.env.TEST_SERVER_FLAGS !== undefined));
+  const codeFile = codeFileOf(filename, process.env.TEST_SERVER_FLAGS !== undefined);
+  // Bundles with broken rules have none.
+  const cachedData = existsSync(codeFile) ? readFileSync(codeFile) : undefined;
   new Script(readFileSync(filename, "latin1"), { filename, cachedData }).runInThisContext()(...parameters);
 };

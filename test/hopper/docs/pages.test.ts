@@ -12,6 +12,7 @@ import { createLibrary, loadModule } from "../../../hopper/tools/load-modules.ts
 import { showDiagnostics } from "../../../hopper/tools/show-diagnostics.ts";
 import { testModule } from "../../../hopper/tools/test-module.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { runJunoHere } from "../../cli/juno-here.ts";
 import { runJuno, temporaryFolder } from "../../cli/juno-process.ts";
 
 // docs/hopper/determinism.md: each test that it names is there, and each file.
@@ -77,8 +78,10 @@ test("the tutorial's commands print what it shows", async (t) => {
   t.teardown(folder.remove);
   const juno = async (words: readonly string[], input: string): Promise<string> => {
     const inFolder = words.map((word) => (word.endsWith(".hop") ? join(folder.path, word) : word));
-    const history = words[1] === "repl" ? ["--history", join(folder.path, "history")] : [];
-    const { stdout, stderr } = await runJuno([...inFolder, ...history], { input });
+    const history = ["--history", join(folder.path, "history")];
+    const { stdout, stderr } = await (words[1] === "repl"
+      ? runJuno([...inFolder, ...history], { input })
+      : runJunoHere(inFolder));
     return (stdout + stderr).replaceAll(`${folder.path}/`, "");
   };
   for (const { kind, text } of blocks) {

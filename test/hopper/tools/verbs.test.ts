@@ -1,7 +1,8 @@
-/** `juno hopper …` as people run it: as a process, on files. */
+/** `juno hopper …` as people run it, on files. The prompt runs as a process, since it reads its input. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { runJunoHere } from "../../cli/juno-here.ts";
 import { runJuno, temporaryFolder } from "../../cli/juno-process.ts";
 
 /** A folder with these files, removed after the test. */
@@ -15,7 +16,7 @@ function folderWith(t: ExecutionContext, files: Readonly<Record<string, string>>
   return folder.path;
 }
 
-const hopper = (...args: readonly string[]) => runJuno(["hopper", ...args]);
+const hopper = (...args: readonly string[]) => runJunoHere(["hopper", ...args]);
 
 test("check finds imports, and prints paths and hashes", async (t) => {
   const folder = folderWith(t, {
