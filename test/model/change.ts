@@ -6,6 +6,8 @@
  * A log is a text: "a", then the change "X" or its rival "b". Behind a change comes the next one or its rival "c", and behind the
  * last one "c" or "d".
  */
+import { createNumbering, unorderedKey } from "./numbering.ts";
+
 type Seat = {
   /** 0 until this node enters the configuration. It votes for a leader in each later term that it enters. */
   readonly term: number;
@@ -18,12 +20,20 @@ type Seat = {
   readonly recalls: number;
   /** It knows that the change is committed, which ends this configuration for it. */
   readonly knows: boolean;
+  /** Equal for seats in equal states. */
+  readonly number: number;
 };
 type Side = {
   readonly seats: readonly Seat[];
   /** By term: the log with a replication certificate. A term has one chain, which only grows. */
   readonly replicated: readonly string[];
+  /** Equal for equal seats in any order, and for equal certificates. */
+  readonly seatsKey: number;
+  readonly replicatedKey: number;
+  readonly commits: Commits;
 };
+/** The logs that a side's own votes commit, and a number that is equal for equal logs. */
+type Commits = { readonly logs: ReadonlySet<string>; readonly key: number };
 /** The configurations, in their order: C, C' and C''. */
 export type World = readonly Side[];
 export type Move = { readonly text: string; readonly world: World };
@@ -56,10 +66,34 @@ export const soundRules: Rules = {
 const originTerm = 1;
 const names = ["C", "C'", "C''", "C'''"];
 
+const numberOf = createNumbering();
+
+function seatOf({ term, votes, recalls, knows }: Omit<Seat, "number">): Seat {
+  return { term, votes, recalls, knows, number: numberOf(`${term} ${knows ? "!" : recalls} ${votes}`) };
+}
+
+/** Many worlds have the same seats. */
+const commitsBySeats = new Map<number, Commits>();
+
+function sideOf(
+  seats: readonly Seat[],
+  replicated: readonly string[],
+  replicatedKey = numberOf(`${replicated}`),
+): Side {
+  const seatsKey = unorderedKey(seats.map(({ number }) => number));
+  let commits = commitsBySeats.get(seatsKey);
+  if (commits === undefined) {
+    const logs = committedIn(seats);
+    commits = { logs, key: numberOf([...logs].sort().join()) };
+    commitsBySeats.set(seatsKey, commits);
+  }
+  return { seats, replicated, seatsKey, replicatedKey, commits };
+}
+
 function sideAt(term: number, termMax: number): Side {
   const replicated = Array.from({ length: termMax + 1 }, () => "");
-  const seat: Seat = { term, votes: replicated, recalls: 0, knows: false };
-  return { seats: [{ ...seat }, { ...seat }, seat], replicated };
+  const seat = seatOf({ term, votes: replicated, recalls: 0, knows: false });
+  return sideOf([seat, seat, seat], replicated);
 }
 
 const termMaxOf = (world: World): number => (world[0]?.replicated.length ?? 1) - 1;
@@ -81,7 +115,9 @@ function longer(log: string, changes: number): readonly string[] {
 
 /** All pairs of honest validators: with the liar, each is a quorum. */
 function pairsOf(seats: readonly Seat[]): [Seat, Seat][] {
-  return seats.flatMap((one, at) => seats.slice(at + 1).map((other): [Seat, Seat] => [one, other]));
+  const pairs: [Seat, Seat][] = [];
+  for (const [at, one] of seats.entries()) for (const other of seats.slice(at + 1)) pairs.push([one, other]);
+  return pairs;
 }
 
 /** Whose votes count in a configuration. */
@@ -92,14 +128,8 @@ function votersOf(world: World, at: number, rules: Rules): readonly Seat[] {
 
 /** The logs that are committed in a configuration. */
 function committed(world: World, at: number, rules: Rules): ReadonlySet<string> {
-  const seats = votersOf(world, at, rules);
-  const known = committedBy.get(seats) ?? committedIn(seats);
-  committedBy.set(seats, known);
-  return known;
+  return (rules.votesStayAtHome ? world[at]?.commits.logs : undefined) ?? committedIn(votersOf(world, at, rules));
 }
-
-/** Most moves leave the seats of most configurations as they are. */
-const committedBy = new WeakMap<readonly Seat[], ReadonlySet<string>>();
 
 function committedIn(seats: readonly Seat[]): ReadonlySet<string> {
   const logs = new Set<string>();
@@ -200,15 +230,16 @@ function movesIn(world: World, at: number, rules: Rules): Move[] {
   const side = world[at];
   if (side === undefined) return moves;
   const { seats, replicated } = side;
-  const add = (text: string, change: Partial<Side>): void =>
-    void moves.push({ text: `${names[at]}: ${text}`, world: world.with(at, { ...side, ...change }) });
+  const add = (text: string, next: Side): void =>
+    void moves.push({ text: `${names[at]}: ${text}`, world: world.with(at, next) });
   for (const [id, seat] of seats.entries()) {
-    const put: Put = (text, change) => add(`${id} ${text}`, { seats: seats.with(id, { ...seat, ...change }) });
+    const put: Put = (text, change) =>
+      add(`${id} ${text}`, sideOf(seats.with(id, seatOf({ ...seat, ...change })), replicated, side.replicatedKey));
     moveSeat(world, at, seat, rules, put);
   }
   for (let term = at === 0 ? originTerm : originTerm + 1; term <= termMaxOf(world); term++) {
     for (const log of nextLogs(world, at, term, rules)) {
-      add(`${log} is replicated in term ${term}`, { replicated: replicated.with(term, log) });
+      add(`${log} is replicated in term ${term}`, sideOf(seats, replicated.with(term, log)));
     }
   }
   return moves;
@@ -221,18 +252,6 @@ export function movesOf(world: World, rules: Rules): Move[] {
 /** The newest configuration that any node has entered. */
 const newestOf = (world: World): number => world.findLastIndex(({ seats }) => seats.some(({ term }) => term > 0));
 
-const keyBySeat = new WeakMap<Seat, string>();
-
-function keyOfSeat(seat: Seat): string {
-  const { term, votes, recalls, knows } = seat;
-  const key = keyBySeat.get(seat) ?? `${term}${knows ? "!" : recalls}${votes.join()}`;
-  keyBySeat.set(seat, key);
-  return key;
-}
-
-const keyOfSide = ({ seats, replicated }: Side): string =>
-  `${seats.map(keyOfSeat).sort().join(" ")} ${replicated.join()}`;
-
 /**
  * Validators of a configuration have equal roles: worlds that differ in their order only are one. Of earlier configurations,
  * only commits matter, unless their votes count in the next one.
@@ -240,9 +259,11 @@ const keyOfSide = ({ seats, replicated }: Side): string =>
 function keyOf(world: World, rules: Rules): string {
   const isPast = rules.votesStayAtHome && rules.switchAfterCommit;
   const newest = newestOf(world);
-  return world
-    .map((side, at) => (isPast && at < newest ? [...committed(world, at, rules)].sort().join() : keyOfSide(side)))
-    .join("; ");
+  let key = "";
+  for (const [at, { commits, seatsKey, replicatedKey }] of world.entries()) {
+    key += isPast && at < newest ? `${commits.key};` : `${seatsKey} ${replicatedKey};`;
+  }
+  return key;
 }
 
 /** The logs are all that were committed in some world. */

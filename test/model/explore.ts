@@ -3,11 +3,13 @@
 import type { NodeId } from "../../wire/types.ts";
 import type { Random } from "../sim/random.ts";
 import { seededTape } from "../sim/tape.ts";
+import { Fingerprint } from "./fingerprint.ts";
 import { type Bounds, type Move, movesOf, play } from "./moves.ts";
+import { OutcomeCache } from "./outcome-cache.ts";
 import { flawOf, goalsOf } from "./properties.ts";
 import { StateSet } from "./state-set.ts";
 import { walkTerms } from "./walk-terms.ts";
-import { firstWorld, type Known, keyOfSaid, type World } from "./world.ts";
+import { firstWorld, type Known, type World } from "./world.ts";
 
 export type Exploration = {
   readonly distinct: number;
@@ -44,6 +46,7 @@ type Search = {
   readonly seen: StateSet;
   readonly goals: Map<string, number>;
   readonly known: Known;
+  readonly outcomes: OutcomeCache;
   moves: number;
   depth: number;
 };
@@ -59,6 +62,7 @@ export function explore(plan: Plan): Exploration {
     seen: new StateSet(plan.statesMax),
     goals: new Map(),
     known: new Map(),
+    outcomes: new OutcomeCache(),
     moves: 0,
     depth: 0,
   };
@@ -91,7 +95,7 @@ function exploreElsewhere(search: Search): Counterexample {
     const top = path.at(-1);
     const move = top?.moves.pop();
     if (top === undefined || move === undefined) break;
-    const { world, flaw: ofMove } = play(top.world, move, known);
+    const { world, flaw: ofMove } = play(top.world, move, known, search.outcomes);
     path.push(frameOf(search, world, textOf(move)));
     const flaw = ofMove ?? flawOf(world, plan.bounds, known);
     if (flaw !== undefined) return { flaw, path: path.map(({ text }) => text) };
@@ -167,15 +171,12 @@ type Next = { readonly world: World; readonly flaw: string | undefined };
 function playNew(search: Search, from: World, move: Move): Next | undefined {
   const { plan, seen, known } = search;
   search.moves++;
-  const { world, flaw, accused } = play(from, move, known);
+  const { world, flaw, accused } = play(from, move, known, search.outcomes);
   if (accused.length > 0) count(search, "evidence of a lie is kept");
   if (flaw !== undefined) return { world, flaw };
   // Most moves change nothing: the message was heard before, or comes too early or too late.
-  const isSame =
-    world.nodes[move.node]?.key === from.nodes[move.node]?.key &&
-    world.said === from.said &&
-    world.crashes === from.crashes;
-  if (isSame || !seen.add(wholeKey(world))) return undefined;
+  const key = wholeKey(world);
+  if (key.equals(wholeKey(from)) || !seen.add(key)) return undefined;
   return { world, flaw: flawOf(world, plan.bounds, known) };
 }
 
@@ -188,8 +189,10 @@ export function textOf({ node, text }: Move): string {
   return `node ${node}: ${text}`;
 }
 
-function wholeKey({ nodes, said, crashes }: World): string {
-  return `${nodes.map(({ key }) => key).join("\n")}\n${keyOfSaid(said)}\n${crashes}`;
+function wholeKey({ nodes, said, crashes }: World): Fingerprint {
+  const whole = new Fingerprint();
+  for (const { key } of nodes) whole.addPrint(key);
+  return whole.addPrint(said.key).add(crashes);
 }
 
 function shuffled(moves: Move[], random: Random): Move[] {

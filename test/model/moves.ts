@@ -6,6 +6,7 @@ import type { Entries } from "../../wire/entries.ts";
 import type { Certificate, Digest, NodeId, Point, RequestVote, Term } from "../../wire/types.ts";
 import { entriesBetween, noteChain } from "./chains.ts";
 import { forgedFor } from "./forged-moves.ts";
+import type { OutcomeCache } from "./outcome-cache.ts";
 import {
   carryOut,
   certificateOf,
@@ -23,6 +24,7 @@ import {
   liar,
   nodeOf,
   noEntries,
+  type Outcome,
   signature,
   startCore,
   type World,
@@ -270,15 +272,16 @@ export type Next = {
 };
 
 /** Returns the world after a move; the old one does not change. */
-export function play(world: World, move: Move, known: Known): Next {
+export function play(world: World, move: Move, known: Known, cache?: OutcomeCache): Next {
   try {
-    return playOrThrow(world, move, known);
+    return playOrThrow(world, move, known, cache);
   } catch (error) {
     return { world, flaw: `NeverThrows: ${String(error)}`, accused: [] };
   }
 }
 
-function playOrThrow(world: World, { node, event, tornAfter }: Move, known: Known): Next {
+function playOrThrow(world: World, move: Move, known: Known, cache: OutcomeCache | undefined): Next {
+  const { node, event, tornAfter } = move;
   const before = world.nodes[node];
   if (before === undefined) throw new Error(`no node ${node}`);
   if (event === "crash") {
@@ -286,6 +289,23 @@ function playOrThrow(world: World, { node, event, tornAfter }: Move, known: Know
     const after = { ...world, nodes: world.nodes.with(node, again), crashes: world.crashes + 1 };
     return { world: after, flaw: undefined, accused: [] };
   }
+  const run = (): Outcome => runCore(before, event, tornAfter, known);
+  const { node: after, messages, flaw, accused } = cache?.outcomeOf(before, move, run) ?? run();
+  const said = withSaid(world.said, node, messages);
+  const bit = 1 << node;
+  const kept = after.core.term === before.core.term ? world.refused : world.refused & ~bit;
+  const seeks = after.core.role.kind === "candidate" && after.core.role.seeking !== undefined;
+  const refused = seeks ? kept | bit : kept;
+  const crashes = tornAfter === undefined ? world.crashes : world.crashes + 1;
+  return { world: { nodes: world.nodes.with(node, after), said, refused, crashes }, flaw, accused };
+}
+
+function runCore(
+  before: HonestNode,
+  event: Exclude<Move["event"], "crash">,
+  tornAfter: number | undefined,
+  known: Known,
+): Outcome {
   const core = cloneCore(before.core);
   let effects: ReturnType<typeof step>;
   if (event === "timer") {
@@ -304,14 +324,7 @@ function playOrThrow(world: World, { node, event, tornAfter }: Move, known: Know
   } else effects = step(core, event);
   noteChain(known, core);
   const writesMax = tornAfter ?? Number.POSITIVE_INFINITY;
-  const { node: after, messages, flaw, accused } = carryOut(before, core, effects, writesMax);
-  const said = withSaid(world.said, node, messages);
-  const bit = 1 << node;
-  const kept = after.core.term === before.core.term ? world.refused : world.refused & ~bit;
-  const seeks = after.core.role.kind === "candidate" && after.core.role.seeking !== undefined;
-  const refused = seeks ? kept | bit : kept;
-  const crashes = tornAfter === undefined ? world.crashes : world.crashes + 1;
-  return { world: { nodes: world.nodes.with(node, after), said, refused, crashes }, flaw, accused };
+  return carryOut(before, core, effects, writesMax);
 }
 
 function shown(point: Point | Certificate | undefined): string {

@@ -5,6 +5,7 @@
  * A log is a text such as "a1b2": the commands a and b, first appended in terms 1 and 2.
  */
 import type { Random } from "../sim/random.ts";
+import { createNumbering, unorderedKey } from "./numbering.ts";
 
 export type Point = { readonly term: number; readonly log: string };
 
@@ -46,8 +47,23 @@ export const firstWorld: World = Array.from({ length: 3 }, () => ({
 }));
 
 const isAbove = (a: Point, b: Point): boolean => a.term > b.term || (a.term === b.term && a.log.length > b.log.length);
-const prefixesOf = (log: string): string[] =>
-  Array.from({ length: log.length / 2 + 1 }, (_, count) => log.slice(0, 2 * count));
+
+const prefixesByLog = new Map<string, readonly string[]>();
+
+function prefixesOf(log: string): readonly string[] {
+  const prefixes =
+    prefixesByLog.get(log) ?? Array.from({ length: log.length / 2 + 1 }, (_, count) => log.slice(0, 2 * count));
+  prefixesByLog.set(log, prefixes);
+  return prefixes;
+}
+
+/** In the order of their first appearance. */
+function allPrefixesOf(logs: readonly string[]): Set<string> {
+  const all = new Set<string>();
+  for (const log of logs) for (const prefix of prefixesOf(log)) all.add(prefix);
+  return all;
+}
+
 const known = (logs: readonly (string | null | undefined)[]): string[] => logs.filter((log) => typeof log === "string");
 
 /** The log that a leader has to extend, given Q reports. */
@@ -73,7 +89,7 @@ function replicated(world: World, termMax: number): Point[] {
   const points: Point[] = [];
   for (let term = 1; term <= termMax; term++) {
     const logs = known(world.map((node) => node.acks[term]));
-    for (const log of new Set(logs.flatMap(prefixesOf))) {
+    for (const log of allPrefixesOf(logs)) {
       if (log !== "" && logs.filter((one) => one.startsWith(log)).length >= quorum - faulty) points.push({ term, log });
     }
   }
@@ -86,7 +102,7 @@ export function committed(world: World): string[] {
   for (const [term] of noTerms.entries()) {
     const acks = known(world.map((node) => node.acks[term]));
     const votes = known(world.map((node) => node.votes[term]));
-    for (const log of acks.flatMap(prefixesOf)) {
+    for (const log of allPrefixesOf(acks)) {
       if (acks.filter((one) => one.startsWith(log)).length === world.length) logs.add(log);
     }
     for (const log of votes) if (votes.filter((one) => one.startsWith(log)).length >= quorum - faulty) logs.add(log);
@@ -101,15 +117,37 @@ export function fork(world: World): string | undefined {
   return undefined;
 }
 
-/** The logs that some quorum of votes lets a leader of the term extend. The liar reports whatever helps it. */
-function basesOf(world: World, term: number, rule: Rule, certified: readonly Point[]): Set<string> {
+const textOfPoint = ({ term, log }: Point): string => `${term}${log}`;
+const textOfReport = (report: Report | null): string =>
+  report === null ? "-" : `${textOfPoint(report.acknowledged)}/${textOfPoint(report.lock)}`;
+
+/** Many worlds have the same reports, logs and certificates. */
+const basesByRule = new WeakMap<Rule, Map<string, ReadonlySet<string>>>();
+
+/** The logs that some quorum of votes lets a leader of the term extend. */
+function basesOf(world: World, term: number, rule: Rule, certified: readonly Point[]): ReadonlySet<string> {
   const reports = world.flatMap((node) => node.reports[term] ?? []);
+  const logs = [...allPrefixesOf(known(world.flatMap((node) => node.acks)))];
+  const locks = [nothing, ...certified.filter((point) => point.term < term)];
+  const key = `${term} ${reports.map(textOfReport)} ${logs.length} ${logs} ${locks.map(textOfPoint)}`;
+  const cache = basesByRule.get(rule) ?? new Map<string, ReadonlySet<string>>();
+  const bases = cache.get(key) ?? basesFrom(reports, logs, locks, term, rule);
+  basesByRule.set(rule, cache.set(key, bases));
+  return bases;
+}
+
+/** The liar reports whatever helps it: any of the logs in any earlier term, and any of the locks. */
+function basesFrom(
+  reports: readonly Report[],
+  logs: readonly string[],
+  locks: readonly Point[],
+  term: number,
+  rule: Rule,
+): Set<string> {
   const bases = new Set<string>();
   if (reports.length === quorum) bases.add(baseOf(reports, rule));
-  const logs = new Set(world.flatMap((node) => known(node.acks).flatMap(prefixesOf)));
   const claims = [nothing];
   for (let claimed = 1; claimed < term; claimed++) for (const log of logs) claims.push({ term: claimed, log });
-  const locks = [nothing, ...certified.filter((point) => point.term < term)];
   for (const [i, one] of reports.entries()) {
     for (const other of reports.slice(i + 1)) {
       for (const acknowledged of claims) {
@@ -123,7 +161,7 @@ function basesOf(world: World, term: number, rule: Rule, certified: readonly Poi
 export function movesOf(world: World, rule: Rule, { termMax, lengthMax }: Bounds): Move[] {
   const moves: Move[] = [];
   const certified = replicated(world, termMax);
-  const bases: Set<string>[] = [];
+  const bases: ReadonlySet<string>[] = [];
   for (const [id, node] of world.entries()) {
     const add = (text: string, change: Partial<Node>): void =>
       void moves.push({ text: `node ${id} ${text}`, world: world.with(id, { ...node, ...change }) });
@@ -150,26 +188,29 @@ export function movesOf(world: World, rule: Rule, { termMax, lengthMax }: Bounds
   return moves;
 }
 
-const texts = new WeakMap<Node, string>();
-
-/** Cached, since a move changes one node only. */
-function textOf(node: Node): string {
-  const text = texts.get(node) ?? JSON.stringify(node);
-  texts.set(node, text);
+function textOf({ term, acknowledged, lock, reports, acks, votes }: Node): string {
+  let text = `${term} ${textOfReport({ acknowledged, lock })}`;
+  for (let at = 0; at < reports.length; at++) {
+    text += ` ${textOfReport(reports[at] ?? null)},${acks[at] ?? "-"},${votes[at] ?? "-"}`;
+  }
   return text;
 }
 
 /** Visits every world within the bounds; returns their number, and the first fork. */
 export function exploreAll(rule: Rule, bounds: Bounds): { worlds: number; fork: string | undefined } {
-  // Honest nodes have equal roles: worlds that differ in their order only are one.
-  const keyOf = (world: World): string => world.map(textOf).sort().join("\n");
-  const seen = new Set([keyOf(firstWorld)]);
+  const numberOf = createNumbering();
+  const numbersOf = (world: World): number[] => world.map((node) => numberOf(textOf(node)));
+  const seen = new Set([unorderedKey(numbersOf(firstWorld))]);
   const open = [firstWorld];
   for (let world = open.pop(); world !== undefined; world = open.pop()) {
     const found = fork(world);
     if (found !== undefined) return { worlds: seen.size, fork: found };
+    const [before, numbers] = [world, numbersOf(world)];
     for (const next of movesOf(world, rule, bounds)) {
-      const key = keyOf(next.world);
+      // Honest nodes have equal roles: worlds that differ in their order only are one.
+      const key = unorderedKey(
+        next.world.map((node, id) => (node === before[id] ? numbers[id] : undefined) ?? numberOf(textOf(node))),
+      );
       if (seen.has(key)) continue;
       seen.add(key);
       open.push(next.world);

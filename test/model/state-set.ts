@@ -1,38 +1,33 @@
+import type { Fingerprint } from "./fingerprint.ts";
+
 /**
- * A set of texts by 64 bits of hash: two of different texts meet with a chance of n²/2^65, one in a million for 5.9 million
- * texts. Where they do, a world is passed over, not called right or wrong.
+ * A set of worlds by 64 bits of hash: two different worlds meet with a chance of n²/2^65, one in a million for 5.9 million
+ * worlds. Where they do, a world is passed over, not called right or wrong.
  */
 export class StateSet {
-  readonly #slots: BigUint64Array;
+  /** Two words for each slot; both are 0 in an empty one. */
+  readonly #words: Int32Array;
   readonly #mask: number;
   size = 0;
 
-  /** Holds up to `max` texts. */
+  /** Holds up to `max` worlds. */
   constructor(max: number) {
     let slots = 1024;
     while (slots < max * 1.6) slots *= 2;
-    this.#slots = new BigUint64Array(slots);
+    this.#words = new Int32Array(2 * slots);
     this.#mask = slots - 1;
   }
 
   /** False where it was there before. */
-  add(text: string): boolean {
-    let [a, b] = [0x811c9dc5, 0x9747b28c];
-    for (let i = 0; i < text.length; i++) {
-      const unit = text.charCodeAt(i);
-      a = Math.imul(a ^ unit, 0x01000193);
-      b = Math.imul(b ^ unit, 0x5bd1e995);
-      b ^= b >>> 15;
-    }
-    a ^= a >>> 16;
-    const high = BigInt(a >>> 0);
-    const low = BigInt(b >>> 0);
-    const hash = (high << 32n) | low || 1n;
-    for (let at = (a ^ b) & this.#mask; ; at = (at + 1) & this.#mask) {
-      const there = this.#slots[at];
-      if (there === hash) return false;
-      if (there === 0n) {
-        this.#slots[at] = hash;
+  add(print: Fingerprint): boolean {
+    const { high } = print;
+    const low = high === 0 && print.low === 0 ? 1 : print.low;
+    const words = this.#words;
+    for (let at = (high ^ low) & this.#mask; ; at = (at + 1) & this.#mask) {
+      if (words[2 * at] === high && words[2 * at + 1] === low) return false;
+      if (words[2 * at] === 0 && words[2 * at + 1] === 0) {
+        words[2 * at] = high;
+        words[2 * at + 1] = low;
         this.size++;
         return true;
       }

@@ -27,6 +27,7 @@ import type {
   Signature,
   Term,
 } from "../../wire/types.ts";
+import { Fingerprint } from "./fingerprint.ts";
 import { flawOfDisk, flawOfMessage } from "./move-properties.ts";
 
 export const honest: readonly NodeId[] = [0, 1, 2].map((id) => id as NodeId);
@@ -70,8 +71,16 @@ function leafOf(command: number): Digest {
   return leaves[command];
 }
 
+const entriesByTerm: Entries[][] = [];
+
 /** One command as entries of a term. */
 export function entriesOf(command: number, term: Term): Entries {
+  entriesByTerm[term] ??= [];
+  entriesByTerm[term][command] ??= createEntries(command, term);
+  return entriesByTerm[term][command];
+}
+
+function createEntries(command: number, term: Term): Entries {
   const data = commands[command] ?? new Uint8Array(1);
   const columns = emptyColumns(1);
   columns.starts[0] = 0;
@@ -118,8 +127,8 @@ export function extend(known: Known, prevHash: Digest, prevIndex: number, comman
   return hash;
 }
 
-/** `key` is its state as a text: what may make a difference to what it does next. */
-export type HonestNode = { readonly core: State; readonly durable: Durable; readonly key: string };
+/** `key` covers all of its state that may make a difference to what it does next. */
+export type HonestNode = { readonly core: State; readonly durable: Durable; readonly key: Fingerprint };
 
 export type AppendFact = { readonly header: AppendHeader; readonly entries: Entries };
 
@@ -135,6 +144,8 @@ export type Said = {
   readonly requests: ReadonlyMap<string, RequestVote>;
   readonly responses: ReadonlyMap<string, RequestVoteResponse>;
   readonly appends: ReadonlyMap<string, AppendFact>;
+  /** Covers all of the above. */
+  readonly key: Fingerprint;
 };
 
 export type World = {
@@ -160,7 +171,15 @@ export function firstWorld(): World {
   const none = new Map();
   return {
     nodes,
-    said: { timeouts: none, votes: none, grants: none, requests: none, responses: none, appends: none },
+    said: {
+      timeouts: none,
+      votes: none,
+      grants: none,
+      requests: none,
+      responses: none,
+      appends: none,
+      key: new Fingerprint(),
+    },
     crashes: 0,
     refused: 0,
   };
@@ -171,6 +190,8 @@ export function startCore(id: NodeId, durable: Durable): State {
   if (config === undefined) throw new Error(`node ${id} is not honest`);
   return calm(createState(config, durable));
 }
+
+const calmWatch = createLeaderWatch();
 
 /**
  * Time is not explored: timers fire when a move says so, and every question may be asked again at once. Of ticks only this is left:
@@ -185,7 +206,7 @@ export function calm(core: State): State {
   core.failedTerms = 0;
   // A node that others ask may have been without progress for long.
   core.restartedTick = -core.config.electionTimeoutTicksMin;
-  Object.assign(core.watch, createLeaderWatch());
+  Object.assign(core.watch, calmWatch);
   core.fairnessTick = core.tick;
   core.oldest = new Map();
   core.sync.fetchTick = -1_000_000;
@@ -193,7 +214,7 @@ export function calm(core: State): State {
   core.sync.fetchFailures = 0;
   core.sync.stalledAt = core.tail.base;
   core.sync.stalledTick = core.tick;
-  core.servedTick.clear();
+  if (core.servedTick.size > 0) core.servedTick.clear();
   core.sync.askedNode = undefined;
   core.sync.askedFrom = core.tail.base;
   core.sync.arrivedUpTo = core.tail.base;
@@ -201,7 +222,7 @@ export function calm(core: State): State {
   core.sync.earlyAt = core.tail.base;
   core.sync.aheadIndex = core.tail.base;
   core.tail.recent = { from: core.tail.base, hash: core.tail.baseHash, parts: [] };
-  core.answeredTick.clear();
+  if (core.answeredTick.size > 0) core.answeredTick.clear();
   core.random = 1;
   for (const [node, one] of core.timeouts) core.timeouts.set(node, { ...one, tick: core.tick });
   const { role } = core;
@@ -217,41 +238,41 @@ export function calm(core: State): State {
 
 export function cloneCore(core: State): State {
   const { role, pool } = core;
-  const clients = new Map(
-    [...pool.clients].map(
-      ([id, client]) =>
-        [
-          id,
-          {
-            ...client,
-            requests: new Map(client.requests),
-            committed: { ...client.committed, runs: client.committed.runs.slice() },
-          },
-        ] as const,
-    ),
-  );
+  const clients: State["pool"]["clients"] = new Map();
+  for (const [id, client] of pool.clients) {
+    const committed = { ...client.committed, runs: client.committed.runs.slice() };
+    clients.set(id, { ...client, requests: copyOf(client.requests), committed });
+  }
   return {
     ...core,
     sync: { ...core.sync },
     pool: { ...pool, clients, turns: copyTurns(pool.turns) },
     backlog: createBacklog(),
     tail: { ...core.tail, segments: [...core.tail.segments] },
-    timeouts: new Map(core.timeouts),
-    answers: new Map(core.answers),
+    timeouts: copyOf(core.timeouts),
+    answers: copyOf(core.answers),
     answeredTick: new Map(),
-    heldVotes: new Map(core.heldVotes),
+    heldVotes: copyOf(core.heldVotes),
     servedTick: new Map(),
     role:
       role.kind === "candidate"
-        ? { ...role, grants: new Map(role.grants) }
+        ? { ...role, grants: copyOf(role.grants) }
         : role.kind === "leader"
           ? { ...role, followers: new Map(), inFlight: [...role.inFlight] }
           : { ...followerOf(role.leader, role.lock), agreedIndex: role.agreedIndex },
   };
 }
 
+/** For small maps, a loop is faster than the constructor. */
+function copyOf<Key, Value>(map: ReadonlyMap<Key, Value>): Map<Key, Value> {
+  const copy = new Map<Key, Value>();
+  for (const [key, value] of map) copy.set(key, value);
+  return copy;
+}
+
 function copyTurns<T>(turns: Turns<T>): Turns<T> {
-  const lines = new Map([...turns.lines].map(([id, line]) => [id, { ...line, items: line.items.slice() }] as const));
+  const lines: Turns<T>["lines"] = new Map();
+  for (const [id, line] of turns.lines) lines.set(id, { ...line, items: line.items.slice() });
   const [current] = lines.values();
   return { ...turns, lines, current };
 }
@@ -281,21 +302,26 @@ function keptOf(segment: Segment, from: number, to: number): Segment[] {
 export function withSaid(said: Said, node: NodeId, messages: readonly Outgoing[]): Said {
   let next = said;
   const bit = 1 << node;
+  const add = (fact: string, change: Partial<Said>): void => {
+    next = { ...next, ...change, key: next.key.withMember(fact) };
+  };
   for (const message of messages) {
     if (message.kind === "append") {
       const { header } = message;
       const entries = message.entries ?? noEntries;
       const key = `${header.term} ${header.leader} ${header.prevIndex} ${hex(header.prevHash)} ${hex(header.endHash)} ${header.proof !== undefined}`;
-      if (!next.appends.has(key)) next = { ...next, appends: new Map(next.appends).set(key, { header, entries }) };
+      if (!next.appends.has(key))
+        add(`append ${key}`, { appends: new Map(next.appends).set(key, { header, entries }) });
       continue;
     }
     if (message.kind !== "body") continue;
     const { body } = message;
     switch (body.$case) {
       case "timeout": {
-        const before = next.timeouts.get(body.value.term) ?? 0;
-        if ((before & bit) === 0)
-          next = { ...next, timeouts: new Map(next.timeouts).set(body.value.term, before | bit) };
+        const { term } = body.value;
+        const before = next.timeouts.get(term) ?? 0;
+        if ((before & bit) !== 0) break;
+        add(`timeout ${node} ${term}`, { timeouts: new Map(next.timeouts).set(term, before | bit) });
         break;
       }
       case "appendEntriesResponse":
@@ -305,16 +331,14 @@ export function withSaid(said: Said, node: NodeId, messages: readonly Outgoing[]
         const key = `${kind} ${term} ${index} ${hex(hash)}`;
         const before = next.votes.get(key)?.signers ?? 0;
         if ((before & bit) !== 0) break;
-        next = {
-          ...next,
-          votes: new Map(next.votes).set(key, { kind, point: { term, index, hash }, signers: before | bit }),
-        };
+        const vote = { kind, point: { term, index, hash }, signers: before | bit } as const;
+        add(`vote ${node} ${key}`, { votes: new Map(next.votes).set(key, vote) });
         break;
       }
       case "requestVote": {
         const { term, candidate, lock } = body.value;
         const key = `${term} ${candidate} ${lock?.term} ${lock?.index}`;
-        if (!next.requests.has(key)) next = { ...next, requests: new Map(next.requests).set(key, body.value) };
+        if (!next.requests.has(key)) add(`request ${key}`, { requests: new Map(next.requests).set(key, body.value) });
         break;
       }
       case "requestVoteResponse": {
@@ -324,11 +348,13 @@ export function withSaid(said: Said, node: NodeId, messages: readonly Outgoing[]
         if (granted) {
           const before = next.grants.get(at)?.signers ?? 0;
           if ((before & bit) === 0) {
-            next = { ...next, grants: new Map(next.grants).set(at, { term, candidate, lock, signers: before | bit }) };
+            const grant = { term, candidate, lock, signers: before | bit };
+            add(`grant ${node} ${at}`, { grants: new Map(next.grants).set(at, grant) });
           }
         }
         const key = `${voter} ${granted} ${at} ${voterLock?.term} ${voterLock?.index}`;
-        if (!next.responses.has(key)) next = { ...next, responses: new Map(next.responses).set(key, body.value) };
+        if (!next.responses.has(key))
+          add(`response ${key}`, { responses: new Map(next.responses).set(key, body.value) });
         break;
       }
       default:
@@ -358,72 +384,57 @@ export function nodeOf(core: State, durable: Durable): HonestNode {
   return { core, durable, key: keyOf(core, durable) };
 }
 
-function keyOf(core: State, durable: Durable): string {
-  const { role } = core;
-  const point = (one: Point | Certificate | undefined): string =>
-    one === undefined ? "-" : `${one.term}.${one.index}.${hex(one.hash)}`;
-  const segments = (list: readonly Segment[]): string =>
-    list.map((one) => hex(one.hashes.subarray(one.hashes.length - 32))).join(",");
-  const parts = [
-    core.term,
-    core.tick > 0 ? "due" : "",
-    core.vote === undefined ? "-" : `${core.vote.term}.${core.vote.candidate}.${point(core.vote.lock)}`,
-    point(core.lock),
-    point(core.commit),
-    core.acknowledged === nothingMore ? "x" : core.acknowledged,
-    `${core.tail.base} ${segments(core.tail.segments)}`,
-    segments(core.displaced),
-    role.kind,
-    role.kind === "follower" ? `${role.leader} ${point(role.lock)}` : "",
-    role.kind === "candidate"
-      ? `${point(role.lock)} ${[...role.grants.keys()].sort().join()} ${point(role.seeking)}`
-      : "",
-    role.kind === "leader" ? role.inFlight.join() : "",
-    core.timeoutCertificate?.term ?? "-",
-    core.askedTerm,
-    point(core.pendingReplication),
-    point(core.pendingCommit),
-    [...core.timeouts]
-      .map(([id, { term }]) => `${id}.${term}`)
-      .sort()
-      .join(),
-    [...core.answers]
-      .map(([id, { term }]) => `${id}.${term}`)
-      .sort()
-      .join(),
-    [...core.heldVotes]
-      .map(([id, { term, lock }]) => `${id}.${term}.${point(lock)}`)
-      .sort()
-      .join(),
-    [...core.pool.clients]
-      .map(
-        ([, { requests, committed }]) =>
-          `${[...requests].map(([id, one]) => `${id}${one === "logged" ? "l" : "w"}`).join()}/${committed.highest}`,
-      )
-      .join(),
-    durable.term,
-    point(durable.lock),
-    durable.acknowledged === undefined ? "-" : `${durable.acknowledged.term}.${durable.acknowledged.index}`,
-  ];
-  return parts.join("|");
+function keyOf(core: State, durable: Durable): Fingerprint {
+  const key = new Fingerprint();
+  key.add(core.term).add(Number(core.tick > 0));
+  key.add(core.vote?.term).add(core.vote?.candidate);
+  addPoint(key, core.vote?.lock);
+  addPoint(key, core.lock);
+  addPoint(key, core.commit);
+  key.add(core.acknowledged === nothingMore ? -2 : core.acknowledged).add(core.tail.base);
+  addSegments(key, core.tail.segments);
+  addSegments(key, core.displaced);
+  addRole(key, core.role);
+  key.add(core.timeoutCertificate?.term).add(core.askedTerm);
+  addPoint(key, core.pendingReplication);
+  addPoint(key, core.pendingCommit);
+  for (const { id } of members) {
+    const held = core.heldVotes.get(id);
+    key.add(core.timeouts.get(id)?.term).add(core.answers.get(id)?.term).add(held?.term);
+    addPoint(key, held?.lock);
+  }
+  key.add(core.pool.clients.size);
+  for (const { requests, committed } of core.pool.clients.values()) {
+    key.add(requests.size).add(committed.highest);
+    for (const [id, one] of requests) key.add(id).add(Number(one === "logged"));
+  }
+  addPoint(key, durable.lock);
+  return key.add(durable.term).add(durable.acknowledged?.term).add(durable.acknowledged?.index);
 }
 
-const keysOfSaid = new WeakMap<Said, string>();
+function addPoint(key: Fingerprint, point: Point | Certificate | undefined): void {
+  key.add(point?.term);
+  if (point !== undefined) key.add(point.index).addDigest(point.hash);
+}
 
-export function keyOfSaid(said: Said): string {
-  const before = keysOfSaid.get(said);
-  if (before !== undefined) return before;
-  const sorted = (list: Iterable<string>): string => [...list].sort().join(";");
-  const key = [
-    sorted([...said.timeouts].map(([term, bits]) => `${term}:${bits}`)),
-    sorted([...said.votes].map(([key, { signers }]) => `${key}:${signers}`)),
-    sorted([...said.grants].map(([key, { signers }]) => `${key}:${signers}`)),
-    sorted(said.requests.keys()),
-    sorted(said.responses.keys()),
-    sorted(said.appends.keys()),
-  ].join("#");
-  keysOfSaid.set(said, key);
-  return key;
+function addSegments(key: Fingerprint, segments: readonly Segment[]): void {
+  key.add(segments.length);
+  for (const { hashes } of segments) key.addDigest(hashes, hashes.length - 32);
+}
+
+function addRole(key: Fingerprint, role: State["role"]): void {
+  key.add(role.kind.charCodeAt(0));
+  if (role.kind === "follower") {
+    key.add(role.leader);
+    addPoint(key, role.lock);
+  } else if (role.kind === "candidate") {
+    for (const { id } of members) key.add(Number(role.grants.has(id)));
+    addPoint(key, role.lock);
+    addPoint(key, role.seeking);
+  } else if (role.kind === "leader") {
+    key.add(role.inFlight.length);
+    for (const index of role.inFlight) key.add(index);
+  }
 }
 
 export type Outcome = {
