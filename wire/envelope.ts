@@ -4,6 +4,7 @@
  *
  * The signer, the message's type and the cluster are part of the signed bytes. Source: docs/reference/wire-format.md.
  */
+import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { envelopeShape, isCanonical, signedShape } from "./canonical.ts";
 import { type Carried, findCarried, nothingCarried } from "./carried.ts";
 import { hintsTag, signatureTag, signedTag } from "./command-tags.ts";
@@ -26,10 +27,20 @@ export type Opened = {
   readonly body: Body;
 };
 
+/** Used again, since growing a new writer's buffer takes longer than writing a short message. */
+let idleWriter: BinaryWriter | undefined;
+/** A writer that has grown beyond this is not kept. */
+const idleWriterBytesMax = 64 * 1024;
+
 /** The canonical bytes that are signed for a message. */
 export function encodeSigned(cluster: Digest, signer: number, body: Body): Uint8Array {
   if (isPointVote(body)) return encodeVote(cluster, signer, body);
-  return proto.Signed.encode({ domain: domainOf[body.$case], cluster, signer, body }).finish();
+  const writer = idleWriter ?? new BinaryWriter();
+  // If encoding throws, the writer holds half a message.
+  idleWriter = undefined;
+  const signed = proto.Signed.encode({ domain: domainOf[body.$case], cluster, signer, body }, writer).finish();
+  if (signed.length <= idleWriterBytesMax) idleWriter = writer;
+  return signed;
 }
 
 /** The frame that holds signed bytes and their signature. */

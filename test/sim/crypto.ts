@@ -22,16 +22,15 @@ export function idealCrypto(): SimCrypto {
       sign: (message, seed) => {
         mix(message, seed, mark);
         const signature = new Uint8Array(64);
-        new DataView(signature.buffer).setUint32(0, mark[0] ?? 0, true);
-        new DataView(signature.buffer).setUint32(4, mark[1] ?? 0, true);
+        // Asking for its buffer would move the array out of V8's heap, which takes longer than signing.
+        for (let i = 0; i < 8; i++) signature[i] = (mark[i >> 2] ?? 0) >>> (8 * (i & 3));
         return signature;
       },
       verify: (signature, message, publicKey) => {
         if (signature.length !== 64) return false;
         mix(message, publicKey, mark);
-        const [low = 0, high = 0] = mark;
         for (let i = 8; i < 64; i++) if (signature[i] !== 0) return false;
-        return word(signature, 0) === low && word(signature, 4) === high;
+        return word(signature, 0) === mark[0] && word(signature, 4) === mark[1];
       },
     },
   };
@@ -64,7 +63,11 @@ function mix(message: Uint8Array, key: Uint8Array, into: Uint32Array): void {
   into[1] = b ^ (b >>> 13);
 }
 
+const seeds = new Map<string, Uint8Array>();
+
 /** A key seed that follows from a name. */
 export function seedFor(name: string): Uint8Array {
-  return new Uint8Array(hash("sha256", name, "buffer"));
+  const seed = seeds.get(name) ?? new Uint8Array(hash("sha256", name, "buffer"));
+  seeds.set(name, seed);
+  return seed.slice();
 }

@@ -31,6 +31,9 @@ export const simBounds: Bounds = {
 
 export type Disk = Store & {
   readonly durable: () => Durable;
+  /** The durable data without entries; quicker than `durable`. */
+  readonly kept: () => Omit<Durable, "tail" | "displaced" | "base">;
+  readonly displaced: () => readonly Segment[];
   /** All entries above the base. */
   readonly segments: () => readonly Segment[];
   readonly hashAt: (index: LogIndex) => Digest | undefined;
@@ -91,6 +94,8 @@ export function createDisk({ configuration, origin }: InForce, atomicity: Atomic
       const { kept, displaced, base } = disk;
       return { ...kept, ...(base && { base }), tail: slice(disk, commitIndex(disk) + 1, lastIndex(disk)), displaced };
     },
+    kept: () => disk.kept,
+    displaced: () => disk.displaced,
     segments: () => disk.segments,
     hashAt: (index) => hashAt(disk, index),
     lastIndex: () => lastIndex(disk),
@@ -142,7 +147,7 @@ function lastIndex(disk: State): number {
 }
 
 function slice(disk: State, from: number, to: number): Segment[] {
-  // Invariants ask for the end of the log at each signature: skip the segments before it.
+  // Most callers ask for the end of the log: skip the segments before it.
   const firstNeeded = disk.segments.findLastIndex(({ first }) => first <= from);
   return disk.segments.slice(Math.max(0, firstNeeded)).flatMap((segment) => {
     const start = Math.max(from, segment.first) as LogIndex;

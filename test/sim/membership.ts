@@ -20,7 +20,7 @@ export function createMembership(first: Members): Membership {
   return {
     newest,
     at: (index) => all.findLast(({ origin }) => origin.index < index) ?? first,
-    of: (id) => all.findLast(({ origin }) => sameBytes(origin.hash, id)),
+    of: (id) => all.findLast(({ origin }) => origin.hash === id || sameBytes(origin.hash, id)),
     note: (inForce) => {
       if (inForce.origin.index > newest().origin.index) all.push(membersOf(first.hash, first.checks, inForce));
     },

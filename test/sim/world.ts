@@ -2,6 +2,7 @@
 
 import type { ActorName, Mailbox } from "../../actors/mailbox.ts";
 import type { Members } from "../../actors/receiver/members.ts";
+import { textOfRange } from "../../hopper/run/byte-strings.ts";
 import type { Body, ClientId, NodeId, RequestId } from "../../wire/types.ts";
 import type { SimCrypto } from "./crypto.ts";
 import type { Membership } from "./membership.ts";
@@ -69,12 +70,17 @@ export function broken(name: string, what: string): never {
 
 /** The first bytes of a digest, for messages. */
 export function hex(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("hex").slice(0, 12);
+  return Buffer.from(bytes.slice(0, 6)).toString("hex");
 }
 
-/** A whole digest as a key of a map; quicker than hex. */
+/** Bytes as a key of a map, one character for each. */
 export function keyOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
+  return textOfRange(bytes, 0, bytes.length);
+}
+
+/** A key for one life of a node. */
+export function lifeKey({ id, life }: SimNode): number {
+  return life * 1024 + id;
 }
 
 /** A key for what one node did in one term. */

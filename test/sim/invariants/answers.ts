@@ -1,6 +1,6 @@
 /** Invariants of the answers to clients. */
 import { payloadAt } from "../../../wire/entries.ts";
-import { broken, hex, type Invariant } from "../world.ts";
+import { broken, type Invariant, keyOf, lifeKey } from "../world.ts";
 
 /** I48: a command with f+1 equal answers is committed at that index, forever, on every node that has reached it. */
 export function answeredIsForever(): Invariant {
@@ -40,7 +40,7 @@ export function repliesAgree(): Invariant {
       for (const { request, index, outcome } of results) {
         if (index === 0) continue;
         const asked = `${client}/${request}`;
-        const answer = `${index} ${Buffer.from(outcome).toString("latin1")}`;
+        const answer = `${index} ${keyOf(outcome)}`;
         const known = answers.get(asked);
         if (known === undefined) answers.set(asked, answer);
         else if (known !== answer) broken(name, `node ${node.id} answers request ${asked} unlike before, or others`);
@@ -53,7 +53,7 @@ export function repliesAgree(): Invariant {
 export function replyBacked(): Invariant {
   const name = "ReplyBacked";
   const sent = new Map<string, string>();
-  const claim = (index: number, outcome: Uint8Array): string => `${index} ${Buffer.from(outcome).toString("latin1")}`;
+  const claim = (index: number, outcome: Uint8Array): string => `${index} ${keyOf(outcome)}`;
   return {
     name,
     onSign: (_, __, body) => {
@@ -116,14 +116,14 @@ export function stateMachineSafety(): Invariant {
   const name = "StateMachineSafety, ExactlyOnce, NoForgery";
   const hashes = new Map<number, string>();
   const checkpoints = new Map<number, string>();
-  const applied = new Map<string, Set<string>>();
+  const applied = new Map<number, Set<string>>();
   return {
     name,
     onApply: (world, node, payload) => {
       // One character for each byte: changes of the configuration are no texts, and different ones must stay different.
-      const text = Buffer.from(payload).toString("latin1");
+      const text = keyOf(payload);
       if (!world.signedPayloads.has(text)) broken(name, `node ${node.id} applies ${text}, which nobody signed`);
-      const life = `${node.id}/${node.life}`;
+      const life = lifeKey(node);
       const done = applied.get(life) ?? new Set<string>();
       applied.set(life, done);
       if (done.has(text)) broken(name, `node ${node.id} applies ${text} twice`);
@@ -132,7 +132,7 @@ export function stateMachineSafety(): Invariant {
     onStep: (_, node, actor, mail) => {
       if (actor !== "applier" || mail.kind !== "apply" || node.actors === undefined) return;
       const { appliedIndex, io, checkpoints: taken } = node.actors.applier;
-      const hash = hex(io.machine.stateHash());
+      const hash = keyOf(io.machine.stateHash());
       const known = hashes.get(appliedIndex);
       if (known !== undefined && known !== hash) broken(name, `states differ after index ${appliedIndex}`);
       hashes.set(appliedIndex, hash);

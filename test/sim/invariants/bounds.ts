@@ -4,7 +4,7 @@ import { pointsPerNodeMax } from "../../../consensus/evidence-book.ts";
 import { lastIndex } from "../../../consensus/tail.ts";
 import { simBounds } from "../disk.ts";
 import type { SimNode } from "../sim-node.ts";
-import { broken, type Invariant } from "../world.ts";
+import { broken, type Invariant, lifeKey } from "../world.ts";
 
 /** As the node is set up here (see start-actors.ts), and the receiver's own bounds. */
 const commandsWaitingMax = 200;
@@ -65,8 +65,8 @@ export function fitsAFrame(): Invariant {
  */
 export function logBounds(): Invariant {
   const name = "CommitMonotone, AppliedMonotone, NoTruncateBelowCommit";
-  const commits = new Map<string, number>();
-  const applied = new Map<string, number>();
+  const commits = new Map<number, number>();
+  const applied = new Map<number, number>();
   const durable = new Map<number, number>();
   return {
     name,
@@ -74,7 +74,7 @@ export function logBounds(): Invariant {
       const { actors, id } = node;
       if (actors === undefined) return;
       const { tail } = actors.consensus.core;
-      const life = `${id}/${node.life}`;
+      const life = lifeKey(node);
       switch (actor) {
         case "consensus": {
           if (tail.base < (commits.get(life) ?? 0))

@@ -95,9 +95,10 @@ export function authentic(): Invariant {
     },
     onStep: ({ liars }, node, actor, mail) => {
       const body = bodyOf(actor, mail);
+      if (body === undefined) return;
       const id = idAt(node, actor);
-      const words = body === undefined || id === undefined ? undefined : wordsOf(body, id);
-      if (body === undefined || words === undefined) return;
+      const words = id === undefined ? undefined : wordsOf(body, id);
+      if (words === undefined) return;
       const sender = senderOf(body);
       if (liars.has(sender) || signed.get(sender)?.has(words) === true) return;
       broken(name, `node ${node.id} takes a ${body.$case} for node ${sender}'s, which never said so`);

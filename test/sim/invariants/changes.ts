@@ -36,7 +36,7 @@ export function oneSuccessor(): Invariant {
   const seen = new Map<number, number>();
 
   function check({ membership, members }: World, node: SimNode): void {
-    const { configuration, origin } = node.disk.durable();
+    const { configuration, origin } = node.disk.kept();
     if (seen.get(node.id) === origin.index || origin.index === 0) return;
     seen.set(node.id, origin.index);
     const bytes = `${hex(origin.hash)} ${keyOf(encodeConfiguration(configuration))}`;
@@ -82,7 +82,7 @@ export function proofsKept(): Invariant {
           if (!next.ok) broken(name, `a proof of node ${id} does not hold: ${next.reason}`);
           known = next.value;
         }
-        if (!sameBytes(known.origin.hash, disk.durable().origin.hash))
+        if (!sameBytes(known.origin.hash, disk.kept().origin.hash))
           broken(name, `node ${id} cannot prove its configuration`);
       }
     },
@@ -97,7 +97,7 @@ export function votesAtHome(): Invariant {
     onSign: ({ membership }, node, body, id) => {
       if (!isOfConfiguration(body.$case)) return;
       const members = membership.of(id);
-      const { origin } = node.disk.durable();
+      const { origin } = node.disk.kept();
       if (members === undefined || members.origin.index > origin.index)
         broken(name, `node ${node.id} signs a ${body.$case} for a configuration that is not on its disk`);
       if (!members.validators.has(node.id))

@@ -18,7 +18,7 @@ export function durableBeforeSent(): Invariant {
   return {
     name,
     onSign: (_, node, body, id) => {
-      const durable = node.disk.durable();
+      const durable = node.disk.kept();
       // Late votes of an earlier configuration may follow its end on the disk: it has deleted what they promise.
       if (isOfConfiguration(body.$case) && !sameBytes(durable.origin.hash, id)) return;
       switch (body.$case) {
@@ -92,12 +92,12 @@ export function committedIsDurable(): Invariant {
 }
 
 function isOnDisk({ disk }: SimNode, { term, index, hash }: Certificate): boolean {
-  const { lock, displaced } = disk.durable();
+  const { lock } = disk.kept();
   if (disk.commitIndex() >= index) return true;
   if (lock === undefined || lock.term < term || (lock.term === term && lock.index < index)) return false;
   const own = disk.hashAt(index);
   if (own !== undefined && sameBytes(own, hash)) return true;
-  const aside = displaced.find((segment) => segment.first <= index && index <= lastOf(segment));
+  const aside = disk.displaced().find((segment) => segment.first <= index && index <= lastOf(segment));
   return aside !== undefined && sameBytes(digestAt(aside.hashes, index - aside.first), hash);
 }
 

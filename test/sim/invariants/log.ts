@@ -5,7 +5,7 @@ import { hashAt, lastHash, lastIndex } from "../../../consensus/tail.ts";
 import { chainer } from "../../../wire/chain.ts";
 import { digestAt, lastOf, type Segment } from "../../../wire/entries.ts";
 import { type LogIndex, type NodeId, sameBytes, type Term } from "../../../wire/types.ts";
-import { broken, hex, type Invariant, keyOf } from "../world.ts";
+import { broken, hex, type Invariant, keyOf, lifeKey } from "../world.ts";
 
 export type ChainBook = {
   /** Records the entries of a node's log that no log had before, and calls `visit` for each. */
@@ -88,12 +88,12 @@ export function hashChain(book: ChainBook): Invariant {
 export function agreementOnCommit(): Invariant {
   const name = "AgreementOnCommit";
   const hashes = new Map<number, string>();
-  const reached = new Map<string, number>();
+  const reached = new Map<number, number>();
   return {
     name,
     onStep: (_, node, actor, mail) => {
       if (actor !== "applier" || (mail.kind !== "apply" && mail.kind !== "replay")) return;
-      const life = `${node.id}/${node.life}`;
+      const life = lifeKey(node);
       let last = reached.get(life) ?? node.actors?.restoredIndex ?? 0;
       for (const segment of mail.segments) {
         for (let row = 0; row < segment.entries.count; row++) {
@@ -196,11 +196,11 @@ export function lockChainKept(): Invariant {
         broken(name, `node ${node.id} has let go of the chain of its lock (${core.lock?.term}, ${core.lock?.index})`);
       }
       if (actor !== "log" || mail.kind !== "drained") return;
-      const { lock, commit, displaced } = node.disk.durable();
+      const { lock, commit } = node.disk.kept();
       if (lock === undefined || lock.index <= (commit?.index ?? 0)) return;
       const own = node.disk.hashAt(lock.index);
       if (own !== undefined && sameBytes(own, lock.hash)) return;
-      const last = displaced.at(-1);
+      const last = node.disk.displaced().at(-1);
       if (last === undefined || lastOf(last) !== lock.index) {
         broken(name, `the disk of node ${node.id} has no chain for its lock (${lock.term}, ${lock.index})`);
       }

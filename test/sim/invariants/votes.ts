@@ -57,11 +57,15 @@ export function oneChainPerTermAck(book: ChainBook): Invariant {
   };
 }
 
+type Office = { readonly term: Term; readonly origin: Point };
+
 /** I14, I22: at most one leader is elected in each term, and its log contains everything committed in earlier terms. */
 export function electionSafety(): Invariant {
   const name = "ElectionSafety, LeaderCompleteness";
   const leaders = new Map<string, number>();
   const commits: Certificate[] = [];
+  /** By node: the term in which it last led. */
+  const checked = new Map<NodeId, Office>();
   return {
     name,
     onStep: ({ membership }, node, actor, mail) => {
@@ -69,6 +73,9 @@ export function electionSafety(): Invariant {
       if (mail.kind === "committed") commits.push(mail.certificate);
       const core = node.actors?.consensus.core;
       if (core?.role.kind !== "leader") return;
+      const last = checked.get(node.id);
+      if (last?.term === core.term && last.origin === core.origin) return;
+      checked.set(node.id, { term: core.term, origin: core.origin });
       const office = `${core.term} ${keyOf(core.origin.hash)}`;
       const other = leaders.get(office);
       if (other === node.id) return;
@@ -94,6 +101,9 @@ export function electionSafety(): Invariant {
 export function backedByVotes(): Invariant {
   const name = "BackedByVotes";
   const signers = new Map<string, Set<NodeId>>();
+
+  /** By node: what was last found backed. It stays so, since signers are only added. */
+  const checked = new Map<NodeId, Office & { readonly leader: NodeId | undefined }>();
 
   function note(id: Uint8Array, said: string, node: NodeId): void {
     const words = `${keyOf(id)} ${said}`;
@@ -132,12 +142,12 @@ export function backedByVotes(): Invariant {
       const core = node.actors?.consensus.core;
       if (actor !== "consensus" || core === undefined || core.term === 0) return;
       const { role, term, origin } = core;
-      if (
-        role.kind === "follower" &&
-        role.leader !== undefined &&
-        !isBacked(world, origin.hash, elected(term, role.leader))
-      ) {
-        broken(name, `node ${node.id} follows node ${role.leader}, which nobody elected for term ${term}`);
+      const leader = role.kind === "follower" ? role.leader : undefined;
+      const last = checked.get(node.id);
+      if (last?.term === term && last.origin === origin && last.leader === leader) return;
+      checked.set(node.id, { term, origin, leader });
+      if (leader !== undefined && !isBacked(world, origin.hash, elected(term, leader))) {
+        broken(name, `node ${node.id} follows node ${leader}, which nobody elected for term ${term}`);
       }
       if (term > Math.max(1, origin.term) && !isBacked(world, origin.hash, asked(term))) {
         broken(name, `node ${node.id} is in term ${term}, which no quorum asked for`);
