@@ -40,5 +40,8 @@ export function costTableText({ number, costs, bounds }: Rules = rules1): string
 
 /** The hash that identifies the rules in every state. */
 export function costTableHash(sha256: (bytes: Uint8Array) => Uint8Array, rules: Rules = rules1): Uint8Array {
-  return sha256(Uint8Array.from(costTableText(rules), (letter) => letter.charCodeAt(0)));
+  const text = costTableText(rules);
+  const bytes = new Uint8Array(text.length);
+  for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);
+  return sha256(bytes);
 }

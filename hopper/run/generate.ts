@@ -98,7 +98,9 @@ ${entry.join("")}${text.loops ? `again: for (;;) {\n${all}\n}` : all}
 }
 
 function names(letter: string, from: number, to: number): string[] {
-  return Array.from({ length: Math.max(0, to - from) }, (_, i) => `${letter}${from + i}`);
+  const all: string[] = [];
+  for (let number = from; number < to; number++) all.push(`${letter}${number}`);
+  return all;
 }
 
 /** Generates code that stores a value. Temporaries used on the way are free again afterwards. */

@@ -56,8 +56,19 @@ export type Body = {
 };
 
 export function newText({ slots }: IrFunction): Text {
-  const counts = { used: 0, most: 0, slots, labels: 0, rowsMost: 0, calls: 0, argumentsMost: 0 };
-  return { lines: [], ...counts, loops: false, sets: new Map(), rows: new Map() };
+  return {
+    lines: [],
+    used: 0,
+    most: 0,
+    slots,
+    labels: 0,
+    rowsMost: 0,
+    calls: 0,
+    argumentsMost: 0,
+    loops: false,
+    sets: new Map(),
+    rows: new Map(),
+  };
 }
 
 export function constant(module: Module, value: unknown): string {

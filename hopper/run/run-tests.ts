@@ -1,4 +1,4 @@
-/** Runs the tests of a module: each on a new machine, with simulated signers and time. */
+/** Runs the tests of a module: each on a machine without rows, with simulated signers and time. */
 
 import type { IrModule } from "../ir/ir.ts";
 import { rulesOf } from "../ir/rules.ts";
@@ -60,8 +60,15 @@ export function runTests(
   tests: readonly ModuleTest[],
   bench: TestBench,
 ): TestResult[] {
+  // Compiling the modules takes longer than most tests, so those that publish nothing share a machine.
+  let shared: TestRun | string | undefined;
+  const startShared = (): TestRun | string => {
+    shared ??= startTest({ ir, imports }, null, bench);
+    return typeof shared === "string" ? shared : restart(shared);
+  };
   return tests.map(({ name, from, steps, place }) => {
-    const test = startTest({ ir, imports }, from, bench);
+    const publishes = from !== null || steps.some(({ kind }) => kind === "upgrade");
+    const test = publishes ? startTest({ ir, imports }, from, bench) : startShared();
     if (typeof test === "string") return { name, flaw: { message: test, place }, gasUsed: 0, calls: [] };
     const flaw = runSteps(test, steps);
     const calls = test.calls.map(({ linked, command, outcome: { gasUsed, changes, failure } }) => {
@@ -81,6 +88,12 @@ export function startTest({ ir, imports }: Installable, from: string | null, ben
   }
   const before = older.at(-1);
   const tested = before === undefined ? install(machine, ir, imports) : link(machine, ir, before.ir.hash, imports);
+  return { machine, tested, invariants: [], calls: [] };
+}
+
+/** Removes all rows. A test that publishes nothing changes no other part of its machine. */
+function restart({ machine, tested }: TestRun): TestRun {
+  for (const table of machine.tables.values()) for (const row of table.unsortedRows()) table.remove(row);
   return { machine, tested, invariants: [], calls: [] };
 }
 

@@ -9,7 +9,7 @@ import { createMachine, type Evaluator, type Machine } from "../run/machine.ts";
 import { type Installable, install, runTests, startTest, type TestResult } from "../run/run-tests.ts";
 import type { TestRun } from "../run/test-run.ts";
 import { type Branch, startCoverage } from "./branch-coverage.ts";
-import { checkLaw, type LawResult } from "./check-laws.ts";
+import { checkLaw, type LawBench, type LawResult } from "./check-laws.ts";
 import type { LoadedModule } from "./load-modules.ts";
 import { type SearchResult, searchInvariants } from "./search-invariants.ts";
 
@@ -56,7 +56,6 @@ export function testModule(
     install(machine, ir, module.core.imports);
     return machine;
   };
-  const machines = { compiled: machineOf("compiled"), reference: machineOf("reference") };
   const searches = tests.flatMap((lowered, i) => {
     const core = module.tests[i];
     const hasInvariants = lowered.steps.some(({ kind }) => kind === "invariant");
@@ -69,7 +68,11 @@ export function testModule(
     };
     return [searchInvariants({ loaded: { ...loaded, module }, core, lowered, start }, seed, runs)];
   });
-  const checked = laws.map((law) => checkLaw({ machines, ir }, law, { seed, runs }));
+  let machines: LawBench["machines"] | undefined;
+  const checked = laws.map((law) => {
+    machines ??= { compiled: machineOf("compiled"), reference: machineOf("reference") };
+    return checkLaw({ machines, ir }, law, { seed, runs });
+  });
   return { tests: results, laws: checked, searches, branches: covered?.branches ?? [] };
 }
 

@@ -114,12 +114,20 @@ function readBinary(cursor: Cursor, level: number): Expr {
   if (operators === undefined) return readUnary(cursor);
   let left = readBinary(cursor, level + 1);
   for (;;) {
-    const operator = operators.find((o) => is(cursor, o));
-    if (operator === undefined || peek(cursor).starts) return left;
+    const operator = nextOperator(cursor, operators);
+    if (operator === undefined) return left;
     next(cursor);
     const right = readBinary(cursor, level + 1);
     left = { kind: "binary", operator, left, right, span: { start: left.span.start, end: right.span.end } };
   }
+}
+
+/** The next token if it is one of these operators, and does not start a line. */
+function nextOperator<Operator extends string>(cursor: Cursor, operators: readonly Operator[]): Operator | undefined {
+  const { kind, text, starts } = peek(cursor);
+  if (kind !== "symbol" || starts) return undefined;
+  for (const operator of operators) if (operator === text) return operator;
+  return undefined;
 }
 
 function readUnary(cursor: Cursor): Expr {

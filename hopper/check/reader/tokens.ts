@@ -24,6 +24,21 @@ const shapes: readonly (readonly [Token["kind"] | "skip", RegExp])[] = [
   ["symbol", /\.\.|=>|->|==|!=|<=|>=|&&|\|\||\+\+|[-+*/<>=!(){}[\],:.|#]/y],
 ];
 
+/** The characters with which each shape can begin. */
+const startsOf: Readonly<Record<string, RegExp>> = {
+  skip: /[-\s]/,
+  time: /\d/,
+  bytes: /0/,
+  number: /\d/,
+  word: /[A-Za-z_]/,
+  text: /"/,
+  symbol: /[^\w\s"]/,
+};
+/** By the code of a token's first character: the shapes that are worth trying. All begin in ASCII. */
+const shapesByStart = Array.from({ length: 128 }, (_, code) =>
+  shapes.filter(([kind]) => startsOf[kind]?.test(String.fromCharCode(code)) ?? true),
+);
+
 /**
  * Characters that make a text look different from what it is: line ends that are none here, which make a comment look like code,
  * direction marks, and control characters of terminals.
@@ -89,7 +104,7 @@ export function readTokens(source: string): {
       if (lastEnd >= 0) lineStart = span.start + lastEnd + 1;
       continue;
     }
-    if (kind === "word") wrong.push(...refuseLongName(text, span));
+    if (kind === "word" && text.length > nameLettersMax) wrong.push(...refuseLongName(text, span));
     tokens.push({ kind, text, span, starts, column: span.start - lineStart });
     starts = false;
   }
@@ -98,10 +113,9 @@ export function readTokens(source: string): {
 }
 
 function match(source: string, at: number): readonly [Token["kind"] | "skip", string] | null {
-  for (const [kind, shape] of shapes) {
+  for (const [kind, shape] of shapesByStart[source.charCodeAt(at)] ?? []) {
     shape.lastIndex = at;
-    const text = shape.exec(source)?.[0];
-    if (text !== undefined) return [kind, text];
+    if (shape.test(source)) return [kind, source.slice(at, shape.lastIndex)];
   }
   return null;
 }

@@ -40,6 +40,17 @@ test("the tests inside std/coin hold, at the same cost in both evaluators", (t) 
   t.deepEqual(compiled, reference);
 });
 
+test("a test finds no rows of an earlier one", (t) => {
+  const adds = (name: string): string => `test "${name}" {\n  call add(1) expect ok\n  call add(2) expect ok\n}\n`;
+  const source = `module a\ntable t : Nat => Nat\ncommand add (n : Nat) =\n  put new t[n] = n else Taken\n`;
+  for (const evaluator of evaluators) {
+    const [first, second] = testsOf(source + adds("first") + adds("second"), evaluator);
+    t.is(first?.flaw, undefined);
+    t.is(first?.calls.length, 2);
+    t.deepEqual({ ...second, name: "first" }, first);
+  }
+});
+
 /** The result of a command, in Hopper's notation. */
 const meanings: readonly (readonly [string, string, string])[] = [
   ["numbers", "(7 - 2 * 3, -1 + 0, 1%3 + 1%6, div(-7, 2), mod(-7, 2))", "(1, -1, 1%2, -4, 1)"],
