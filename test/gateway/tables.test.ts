@@ -17,6 +17,7 @@ import { pageOf, type RowOptions, rowsOf } from "../../sdk/rows.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import type { LogIndex } from "../../wire/types.ts";
+import { anyCharacter } from "../any-character.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { eventually, junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
@@ -152,7 +153,7 @@ test.serial("after random commands, a migration and kill -9, the mirror equals t
   const key = { book: fc.constantFrom("a", "'); --"), n: fc.nat(4) };
   const notes = fc.record({
     ...key,
-    memo: fc.oneof(fc.constantFrom("007", "a\0b"), fc.string({ unit: "binary" })),
+    memo: fc.oneof(fc.constantFrom("007", "a\0b"), fc.string({ unit: anyCharacter })),
     amount: fc.bigInt(-(2n ** 64n), 2n ** 64n),
   });
   const migration =

@@ -14,6 +14,7 @@ import { fieldsFromJson } from "../../../sdk/native-values.ts";
 import { showTypedCall } from "../../../state-machine/typed-call.ts";
 import { typedAnswer, typedOutcome } from "../../../state-machine/typed-outcome.ts";
 import { payloadBytesMax } from "../../../wire/limits.ts";
+import { anyCharacter } from "../../any-character.ts";
 import { accepted, reasonOf } from "../../cluster/reason-of.ts";
 import { keyedLedger, publish, standard } from "../../state-machine/keyed-ledger.ts";
 
@@ -76,7 +77,7 @@ test("any text arrives unchanged in the call, the result, the event and the row"
     "]",
     "\ufeff",
   );
-  const texts = fc.array(fc.oneof(pieces, fc.string({ unit: "binary" }))).map((parts) => parts.join(""));
+  const texts = fc.array(fc.oneof(pieces, fc.string({ unit: anyCharacter }))).map((parts) => parts.join(""));
   for (const memo of new Set(fc.sample(texts, { seed: 1, numRuns: 300 }))) {
     const call = encoded("note", { memo, again: memo });
     t.deepEqual(showTypedCall(call, shown).args, { memo, again: memo });

@@ -25,6 +25,7 @@ import { install } from "../../../hopper/run/run-tests.ts";
 import { exportState } from "../../../hopper/run/state-bytes.ts";
 import type { Int, Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { anyCharacter } from "../../any-character.ts";
 import { takesLessThan } from "../../processor-time.ts";
 import { seededRuns } from "../../search-size.ts";
 import { runPlain, writePlainJavaScript } from "./plain-javascript.ts";
@@ -367,7 +368,7 @@ test("lone surrogates are in no text: not from bytes, not from sources, not from
 test("texts are in the order of their code points, which is that of their bytes, and not JavaScript's", (t) => {
   t.true("\u{1F600}" < "\uFFFD" && compareText("\u{1F600}", "\uFFFD") > 0);
   t.is(said("command go (a, b : Text) = a < b", ["\uFFFD", "\u{1F600}"]), true);
-  const texts = fc.string({ unit: "binary", maxLength: 6 });
+  const texts = fc.string({ unit: anyCharacter, maxLength: 6 });
   // Long beginnings in common are skipped in pieces.
   const beginnings = fc.constantFrom(
     "",

@@ -6,6 +6,7 @@ import { emptyDictionary, insert } from "../../../hopper/run/dictionary.ts";
 import { canonical } from "../../../hopper/run/integer.ts";
 import { rat } from "../../../hopper/run/rational.ts";
 import { type Dictionary, type Int, principal, type Value } from "../../../hopper/run/value.ts";
+import { anyCharacter } from "../../any-character.ts";
 
 const made = (name: string, ...fields: readonly Shape[]) => ({ name, fields, labels: fields.map(() => null) });
 const named = (index: number): Shape => ({ of: "named", index });
@@ -48,7 +49,7 @@ export const anyInt: fc.Arbitrary<Int> = fc.oneof(
 );
 
 const anyNat: fc.Arbitrary<Int> = anyInt.map((n) => (n >= 0 ? n : canonical(-BigInt(n))));
-const anyText = fc.string({ unit: "binary", maxLength: 8 });
+const anyText = fc.string({ unit: anyCharacter, maxLength: 8 });
 const anyBytes = fc.uint8Array({ maxLength: 40 }).map((bytes): Value => ({ bytes: textOfBytes(bytes) }));
 const hash = fc.uint8Array({ minLength: 32, maxLength: 32 }).map((bytes): Value => ({ bytes: textOfBytes(bytes) }));
 

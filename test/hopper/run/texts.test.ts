@@ -8,6 +8,7 @@ import { install } from "../../../hopper/run/run-tests.ts";
 import { cutAfter, showUpTo } from "../../../hopper/run/show.ts";
 import { decodeUtf8 } from "../../../hopper/run/utf8.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { anyCharacter } from "../../any-character.ts";
 import { hold } from "../../state-machine/demo/hold.ts";
 
 // `codePoints`: the letters of a text as numbers, by both evaluators, paid by size.
@@ -34,7 +35,7 @@ function called(command: string, ...args: readonly (string | number)[]): Outcome
 
 test("codePoints returns the code points in order, for the same gas in both evaluators", (t) => {
   fc.assert(
-    fc.property(fc.string({ unit: "binary", maxLength: 80 }), (text) => {
+    fc.property(fc.string({ unit: anyCharacter, maxLength: 80 }), (text) => {
       const [one, other] = called("letters", text);
       t.deepEqual(one?.value, { items: Array.from(text, (letter) => letter.codePointAt(0) ?? 0) });
       t.deepEqual(other?.value, one?.value);
@@ -82,7 +83,7 @@ function ours(bytes: Uint8Array): string | null {
 test("decodes what the platform's strict decoder decodes, and refuses what it refuses", (t) => {
   const encoder = new TextEncoder();
   const mostlyGood = fc
-    .tuple(fc.string({ unit: "binary" }), fc.nat(), fc.nat({ max: 255 }), fc.boolean())
+    .tuple(fc.string({ unit: anyCharacter }), fc.nat(), fc.nat({ max: 255 }), fc.boolean())
     .map(([text, at, byte, isBroken]) => {
       const bytes = encoder.encode(text);
       if (isBroken && bytes.length > 0) bytes[at % bytes.length] = byte;

@@ -13,6 +13,7 @@ import { install } from "../../../hopper/run/run-tests.ts";
 import { isSameShape } from "../../../hopper/run/same-shape.ts";
 import { utf8, utf8Size } from "../../../hopper/run/utf8.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { anyCharacter } from "../../any-character.ts";
 import { takesLessThan } from "../../processor-time.ts";
 
 // Shapes of two modules are the same where they have the same values, whatever their types are called.
@@ -102,9 +103,9 @@ test("the largest and the smallest number are accepted, and none beyond", (t) =>
 
 test("UTF-8 is the platform's, for texts of all letters and lengths", (t) => {
   const texts = fc.oneof(
-    fc.string({ unit: "binary", maxLength: 60 }),
+    fc.string({ unit: anyCharacter, maxLength: 60 }),
     fc
-      .tuple(fc.string({ unit: "binary", minLength: 1, maxLength: 7 }), fc.nat({ max: 400 }))
+      .tuple(fc.string({ unit: anyCharacter, minLength: 1, maxLength: 7 }), fc.nat({ max: 400 }))
       .map(([a, n]) => a.repeat(n)),
   );
   const same = (text: string): void => {

@@ -2,6 +2,7 @@ import test from "ava";
 import fc from "fast-check";
 import type { Change, Outcome } from "../../../state-machine/outcome.ts";
 import { decodeOutcome, encodeOutcome } from "../../../state-machine/outcome-bytes.ts";
+import { anyCharacter } from "../../any-character.ts";
 import { hold } from "./hold.ts";
 import { startFront } from "./start-front.ts";
 
@@ -11,7 +12,7 @@ function hex(outcome: Outcome): string {
   return Buffer.from(encodeOutcome(outcome)).toString("hex");
 }
 
-const text = fc.string({ unit: "binary", maxLength: 200 });
+const text = fc.string({ unit: anyCharacter, maxLength: 200 });
 const side = fc.option(fc.oneof(fc.constantFrom("0%1", "-5%2"), text));
 const diff: fc.Arbitrary<Change[]> = fc
   .uniqueArray(fc.tuple(text, side, side), { selector: ([key]) => key, maxLength: 6 })

@@ -8,6 +8,7 @@ import {
   routeNamesMax,
 } from "../../../state-machine/demo/limits.ts";
 import { type Command, parse } from "../../../state-machine/demo/parse.ts";
+import { anyCharacter } from "../../any-character.ts";
 import { hold } from "./hold.ts";
 
 const ten = { n: 10, d: 1 };
@@ -171,7 +172,7 @@ test("parse never throws, and reports an error as one line of ASCII with a posit
       "0",
     ),
     fc.constantFrom(" ", "\n", "Acct1", "\ud800", "\u0000", "99999999999999999999", "1%0"),
-    fc.string({ unit: "binary", maxLength: 6 }),
+    fc.string({ unit: anyCharacter, maxLength: 6 }),
   );
   const text = fc.oneof(
     fc.array(piece, { maxLength: 12 }).map((pieces) => pieces.join("")),
@@ -200,7 +201,7 @@ function isAccountName(name: string): boolean {
 }
 
 test("all commands accept the same names", (t) => {
-  const name = fc.oneof(fc.string({ unit: "binary", minLength: 1, maxLength: 8 }), fc.string({ minLength: 1 }));
+  const name = fc.oneof(fc.string({ unit: anyCharacter, minLength: 1, maxLength: 8 }), fc.string({ minLength: 1 }));
   hold(
     t,
     fc.property(name, (account) => {

@@ -2,6 +2,7 @@ import test from "ava";
 import fc from "fast-check";
 import { rat } from "../../../hopper/run/rational.ts";
 import { showMaybeRational, showRational, showText } from "../../../state-machine/demo/show.ts";
+import { anyCharacter } from "../../any-character.ts";
 import { hold } from "./hold.ts";
 
 test("fractions are shown as Haskell's Ratio", (t) => {
@@ -35,7 +36,7 @@ for (const [text, shown] of known) {
 }
 
 test("a quoted text is printable ASCII, and different texts are quoted differently", (t) => {
-  const text = fc.string({ unit: "binary" });
+  const text = fc.string({ unit: anyCharacter });
   hold(
     t,
     fc.property(text, text, (a, b) => {
