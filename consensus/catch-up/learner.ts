@@ -130,7 +130,12 @@ export function knownCommitIndex(learner: Learner): LogIndex | undefined {
 /** The highest value that f+1 validators reach, so that liars cannot raise it. */
 function vouchedFor({ sources, inForce }: Learner, read: (source: Source) => number | undefined): number | undefined {
   const { validators } = inForce.configuration;
-  const values = validators.flatMap(({ id }) => sources.get(id as NodeId) ?? []).flatMap((one) => read(one) ?? []);
+  const values: number[] = [];
+  for (const { id } of validators) {
+    const source = sources.get(id as NodeId);
+    const value = source === undefined ? undefined : read(source);
+    if (value !== undefined) values.push(value);
+  }
   return values.sort((a, b) => b - a)[faultyMax(validators.length)];
 }
 

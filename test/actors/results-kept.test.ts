@@ -89,7 +89,7 @@ test("results of many clients stay within the memory limit, and each is repeated
       if (told !== again(restored ?? results, request)) t.fail(`client ${id}, request ${request}`);
     }
   }
-  t.deepEqual(bytesOf({ ...other, clients: new Map(clients), index: one.index })(), whole);
+  t.is(Buffer.compare(bytesOf({ ...other, clients: new Map(clients), index: one.index })(), whole), 0);
 });
 
 test("a snapshot has the results from the moment it began, whatever clients do before it is read", (t) => {

@@ -45,15 +45,17 @@ export function* allSmall(): Generator<Scenario> {
 
 export const smallCount: number = (choices ** smallRounds + (choices / 2) ** smallRounds) / 2;
 
+const smallChoices: readonly Round[] = Array.from({ length: choices }, (_, choice) => {
+  const bits = Math.floor(choice / smallNodes);
+  const groups = Array.from({ length: smallPlaces }, (_, place) => (place === 0 ? 0 : (bits >> (place - 1)) & 1));
+  return { leader: (choice % smallNodes) as NodeId, groups };
+});
+
 function smallScenario(number: number): Scenario {
   const rounds: Round[] = [];
-  let rest = number;
   for (let at = 0; at < smallRounds; at++) {
-    const choice = rest % choices;
-    rest = Math.floor(rest / choices);
-    const bits = Math.floor(choice / smallNodes);
-    const groups = Array.from({ length: smallPlaces }, (_, place) => (place === 0 ? 0 : (bits >> (place - 1)) & 1));
-    rounds.push({ leader: (choice % smallNodes) as NodeId, groups });
+    const round = smallChoices[Math.floor(number / choices ** at) % choices];
+    if (round !== undefined) rounds.push(round);
   }
   return { nodes: smallNodes, twins: twinsOf(smallNodes), rounds, seed: number };
 }
