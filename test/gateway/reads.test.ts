@@ -178,7 +178,8 @@ test.serial("one lying node of four changes no answer: the state is that of the 
       index: agreed.commitIndex as LogIndex,
       hash: agreed.stateHash,
     });
-    t.true(replica.value.progress().isReady);
+    // One node may deliver the whole log before f+1 have said how long it is.
+    await eventually("readiness", async () => replica.value.progress().isReady || undefined);
     // Honest nodes may deliver the whole log before the liar's first answer is checked. The replica goes on asking each node in turn.
     await eventually("the warning", async () => accusations()[0]);
     t.deepEqual([...new Set(accusations())], ["node 1 sent a certificate that does not hold: 0 of 3 signatures"]);
