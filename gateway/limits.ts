@@ -67,7 +67,7 @@ export const checkStepsMax = 1_000_000;
 /** Steps and gas that a text gets on the replica's thread, some 25 and 5 ms. The checker's thread takes a text that needs more. */
 export const turnStepsMax = 300_000;
 export const turnGasMax = 100_000;
-/** The checker's thread ends after this long without work, since it keeps a copy of every module. */
+/** The checker's thread ends after this long without work, since it keeps copies of modules. */
 export const checkerIdleMs = 60_000;
 
 /** Clients that have their commands passed on, each with a connection to every validator. */

@@ -4,13 +4,13 @@
  */
 import { limits } from "../ir/cost-table.ts";
 import type { NamedShape, Shape } from "../ir/ir.ts";
-import { copyOf, isSameRange, viewOf } from "./byte-strings.ts";
+import { copyOf, isSameRange } from "./byte-strings.ts";
 import { encodeFree } from "./canonical.ts";
 import { nestingOfValue } from "./compare.ts";
 import type { Linked } from "./execution.ts";
 import { Fault } from "./fault.ts";
-import { hasFewParts } from "./few-parts.ts";
 import { canonical, gcd, isNegative } from "./integer.ts";
+import { lastBytesMax, lastRecordOf } from "./last-records.ts";
 import { keyBytes, recentKeyAt } from "./recent-keys.ts";
 import { isSameShape } from "./same-shape.ts";
 import { hexOf } from "./show.ts";
@@ -166,28 +166,11 @@ function readClosure(source: Source, shape: Shape, shapes: readonly NamedShape[]
   return { module, index, captured: stored.captures.map((one) => read(source, one, module.ir.shapes)) };
 }
 
-/** The value of a type that was decoded last. `room` is a remaining depth that was enough for it. */
-type Last = {
-  /** Room for its bytes; undefined if the type is no small record. */
-  readonly view: DataView | undefined;
-  length: number;
-  value: Data | undefined;
-  room: number;
-};
-
-const lastValues = new WeakMap<readonly NamedShape[], Last[]>();
-
-/** Longer values are not cached: each type has a cache, and anyone can publish types. */
-const lastBytesMax = 128;
-
-/**
- * A small record is often the same as the last one of its type, such as the unit of a coin. It is then the same object too, which rows
- * share, and whose encoding, weight and text are cached.
- */
+/** Returns the last record of its type if the bytes are the same. */
 function readNamed(source: Source, shape: Extract<Shape, { of: "named" }>, shapes: readonly NamedShape[]): Data {
   const named = shapes[shape.index];
   if (named === undefined) throw new Error("assert: shapes are whole");
-  const last = lastOf(shape, shapes);
+  const last = lastRecordOf(shape, shapes);
   const { view, length } = last;
   if (view === undefined) return readConstructor(source, named, shapes);
   const { text, at } = source;
@@ -204,20 +187,6 @@ function readNamed(source: Source, shape: Extract<Shape, { of: "named" }>, shape
   last.room = room;
   for (let i = 0; i < last.length; i += 4) view.setInt32(i, source.view.getInt32(at + i, true), true);
   return value;
-}
-
-function lastOf(shape: Extract<Shape, { of: "named" }>, shapes: readonly NamedShape[]): Last {
-  let ofModule = lastValues.get(shapes);
-  if (ofModule === undefined) {
-    ofModule = [];
-    lastValues.set(shapes, ofModule);
-  }
-  const known = ofModule[shape.index];
-  if (known !== undefined) return known;
-  const view = hasFewParts(shape, shapes) ? viewOf(new Uint8Array(lastBytesMax)) : undefined;
-  const last = { view, length: 0, value: undefined, room: 0 };
-  ofModule[shape.index] = last;
-  return last;
 }
 
 function readConstructor(source: Source, named: NamedShape, shapes: readonly NamedShape[]): Data {

@@ -24,7 +24,7 @@ export class OpenRows {
   /** Pages with open rows; those that have had some for the longest time come first. */
   readonly #pages = new Map<Page, Pages>();
 
-  /** The tables that have lent rows since the last `trim`. */
+  /** The tables that have lent rows since the last `trim`, some more than once. */
   readonly #lenders: Pages[] = [];
   #loans = 0;
 

@@ -57,8 +57,6 @@ export class Pages {
   readonly #form: Form;
   readonly #openRows: OpenRows;
   readonly #loans: Loan[] = [];
-  /** Whether `#openRows` will call `returnBorrowed`. */
-  #isLender = false;
   #size = 0;
   #keyBytes = 0;
   /** Rows from this key on are still to be read by the freeze; undefined if there is none. */
@@ -111,8 +109,7 @@ export class Pages {
   }
 
   #lend(page: Page, row: Row): void {
-    if (!this.#isLender) this.#openRows.addLender(this);
-    this.#isLender = true;
+    if (this.#loans.length === 0) this.#openRows.addLender(this);
     this.#loans.push({ row, page, value: row.value });
   }
 
@@ -123,7 +120,6 @@ export class Pages {
 
   /** Writes borrowed rows back, which no command may hold. Those that no longer fit into their places stay open. */
   returnBorrowed(): void {
-    this.#isLender = false;
     for (let loan = this.#loans.pop(); loan !== undefined; loan = this.#loans.pop()) {
       const { row, page, value } = loan;
       if (row.value === undefined) throw new Error("assert: between commands each row has a value");
