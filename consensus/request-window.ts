@@ -53,12 +53,14 @@ export function mark(window: RequestWindow, request: RequestId): void {
     runs[last] = request;
     return;
   }
-  const at = runsBelow(runs, request);
+  // A client that waits for each answer begins a new run with each request.
+  const at = request > (runs[last] ?? 0) ? runs.length : runsBelow(runs, request);
   const joinsBefore = at > 0 && runs[at - 1] === request - 1;
   const joinsAfter = runs[at] === request + 1;
   if (joinsBefore && joinsAfter) runs.splice(at - 1, 2);
   else if (joinsBefore) runs[at - 1] = request;
   else if (joinsAfter) runs[at] = request;
+  else if (at === runs.length) runs.push(request, request);
   else runs.splice(at, 0, request, request);
   if (runs.length > 4 * pastRunsMax) forget(window);
 }

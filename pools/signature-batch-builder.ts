@@ -34,7 +34,8 @@ export class SignatureBatchBuilder {
   readonly #leaves: Numbers;
   readonly #keys: Uint8Array[] = [];
   readonly #hints: (readonly [number, Uint8Array])[] = [];
-  readonly #keyNumbers: Map<string, number> = new Map();
+  /** By object, since a member's key is always the same one. Equal keys in two objects get two numbers. */
+  readonly #keyNumbers: Map<Uint8Array, number> = new Map();
   /** Cache of the last key: most checks use the same key object as the one before. */
   #lastKey: Uint8Array | undefined;
   #lastKeyNumber = 0;
@@ -133,12 +134,11 @@ export class SignatureBatchBuilder {
   }
 
   #findKeyNumber(publicKey: Uint8Array): number {
-    const name = Buffer.from(publicKey.buffer, publicKey.byteOffset, 32).toString("latin1");
-    const known = this.#keyNumbers.get(name);
+    const known = this.#keyNumbers.get(publicKey);
     if (known !== undefined) return known;
     const number = this.#keys.length;
     this.#keys.push(publicKey);
-    this.#keyNumbers.set(name, number);
+    this.#keyNumbers.set(publicKey, number);
     return number;
   }
 }
