@@ -47,7 +47,7 @@ export type ResultsKept = {
 
 /** The index of a command that has no place in the log. */
 const nowhere: LogIndex = 0 as LogIndex;
-/** A part above this size takes no more results, so that writing it to the file does not take long. */
+/** Only a single result makes a part larger, so that writing it to the file does not take long. */
 const partBytesMax: number = 256 * 1024;
 /** The most bytes of results in one message, which must fit into a frame. */
 export const answerBytesMax: number = 256 * 1024;
@@ -90,15 +90,23 @@ function partFor(kept: ResultsKept, request: RequestId, room: number): Part {
   let after = parts.length;
   while (after > 0 && (parts[after - 1]?.of ?? 0) > of) after--;
   const last = parts[after - 1];
-  if (last?.of === of && last.at === undefined && last.used < partBytesMax) {
+  if (last?.of === of && last.at === undefined && last.used + room <= partBytesMax) {
     reserve(memory, last, room);
     return last;
   }
-  // Start an eighth above the previous part's final size, since growing means copying.
-  const likely = Math.ceil(((last?.used ?? 0) * 9) / 8);
-  const part = createPart(memory, of, Math.max(room, Math.min(likely, partBytesMax)));
+  const likely = likelyBytes(request, last, after > 1 ? parts[after - 2] : undefined);
+  const part = createPart(memory, of, Math.max(room, likely));
   parts.splice(after, 0, part);
   return part;
+}
+
+/** The expected size of a new part, since growing means copying. It takes two parts to tell: the last may be the rest of a full one. */
+function likelyBytes(request: RequestId, last: Part | undefined, before: Part | undefined): number {
+  if (last === undefined) return 0;
+  const count = last.count + (before?.count ?? 0);
+  const bytes = last.used + (before?.used ?? 0);
+  const share = Math.min(1, (partWidth - (request % partWidth)) / count);
+  return Math.min(Math.ceil((bytes * share * 9) / 8), partBytesMax);
 }
 
 function endResult(kept: ResultsKept, part: Part, request: RequestId, mark: number, end: number): void {

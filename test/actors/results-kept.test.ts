@@ -108,3 +108,12 @@ test("a snapshot has the results from the moment it began, whatever clients do b
   fill(one, 3_001 + 2 * requestWindowWidth, 3_000 + 4 * requestWindowWidth);
   t.true(one.memory.end < 1.1 * end, "what is dropped makes room in the file");
 });
+
+test("a flood's results take little more memory than their bytes, whatever their size", (t) => {
+  for (const size of [100, 700, 1000, 1150, 2500, 9000]) {
+    const one = { ...bench(), memory: createResultsMemory(fileInMemory()) };
+    for (let request = 1; request <= 2047; request++) run(one, 1, request, size);
+    const used = clientOf(one, 1).results.parts.reduce((sum, part) => sum + part.used + part.heads.byteLength, 0);
+    t.true(one.memory.bytes < 1.3 * used, `results of ${size} bytes: ${one.memory.bytes} for ${used}`);
+  }
+});
