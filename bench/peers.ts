@@ -22,8 +22,11 @@ import { ofMetric, type Row } from "./report/series.ts";
 
 export type PeersFlags = CommonFlags & WorkloadFlags;
 
-/** In each run, each place of a load sends `singles` commands or `batches`; a load has at least `alone` commands. */
-const full = { runs: 5, singles: 15, batches: 3, alone: 400, warmUps: 3 };
+/**
+ * In each run, each place of a load sends `singles` commands or `batches`; a load has at least `alone` commands. With 256 places, the
+ * warm-ups of each load have about `warmUpCommands`.
+ */
+const full = { runs: 5, singles: 40, batches: 3, alone: 400, warmUps: 4 };
 const quick = { runs: 2, singles: 1, batches: 0.125, alone: 20, warmUps: 0 };
 type Sizes = typeof full;
 
