@@ -251,7 +251,7 @@ function onFrame(session: Session, node: NodeId, frame: Uint8Array): void {
 }
 
 function settle(session: Session, agreements: readonly Agreement[]): void {
-  const { retry, preference, pump, matching, pending, links, identity } = session;
+  const { retry, preference, pump, matching, pending, links, identity, spare } = session;
   const [first] = agreements;
   if (first === undefined) return;
   const now = performance.now();
@@ -259,10 +259,16 @@ function settle(session: Session, agreements: readonly Agreement[]): void {
   const [quickest] = first.nodes;
   if (quickest !== undefined) countFirst(preference, quickest);
   countAgreements(preference, agreements.length);
-  if (isChosenLate(retry, first, preference.chosen)) chooseAnother(preference);
+  const { chosen } = preference;
+  const isChosenSpare = chosen !== undefined && spare.nodes.includes(chosen);
+  if (isChosenLate(retry, first, chosen)) {
+    // A spare validator is never the first to answer, so that says nothing about it.
+    if (isChosenSpare) askSpareAgain(session, "missing");
+    else chooseAnother(preference);
+  } else if (isChosenSpare && first.request !== retry.lateRequest) links.confirmArrival(chosen);
   if (matching.isBusy && pending.requests.size + agreements.length <= sparingRequestsMax) {
-    for (const node of chooseSpare(session.spare, first.nodes, preference, now))
-      links.send(node, identity.hello(helloIdOf("spare", node)));
+    for (const node of chooseSpare(spare, first.nodes, preference, now))
+      links.send(node, identity.hello(helloIdOf(node === preference.chosen ? "spareLeader" : "spare", node)));
   }
   for (const agreement of agreements) settleRequest(pump, agreement, now);
   wakePump(pump);

@@ -320,18 +320,18 @@ test("a wrong address is one clear line", async (t) => {
   });
 });
 
-/** Returns the validator that the client keeps next to the one that gets its commands, and the spare ones. */
+/** Returns a validator that the client keeps, and the spare ones. The first of these gets its commands. */
 async function untilSpare(cluster: TestCluster, client: JunoClient) {
   await allConnected(client);
   await until(() => cluster.validators.every(({ mode }) => mode === "paths"));
-  // The first two agree first.
+  // The last two agree first.
   for (const [i, validator] of cluster.validators.entries())
-    Object.assign(validator, { isBusy: true, manner: i < 2 ? "honest" : "silent" });
+    Object.assign(validator, { isBusy: true, manner: i < 2 ? "silent" : "honest" });
   await client.send("CreateAccount Acct1");
-  const spare = () => cluster.validators.filter(({ mode }) => mode === "spare");
+  const spare = () => cluster.validators.filter(({ mode }) => mode?.startsWith("spare"));
   await until(() => spare().length === 2);
   for (const validator of spare()) validator.manner = "honest";
-  return { kept: at(cluster, 1), spare: spare() };
+  return { kept: at(cluster, 2), spare: spare() };
 }
 
 for (const [fault, begin] of [
@@ -342,6 +342,10 @@ for (const [fault, begin] of [
   test(`in a busy cluster f+1 validators answer; if one of them ${fault}, the spare ones do`, async (t) => {
     const { cluster, client } = await setUp(t, fourHonest, patient);
     const { kept, spare } = await untilSpare(cluster, client);
+    t.deepEqual(
+      spare.map(({ mode }) => mode),
+      ["spareLeader", "spare"],
+    );
     t.true((await client.send("CreateAccount Acct2")).nodes.includes(kept.id as never));
     void begin(kept);
     const receipt = await client.send("CreateAccount Acct3");
@@ -356,7 +360,7 @@ test("a client of a cluster that is not busy calls nobody spare", async (t) => {
   await allConnected(client);
   for (const name of ["Acct1", "Acct2", "Acct3"]) await client.send(`CreateAccount ${name}`);
   t.deepEqual(
-    cluster.validators.map(({ mode }) => mode === "spare"),
+    cluster.validators.map(({ mode }) => mode?.startsWith("spare") === true),
     [false, false, false, false],
   );
 });
