@@ -1,4 +1,4 @@
-/** The blocks of docs/performance.md that are generated from the run file of `juno bench scaling`. */
+/** The blocks of docs/internals/scaling-model.md that are generated from the run file of `juno bench scaling`. */
 import { nodeDefaults } from "../../cluster/node-config.ts";
 import { markdownTable } from "../report/figure-blocks.ts";
 import { shown } from "../report/result-table.ts";
