@@ -26,12 +26,14 @@ import type { Row } from "./report/series.ts";
 export type AgainstFlags = CommonFlags & WorkloadFlags & { readonly checkout: string; readonly nodes: number };
 
 /**
- * In each run: `commands` in each flood, `alone` one at a time, `blocks` of a thousand transfers. Runs are many and short, because other
+ * In each run: `commands` in each flood of the demo, `calls` in each other one, `alone` one at a time, `blocks` of a thousand transfers. Runs are many and short, because other
  * processes' load changes within seconds.
  */
 const full = {
   runs: 20,
   commands: 2000,
+  // Twice what 256 keys keep under way in batches.
+  calls: 8192,
   alone: 40,
   blocks: 3,
   coins: 10_000,
@@ -42,6 +44,7 @@ const full = {
 const quick = {
   runs: 2,
   commands: 100,
+  calls: 100,
   alone: 10,
   blocks: 1,
   coins: 1000,
@@ -187,11 +190,11 @@ async function measureDemo(cluster: Target, { commands, alone }: Sizes): Promise
 }
 
 /** In the layout `spread`, where the busiest thread limits a node that has enough cores. */
-async function measureContracts(cluster: BenchCluster & Target, { commands }: Sizes): Promise<Figure[]> {
+async function measureContracts(cluster: BenchCluster & Target, { calls }: Sizes): Promise<Figure[]> {
   const pids = threadsObstacle() === undefined ? cluster.pids : [];
   const figures: Figure[] = [];
   for (const batched of [true, false]) {
-    const { result, us } = await busiestDuring(pids, () => measureFlood(cluster, { batched, count: commands }));
+    const { result, us } = await busiestDuring(pids, () => measureFlood(cluster, { batched, count: calls }));
     const add = (what: string, value: number) =>
       figures.push({
         metric: `${cluster.driver.workload.name}: ${what}, ${batched ? "batch" : "many"}`,
