@@ -2,9 +2,10 @@
 import { because } from "../cluster/files/because.ts";
 import type { HttpAddress } from "../cluster/http/address.ts";
 import { hasToken } from "../cluster/http/guards.ts";
+import { gatewayDrainMs } from "../cluster/http/limits.ts";
 import { discard, type HttpRequest, type HttpServer, isWhole, listenHttp } from "../cluster/http/server.ts";
 import { corsHeaders, flawOfOrigin, type Guards } from "./guards.ts";
-import { bodyBytesMax, connectionsMax, drainMs, headerBytesMax, requestMs, streamsMax } from "./limits.ts";
+import { bodyBytesMax, connectionsMax, headerBytesMax, requestMs, streamsMax } from "./limits.ts";
 import { createRouter, type Match, matchRoute } from "./routes/match-route.ts";
 import { problem } from "./routes/problems.ts";
 import { type Answer, plainText, type ServedRoute } from "./routes/route.ts";
@@ -40,7 +41,7 @@ export async function serve({ guards, routes, onAnswered, ...options }: ServerOp
     onAnswered({ route: route?.path ?? "", code: answer.status, ms: performance.now() - startedAt });
     return { ...answer, headers: { ...corsHeaders(guards, request.headers), ...answer.headers } };
   };
-  const limits = { connectionsMax, headerBytesMax, requestMs, drainMs };
+  const limits = { connectionsMax, headerBytesMax, requestMs, drainMs: gatewayDrainMs };
   const server = await listenHttp({ ...options, limits, answer: respond });
   return server;
 }

@@ -15,8 +15,6 @@ export const strayNamesMax = 256;
 export const headerBytesMax: number = 16 * 1024;
 /** From a request's first byte to its last. */
 export const requestMs = 30_000;
-/** How long a stopping gateway waits for results. Then requests are answered with what is known. */
-export const drainMs = 5_000;
 /** The pause after a failed start with a new key or state. An attempt may take half a second of a processor. */
 export const restartMs = 3_000;
 export const connectionsMax = 1024;

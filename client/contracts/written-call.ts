@@ -153,7 +153,7 @@ function evaluate<T>(
     value = finish(functions.map((index) => interpret(linked, index, [], execution)));
     return unit;
   });
-  return value === undefined ? { ok: false, reason: `an argument fails with ${failure?.name}` } : { ok: true, value };
+  return value === undefined ? { ok: false, reason: argumentFailure(failure?.name) } : { ok: true, value };
 }
 
 function refusal(name: string, text: string, diagnostics: readonly Diagnostic[]): Checked<never> {
@@ -162,4 +162,9 @@ function refusal(name: string, text: string, diagnostics: readonly Diagnostic[])
   const isBehind = ({ span }: Diagnostic): boolean => span.start > addedCallOffset + text.length;
   const inCall = diagnostics.map((one) => (isBehind(one) ? { ...one, message: "the call ends too soon" } : one));
   return { ok: false, reason: showDiagnostics(name, text, ofPiece(inCall, text.length, addedCallOffset)) };
+}
+
+/** The reason to refuse a call whose argument ends in this fault. */
+export function argumentFailure(fault: string | undefined): string {
+  return `an argument fails with ${fault}`;
 }

@@ -9,3 +9,6 @@ export const requestMs = 5_000;
 export const headerBytesMax: number = 8 * 1024;
 /** A token has to fit into the headers, with the others. */
 export const tokenCharactersMax: number = headerBytesMax - 1024;
+
+/** How long a stopping gateway waits for results, and so its launcher for it. Then requests are answered with what is known. */
+export const gatewayDrainMs = 5_000;

@@ -8,6 +8,7 @@ import { extname } from "node:path";
 import { MessageChannel, Worker } from "node:worker_threads";
 import { type Remote, wrap } from "comlink";
 import type { ContractCall, FindModule } from "../../client/contracts/encode-call.ts";
+import { argumentFailure } from "../../client/contracts/written-call.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { withinAllowance } from "../../hopper/core/budget.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
@@ -82,7 +83,7 @@ export async function encodeCallInTurns(
 ): Promise<Encoded> {
   const find: FindModule = (path) => published(path) ?? standardModule(path);
   const encoded = encodeWithin({ steps: turnStepsMax, gas: turnGasMax }, call, find);
-  if (encoded !== undefined && (encoded.ok || encoded.reason !== "an argument fails with OutOfGas")) return encoded;
+  if (encoded !== undefined && (encoded.ok || encoded.reason !== argumentFailure("OutOfGas"))) return encoded;
   const hashes = new Map(paths.map((path) => [path, published(path)?.hash]));
   return runJob(checker, paths, signal, async (remote) => remote.encodeCall(call, hashes));
 }

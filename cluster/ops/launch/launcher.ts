@@ -2,6 +2,7 @@
 import { dirname, extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { because } from "../../files/because.ts";
+import { gatewayDrainMs } from "../../http/limits.ts";
 import { readNodeConfig } from "../../node-config.ts";
 import type { Environment } from "../../settings/layers.ts";
 import { type BackOff, backOffDefault } from "./back-off.ts";
@@ -93,8 +94,8 @@ function superviseProcess(options: UpOptions, view: View, index: number, { name,
     args: [...flags, options.entry ?? junoEntry(), verb, "--config", config],
     env: options.env,
     backOff: options.backOff ?? backOffDefault,
-    // A gateway waits up to five seconds for open requests, and then still answers them.
-    stopMs: options.stopMs ?? (verb === "gateway" ? 8_000 : 5_000),
+    // A gateway waits for open requests, and then still answers them.
+    stopMs: options.stopMs ?? (verb === "gateway" ? gatewayDrainMs + 3_000 : 5_000),
   };
   const log = openNodeLog(join(dirname(config), verb === "start" ? "node.log" : "gateway.log"), (error) =>
     view.log(undefined, `${name}: its log is no longer written to a file: ${because(error)}`),
