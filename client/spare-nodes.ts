@@ -49,7 +49,9 @@ export function chooseSpare(
 ): readonly NodeId[] {
   if (spare.nodes.length > 0 || now < spare.until || chosen === undefined) return [];
   if (!agreeing.every((node) => connected.has(node))) return [];
-  if (agreeing.includes(chosen) && spare.passed++ < passedMax) return [];
+  // If one answer is enough, no other answer shows that it is missing. Then keep the leader: the cluster replaces one that hangs.
+  if (agreeing.length === 1 && !agreeing.includes(chosen)) return [];
+  if (agreeing.length > 1 && agreeing.includes(chosen) && spare.passed++ < passedMax) return [];
   spare.passed = 0;
   spare.nodes = [...connected].filter((node) => !agreeing.includes(node));
   if (spare.nodes.length > 0) spare.until = now + spareMs;

@@ -42,6 +42,12 @@ test("the one that gets the commands is kept only after several agreements in a 
   }
 });
 
+test("if one answer is enough, only the one that gets the commands is kept", (t) => {
+  const ofThree = { chosen: 1 as NodeId, connected: new Set(ids(0, 1, 2)) };
+  t.deepEqual(chooseSpare(createSpareNodes(), ids(2), ofThree, 0), [], "nothing would show that it hangs");
+  t.deepEqual(chooseSpare(createSpareNodes(), ids(1), ofThree, 0), ids(0, 2));
+});
+
 const claim = { index: 1 as LogIndex, outcomeBytes: 0, fingerprint: new Uint8Array(), nodes: ids(6) };
 
 test("a validator that releases one answer at a time gains nothing by it", (t) => {
