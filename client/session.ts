@@ -240,14 +240,23 @@ function onOpen(session: Session, node: NodeId): void {
 }
 
 function onFrame(session: Session, node: NodeId, frame: Uint8Array): void {
-  const { queries, matching, preference, follower } = session;
+  const { queries, matching, follower } = session;
   for (const watch of session.watchers) watch(node, frame);
   if (beginsWith(frame, session.logPrefix) || receiveAnswer(queries, node, frame)) return;
   if (receiveConfiguration(follower, node, frame, performance.now())) return;
   const agreements = matchFrame(matching, node, frame);
-  if (matching.leading !== undefined) preferLeader(preference, matching.leading);
+  if (matching.leading !== undefined) followClaim(session, matching.leading);
   matching.leading = undefined;
   settle(session, agreements);
+}
+
+/** The claim to lead may be a lie, which a spare leader has to be able to contradict. */
+function followClaim(session: Session, node: NodeId): void {
+  const { preference, spare } = session;
+  const before = preference.chosen;
+  preferLeader(preference, node);
+  if (before !== undefined && before !== preference.chosen && spare.nodes.includes(before))
+    askSpareAgain(session, "over");
 }
 
 function settle(session: Session, agreements: readonly Agreement[]): void {

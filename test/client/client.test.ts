@@ -355,6 +355,27 @@ for (const [fault, begin] of [
   });
 }
 
+test("a spare leader answers again once another validator claims to lead", async (t) => {
+  const { cluster, client } = await setUp(t, fourHonest, patient);
+  const { kept } = await untilSpare(cluster, client);
+  // Otherwise the client may choose spare nodes again.
+  for (const validator of [kept, at(cluster, 3)]) validator.isBusy = false;
+  kept.leading = true;
+  await client.send("CreateAccount Acct2");
+  await until(() => at(cluster, 0).mode === "paths");
+  t.is(client.status().repeated, 0);
+});
+
+test("a spare leader that ignores commands is asked to answer again before it is left", async (t) => {
+  const { cluster, client } = await setUp(t, fourHonest, { ...patient, lateMs: 1 });
+  await untilSpare(cluster, client);
+  for (const validator of [at(cluster, 2), at(cluster, 3)]) validator.isBusy = false;
+  Object.assign(at(cluster, 0), { manner: "deaf" });
+  for (let i = 0; i < 4; i++) await client.send(`CreateAccount Late${i}`);
+  await until(() => at(cluster, 0).mode === "paths");
+  t.is(client.status().preferred, at(cluster, 0).id);
+});
+
 test("a client of a cluster that is not busy calls nobody spare", async (t) => {
   const { cluster, client } = await setUp(t, fourHonest, patient);
   await allConnected(client);
