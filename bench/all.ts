@@ -49,20 +49,21 @@ function partsOf(
       sizes: Partial<NoInfer<Flags>> = {},
     ) =>
     () =>
-      runBenchmark(context, benchmark, common.quick ? flags : { ...sizes, ...flags });
+      // The parser gives a flag that was left out the value undefined.
+      runBenchmark(context, benchmark, common.quick ? flags : { ...sizes, ...flags, runs: flags.runs ?? sizes.runs });
   const onFour = { ...common, nodes: 4 };
   const rates = [100, 500, 1000, 2000, 3000, 4000, 6000, 8000];
   return {
     peers: part(peersBenchmark, common),
-    check: part(checkBenchmark, common, { runs: 3, commands: 4000 }),
+    check: part(checkBenchmark, common, { commands: 4000 }),
     against:
-      against === undefined ? async () => true : part(againstBenchmark, { ...onFour, checkout: against }, { runs: 5 }),
+      against === undefined ? async () => true : part(againstBenchmark, { ...onFour, checkout: against }, { runs: 9 }),
     hosts: part(hostsBenchmark, onFour),
     cores: part(coresBenchmark, onFour, { runs: 3, seconds: 1, commands: 2000 }),
-    throughput: part(throughputBenchmark, { ...common, workload: "demo" }, { nodes: [4, 7, 10, 16], runs: 1 }),
+    throughput: part(throughputBenchmark, { ...common, workload: "demo" }, { nodes: [4, 7, 10, 16], runs: 3 }),
     latency: part(latencyBenchmark, onFour, { rates, seconds: 3, runs: 1 }),
     flood: part(floodBenchmark, { ...onFour, batched: false, every: 100 }, { runs: 1, commands: 20_000 }),
-    recovery: part(recoveryBenchmark, { ...onFour, rate: 500 }, { runs: 2 }),
+    recovery: part(recoveryBenchmark, { ...onFour, rate: 500 }, { runs: 3 }),
     hopper: part(hopperBenchmark, common, { runs: 5 }),
     micro: part(microBenchmark, common, { runs: 3, ms: 100 }),
     gas: part(gasBenchmark, common, { runs: 3 }),
