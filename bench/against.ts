@@ -26,8 +26,8 @@ import type { Row } from "./report/series.ts";
 export type AgainstFlags = CommonFlags & WorkloadFlags & { readonly checkout: string; readonly nodes: number };
 
 /**
- * In each run: `commands` in each flood of the demo, `calls` in each other one, `alone` one at a time, `blocks` of a thousand transfers. Runs are many and short, because other
- * processes' load changes within seconds.
+ * In each run: `commands` in each flood of the demo, `calls` in each other one, `alone` one at a time, `blocks` of a thousand transfers.
+ * Runs are many and short, because other processes' load changes within seconds.
  */
 const full = {
   runs: 20,

@@ -1,4 +1,4 @@
-/** Limits of a node's HTTP server, so that monitoring never slows the ledger down. */
+/** Limits of a node's HTTP server, so that monitoring never slows the ledger down, and one that a gateway shares with its launcher. */
 
 export const connectionsMax = 32;
 /** Requests answered in one second; further ones get 429. */
@@ -10,5 +10,5 @@ export const headerBytesMax: number = 8 * 1024;
 /** A token has to fit into the headers, with the others. */
 export const tokenCharactersMax: number = headerBytesMax - 1024;
 
-/** How long a stopping gateway waits for results, and so its launcher for it. Then requests are answered with what is known. */
+/** How long a stopping gateway waits for results. Then requests are answered with what is known. */
 export const gatewayDrainMs = 5_000;
