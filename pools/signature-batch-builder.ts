@@ -36,9 +36,6 @@ export class SignatureBatchBuilder {
   readonly #hints: (readonly [number, Uint8Array])[] = [];
   /** By object, since a member's key is always the same one. Equal keys in two objects get two numbers. */
   readonly #keyNumbers: Map<Uint8Array, number> = new Map();
-  /** Cache of the last key: most checks use the same key object as the one before. */
-  #lastKey: Uint8Array | undefined;
-  #lastKeyNumber = 0;
   #dataBytes = 0;
 
   /** `own` allocates plain memory, for use by one thread. With the expected numbers of checks and leaves, adding is faster. */
@@ -126,14 +123,6 @@ export class SignatureBatchBuilder {
   }
 
   #keyNumber(publicKey: Uint8Array): number {
-    if (publicKey !== this.#lastKey) {
-      this.#lastKey = publicKey;
-      this.#lastKeyNumber = this.#findKeyNumber(publicKey);
-    }
-    return this.#lastKeyNumber;
-  }
-
-  #findKeyNumber(publicKey: Uint8Array): number {
     const known = this.#keyNumbers.get(publicKey);
     if (known !== undefined) return known;
     const number = this.#keys.length;

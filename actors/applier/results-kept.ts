@@ -94,8 +94,7 @@ function partFor(kept: ResultsKept, request: RequestId, room: number): Part {
     reserve(memory, last, room);
     return last;
   }
-  const likely = likelyBytes(request, last, after > 1 ? parts[after - 2] : undefined);
-  const part = createPart(memory, of, Math.max(room, likely));
+  const part = createPart(memory, of, Math.max(room, likelyBytes(request, last, parts[after - 2])));
   parts.splice(after, 0, part);
   return part;
 }
