@@ -139,13 +139,13 @@ type Answer = { readonly client: ClientId; readonly signed: Uint8Array };
 function answer(state: State, { clients, ends, results }: Answers): Post[] {
   const { cluster, self, hash } = state.config;
   const leading = state.ledTerm > 0 && state.ledTerm >= state.votedTerm;
-  // Clients learn from its answers who leads.
-  const maySpare = !leading && clients.length >= busyAnswersMin;
+  const isBusy = clients.length >= busyAnswersMin;
   const together: Answer[] = [];
   const alone: Answer[][] = [];
   for (const [at, client] of clients.entries()) {
     const mode = state.modes.get(client) ?? "alone";
-    if (mode === "spare" && maySpare) continue;
+    // Clients that send their commands elsewhere learn from the answers who leads.
+    if (isBusy && (mode === "spareLeader" || (mode === "spare" && !leading))) continue;
     const signed = encodeResponse(cluster, self, client, results.subarray(ends[at - 1] ?? 0, ends[at]), leading);
     if (mode === "alone") alone.push([{ client, signed }]);
     else together.push({ client, signed });

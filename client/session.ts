@@ -240,18 +240,27 @@ function onOpen(session: Session, node: NodeId): void {
 }
 
 function onFrame(session: Session, node: NodeId, frame: Uint8Array): void {
-  const { queries, matching, preference, follower } = session;
+  const { queries, matching, follower } = session;
   for (const watch of session.watchers) watch(node, frame);
   if (beginsWith(frame, session.logPrefix) || receiveAnswer(queries, node, frame)) return;
   if (receiveConfiguration(follower, node, frame, performance.now())) return;
   const agreements = matchFrame(matching, node, frame);
-  if (matching.leading !== undefined) preferLeader(preference, matching.leading);
+  if (matching.leading !== undefined) followClaim(session, matching.leading);
   matching.leading = undefined;
   settle(session, agreements);
 }
 
+/** The claim to lead may be a lie, which a spare leader has to be able to contradict. */
+function followClaim(session: Session, node: NodeId): void {
+  const { preference, spare } = session;
+  const before = preference.chosen;
+  preferLeader(preference, node);
+  if (before !== undefined && before !== preference.chosen && spare.nodes.includes(before))
+    askSpareAgain(session, "over");
+}
+
 function settle(session: Session, agreements: readonly Agreement[]): void {
-  const { retry, preference, pump, matching, pending, links, identity } = session;
+  const { retry, preference, pump, matching, pending, links, identity, spare } = session;
   const [first] = agreements;
   if (first === undefined) return;
   const now = performance.now();
@@ -259,10 +268,16 @@ function settle(session: Session, agreements: readonly Agreement[]): void {
   const [quickest] = first.nodes;
   if (quickest !== undefined) countFirst(preference, quickest);
   countAgreements(preference, agreements.length);
-  if (isChosenLate(retry, first, preference.chosen)) chooseAnother(preference);
+  const { chosen } = preference;
+  const isChosenSpare = chosen !== undefined && spare.nodes.includes(chosen);
+  if (isChosenLate(retry, first, chosen)) {
+    // A spare validator is never the first to answer, so that says nothing about it.
+    if (isChosenSpare) askSpareAgain(session, "missing");
+    else chooseAnother(preference);
+  } else if (isChosenSpare && first.request !== retry.lateRequest) links.confirmArrival(chosen);
   if (matching.isBusy && pending.requests.size + agreements.length <= sparingRequestsMax) {
-    for (const node of chooseSpare(session.spare, first.nodes, preference, now))
-      links.send(node, identity.hello(helloIdOf("spare", node)));
+    for (const node of chooseSpare(spare, first.nodes, preference, now))
+      links.send(node, identity.hello(helloIdOf(node === preference.chosen ? "spareLeader" : "spare", node)));
   }
   for (const agreement of agreements) settleRequest(pump, agreement, now);
   wakePump(pump);

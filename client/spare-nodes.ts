@@ -16,6 +16,8 @@ export type SpareNodes = {
   stuck: ReadonlyMap<RequestId, number>;
   /** How long all validators answer after the next missing answer. */
   pauseMs: number;
+  /** Agreements that were passed over since the last choice, because the leader was in them. */
+  passed: number;
 };
 
 /** After this time the fastest validators are chosen again. */
@@ -28,13 +30,16 @@ const pauseMsMax = 600_000;
 /** With more requests under way, sending them all again would cost more than spare nodes save. */
 export const sparingRequestsMax = 64;
 
+/** After so many agreements in a row with the leader, the other validators are too slow to do without it. */
+export const passedMax = 8;
+
 export function createSpareNodes(): SpareNodes {
-  return { nodes: [], until: 0, stuck: new Map(), pauseMs: pauseMsMin };
+  return { nodes: [], until: 0, stuck: new Map(), pauseMs: pauseMsMin, passed: 0 };
 }
 
 /**
- * To be called with the validators of an agreement in a busy cluster. Returns those that become spare now: all others. The one that gets
- * the commands has to be in the agreement, since most likely it leads, and a leader answers anyway.
+ * To be called with the validators of an agreement in a busy cluster. Returns those that become spare now: all others. It prefers an
+ * agreement without the one that gets the commands: most likely that one leads, and has the busiest receiver and uplink.
  */
 export function chooseSpare(
   spare: SpareNodes,
@@ -42,8 +47,12 @@ export function chooseSpare(
   { chosen, connected }: Pick<Preference, "chosen" | "connected">,
   now: number,
 ): readonly NodeId[] {
-  if (spare.nodes.length > 0 || now < spare.until || chosen === undefined || !agreeing.includes(chosen)) return [];
+  if (spare.nodes.length > 0 || now < spare.until || chosen === undefined) return [];
   if (!agreeing.every((node) => connected.has(node))) return [];
+  // If one answer is enough, no other answer shows that it is missing. Then keep the leader: the cluster replaces one that hangs.
+  if (agreeing.length === 1 && !agreeing.includes(chosen)) return [];
+  if (agreeing.length > 1 && agreeing.includes(chosen) && spare.passed++ < passedMax) return [];
+  spare.passed = 0;
   spare.nodes = [...connected].filter((node) => !agreeing.includes(node));
   if (spare.nodes.length > 0) spare.until = now + spareMs;
   return spare.nodes;

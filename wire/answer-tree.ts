@@ -81,18 +81,24 @@ function forkOf(hash: Hash, one: Uint8Array, others: Uint8Array, at: number): Ui
   return hash(forkInput);
 }
 
-/** Which answers a connection wants: each signed alone; with paths; or with paths, and none while the node is busy. */
-export type AnswerMode = "alone" | "paths" | "spare";
+/**
+ * Which answers a connection wants, from the most to the fewest: each signed alone; with paths; with paths, and none while the node is
+ * busy and does not lead; the same even if it leads.
+ */
+export const answerModes = ["alone", "paths", "spare", "spareLeader"] as const;
+export type AnswerMode = (typeof answerModes)[number];
+
+const highestHelloIds = { paths: 0xffff_ffff, spare: 0xbfff_ffff, spareLeader: 0x9fff_ffff } as const;
 
 /**
  * A client chooses by a further HELLO, which names this id instead of the node's. Nodes before 0.3 take that for a HELLO to another
  * node, and ignore it.
  */
 export function helloIdOf(mode: AnswerMode, node: NodeId): NodeId {
-  return mode === "alone" ? node : (((mode === "paths" ? 0xffff_ffff : 0xbfff_ffff) - node) as NodeId);
+  return mode === "alone" ? node : ((highestHelloIds[mode] - node) as NodeId);
 }
 
 /** Undefined for a HELLO to another node. */
 export function modeOfHello(id: NodeId, self: NodeId): AnswerMode | undefined {
-  return (["alone", "paths", "spare"] as const).find((mode) => helloIdOf(mode, self) === id);
+  return answerModes.find((mode) => helloIdOf(mode, self) === id);
 }

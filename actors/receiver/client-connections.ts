@@ -1,5 +1,5 @@
 /** The connections of each client. Its answers go to those on which it sent a HELLO. */
-import type { AnswerMode } from "../../wire/answer-tree.ts";
+import { type AnswerMode, answerModes } from "../../wire/answer-tree.ts";
 import type { ClientId } from "../../wire/types.ts";
 import type { Account } from "./accounts.ts";
 
@@ -44,9 +44,8 @@ export function connectionsOf({ ofClient }: ClientConnections, client: ClientId)
 
 /** The mode that suits all connections of a client. */
 export function modeOf(clients: ClientConnections, client: ClientId): AnswerMode {
-  const modes = connectionsOf(clients, client).map((one) => clients.modes.get(one));
-  if (modes.length === 0 || modes.includes(undefined)) return "alone";
-  return modes.includes("paths") ? "paths" : "spare";
+  const modes = connectionsOf(clients, client).map((one) => clients.modes.get(one) ?? "alone");
+  return answerModes.find((mode) => modes.includes(mode)) ?? "alone";
 }
 
 /** Forgets a connection that has ended, for every client on it. */

@@ -138,6 +138,16 @@ test("answers share a signature only while all connections of their client read 
   bench.frame("client", callsSpare, 1);
   bench.answerAll();
   t.like(wanted(), { mode: "spare" });
+  const sparesLeader = frameOf({
+    $case: "hello",
+    value: { client: 7 as ClientId, node: helloIdOf("spareLeader", 0 as NodeId) },
+  });
+  bench.frame("client", sparesLeader, 3);
+  bench.answerAll();
+  t.like(wanted(), { mode: "spare" });
+  bench.frame("client", sparesLeader, 1);
+  bench.answerAll();
+  t.like(wanted(), { mode: "spareLeader" });
   bench.frame("client", asksForPaths, 1);
   bench.answerAll();
   t.like(wanted(), { mode: "paths" });

@@ -77,6 +77,14 @@ test("a spare node leaves answers out only while it is busy and does not lead", 
   t.deepEqual(answered(busyAnswersMin, 1), upTo(busyAnswersMin));
 });
 
+test("a busy leader leaves out the answers of clients that call it spare as the leader", (t) => {
+  const answered = (count) => [
+    ...answersTo(upTo(count), [0, 1, 2, 3, 4, 5], { mode: "spareLeader", ledTerm: 1 }).frames.keys(),
+  ];
+  t.deepEqual(answered(busyAnswersMin), [6, 7]);
+  t.deepEqual(answered(busyAnswersMin - 1), upTo(busyAnswersMin - 1));
+});
+
 test("no changed byte makes a client believe something else, whether or not it knows the root", (t) => {
   const { frames } = answersTo(upTo(7));
   const frame = frames.get(3);

@@ -320,18 +320,18 @@ test("a wrong address is one clear line", async (t) => {
   });
 });
 
-/** Returns the validator that the client keeps next to the one that gets its commands, and the spare ones. */
+/** Returns a validator that the client keeps, and the spare ones. The first of these gets its commands. */
 async function untilSpare(cluster: TestCluster, client: JunoClient) {
   await allConnected(client);
   await until(() => cluster.validators.every(({ mode }) => mode === "paths"));
-  // The first two agree first.
+  // The last two agree first.
   for (const [i, validator] of cluster.validators.entries())
-    Object.assign(validator, { isBusy: true, manner: i < 2 ? "honest" : "silent" });
+    Object.assign(validator, { isBusy: true, manner: i < 2 ? "silent" : "honest" });
   await client.send("CreateAccount Acct1");
-  const spare = () => cluster.validators.filter(({ mode }) => mode === "spare");
+  const spare = () => cluster.validators.filter(({ mode }) => mode?.startsWith("spare"));
   await until(() => spare().length === 2);
   for (const validator of spare()) validator.manner = "honest";
-  return { kept: at(cluster, 1), spare: spare() };
+  return { kept: at(cluster, 2), spare: spare() };
 }
 
 for (const [fault, begin] of [
@@ -342,6 +342,10 @@ for (const [fault, begin] of [
   test(`in a busy cluster f+1 validators answer; if one of them ${fault}, the spare ones do`, async (t) => {
     const { cluster, client } = await setUp(t, fourHonest, patient);
     const { kept, spare } = await untilSpare(cluster, client);
+    t.deepEqual(
+      spare.map(({ mode }) => mode),
+      ["spareLeader", "spare"],
+    );
     t.true((await client.send("CreateAccount Acct2")).nodes.includes(kept.id as never));
     void begin(kept);
     const receipt = await client.send("CreateAccount Acct3");
@@ -351,12 +355,33 @@ for (const [fault, begin] of [
   });
 }
 
+test("a spare leader answers again once another validator claims to lead", async (t) => {
+  const { cluster, client } = await setUp(t, fourHonest, patient);
+  const { kept } = await untilSpare(cluster, client);
+  // Otherwise the client may choose spare nodes again.
+  for (const validator of [kept, at(cluster, 3)]) validator.isBusy = false;
+  kept.leading = true;
+  await client.send("CreateAccount Acct2");
+  await until(() => at(cluster, 0).mode === "paths");
+  t.is(client.status().repeated, 0);
+});
+
+test("a spare leader that ignores commands is asked to answer again before it is left", async (t) => {
+  const { cluster, client } = await setUp(t, fourHonest, { ...patient, lateMs: 1 });
+  await untilSpare(cluster, client);
+  for (const validator of [at(cluster, 2), at(cluster, 3)]) validator.isBusy = false;
+  Object.assign(at(cluster, 0), { manner: "deaf" });
+  for (let i = 0; i < 4; i++) await client.send(`CreateAccount Late${i}`);
+  await until(() => at(cluster, 0).mode === "paths");
+  t.is(client.status().preferred, at(cluster, 0).id);
+});
+
 test("a client of a cluster that is not busy calls nobody spare", async (t) => {
   const { cluster, client } = await setUp(t, fourHonest, patient);
   await allConnected(client);
   for (const name of ["Acct1", "Acct2", "Acct3"]) await client.send(`CreateAccount ${name}`);
   t.deepEqual(
-    cluster.validators.map(({ mode }) => mode === "spare"),
+    cluster.validators.map(({ mode }) => mode?.startsWith("spare") === true),
     [false, false, false, false],
   );
 });

@@ -5,6 +5,7 @@ import {
   createSpareNodes,
   endOfSpare,
   endSpare,
+  passedMax,
   pauseMsMin,
   spareMs,
   sparingRequestsMax,
@@ -13,7 +14,7 @@ import {
 import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
 
 const ids = (...numbers: number[]) => numbers as NodeId[];
-const ofSeven = { chosen: 6 as NodeId, connected: new Set(ids(0, 1, 2, 3, 4, 5, 6)) };
+const ofSeven = { chosen: 5 as NodeId, connected: new Set(ids(0, 1, 2, 3, 4, 5, 6)) };
 
 function pendingOf(count: number) {
   const pending = createPending({ requestsMax: 1000, bytesMax: 1000 });
@@ -26,11 +27,25 @@ function spareFrom(now: number, spare = createSpareNodes()) {
   return spare;
 }
 
-test("the validators of an agreement are kept, if the one that gets the commands is among them", (t) => {
+test("the validators of an agreement are kept, and the one that gets the commands is spared", (t) => {
   t.deepEqual(chooseSpare(createSpareNodes(), ids(2, 6, 0), ofSeven, 0), ids(1, 3, 4, 5));
-  t.deepEqual(chooseSpare(createSpareNodes(), ids(2, 4, 0), ofSeven, 0), []);
   t.deepEqual(chooseSpare(createSpareNodes(), ids(2, 7, 6), ofSeven, 0), [], "one of them is gone");
   t.deepEqual(chooseSpare(spareFrom(0), ids(1, 3, 6), ofSeven, 1), [], "the choice stays");
+});
+
+test("the one that gets the commands is kept only after several agreements in a row that it was in", (t) => {
+  const spare = createSpareNodes();
+  for (const now of [0, spareMs]) {
+    for (let i = 0; i < passedMax; i++) t.deepEqual(chooseSpare(spare, ids(2, 5, 0), ofSeven, now), []);
+    t.deepEqual(chooseSpare(spare, ids(2, 5, 0), ofSeven, now), ids(1, 3, 4, 6));
+    endSpare(spare, "over", now);
+  }
+});
+
+test("if one answer is enough, only the one that gets the commands is kept", (t) => {
+  const ofThree = { chosen: 1 as NodeId, connected: new Set(ids(0, 1, 2)) };
+  t.deepEqual(chooseSpare(createSpareNodes(), ids(2), ofThree, 0), [], "nothing would show that it hangs");
+  t.deepEqual(chooseSpare(createSpareNodes(), ids(1), ofThree, 0), ids(0, 2));
 });
 
 const claim = { index: 1 as LogIndex, outcomeBytes: 0, fingerprint: new Uint8Array(), nodes: ids(6) };

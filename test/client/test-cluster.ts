@@ -251,7 +251,7 @@ function usedNumbers(
 
 function answer(world: World, member: Member, results: readonly Result[]): void {
   const { validator, connections, early } = member;
-  if (validator.manner === "silent" || (validator.isBusy && validator.mode === "spare")) return;
+  if (validator.manner === "silent" || (validator.isBusy && validator.mode?.startsWith("spare"))) return;
   const frame = response(world, member, results);
   const send = (): void => {
     if (validator.frames.hello === undefined) early.push(frame);

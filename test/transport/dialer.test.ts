@@ -247,6 +247,18 @@ test("second connections show that a silent peer can be reached, and cost a good
   await waitUntil("all came", () => frames.length === sent + queuedFrames);
 });
 
+test("a silent peer is not checked while something else shows that frames arrive", async (t) => {
+  const { frames, listener } = await pull(t, address("tcp://127.0.0.1:0"));
+  const dialer = link(t, listener.address, { checkMs: 1 });
+  await waitUntil("it is connected", () => dialer.stats().connected);
+  await waitUntil("some frames came", () => {
+    send(dialer, "on");
+    dialer.confirmArrival();
+    return frames.length >= 5;
+  });
+  t.is(listener.stats().accepted, 1);
+});
+
 test("a peer that restarts just after an answer is found again at once", async (t) => {
   const connections: Connection[] = [];
   const listener = await listen({
