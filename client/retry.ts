@@ -14,8 +14,8 @@ export type RetryLimits = {
   readonly minMs: number;
   readonly maxMs: number;
   /**
-   * A command that has waited this long is shown to all validators, but at most one command in each such interval. While answers
-   * usually take longer, so does this wait, up to `lateFactorMax` times.
+   * A command that has been the oldest for this long is shown to all validators. While agreements are usually further apart,
+   * this wait grows, up to `lateFactorMax` times.
    */
   readonly lateMs: number;
   /** The most commands, and bytes of them, that one call of `dueRequests` returns. */
@@ -34,13 +34,14 @@ export type Retry = {
   round: RequestId[];
   /** The next round begins without a silence. */
   isRoundDue: boolean;
+  agreedAt: number;
+  /** The oldest request under way, and since when it is the oldest. */
+  oldest: { readonly request: RequestId; readonly since: number } | undefined;
+  /** The oldest request is late after this time: about twice the usual wait for the next agreement. */
+  patienceMs: number;
   /** The newest request that was shown to all validators because it was late. */
   lateRequest: RequestId;
   lateAt: number;
-  /** A moving average of the time to an agreement, without requests that were shown to all validators. */
-  usualMs: number;
-  /** Late requests that were shown to all validators and have no answer yet. */
-  readonly shown: Set<RequestId>;
   /** Late requests in a row that the chosen validator was not the first to answer. */
   lateInRow: number;
 };
@@ -49,7 +50,7 @@ export type Retry = {
 const lateInRowMax = 4;
 /** A leader that delays all commands can make clients this much more patient, and no more. */
 const lateFactorMax = 4;
-/** The weight of the newest agreement in `usualMs`. */
+/** The weight of the newest agreement in `patienceMs`. */
 const newestWeight = 0.25;
 
 export function createRetry(limits: RetryLimits): Retry {
@@ -61,10 +62,11 @@ export function createRetry(limits: RetryLimits): Retry {
     frontier: never,
     round: [],
     isRoundDue: false,
+    agreedAt: never,
+    oldest: undefined,
+    patienceMs: limits.lateMs,
     lateRequest: 0 as RequestId,
     lateAt: never,
-    usualMs: 0,
-    shown: new Set(),
     lateInRow: 0,
   };
 }
@@ -75,7 +77,6 @@ export function startSilence(retry: Retry, now: number): void {
   retry.silentRounds = 0;
   retry.round = [];
   retry.isRoundDue = false;
-  retry.shown.clear();
 }
 
 /** The connection that carried the requests has closed. */
@@ -88,17 +89,27 @@ export function repeatAll(retry: Retry): void {
  * others may be lost.
  */
 export function endSilence(retry: Retry, agreements: readonly Agreement[], now: number): void {
-  let isSilent = true;
-  for (const { request, firstSentAt } of agreements) {
-    retry.frontier = Math.max(retry.frontier, firstSentAt);
-    if (!retry.shown.delete(request)) isSilent = false;
-  }
-  if (isSilent) return;
-  const latencyMs = Math.min(now - (agreements[0]?.firstSentAt ?? now), lateFactorMax * retry.limits.lateMs);
-  retry.usualMs += newestWeight * (latencyMs - retry.usualMs);
+  if (agreements.length === 0) return;
+  for (const { firstSentAt } of agreements) retry.frontier = Math.max(retry.frontier, firstSentAt);
+  adaptPatience(retry, agreements, now);
+  retry.agreedAt = now;
+  if (agreements.every(({ request }) => request === retry.lateRequest)) return;
   retry.quietSince = now;
   retry.silentRounds = 0;
   retry.round = [];
+}
+
+/**
+ * A late request may have waited for its turn, or may have been lost: only its wait after it was shown is surely the cluster's. Without
+ * that part, a client of a busy cluster would show each command, and would take the answers for silence.
+ */
+function adaptPatience(retry: Retry, agreements: readonly Agreement[], now: number): void {
+  const { patienceMs, limits } = retry;
+  const waitedMs = now - Math.max(agreements[0]?.firstSentAt ?? now, retry.agreedAt);
+  const nextMs = agreements.some(({ request }) => request === retry.lateRequest)
+    ? patienceMs + 2 * (now - retry.lateAt)
+    : (1 - newestWeight) * patienceMs + newestWeight * 2 * waitedMs;
+  retry.patienceMs = Math.min(Math.max(nextMs, limits.lateMs), lateFactorMax * limits.lateMs);
 }
 
 /** This process was stalled for `ms`, and may not have read answers that have come. */
@@ -118,18 +129,15 @@ type Due = {
  * This does not count as a repeat.
  */
 export function lateRequest(retry: Retry, pending: Pending, now: number): RequestId | undefined {
-  // Otherwise every client of a busy cluster would send each command to all validators.
-  const lateMs = Math.min(Math.max(retry.limits.lateMs, 2 * retry.usualMs), lateFactorMax * retry.limits.lateMs);
-  if (now - retry.lateAt < lateMs) return undefined;
-  for (const [id, { firstSentAt }] of pending.requests) {
-    if (now - firstSentAt < lateMs) return undefined;
-    if (id <= retry.lateRequest) continue;
-    retry.lateRequest = id;
-    retry.lateAt = now;
-    retry.shown.add(id);
-    return id;
-  }
-  return undefined;
+  const [first] = pending.requests;
+  if (first === undefined) return undefined;
+  const [id, { firstSentAt }] = first;
+  // Leaders give clients turns, so the time behind this client's own requests says nothing about the leader.
+  if (id !== retry.oldest?.request) retry.oldest = { request: id, since: Math.max(firstSentAt, retry.agreedAt) };
+  if (id === retry.lateRequest || now - retry.oldest.since < retry.patienceMs) return undefined;
+  retry.lateRequest = id;
+  retry.lateAt = now;
+  return id;
 }
 
 /**

@@ -76,9 +76,9 @@ export function relayAgain(state: State): Effect[] {
     oldest.relayedTick = tick;
     clients.push(client);
   }
-  const share = Math.ceil(config.batchCommandsMax / Math.max(1, clients.length));
-  // The leader charges this node for repeats, so together they stay within the size of one batch.
-  const bytesMax = Math.min(config.batchBytesMax, windowBytes(state)) / Math.max(1, clients.length);
+  // The leader charges this node for repeats, so together they stay within one batch, at whichever ticks the clients are due.
+  const share = Math.ceil(config.batchCommandsMax / state.oldest.size);
+  const bytesMax = Math.min(config.batchBytesMax, windowBytes(state)) / state.oldest.size;
   const firstOf = (client: number): Row[] =>
     messagesOf(oldestWaiting(state.pool, client, share), share, bytesMax)[0] ?? [];
   return relayWaiting(state, clients.flatMap(firstOf));

@@ -11,9 +11,13 @@ export function windowBytes({ flood }: State): number {
   return Math.max(windowBytesMin, flood.carriedBytes);
 }
 
-/** To be called at each tick. Time with little under way says nothing about the links. */
-export function fadeCarried({ flood, tail, config }: State): void {
-  if (tail.bytes >= windowBytesMin / 4) flood.carriedBytes *= Math.max(0, 1 - 2 / config.electionTimeoutTicksMin);
+/**
+ * To be called at each tick. Time with little under way says nothing about the links. Relays count too: a follower that gets batches late
+ * commits each at once, so its log is hardly ever open.
+ */
+export function fadeCarried({ flood, tail, pool, config }: State): void {
+  if (tail.bytes + pool.relayedBytes < windowBytesMin / 4) return;
+  flood.carriedBytes *= Math.max(0, 1 - 2 / config.electionTimeoutTicksMin);
 }
 
 /** `bytes` have just left the uncommitted log. */

@@ -142,22 +142,36 @@ test("time in which this process was blocked does not count as silence", (t) => 
   t.deepEqual(dueAt(world, 3500), [1]);
 });
 
-test("each late request is sent to all validators once, the oldest first, one every 250 ms", (t) => {
-  const { pending, retry } = worldAt([
-    [1, 0],
-    [2, 0],
-    [3, 400],
-  ]);
-  const shown: [number, number][] = [];
-  for (let now = 0; now <= 2_000; now += 50) {
-    const late = lateRequest(retry, pending, now);
-    if (late !== undefined) shown.push([now, late]);
+/** Ticks like a session. `answer` returns the requests that settle at a tick, given the one that was shown at the tick before. */
+function run(world: World, untilMs: number, answer: (now: number, shown?: number) => number[]) {
+  const seen = { shown: [] as number[][], repeated: [] as number[][] };
+  let late: RequestId | undefined;
+  for (let now = 0; now <= untilMs; now += 10) {
+    for (const request of answer(now, late)) settle(world, request, now);
+    late = lateRequest(world.retry, world.pending, now);
+    if (late !== undefined) seen.shown.push([now, late]);
+    for (const request of dueAt(world, now)) seen.repeated.push([now, request]);
   }
-  t.deepEqual(shown, [
-    [250, 1],
-    [500, 2],
-    [750, 3],
-  ]);
+  return seen;
+}
+
+const sentTogether = (count: number) => worldAt(Array.from({ length: count }, (_, i) => [i + 1, 0]));
+
+test("only the oldest request is shown to all validators, and only once", (t) => {
+  t.deepEqual(run(sentTogether(3), 1900, () => []).shown, [[250, 1]]);
+});
+
+test("a request that the leader leaves out is shown while later ones are answered", (t) => {
+  t.deepEqual(run(sentTogether(20), 1000, (now) => (now % 100 === 0 ? [now / 100 + 2] : [])).shown, [[250, 1]]);
+});
+
+test("a client that gets its turn within each second repeats nothing, and shows one request at most", (t) => {
+  for (let turnMs = 10; turnMs < 1000; turnMs += 10) {
+    const answer = (now: number) => (now > 0 && now % turnMs === 0 ? [now / turnMs] : []);
+    const { shown, repeated } = run(sentTogether(16), 16 * turnMs, answer);
+    t.deepEqual(repeated, [], `${turnMs} ms`);
+    t.true(shown.length <= 1, `${turnMs} ms: ${shown.length} shown`);
+  }
 });
 
 test("the chosen validator is replaced after four late requests in a row that others answer first", (t) => {
@@ -174,22 +188,27 @@ test("the chosen validator is replaced after four late requests in a row that ot
 });
 
 test("commands that were lost together are all repeated, though late ones of them are shown to all and answered one by one", (t) => {
-  const world = worldAt([1, 2, 3, 4, 5, 6].map((request) => [request, 0] as const));
-  for (const now of [250, 500, 750]) {
-    const shown = lateRequest(world.retry, world.pending, now);
-    settle(world, shown ?? 0, now + 100);
-  }
-  t.deepEqual(dueAt(world, 2000), [4, 5, 6]);
+  const { shown, repeated } = run(sentTogether(9), 2000, (_, late) => (late === undefined ? [] : [late]));
+  t.deepEqual(
+    shown.map(([now]) => now),
+    [250, 530, 830, 1150, 1490, 1850],
+  );
+  t.deepEqual(
+    repeated,
+    [7, 8, 9].map((request) => [2000, request]),
+  );
 });
 
 test("a command is late after twice the usual time, and after a second at the latest", (t) => {
   const lateAfter = (latencyMs: number) => {
-    const { retry, pending } = worldAt([[100, 100_000]]);
-    const agreement = { index: 1 as LogIndex, refused: undefined, outcome: new Uint8Array(0), nodes: [] };
-    for (let request = 1; request < 50; request++)
-      endSilence(retry, [{ ...agreement, request: id(request), firstSentAt: 0 }], latencyMs);
+    const world = worldAt([]);
+    for (let request = 1; request < 50; request++) {
+      addRequest(world.pending, id(request), new Uint8Array(1), request * latencyMs);
+      settle(world, request, (request + 1) * latencyMs);
+    }
+    addRequest(world.pending, id(100), new Uint8Array(1), 1e7);
     let waitedMs = 0;
-    while (lateRequest(retry, pending, 100_000 + waitedMs) === undefined) waitedMs += 50;
+    while (lateRequest(world.retry, world.pending, 1e7 + waitedMs) === undefined) waitedMs += 50;
     return waitedMs;
   };
   t.deepEqual([10, 300, 60_000].map(lateAfter), [250, 600, 1000]);

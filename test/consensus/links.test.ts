@@ -2,6 +2,7 @@
 
 import test from "ava";
 import { wireBounds } from "../../consensus/bounds.ts";
+import { windowBytes } from "../../consensus/pacing/link-window.ts";
 import type { Effect } from "../../consensus/protocol.ts";
 import { step } from "../../consensus/step.ts";
 import { hashAt, lastHash, lastIndex } from "../../consensus/tail.ts";
@@ -138,6 +139,36 @@ test("a follower relays half a link's window at a time, and more as the leader o
 test("a full window of relays does not hold back another client", (t) => {
   const { state } = floodedFollower();
   t.deepEqual(relayed(step(state, { kind: "commands", entries: commands([1, 2], 0, 8) })), [8, 8]);
+});
+
+test("repeated relays keep the window though clients are due at different ticks", (t) => {
+  const state = core({ batchCommandsMax: 20_000, batchBytesMax: 1 << 20, bounds: wireBounds });
+  step(state, append(state, 1, 1, [], { proof: proof(1, 1) }));
+  const requests = Array.from({ length: 2000 }, (_, i) => i + 1);
+  for (let client = 0; client < 20; client++) {
+    step(state, { kind: "commands", entries: commands(requests, 0, client) });
+    ticks(state, 1);
+  }
+  const again = relayed(ticks(state, state.config.electionTimeoutTicksMin));
+  t.is(new Set(again).size, 20);
+  t.true(again.length <= 65_536 / 10, `${again.length} commands`);
+});
+
+test("the window of a follower that commits each batch as it arrives follows the rate too", (t) => {
+  const { state } = floodedFollower();
+  // 20 kB in half an election timeout.
+  for (let batch = 0; batch < 10; batch++) {
+    const requests = Array.from({ length: 2000 }, (_, i) => 2000 * batch + i + 1);
+    const entries = commands(requests, 1, 8);
+    const [prevIndex, prevHash] = [lastIndex(state.tail), lastHash(state.tail)];
+    const endHash = chainAfter(state, prevIndex, prevHash, entries);
+    const header = { term: 1 as Term, leader: 1 as NodeId, prevIndex, prevHash, endHash, proof: undefined };
+    step(state, { kind: "appendEntries", header, entries, frame: endHash });
+    step(state, { kind: "committed", certificate: certificate(1, lastIndex(state.tail), endHash) });
+    ticks(state, state.config.electionTimeoutTicksMin / 2);
+  }
+  t.is(Number(state.tail.base), 20_000);
+  t.is(windowBytes(state), 65_536);
 });
 
 test("a new leader gets the relays from the beginning", (t) => {
