@@ -28,6 +28,8 @@ export type FollowOptions = HostOptions & {
 export type LogFollower = {
   /** Reports a change of `hasRoom` before the next tick would find it. */
   readonly setRoom: (hasRoom: boolean) => void;
+  /** Asks for the next entries without the usual pause, once. */
+  readonly hurry: () => void;
   readonly standing: () => Standing;
   /** The newest configuration that is proven; the log may be behind it. */
   readonly newest: () => InForce;
@@ -57,6 +59,7 @@ export function followLog(options: FollowOptions): LogFollower {
   tick();
   return {
     setRoom: (hasRoom) => handle({ kind: "room", hasRoom }),
+    hurry: () => handle({ kind: "hurry" }),
     standing: () => standingOf(state),
     newest: () => {
       const session = sessionOf(state);

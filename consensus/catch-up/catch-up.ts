@@ -121,6 +121,7 @@ function onEvent(state: CatchUp, session: Session, event: SessionEvent): void {
   const transfer = stage.kind === "fetchingSnapshot" ? stage.transfer : undefined;
   switch (event.kind) {
     case "room":
+    case "hurry":
       runLearner(session, event);
       return;
     case "opened":

@@ -47,6 +47,8 @@ export type LearnerEvent =
   | { readonly kind: "failed"; readonly node: NodeId }
   /** `now` is a monotonic time in milliseconds; about ten of these events come each second. */
   | { readonly kind: "tick"; readonly now: number }
+  /** Somebody waits for the next entries: the pause after the last answer ends. */
+  | { readonly kind: "hurry" }
   /** Whether the caller has room for more entries; at first it has. */
   | { readonly kind: "room"; readonly hasRoom: boolean };
 
@@ -112,6 +114,9 @@ export function learn(learner: Learner, event: LearnerEvent): LearnerEffect[] {
     case "tick":
       learner.now = event.now;
       endSilences(learner);
+      break;
+    case "hurry":
+      learner.askAt = 0;
       break;
     case "room":
       learner.hasRoom = event.hasRoom;

@@ -8,7 +8,7 @@ export const newsMs = 1_000;
 /** How long an answer with entries may take, doubled after each silence. */
 export const answerMs = 3_000;
 export const answerMsMax = 60_000;
-/** The least time between two requests of a learner that is up to date: an answer costs a node more than a command does. */
+/** The least time between two requests of a learner that is up to date and in no hurry: an answer costs a node more than a command. */
 export const idleMs = 100;
 /** The parts of all released versions are at least this large, except for the last one. Smaller ones would let a liar waste time. */
 export const partEntriesMin = 1024;

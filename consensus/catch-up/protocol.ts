@@ -81,6 +81,8 @@ export type Event = { readonly kind: "tick"; readonly position: Position } | Ses
 
 export type SessionEvent =
   | { readonly kind: "room"; readonly hasRoom: boolean }
+  /** Somebody waits for the next entries. */
+  | { readonly kind: "hurry" }
   | { readonly kind: "opened" | "closed"; readonly node: NodeId }
   /** Any bytes from the connection to a node. */
   | { readonly kind: "frame"; readonly node: NodeId; readonly frame: Uint8Array }

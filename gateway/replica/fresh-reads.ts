@@ -9,7 +9,7 @@ import { waitFor } from "../wait-for.ts";
 import { behind } from "./progress.ts";
 import type { Replica } from "./replica.ts";
 
-export type Freshness = Pick<Replica, "results" | "progress" | "onNews"> & {
+export type Freshness = Pick<Replica, "results" | "progress" | "onNews" | "hurry"> & {
   /** The highest log index of a result that validators gave this gateway. */
   readonly written: { index: number };
 };
@@ -37,7 +37,7 @@ export function waitUntilFresh(replica: Freshness, signal: AbortSignal, atLeast?
 
 /** Whether the condition holds within this time. */
 export async function waitForReplica(
-  replica: Pick<Replica, "progress" | "onNews">,
+  replica: Pick<Replica, "progress" | "onNews"> & Partial<Pick<Replica, "hurry">>,
   holds: () => boolean,
   ms: number,
   signal?: AbortSignal,
@@ -47,7 +47,9 @@ export async function waitForReplica(
   const { promise, resolve } = Promise.withResolvers<void>();
   const look = (): void => {
     if (holds()) resolve();
+    else replica.hurry?.();
   };
+  replica.hurry?.();
   const stop = replica.onNews(look);
   // A replica can become ready without a new entry.
   const ticker = setInterval(look, lookMs);

@@ -26,6 +26,8 @@ export type Replica = {
   readonly hasState: Promise<void>;
   /** Calls `listener` after new entries, and from time to time without any. Returns a function that ends the calls. */
   readonly onNews: (listener: () => void) => () => void;
+  /** To be called by a request that waits for the next entries. */
+  readonly hurry: () => void;
   readonly close: () => Promise<void>;
 };
 
@@ -55,7 +57,7 @@ type Work = {
   readonly renewed?: Chunk & { readonly outcomes: (Uint8Array | undefined)[] };
 };
 
-type Own = Omit<Replica, "close" | "progress" | "newest" | "hasState" | "onNews"> & {
+type Own = Omit<Replica, "close" | "progress" | "newest" | "hasState" | "onNews" | "hurry"> & {
   readonly options: Options;
   readonly reader: CommandReader;
   readonly listeners: Set<() => void>;
@@ -111,6 +113,9 @@ export function openReplica(options: Options): Replica {
     onNews: (listener) => {
       own.listeners.add(listener);
       return () => own.listeners.delete(listener);
+    },
+    hurry: () => {
+      if (!own.isClosed && own.failure === undefined) own.follower?.hurry();
     },
     close: async () => {
       own.isClosed = true;

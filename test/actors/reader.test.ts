@@ -202,6 +202,16 @@ test("an up-to-date learner asks again at the next tick, so that entries share a
   return undefined;
 });
 
+test("a learner in a hurry asks at once, but never twice at a time", (t) => {
+  const file = join(folderFor(t), "store");
+  storeWith(file, [3]);
+  const follower = learner();
+  const asked = askedIn(learn(follower, { kind: "tick", now: 1 }));
+  learn(follower, answerOf(readerOf(file).ask(1, 1), asked?.node ?? (0 as NodeId)));
+  t.like(askedIn(learn(follower, { kind: "hurry" })), { fromIndex: 4 });
+  t.deepEqual(learn(follower, { kind: "hurry" }), []);
+});
+
 test("forged chunks are refused and cost only the time until another node answers", (t) => {
   const file = join(folderFor(t), "store");
   storeWith(file, [3]);

@@ -77,7 +77,7 @@ test("entries before the first stored one are gone, and the answer names the fir
     failure: undefined,
   });
   const routes = logRoutes({
-    replica: { results, progress, written: { index: 0 }, onNews: () => () => undefined },
+    replica: { results, progress, written: { index: 0 }, onNews: () => () => undefined, hurry: () => undefined },
     contracts: keyedLedger(3).machine.contracts,
     entries: { write: async ({ first }) => [{ index: first, json: String(first) }] },
   });
