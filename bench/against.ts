@@ -27,11 +27,11 @@ export type AgainstFlags = CommonFlags & WorkloadFlags & { readonly checkout: st
 
 /**
  * In each run: `commands` in each flood of the demo, `calls` in each other one, `alone` one at a time, `blocks` of a thousand transfers.
- * Runs are many and short, because other processes' load changes within seconds.
+ * Runs are many and short, because other processes' load changes within seconds. But each flood has to span several garbage collections.
  */
 const full = {
   runs: 20,
-  commands: 2000,
+  commands: 10_000,
   // Twice what 256 keys keep under way in batches.
   calls: 8192,
   alone: 40,
