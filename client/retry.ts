@@ -50,6 +50,8 @@ export type Retry = {
 const lateInRowMax = 4;
 /** A leader that delays all commands can make clients this much more patient, and no more. */
 const lateFactorMax = 4;
+/** The oldest request is also late after this many times `lateMs` in all, if no other was late meanwhile. */
+const overdueFactor = 8;
 /** The weight of the newest agreement in `patienceMs`. */
 const newestWeight = 0.25;
 
@@ -132,9 +134,11 @@ export function lateRequest(retry: Retry, pending: Pending, now: number): Reques
   const [first] = pending.requests;
   if (first === undefined) return undefined;
   const [id, { firstSentAt }] = first;
-  // Leaders give clients turns, so the time behind this client's own requests says nothing about the leader.
+  // Leaders give clients turns, so the time behind this client's own requests says little about the leader.
   if (id !== retry.oldest?.request) retry.oldest = { request: id, since: Math.max(firstSentAt, retry.agreedAt) };
-  if (id === retry.lateRequest || now - retry.oldest.since < retry.patienceMs) return undefined;
+  // Otherwise a leader could release a long queue slowly, and no follower would know of it.
+  const isOverdue = now - Math.max(firstSentAt, retry.lateAt) >= overdueFactor * retry.limits.lateMs;
+  if (id === retry.lateRequest || (now - retry.oldest.since < retry.patienceMs && !isOverdue)) return undefined;
   retry.lateRequest = id;
   retry.lateAt = now;
   return id;

@@ -78,8 +78,10 @@ export function endSpare(spare: SpareNodes, end: SpareEnd, now: number): readonl
   if (nodes.length === 0) return nodes;
   spare.nodes = [];
   spare.stuck = new Map();
+  // A liar can cause an early end, so only the full time shortens the pause.
+  if (end === "over" && now >= spare.until) spare.pauseMs = Math.max(spare.pauseMs / 2, pauseMsMin);
   // The next choice should follow an agreement that all validators took part in.
   spare.until = now + (end === "missing" ? spare.pauseMs : stuckMs);
-  spare.pauseMs = end === "missing" ? Math.min(2 * spare.pauseMs, pauseMsMax) : Math.max(spare.pauseMs / 2, pauseMsMin);
+  if (end === "missing") spare.pauseMs = Math.min(2 * spare.pauseMs, pauseMsMax);
   return nodes;
 }

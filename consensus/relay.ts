@@ -76,7 +76,7 @@ export function relayAgain(state: State): Effect[] {
     oldest.relayedTick = tick;
     clients.push(client);
   }
-  // The leader charges this node for repeats, so together they stay within one batch, at whichever ticks the clients are due.
+  // The leader charges this node for repeats, so all clients share one batch, at whichever ticks they are due. Each gets a command.
   const share = Math.ceil(config.batchCommandsMax / state.oldest.size);
   const bytesMax = Math.min(config.batchBytesMax, windowBytes(state)) / state.oldest.size;
   const firstOf = (client: number): Row[] =>

@@ -165,12 +165,13 @@ test("a request that the leader leaves out is shown while later ones are answere
   t.deepEqual(run(sentTogether(20), 1000, (now) => (now % 100 === 0 ? [now / 100 + 2] : [])).shown, [[250, 1]]);
 });
 
-test("a client that gets its turn within each second repeats nothing, and shows one request at most", (t) => {
+test("a client that gets its turn within each second repeats nothing, and shows one request in two seconds", (t) => {
   for (let turnMs = 10; turnMs < 1000; turnMs += 10) {
     const answer = (now: number) => (now > 0 && now % turnMs === 0 ? [now / turnMs] : []);
     const { shown, repeated } = run(sentTogether(16), 16 * turnMs, answer);
     t.deepEqual(repeated, [], `${turnMs} ms`);
-    t.true(shown.length <= 1, `${turnMs} ms: ${shown.length} shown`);
+    const periods = (16 * turnMs) / 2000;
+    t.true(shown.length <= periods + 1 && shown.length >= periods - 1.5, `${turnMs} ms: ${shown.length} shown`);
   }
 });
 

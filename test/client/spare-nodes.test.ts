@@ -87,3 +87,12 @@ test("after each missing answer, all validators answer for twice as long", (t) =
     t.is(spareFrom(now, spare).nodes.length, 4);
   }
 });
+
+test("an early end between missing answers does not shorten the pause", (t) => {
+  const spare = createSpareNodes();
+  for (const end of ["missing", "over", "missing", "over"] as const) {
+    const now = spare.until;
+    endSpare(spareFrom(now, spare), end, now + 1);
+  }
+  t.is(spare.pauseMs, 4 * pauseMsMin);
+});
