@@ -39,11 +39,11 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
     // A new cluster for each run, whose memory and log come from this flood alone.
     await using cluster = await startLoadedCluster({ nodes, threads: flags.threads }, workload, session);
     await measureFlood(cluster, { batched, count: warmUp });
-    const watch = watchNodes(cluster, every);
-    const startedAt = performance.now();
+    const watch = await watchNodes(cluster, every);
     const progress = (done: number) => bar((run - 1) * commands + done);
     const figures = await measureFlood(cluster, { batched, count: commands }, progress).finally(watch.stop);
     const seen = await watch.samples;
+    const startedAt = seen[0]?.atMs ?? 0;
     const shifted = seen.map(({ atMs, statuses }) => ({ atMs: atMs - startedAt, statuses }));
     samples.push(...sampleRows(shifted, run));
     const row = (metric: string, unit: string, value: number) =>

@@ -6,23 +6,28 @@ import type { BenchCluster } from "./bench-cluster.ts";
 /** Status of all nodes at one time, on the clock of `performance.now`. */
 export type Sample = { readonly atMs: number; readonly statuses: readonly NodeStatus[] };
 
-/** Samples all nodes every `everyMs` until stopped, and once more at the end: even a short run has two samples. */
-export function watchNodes(cluster: BenchCluster, everyMs: number): { stop: () => void; samples: Promise<Sample[]> } {
+type Watch = { readonly stop: () => void; readonly samples: Promise<Sample[]> };
+
+/** Resolves after the first sample, so that it precedes the load. Then samples every `everyMs` until stopped, and once more at the end. */
+export async function watchNodes(cluster: BenchCluster, everyMs: number): Promise<Watch> {
   const over = new AbortController();
+  const samples: Sample[] = [];
+  let startedAt = 0;
+  const sample = async (): Promise<void> => {
+    startedAt = performance.now();
+    // If a node is too busy to answer in time, the samples have a gap.
+    const statuses = await cluster.statuses().catch(() => undefined);
+    if (statuses !== undefined) samples.push({ atMs: (startedAt + performance.now()) / 2, statuses });
+  };
   const watch = async (): Promise<Sample[]> => {
-    const samples: Sample[] = [];
-    let last = false;
-    while (!last && !cluster.signal.aborted) {
-      last = over.signal.aborted;
-      const startedAt = performance.now();
-      // If a node is too busy to answer in time, the samples have a gap.
-      const statuses = await cluster.statuses().catch(() => undefined);
-      if (statuses !== undefined) samples.push({ atMs: (startedAt + performance.now()) / 2, statuses });
+    for (let isLast = false; !isLast && !cluster.signal.aborted; await sample()) {
       const rest = Math.max(1, startedAt + everyMs - performance.now());
       await sleep(rest, undefined, { signal: over.signal }).catch(() => undefined);
+      isLast = over.signal.aborted;
     }
     return samples;
   };
+  await sample();
   return { stop: () => over.abort(), samples: watch() };
 }
 

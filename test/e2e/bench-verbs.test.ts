@@ -196,15 +196,13 @@ test.serial("flood", async (t) => {
   t.true(oneOf(rows, "throughput") > 0 && oneOf(rows, "latency p50") <= oneOf(rows, "latency p99"));
   const memory = rowsOf(samples, "memory", "largest node");
   t.is(oneOf(rows, "greatest memory of a node"), Math.max(...memory.map(({ value }) => value)));
-  // All samples together commit the flood at most; 10 % more, since their clock has whole milliseconds.
+  // All samples together commit the flood. Their clock has whole milliseconds.
   const times = memory.map(({ x }) => Number(x));
-  const committed = samples
-    .filter(({ metric }) => metric === "throughput")
-    .reduce((sum, { x, value }) => {
-      const before = times[times.indexOf(Number(x)) - 1] ?? Number(x);
-      return sum + (value * (Number(x) - before)) / 1000;
-    }, 0);
-  t.true(committed > 0 && committed < 500 * 1.1, `${committed} of 500 committed`);
+  const committed = (errorMs: number) =>
+    samples
+      .filter(({ metric }) => metric === "throughput")
+      .reduce((sum, { x, value }, at) => sum + (value * (Number(x) - (times[at] ?? 0) + errorMs)) / 1000, 0);
+  t.true(committed(-1) <= 500 && committed(1) >= 500, `${committed(0)} of 500 committed`);
 });
 
 test.serial("latency", async (t) => {

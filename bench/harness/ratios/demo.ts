@@ -72,7 +72,7 @@ export const longFloodRatios: RatioGroup = {
   names: ["elections in a flood of 200,000", "MiB of the largest node in it"],
   measure: async (session) => {
     await using cluster = await startLoadedCluster({ nodes }, demoOf(1), session);
-    const watch = watchNodes(cluster, 100);
+    const watch = await watchNodes(cluster, 100);
     const progress = session.bar("commands of a long flood", longFlood);
     await measureFlood(cluster, { batched: false, count: longFlood }, progress).finally(watch.stop);
     const samples = await watch.samples;
