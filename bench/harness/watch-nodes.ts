@@ -12,23 +12,25 @@ type Watch = { readonly stop: () => void; readonly samples: Promise<Sample[]> };
 export async function watchNodes(cluster: BenchCluster, everyMs: number): Promise<Watch> {
   const over = new AbortController();
   const samples: Sample[] = [];
-  let startedAt = 0;
-  const sample = async (): Promise<void> => {
-    startedAt = performance.now();
+  /** Returns when the next sample is due. */
+  const addSample = async (): Promise<number> => {
+    const startedAt = performance.now();
     // If a node is too busy to answer in time, the samples have a gap.
     const statuses = await cluster.statuses().catch(() => undefined);
     if (statuses !== undefined) samples.push({ atMs: (startedAt + performance.now()) / 2, statuses });
+    return startedAt + everyMs;
   };
-  const watch = async (): Promise<Sample[]> => {
-    for (let isLast = false; !isLast && !cluster.signal.aborted; await sample()) {
-      const rest = Math.max(1, startedAt + everyMs - performance.now());
-      await sleep(rest, undefined, { signal: over.signal }).catch(() => undefined);
+  const watch = async (firstDueAt: number): Promise<Sample[]> => {
+    let dueAt = firstDueAt;
+    let isLast = false;
+    while (!isLast && !cluster.signal.aborted) {
+      await sleep(Math.max(1, dueAt - performance.now()), undefined, { signal: over.signal }).catch(() => undefined);
       isLast = over.signal.aborted;
+      dueAt = await addSample();
     }
     return samples;
   };
-  await sample();
-  return { stop: () => over.abort(), samples: watch() };
+  return { stop: () => over.abort(), samples: watch(await addSample()) };
 }
 
 /** The largest memory of any node in any sample, in MiB. */

@@ -4,9 +4,10 @@ import test from "ava";
 import { wireBounds } from "../../consensus/bounds.ts";
 import { windowBytes } from "../../consensus/pacing/link-window.ts";
 import type { Effect } from "../../consensus/protocol.ts";
+import type { State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";
 import { hashAt, lastHash, lastIndex } from "../../consensus/tail.ts";
-import { gather } from "../../wire/entries.ts";
+import { type Entries, gather } from "../../wire/entries.ts";
 import type { LogIndex, NodeId, Term } from "../../wire/types.ts";
 import {
   append,
@@ -119,10 +120,24 @@ function relayed(effects: readonly Effect[]): number[] {
   );
 }
 
-/** A follower that has got 100 kB from client 7, in commands of 10 bytes. */
-function floodedFollower() {
+function followerOfLargeBatches(): State {
   const state = core({ batchCommandsMax: 20_000, batchBytesMax: 1 << 20, bounds: wireBounds });
   step(state, append(state, 1, 1, [], { proof: proof(1, 1) }));
+  return state;
+}
+
+/** The leader's next batch arrives, and is committed at once. */
+function commitBatch(state: State, entries: Entries): void {
+  const [prevIndex, prevHash] = [lastIndex(state.tail), lastHash(state.tail)];
+  const endHash = chainAfter(state, prevIndex, prevHash, entries);
+  const header = { term: 1 as Term, leader: 1 as NodeId, prevIndex, prevHash, endHash, proof: undefined };
+  step(state, { kind: "appendEntries", header, entries, frame: endHash });
+  step(state, { kind: "committed", certificate: certificate(1, lastIndex(state.tail), endHash) });
+}
+
+/** A follower that has got 100 kB from client 7, in commands of 10 bytes. */
+function floodedFollower() {
+  const state = followerOfLargeBatches();
   const requests = Array.from({ length: 10_000 }, (_, i) => i + 1);
   return { state, requests, first: relayed(step(state, { kind: "commands", entries: commands(requests) })).length };
 }
@@ -142,8 +157,7 @@ test("a full window of relays does not hold back another client", (t) => {
 });
 
 test("repeated relays keep the window though clients are due at different ticks", (t) => {
-  const state = core({ batchCommandsMax: 20_000, batchBytesMax: 1 << 20, bounds: wireBounds });
-  step(state, append(state, 1, 1, [], { proof: proof(1, 1) }));
+  const state = followerOfLargeBatches();
   const requests = Array.from({ length: 2000 }, (_, i) => i + 1);
   for (let client = 0; client < 20; client++) {
     step(state, { kind: "commands", entries: commands(requests, 0, client) });
@@ -159,12 +173,7 @@ test("the window of a follower that commits each batch as it arrives follows the
   // 20 kB in half an election timeout.
   for (let batch = 0; batch < 10; batch++) {
     const requests = Array.from({ length: 2000 }, (_, i) => 2000 * batch + i + 1);
-    const entries = commands(requests, 1, 8);
-    const [prevIndex, prevHash] = [lastIndex(state.tail), lastHash(state.tail)];
-    const endHash = chainAfter(state, prevIndex, prevHash, entries);
-    const header = { term: 1 as Term, leader: 1 as NodeId, prevIndex, prevHash, endHash, proof: undefined };
-    step(state, { kind: "appendEntries", header, entries, frame: endHash });
-    step(state, { kind: "committed", certificate: certificate(1, lastIndex(state.tail), endHash) });
+    commitBatch(state, commands(requests, 1, 8));
     ticks(state, state.config.electionTimeoutTicksMin / 2);
   }
   t.is(Number(state.tail.base), 20_000);
@@ -181,8 +190,7 @@ test("a new leader gets the relays from the beginning", (t) => {
  * and up to `turnCommands` of those that were relayed a round trip of 20 ticks ago.
  */
 function warningsBehindWindow(turnCommands: (batch: number) => number): string[] {
-  const state = core({ batchCommandsMax: 20_000, batchBytesMax: 1 << 20, bounds: wireBounds });
-  step(state, append(state, 1, 1, [], { proof: proof(1, 1) }));
+  const state = followerOfLargeBatches();
   const requests = Array.from({ length: 2000 }, (_, i) => i + 1);
   // Commands of 4 kB, so that eight fill the window.
   const entries = { ...commands(requests), data: new Uint8Array(4096 * requests.length) };
@@ -198,14 +206,8 @@ function warningsBehindWindow(turnCommands: (batch: number) => number): string[]
     ordered += own.length;
     const parts = [commands([batch + 1], 1, 8), commands(own, 1)];
     const rows = parts.flatMap((part) => Array.from({ length: part.count }, (_, row) => ({ entries: part, row })));
-    const cut = gather(rows, state.config.allocate);
-    const [prevIndex, prevHash] = [lastIndex(state.tail), lastHash(state.tail)];
-    const endHash = chainAfter(state, prevIndex, prevHash, cut);
-    const header = { term: 1 as Term, leader: 1 as NodeId, prevIndex, prevHash, endHash, proof: undefined };
-    step(state, { kind: "appendEntries", header, entries: cut, frame: endHash });
-    const index = lastIndex(state.tail);
-    step(state, { kind: "committed", certificate: certificate(1, index, endHash) });
-    step(state, { kind: "applied", index, spent: [] });
+    commitBatch(state, gather(rows, state.config.allocate));
+    step(state, { kind: "applied", index: lastIndex(state.tail), spent: [] });
   }
   return effects.flatMap((one) => (one.kind === "note" && one.text.includes("its turn") ? [one.text] : []));
 }
