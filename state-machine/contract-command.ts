@@ -12,30 +12,23 @@
  *   expectation   [table: path.name, account, unit, least]: the account's rows in the table have to change by at least `least` of the
  *                 unit. Account and unit are the canonical bytes of parts of the table's key; a key of one part has no unit, written ""
  */
+import { textOfRange } from "../hopper/run/byte-strings.ts";
 import { bytesOfText, encode, textOfBytes } from "../hopper/run/canonical.ts";
 import { decode } from "../hopper/run/decode.ts";
-import type { Bytes, Data, Int, List, Value } from "../hopper/run/value.ts";
+import type { Bytes, Data, List, Value } from "../hopper/run/value.ts";
 import type { ReportedState } from "./agreed-state.ts";
+import { type Call, type ContractExpectation, callTag, readCall } from "./read-call.ts";
 
-export type ContractExpectation = {
-  readonly table: string;
-  readonly account: string;
-  readonly unit: string;
-  readonly least: Int;
-};
+export type { ContractExpectation };
 
 /** Byte strings are JavaScript strings of characters below 256. */
 export type PlainCommand =
   | { readonly kind: "publish"; readonly path: string; readonly source: string }
-  | {
-      readonly kind: "call";
-      readonly module: string;
-      readonly command: string;
-      readonly args: readonly string[];
-      readonly gasLimit: number;
-      readonly expect: readonly ContractExpectation[];
-    }
+  | Call<string>
   | { readonly kind: "policy"; readonly who: Data; readonly policy: Data };
+
+/** The same, with the arguments of a call in either form. */
+export type Runnable = PlainCommand | Call;
 
 export type SignedCommand = {
   readonly kind: "signed";
@@ -77,12 +70,12 @@ const signingShape = { of: "tuple", items: [text, bytes, bytes, number, many] } 
 
 /** The CBOR heads of arrays of two to six items. */
 const lead = { two: 0x82, three: 0x83, four: 0x84, five: 0x85, six: 0x86 } as const;
-const tags = { publish: 0, call: 1, policy: 2, signed: 3, clock: 4, state: 5 } as const;
+const tags = { publish: 0, call: callTag, policy: 2, signed: 3, clock: 4, state: 5 } as const;
 
 /** Stands first in what the keys of a signed command sign, so that the signature is valid for nothing else. */
 const signingTag = "juno/contract";
 
-export function isValidatorCommand(command: ContractCommand): command is ValidatorCommand {
+export function isValidatorCommand(command: ContractCommand | Call): command is ValidatorCommand {
   return command.kind === "clock" || command.kind === "state";
 }
 
@@ -90,6 +83,11 @@ export function isValidatorCommand(command: ContractCommand): command is Validat
 export function isContractCommand(payload: Uint8Array): boolean {
   const first = payload[0] ?? 0;
   return first >= lead.two && first <= lead.six;
+}
+
+/** False if a payload with this first byte is no call. */
+export function beginsCall(first: number | undefined): boolean {
+  return first === lead.six;
 }
 
 /** False if a payload with this first byte is no signed command. */
@@ -185,16 +183,8 @@ function stateOf(payload: string): StateCommand | undefined {
 }
 
 function callOf(payload: string): PlainCommand | undefined {
-  const read = decode(payload, callShape, noShapes);
-  if (!read.ok) return undefined;
-  const [, tag, module, command, args, gasLimit, expected] = read.value as Data;
-  if (tag !== tags.call || typeof gasLimit !== "number") return undefined;
-  const expect = (expected as List).items.map((one): ContractExpectation => {
-    const [, table, account, unit, least] = one as Data;
-    return { table: table as string, account: stringOf(account), unit: stringOf(unit), least: least as Int };
-  });
-  const strings = stringsOf(args);
-  return { kind: "call", module: module as string, command: command as string, args: strings, gasLimit, expect };
+  const call = readCall(payload);
+  return call && { ...call, args: call.args.map(({ bytes, start, end }) => textOfRange(bytes, start, end)) };
 }
 
 function signedOf(payload: string): SignedCommand | undefined {

@@ -10,6 +10,7 @@ import { lowerModule } from "../hopper/lower/lower-module.ts";
 import { decode } from "../hopper/run/decode.ts";
 import {
   changeRules,
+  commandOf,
   createMachine,
   type Evaluator,
   executeBytes,
@@ -27,16 +28,19 @@ import { type Bytes, principal } from "../hopper/run/value.ts";
 import { type ReportedState, reportState } from "./agreed-state.ts";
 import { reportClock } from "./agreed-time.ts";
 import {
+  beginsCall,
   type ContractExpectation,
   decodeContractCommand,
   isValidatorCommand,
   type PlainCommand,
+  type Runnable,
 } from "./contract-command.ts";
 import { demoPath } from "./demo/front.ts";
 import { failed, type Outcome } from "./outcome.ts";
 import { applyPublish } from "./publish-command.ts";
+import { type Call, readCall } from "./read-call.ts";
 import { importsAmong, publishedSources, type Recheck, recheck, startRecheck } from "./recheck.ts";
-import { faultText, shownChanges, shownEvents, shownValue } from "./show-outcome.ts";
+import { type Applied, faultText, outcomeOf, shownChanges } from "./show-outcome.ts";
 import { applySigned, applyVerified, type Verified } from "./signed-command.ts";
 
 export type Contracts = {
@@ -118,9 +122,14 @@ const policyGas = 1_000_000;
 
 /** Runs one command. Total: any error is part of the outcome. */
 export function applyContractCommand(contracts: Contracts, payload: Uint8Array, given: CommandContext): Outcome {
+  return outcomeOf(contracts.machine, runContractCommand(contracts, payload, given));
+}
+
+/** The same, but the caller prints the outcome of a successful call. */
+export function runContractCommand(contracts: Contracts, payload: Uint8Array, given: CommandContext): Applied {
   const early = applyVerified(contracts, given, applyPlain);
   if (early !== undefined) return early;
-  const command = decodeContractCommand(payload);
+  const command = beginsCall(payload[0]) ? readCall(payload) : decodeContractCommand(payload);
   if (command === undefined) return failed("Error: not a command for contracts in its canonical form");
   if (isValidatorCommand(command)) {
     if (given.validator === undefined)
@@ -152,7 +161,7 @@ function applyState({ machine }: Contracts, said: ReportedState, validator: numb
   return { ok: true, text: "State said", diff: [{ key: `state[${validator}]`, before, after: shown(said) }] };
 }
 
-function applyPlain(contracts: Contracts, command: PlainCommand, given: CommandContext): Outcome {
+function applyPlain(contracts: Contracts, command: Runnable, given: CommandContext): Applied {
   switch (command.kind) {
     case "publish":
       return applyPublish(contracts, command, given);
@@ -176,9 +185,9 @@ function applyPolicy(
 
 function applyCall(
   contracts: Contracts,
-  { module, command, args, gasLimit, expect: wanted }: Extract<PlainCommand, { kind: "call" }>,
+  { module, command, args, gasLimit, expect: wanted }: Call,
   { signers, now }: CommandContext,
-): Outcome {
+): Applied {
   const { machine } = contracts;
   const linked = moduleNamed(machine, module);
   // Only the demo's parser checks names of accounts; the module accepts any text.
@@ -190,14 +199,13 @@ function applyCall(
     expect.push(read);
   }
   const ran = executeBytes(machine, module, command, args, { signers, now, gasLimit, expect });
-  if (ran.failure !== undefined) return failed(faultText(ran));
-  const result = linked?.ir.commands.find(({ name }) => name === command)?.result;
-  if (linked === undefined || result === undefined || ran.value === undefined) {
+  const { failure, value, gasUsed, events, changes } = ran;
+  if (failure !== undefined) return failed(faultText(ran));
+  const found = linked && commandOf(linked, command);
+  if (linked === undefined || found === undefined || value === undefined) {
     throw new Error("assert: a command that ran is there");
   }
-  const value = shownValue(machine, ran.value, result, linked.ir.shapes);
-  const text = `${value} for ${ran.gasUsed} gas${shownEvents(machine, ran.events)}`;
-  return { ok: true, text, diff: shownChanges(machine, ran.changes) };
+  return { ok: true, command: found, shapes: linked.ir.shapes, value, gasUsed, events, changes, mark: undefined };
 }
 
 /** Undefined if there is no such table, or if account and unit are not encoded as parts of its key. */

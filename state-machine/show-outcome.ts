@@ -1,13 +1,13 @@
 /** Writes the result of a contract command as the text and the rows of its outcome. */
 
-import type { IrEvent, IrTable, NamedShape, Shape } from "../hopper/ir/ir.ts";
+import type { IrCommand, NamedShape, Shape } from "../hopper/ir/ir.ts";
 import { bytesOfText, encode, textOfBytes } from "../hopper/run/canonical.ts";
 import type { Emitted } from "../hopper/run/execution.ts";
 import type { Change, Form } from "../hopper/run/journal.ts";
 import type { Machine, Outcome as Ran } from "../hopper/run/machine.ts";
-import { hexOf, type Printer, showKeyUpTo, showUpTo, smallKeyPrinterOf, smallPrinterOf } from "../hopper/run/show.ts";
+import { hexOf, showKeyUpTo, showUpTo } from "../hopper/run/show.ts";
 import { utf8Size } from "../hopper/run/utf8.ts";
-import type { Value } from "../hopper/run/value.ts";
+import type { Bytes, Value } from "../hopper/run/value.ts";
 import { compareCodePoints } from "./code-points.ts";
 import type { Outcome } from "./outcome.ts";
 
@@ -33,6 +33,56 @@ const rowsBytesMax = 2_300_000;
 const shortSideLetters = 24;
 /** Fewer rows never have that many bytes. */
 const manyRows = 1000;
+
+/** The limit for each field of an event. */
+export function fieldLettersMax(fields: number): number {
+  return Math.floor(textLettersMax / (fields + 1));
+}
+
+/** The limit for the key of a row, and for each of its sides. */
+export function sideLettersMax(rows: number): number {
+  return Math.max(sideLettersMin, Math.floor(rowsLettersMax / (3 * rows)));
+}
+
+/** The row that marks a signed command as spent. */
+export type SpentMark = { readonly key: Bytes; readonly value: number };
+
+/** A call that has succeeded, before its outcome is printed. */
+export type Success = {
+  readonly ok: true;
+  readonly command: IrCommand;
+  /** The named shapes of the command's module. */
+  readonly shapes: readonly NamedShape[];
+  readonly value: Value;
+  readonly gasUsed: number;
+  readonly events: readonly Emitted[];
+  readonly changes: readonly Change[];
+  readonly mark: SpentMark | undefined;
+};
+
+/** What a command has led to. It has to be printed before the next command runs. */
+export type Applied = Outcome | Success;
+
+export function outcomeOf(machine: Machine, applied: Applied): Outcome {
+  if ("text" in applied) return applied;
+  const { command, shapes, value, gasUsed, events, changes, mark } = applied;
+  const text = `${shownValue(machine, value, command.result, shapes)} for ${gasUsed} gas${shownEvents(machine, events)}`;
+  const outcome = { ok: true, text, diff: shownChanges(machine, changes) };
+  return mark === undefined ? outcome : withMarkRow(outcome, mark);
+}
+
+/** Adds the mark to the rows. The outcome of a refused command lists none. */
+export function withMark(applied: Applied, mark: SpentMark): Applied {
+  if (!applied.ok) return applied;
+  return "text" in applied ? withMarkRow(applied, mark) : { ...applied, mark };
+}
+
+function withMarkRow({ ok, text, diff }: Outcome, mark: SpentMark): Outcome {
+  const key = `spent[0x"${hexOf(mark.key)}"]`;
+  // Against a key in ASCII, `<` gives the order of code points.
+  const place = diff.findLastIndex((change) => change.key < key) + 1;
+  return { ok, text, diff: diff.toSpliced(place, 0, { key, before: null, after: String(mark.value) }) };
+}
 
 /** A command's result in the text of its outcome. */
 export function shownValue(machine: Machine, value: Value, shape: Shape, shapes: readonly NamedShape[]): string {
@@ -76,7 +126,7 @@ function shownField(
   return `<cut #${shortHash(machine, value, shape, shapes)}>`;
 }
 
-export function shownEvents(machine: Machine, events: readonly Emitted[]): string {
+function shownEvents(machine: Machine, events: readonly Emitted[]): string {
   let text = "";
   const omitted: Omitted = { letters: 0 };
   for (const [i, event] of events.entries()) {
@@ -91,101 +141,28 @@ function shownEvent(machine: Machine, omitted: Omitted, { module, event, fields 
   const { ir } = module;
   const shape = ir.events[event];
   if (shape === undefined) throw new Error("assert: a module has the events that it tells");
-  const most = Math.floor(textLettersMax / (fields.length + 1));
+  const most = fieldLettersMax(fields.length);
   // Name the module too: events of two modules may have the same name, and recipients of payments rely on this text.
   let text = `${ir.path}.${shape.name} { `;
-  let i = 0;
-  for (const part of partsOf(shape, ir.shapes)) {
-    const field = fields[i++];
+  for (const [i, { name, shape: form }] of shape.fields.entries()) {
+    const field = fields[i];
     if (field === undefined) throw new Error("assert: an event has the fields of its shape");
-    text += part.lead;
-    text += wholeText(part.print, most, field) ?? shownField(machine, omitted, most, field, part.shape, ir.shapes);
+    text += `${i === 0 ? "" : ", "}${name} = ${shownField(machine, omitted, most, field, form, ir.shapes)}`;
   }
   text += " }";
   return machine.rules.number >= 3 && text.includes("…") ? text.replace(/…(?=#[\da-f]{16})/g, "\\u2026") : text;
-}
-
-/** A field of an event, with the text in front of it. */
-type Part = { readonly lead: string; readonly shape: Shape; readonly print: Printer | undefined };
-
-const eventParts = new WeakMap<IrEvent, readonly Part[]>();
-
-function partsOf(event: IrEvent, shapes: readonly NamedShape[]): readonly Part[] {
-  const known = eventParts.get(event);
-  if (known !== undefined) return known;
-  const parts = event.fields.map(({ name, shape }, i) => ({
-    lead: [i === 0 ? "" : ", ", name, " = "].join(""),
-    shape,
-    print: smallPrinterOf(shape, shapes),
-  }));
-  eventParts.set(event, parts);
-  return parts;
-}
-
-/** The text of a small record, as most values are; undefined if the value is none, or has to be cut. */
-function wholeText(print: Printer | undefined, most: number, value: Value): string | undefined {
-  const text = print?.(value, most);
-  return text !== undefined && text.length <= most ? text : undefined;
 }
 
 type Row = Outcome["diff"][number];
 
 /** Rows before and after the command, in the order of the outcome's keys. */
 export function shownChanges(machine: Machine, changes: readonly Change[]): Row[] {
-  const most = Math.max(sideLettersMin, Math.floor(rowsLettersMax / (3 * changes.length)));
-  const small = smallRows(machine, changes, most);
-  if (small !== undefined) return small;
+  const most = sideLettersMax(changes.length);
   const rows = shownRows(machine, changes, most);
   if (machine.rules.number < 3) return rows;
   const fits = rows.length < manyRows || bytesOfRows(rows) <= rowsBytesMax;
   // A migration may change a row and not its text, as when it reorders constructors. Clients refuse an outcome with such a row.
   return (fits ? rows : shownRows(machine, changes, shortSideLetters)).filter(({ before, after }) => before !== after);
-}
-
-/** The same for a few rows of small records that need no cut; undefined for others. */
-function smallRows(machine: Machine, changes: readonly Change[], most: number): Row[] | undefined {
-  if (changes.length > smallRowsMax) return undefined;
-  const rows: Row[] = [];
-  for (const { table, key, before, after, forms } of changes) {
-    if (forms !== undefined) return undefined;
-    const { printKey, print } = printersOf(table);
-    // The limit counts the parentheses of a tuple.
-    const inside = wholeText(printKey, most - 2, key);
-    const had = before === undefined ? null : wholeText(print, most, before);
-    const has = after === undefined ? null : wholeText(print, most, after);
-    if (inside === undefined || had === undefined || has === undefined) return undefined;
-    if (had === has) return undefined;
-    insertByKey(rows, { key: `${nameOf(machine, table)}[${inside}]`, before: had, after: has });
-  }
-  return rows;
-}
-
-const smallRowsMax = 8;
-
-/** For few rows this is several times as fast as `sort`. */
-function insertByKey(rows: Row[], row: Row): void {
-  let at = rows.length;
-  for (; at > 0; at--) {
-    const other = rows[at - 1] as Row;
-    if (byKey(other, row) <= 0) break;
-    rows[at] = other;
-  }
-  rows[at] = row;
-}
-
-type RowPrinters = { readonly printKey: Printer | undefined; readonly print: Printer | undefined };
-
-const rowPrinters = new WeakMap<IrTable, RowPrinters>();
-
-function printersOf({ shape, shapes }: Change["table"]): RowPrinters {
-  const known = rowPrinters.get(shape);
-  if (known !== undefined) return known;
-  const printers = {
-    printKey: smallKeyPrinterOf(shape.key, shapes),
-    print: smallPrinterOf(shape.value, shapes),
-  };
-  rowPrinters.set(shape, printers);
-  return printers;
 }
 
 function bytesOfRows(rows: Outcome["diff"]): number {
@@ -200,7 +177,7 @@ function shownRows(machine: Machine, changes: readonly Change[], most: number): 
       value === undefined ? null : shown(machine, most, value, form.shape, form.shapes);
     const inside = shown(machine, most, key, shape.key, shapes, showKeyUpTo);
     return {
-      key: `${nameOf(machine, table)}[${inside}]`,
+      key: `${nameOfTable(machine, table)}[${inside}]`,
       before: side(before, forms?.before ?? now),
       after: side(after, forms?.after ?? now),
     };
@@ -210,7 +187,7 @@ function shownRows(machine: Machine, changes: readonly Change[], most: number): 
 
 const tableNames = new WeakMap<Change["table"], string>();
 
-function nameOf({ modules }: Machine, table: Change["table"]): string {
+export function nameOfTable({ modules }: Machine, table: Change["table"]): string {
   const known = tableNames.get(table);
   if (known !== undefined) return known;
   // A lineage is named by the hash of its first version.

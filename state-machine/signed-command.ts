@@ -5,19 +5,21 @@
  * Rules 3        only the listed keys count; a command with valid signatures is spent whatever its outcome; expired marks go
  */
 import { bytesOfText, textOfBytes } from "../hopper/run/canonical.ts";
-import { hexOf } from "../hopper/run/show.ts";
 import type { Table } from "../hopper/run/table.ts";
 import type { Bytes } from "../hopper/run/value.ts";
 import {
+  beginsCall,
   decodeContractCommand,
   encodeContractCommand,
-  type PlainCommand,
   plainCommandOf,
+  type Runnable,
   type SignedCommand,
   signingBytes,
 } from "./contract-command.ts";
 import type { CommandContext, Contracts, SignatureCheck } from "./contracts.ts";
-import { failed, type Outcome } from "./outcome.ts";
+import { failed } from "./outcome.ts";
+import { readCall } from "./read-call.ts";
+import { type Applied, withMark } from "./show-outcome.ts";
 
 /** Limits, since each key takes a signature check. From rules 3 on, all admins of a cluster can sign one command. */
 const keysMaxBefore3 = 16;
@@ -37,19 +39,19 @@ const oldMarks = new WeakMap<Table, boolean>();
 
 /**
  * All that the state machine needs of a signed command with valid signatures. It is one string of bytes, since that is cheapest to pass
- * between threads: the mark, its key in the outcome, the number of keys, the hash of each key, and the inner command.
+ * between threads: the mark, the number of keys, the hash of each key, and the inner command.
  */
 export type Verified = string;
 
 const hashBytes = 32;
 const markBytes = untilBytes + hashBytes;
-const keyCountAt = markBytes + shownKeyOf({ bytes: "" }).length + 2 * markBytes;
 
-type RunPlain = (contracts: Contracts, command: PlainCommand, given: CommandContext) => Outcome;
+type RunPlain = (contracts: Contracts, command: Runnable, given: CommandContext) => Applied;
 
-type Signed = Pick<SignedCommand, "inner" | "until"> & {
+type Signed = {
+  readonly inner: Runnable;
+  readonly until: number;
   readonly mark: Bytes;
-  readonly shownMark: string;
   /** SHA-256 of the keys. */
   readonly listed: readonly string[];
   /** Whether the signature of the key at this place does not count. */
@@ -62,7 +64,7 @@ export function applySigned(
   command: SignedCommand,
   given: CommandContext,
   run: RunPlain,
-): Outcome {
+): Applied {
   const { machine, signatures } = contracts;
   const { inner, until, keys } = command;
   const refusal = refusalOf(command, given.index, keysMaxIn(contracts));
@@ -71,7 +73,7 @@ export function applySigned(
   const mark = { bytes: markOf(until, machine.sha256(message)) };
   const listed = signersOf(keys, machine.sha256);
   const isInvalid = (_: string, place: number): boolean => !isValid(signatures, command, place, message);
-  return runOnce(contracts, { inner, until, mark, shownMark: shownKeyOf(mark), listed, isInvalid }, given, run);
+  return runOnce(contracts, { inner, until, mark, listed, isInvalid }, given, run);
 }
 
 /**
@@ -92,25 +94,25 @@ export function verifyCommand(
   const listed = signersOf(keys, sha256);
   const innerBytes = textOfBytes(encodeContractCommand(inner));
   const mark = markOf(until, sha256(message));
-  return [mark, shownKeyOf({ bytes: mark }), String.fromCharCode(keys.length), ...listed, innerBytes].join("");
+  return [mark, String.fromCharCode(keys.length), ...listed, innerBytes].join("");
 }
 
 /** The outcome of `applySigned`, computed from `given.verified` alone; undefined if there is none, or if the command is refused unread. */
-export function applyVerified(contracts: Contracts, given: CommandContext, run: RunPlain): Outcome | undefined {
+export function applyVerified(contracts: Contracts, given: CommandContext, run: RunPlain): Applied | undefined {
   const { verified, validator, index, retired } = given;
   if (verified === undefined || validator !== undefined) return undefined;
   const until = untilAt(verified, 0);
-  const count = verified.charCodeAt(keyCountAt);
+  const count = verified.charCodeAt(markBytes);
   if (index > until || count > keysMaxIn(contracts)) return undefined;
   const listed: string[] = [];
-  let at = keyCountAt + 1;
+  let at = markBytes + 1;
   for (; listed.length < count; at += hashBytes) listed.push(verified.slice(at, at + hashBytes));
-  const inner = plainCommandOf(verified.slice(at));
+  const within = verified.slice(at);
+  const inner = beginsCall(within.charCodeAt(0)) ? readCall(within) : plainCommandOf(within);
   if (inner === undefined) throw new Error("assert: a verified command can be decoded");
   const mark = { bytes: verified.slice(0, markBytes) };
   const isInvalid = (signer: string): boolean => retired?.has(signer) === true;
-  const shownMark = verified.slice(markBytes, keyCountAt);
-  return runOnce(contracts, { inner, until, mark, shownMark, listed, isInvalid }, given, run);
+  return runOnce(contracts, { inner, until, mark, listed, isInvalid }, given, run);
 }
 
 function signersOf(keys: readonly string[], sha256: (bytes: Uint8Array) => Uint8Array): string[] {
@@ -121,8 +123,8 @@ function keysMaxIn({ machine }: Contracts): number {
   return machine.rules.number < 3 ? keysMaxBefore3 : keysMax;
 }
 
-function runOnce(contracts: Contracts, signed: Signed, given: CommandContext, run: RunPlain): Outcome {
-  const { inner, until, mark, shownMark, listed, isInvalid } = signed;
+function runOnce(contracts: Contracts, signed: Signed, given: CommandContext, run: RunPlain): Applied {
+  const { inner, until, mark, listed, isInvalid } = signed;
   const { machine } = contracts;
   const { spent } = machine.own;
   const isBefore3 = machine.rules.number < 3;
@@ -138,12 +140,12 @@ function runOnce(contracts: Contracts, signed: Signed, given: CommandContext, ru
     oldMarks.set(spent, true);
     const outcome = run(contracts, inner, { ...given, signers: new Set([...given.signers, ...listed]) });
     if (outcome.ok) spent.set(hash, until);
-    return withMark(outcome, shownKeyOf(hash), until);
+    return withMark(outcome, { key: hash, value: until });
   }
   spent.write(row, given.index);
   if (until < (firstExpiry.get(spent) ?? 0)) firstExpiry.set(spent, until);
   removeExpired(spent, given.index);
-  return withMark(run(contracts, inner, { ...given, signers: new Set(listed) }), shownMark, given.index);
+  return withMark(run(contracts, inner, { ...given, signers: new Set(listed) }), { key: mark, value: given.index });
 }
 
 function hasOldMarks(spent: Table): boolean {
@@ -165,19 +167,6 @@ function refusalOf({ until, keys, signatures }: SignedCommand, index: number, mo
   if (keys.length > 1 && new Set(keys).size < keys.length) return "a key is listed twice";
   if (keys.length !== signatures.length) return `${keys.length} keys, but ${signatures.length} signatures`;
   return index > until ? `it was to run by log index ${until}, and this is ${index}` : undefined;
-}
-
-/** Adds the mark to the outcome's rows. The outcome of a refused command lists none. */
-function withMark(outcome: Outcome, key: string, value: number): Outcome {
-  const { ok, text, diff } = outcome;
-  if (!ok) return outcome;
-  // Against a key in ASCII, `<` gives the order of code points.
-  const place = diff.findLastIndex((change) => change.key < key) + 1;
-  return { ok, text, diff: diff.toSpliced(place, 0, { key, before: null, after: String(value) }) };
-}
-
-function shownKeyOf(mark: Bytes): string {
-  return `spent[0x"${hexOf(mark)}"]`;
 }
 
 function markOf(until: number, hash: Uint8Array): string {

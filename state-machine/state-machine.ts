@@ -16,13 +16,13 @@ import { agreedTime, asksTime, keepReachedTime, lastReportedTime } from "./agree
 import { appointConsortium, forgetValidators, type KeyChange, type Members, replaceKey } from "./change-members.ts";
 import { isContractCommand } from "./contract-command.ts";
 import {
-  applyContractCommand,
   type ContractOptions,
   type Contracts,
   changeContractRules,
   createContracts,
   exportContracts,
   importContracts,
+  runContractCommand,
   type SignatureCheck,
 } from "./contracts.ts";
 import { demoRefusal } from "./demo-access.ts";
@@ -30,8 +30,10 @@ import { answerListing } from "./module-listing.ts";
 import { failed, type Outcome } from "./outcome.ts";
 import { encodeOutcomeInPlace } from "./outcome-bytes.ts";
 import { answerQuestion, decodeQuestion } from "./query.ts";
+import { type Applied, outcomeOf } from "./show-outcome.ts";
 import type { Verified } from "./signed-command.ts";
 import { startDemo } from "./start-demo.ts";
+import { writeSuccess } from "./write-success.ts";
 
 export type StateMachineOptions = Members & {
   readonly sha256: (bytes: Uint8Array) => Uint8Array;
@@ -126,10 +128,10 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
   let hash: Uint8Array | undefined;
   const needsTime = timeWatcher(modules);
 
-  function applyContract(payload: Uint8Array, client: number, index: number, verified?: Verified): Outcome {
+  function applyContract(payload: Uint8Array, client: number, index: number, verified?: Verified): Applied {
     if (present.demoRefusals.size > 0) present.demoRefusals.clear();
     const validator = present.members.validators.get(client);
-    const outcome = applyContractCommand(contracts, payload, {
+    const outcome = runContractCommand(contracts, payload, {
       signers: present.signersOf.get(client) ?? nobody,
       now,
       index,
@@ -150,7 +152,7 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
     apply: (payload, client, index, verified) => {
       hash = undefined;
       home.openRows.trim();
-      if (isContractCommand(payload)) return encodeOutcomeInPlace(applyContract(payload, client, index, verified));
+      if (isContractCommand(payload)) return bytesOf(contracts, applyContract(payload, client, index, verified));
       const refusal = refusalOfDemo(contracts, present, client);
       return refusal === null ? runDemo(payload) : encodeOutcomeInPlace(refusal);
     },
@@ -187,6 +189,11 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
       return hash;
     },
   };
+}
+
+function bytesOf({ machine }: Contracts, applied: Applied): Uint8Array {
+  const written = "text" in applied ? undefined : writeSuccess(machine, applied);
+  return written ?? encodeOutcomeInPlace(outcomeOf(machine, applied));
 }
 
 /** A query changes nothing, so even after an error in Juno itself the node can go on. */

@@ -59,10 +59,13 @@ export function viewOf(bytes: Uint8Array): DataView {
 /** A text as bytes, which are read several times as fast as its characters. */
 export type Copy = { readonly bytes: Uint8Array; readonly view: DataView };
 
+/** The bytes from `start` to `end` of an array and its view. */
+export type Span = Copy & { readonly start: number; readonly end: number };
+
 /** Reused for all texts that fit. */
 const shared: Copy = newCopy(64 * 1024);
 
-function newCopy(room: number): Copy {
+export function newCopy(room: number): Copy {
   const bytes = new Uint8Array(room);
   return { bytes, view: viewOf(bytes) };
 }

@@ -2,11 +2,12 @@
  * The state of all contracts and its only transition: a command runs alone, and either succeeds completely or changes nothing.
  * The same commands in the same order give the same state, results and gas on every computer, with either evaluator.
  */
+import { limits } from "../ir/cost-table.ts";
 import type { IrCommand, IrModule } from "../ir/ir.ts";
 import { type Rules, rules1 } from "../ir/rules.ts";
 import { weight } from "./compare.ts";
 import { compile, runCompiled } from "./compile.ts";
-import { decode } from "./decode.ts";
+import { decodeBy, type Encoded, type Reader, readerOf } from "./decode.ts";
 import {
   type Circumstances,
   type Emitted,
@@ -166,7 +167,7 @@ function withLast(values: readonly Value[], last: Value): readonly Value[] {
   return all;
 }
 
-function commandOf({ ir }: Linked, command: string): IrCommand | undefined {
+export function commandOf({ ir }: Linked, command: string): IrCommand | undefined {
   for (const one of ir.commands) if (one.name === command) return one;
   return undefined;
 }
@@ -176,7 +177,7 @@ export function executeBytes(
   machine: Machine,
   module: string,
   command: string,
-  args: readonly string[],
+  args: readonly Encoded[],
   circumstances: Circumstances,
 ): Outcome {
   const linked = moduleNamed(machine, module);
@@ -191,16 +192,27 @@ export function executeBytes(
   return executeIn(machine, linked, command, values, circumstances);
 }
 
-function decodeArguments(linked: Linked, command: string, args: readonly string[]): readonly Value[] | undefined {
-  const params = commandOf(linked, command)?.params;
-  if (params === undefined || params.length !== args.length) return undefined;
-  const values: Value[] = [];
-  for (const { shape } of params) {
-    const decoded = decode(args[values.length] ?? "", shape, linked.ir.shapes);
+function decodeArguments(linked: Linked, name: string, args: readonly Encoded[]): readonly Value[] | undefined {
+  const command = commandOf(linked, name);
+  if (command === undefined || command.params.length !== args.length) return undefined;
+  const readers = readersOf(command, linked.ir);
+  const values = new Array<Value>(args.length);
+  for (let i = 0; i < args.length; i++) {
+    const decoded = decodeBy(readers[i] as Reader, args[i] as Encoded, limits.valueBytes);
     if (!decoded.ok) return undefined;
-    values.push(decoded.value);
+    values[i] = decoded.value;
   }
   return values;
+}
+
+const argumentReaders = new WeakMap<IrCommand, readonly Reader[]>();
+
+function readersOf(command: IrCommand, { shapes }: IrModule): readonly Reader[] {
+  const known = argumentReaders.get(command);
+  if (known !== undefined) return known;
+  const readers = command.params.map(({ shape }) => readerOf(shape, shapes));
+  argumentReaders.set(command, readers);
+  return readers;
 }
 
 /** Calls a function that may read but not write. */

@@ -4,7 +4,7 @@
  *
  * A row that is taken out stays in its place, which it gets back if its length is still the same.
  */
-import { copyOf, isSameRange, textOfRange, viewOf, writeText } from "./byte-strings.ts";
+import { type Copy, copyOf, isSameRange, type Span, textOfRange, viewOf, writeText } from "./byte-strings.ts";
 import { head } from "./canonical.ts";
 import { afterHead, lengthAt, majorAt } from "./heads.ts";
 import { hashOfRange } from "./key-hash.ts";
@@ -44,9 +44,10 @@ function isTaken({ starts }: Packed, place: number): boolean {
 
 /** The first place whose key is at least `key`. */
 export function placeFrom(packed: Packed, key: string): number {
-  const wanted = copyOf(key).bytes;
-  const { bytes, starts } = packed;
-  const { length } = key;
+  return search(packed, copyOf(key).bytes, key.length);
+}
+
+function search({ bytes, starts }: Packed, wanted: Uint8Array, length: number): number {
   let low = 0;
   let high = starts.length - 1;
   // Neighbours begin alike, so both ends say how many bytes need no comparison.
@@ -73,27 +74,27 @@ export function placeFrom(packed: Packed, key: string): number {
 /** Hashing all keys of a page takes as long as this many searches. */
 const searchesBeforeGuesses = 64;
 
-/** The place of the row with this key and `hashOfKey`; -1 if there is none, or if it is taken out. */
-export function placeOf(packed: Packed, key: string, hash: number): number {
+/** The place of the row whose key has these `length` bytes and `hashOfKey`; -1 if there is none, or if it is taken out. */
+export function placeOf(packed: Packed, key: Copy, length: number, hash: number): number {
   const { guesses } = packed;
   if (guesses !== undefined) {
     const pair = hash & (guesses.length - 2);
     for (let slot = pair; slot < pair + 2; slot++) {
       const guess = ((guesses[slot] ?? 0) ^ tagOf(hash)) - 1;
-      if (guess >= 0 && guess < guessedPlaces && guesses[slot] !== 0 && hasKey(packed, guess, key))
+      if (guess >= 0 && guess < guessedPlaces && guesses[slot] !== 0 && hasKey(packed, guess, key, length))
         return isTaken(packed, guess) ? -1 : guess;
     }
   } else if (++packed.searches === searchesBeforeGuesses && placesIn(packed) >= searchesBeforeGuesses)
     packed.guesses = guessesFor(packed);
-  const place = placeFrom(packed, key);
-  return place < placesIn(packed) && !isTaken(packed, place) && hasKey(packed, place, key) ? place : -1;
+  const place = search(packed, key.bytes, length);
+  return place < placesIn(packed) && !isTaken(packed, place) && hasKey(packed, place, key, length) ? place : -1;
 }
 
-function hasKey(packed: Packed, place: number, key: string): boolean {
+function hasKey(packed: Packed, place: number, key: Copy, length: number): boolean {
   const { bytes } = packed;
   const at = startOf(packed, place) + 1;
-  if (lengthAt(bytes, at) !== key.length) return false;
-  return isSameRange(packed.view, afterHead(bytes, at), copyOf(key).view, 0, key.length);
+  if (lengthAt(bytes, at) !== length) return false;
+  return isSameRange(packed.view, afterHead(bytes, at), key.view, 0, length);
 }
 
 /** A guess has one more than its place in its low 11 bits, and above them five bits of the hash, so that few wrong ones are tried. */
@@ -157,11 +158,18 @@ export function keyAt(packed: Packed, place: number): string {
   return textOfRange(bytes, start, start + lengthAt(bytes, at));
 }
 
-export function valueAt(packed: Packed, place: number): string {
-  const { bytes } = packed;
+function valueAt(packed: Packed, place: number): string {
+  const { bytes, start, end } = valueSpanAt(packed, place);
+  return textOfRange(bytes, start, end);
+}
+
+/** Valid until the row is overwritten. */
+export function valueSpanAt(packed: Packed, place: number): Span {
+  const { bytes, view } = packed;
   const key = startOf(packed, place) + 1;
   const at = afterHead(bytes, key) + lengthAt(bytes, key);
-  return textOfRange(bytes, afterHead(bytes, at), startOf(packed, place + 1));
+  const start = afterHead(bytes, at);
+  return { bytes, view, start, end: start + lengthAt(bytes, at) };
 }
 
 /** Copies of the bytes of the rows from one place to another, without those that are taken out. */

@@ -8,9 +8,11 @@
  * A freeze preserves the rows of one moment for a reader that takes one page at a time while commands go on: the first change of a row
  * that is still unread saves its value.
  */
-import { hashOfKey } from "./key-hash.ts";
+import { type Copy, copyOf } from "./byte-strings.ts";
+import type { Encoded } from "./decode.ts";
+import { hashOfRange } from "./key-hash.ts";
 import type { OpenRows } from "./open-rows.ts";
-import { keyAt, overwrite, type Packed, placeOf, type Run, rowsIn, takeOut, valueAt } from "./packed.ts";
+import { keyAt, overwrite, type Packed, placeOf, type Run, rowsIn, takeOut, valueSpanAt } from "./packed.ts";
 import {
   byBytes,
   type Held,
@@ -34,7 +36,7 @@ import type { Value } from "./value.ts";
 
 /** How a table makes rows of bytes and bytes of rows. */
 export type Form = {
-  readonly open: (bytes: string, value: string) => Row;
+  readonly open: (bytes: string, value: Encoded) => Row;
   readonly valueBytes: (value: Value) => string;
   /** The name of a row with this key among open rows. */
   readonly nameOf: (bytes: string) => string;
@@ -85,20 +87,22 @@ export class Pages {
   }
 
   find(bytes: string): Row | undefined {
-    const hash = hashOfKey(bytes);
+    // First, since a page that applies an upgrade copies other keys.
+    if (this.#staged > 0) this.#pageOf(bytes);
+    const key = copyOf(bytes);
+    const hash = hashOfRange(key.view, 0, bytes.length);
     const row = this.#open.get(bytes, hash);
     if (row !== undefined) {
-      if (this.#staged > 0) this.#pageOf(bytes);
       row.isFoundAgain = true;
       return row;
     }
     for (const loan of this.#loans) if (loan.row.hash === hash && loan.row.bytes === bytes) return loan.row;
-    const page = this.#pageOf(bytes);
+    const page = this.#pageOf(bytes, key);
     const { packed } = page;
-    const place = packed.left === 0 ? -1 : placeOf(packed, bytes, hash);
+    const place = packed.left === 0 ? -1 : placeOf(packed, key, bytes.length, hash);
     if (place < 0) return undefined;
     // Decoded first: if that throws in a query, the node goes on and the row has to be there still.
-    const opened = this.#form.open(bytes, valueAt(packed, place));
+    const opened = this.#form.open(bytes, valueSpanAt(packed, place));
     opened.packed = packed;
     opened.place = place;
     opened.hash = hash;
@@ -322,12 +326,13 @@ export class Pages {
     return page;
   }
 
-  #pageOf(bytes: string): Page {
+  #pageOf(bytes: string, key?: Copy): Page {
     const pages = this.#pages;
     if (pages.length === 1) return this.#pageAt(0);
     // Making marks takes less time than a search for each page.
     if (this.#marks === undefined && ++this.#searches > pages.length) this.#marks = marksOf(pages);
-    return this.#pageAt(this.#marks === undefined ? indexIn(pages, bytes) : indexByMarks(this.#marks, pages, bytes));
+    if (this.#marks === undefined) return this.#pageAt(indexIn(pages, bytes));
+    return this.#pageAt(indexByMarks(this.#marks, pages, bytes, key ?? copyOf(bytes)));
   }
 
   #forgetMarks(): void {

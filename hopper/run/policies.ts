@@ -3,8 +3,9 @@
  * principal that modules store stays the same. Policies are rows of one of the machine's own tables, so they are rolled back, reported
  * in diffs and exported like all rows.
  */
+import { recentKey } from "./recent-keys.ts";
 import type { Table } from "./table.ts";
-import { type Data, principal } from "./value.ts";
+import { type Bytes, type Data, principal } from "./value.ts";
 
 /** The most principals visited for one policy: ten on each of three levels. A guess: more makes it expensive for others in its quorum. */
 export const policyLooksMax = 1000;
@@ -14,5 +15,10 @@ export const policyWeightMax = 4096;
 /** The policy of a key or a role; undefined if a key signs for itself, or if nobody has the role. */
 export function policyOf(policies: Table, who: Data): Data | undefined {
   if (policies.size === 0 || (who[0] !== principal.key && who[0] !== principal.role)) return undefined;
-  return policies.row(who)?.value as Data | undefined;
+  // Few keys have a policy, and each command asks for its signer's.
+  const recent = who[0] === principal.key ? recentKey((who[1] as Bytes).bytes) : undefined;
+  if (recent?.noPolicyAt === policies.rowsStamp) return undefined;
+  const row = policies.row(who);
+  if (row === undefined && recent !== undefined) recent.noPolicyAt = policies.rowsStamp;
+  return row?.value as Data | undefined;
 }

@@ -66,18 +66,7 @@ function quoted(text: string, most: number): string {
 }
 
 /** The first `room` letters are right, and the text is longer only if the whole text is. So a cut bounds the work. */
-export type Printer = (value: Value, room: number) => string;
-
-/** The printer of a small record, which needs no `withDeepKeys`; undefined for other shapes. */
-export function smallPrinterOf(shape: Shape, shapes: readonly NamedShape[]): Printer | undefined {
-  return hasFewParts(shape, shapes) ? printerOf(shape, shapes) : undefined;
-}
-
-/** The same for a table's key, as in `showKeyUpTo`. */
-export function smallKeyPrinterOf(shape: Shape, shapes: readonly NamedShape[]): Printer | undefined {
-  const print = smallPrinterOf(shape, shapes);
-  return print !== undefined && shape.of === "tuple" ? fieldsPrinter("", shape.items, [], "", shapes) : print;
-}
+type Printer = (value: Value, room: number) => string;
 
 const printers = new WeakMap<readonly NamedShape[], WeakMap<Shape | NamedShape, Printer>>();
 
@@ -120,7 +109,7 @@ function newPrinter(shape: Shape, shapes: readonly NamedShape[]): Printer {
         });
       };
     case "tuple":
-      return shape.items.length === 0 ? () => "()" : fieldsPrinter("(", shape.items, [], ")", shapes);
+      return fieldsPrinter(tupleFrame, shape.items, shapes);
     case "named": {
       const constructors: Printer[] = [];
       const print: Printer = (value, room) => {
@@ -178,25 +167,31 @@ function constructorPrinter(
   shapes: readonly NamedShape[],
 ): Printer {
   if (made === undefined) throw new Error("assert: a value has the constructors of its shape");
-  const { name, fields, labels } = made;
-  if (fields.length === 0) return () => name;
-  if (labels.includes(null)) return fieldsPrinter(`${name}(`, fields, [], ")", shapes);
-  return fieldsPrinter(`${name} { `, fields, labels, " }", shapes);
+  return fieldsPrinter(frameOf(made), made.fields, shapes);
 }
 
-function fieldsPrinter(
-  open: string,
-  fields: readonly Shape[],
-  labels: readonly (string | null)[],
-  close: string,
-  shapes: readonly NamedShape[],
-): Printer {
+/** The text around the fields of a tuple or a constructor. */
+export type Frame = { readonly open: string; readonly labels: readonly (string | null)[]; readonly close: string };
+
+export const tupleFrame: Frame = { open: "(", labels: [], close: ")" };
+
+export function frameOf({ name, fields, labels }: NamedShape["constructors"][number]): Frame {
+  if (fields.length === 0) return { open: name, labels: [], close: "" };
+  if (labels.includes(null)) return { open: `${name}(`, labels: [], close: ")" };
+  return { open: `${name} { `, labels, close: " }" };
+}
+
+/** The text in front of a field. */
+export function leadOf({ open, labels }: Frame, field: number): string {
+  // Unlike `+`, `join` makes a flat text, which is faster to copy.
+  return [field === 0 ? open : ", ", labels[field] === undefined ? "" : `${labels[field]} = `].join("");
+}
+
+function fieldsPrinter(frame: Frame, fields: readonly Shape[], shapes: readonly NamedShape[]): Printer {
+  const { open, close } = frame;
+  if (fields.length === 0) return () => open + close;
   const parts: { readonly lead: string; readonly print: Printer }[] = [];
-  const partAt = (i: number) => ({
-    // Unlike `+`, `join` makes a flat text, which is faster to copy.
-    lead: [i === 0 ? open : ", ", labels[i] === undefined ? "" : `${labels[i]} = `].join(""),
-    print: printerOf(fields[i] ?? unitShape, shapes),
-  });
+  const partAt = (i: number) => ({ lead: leadOf(frame, i), print: printerOf(fields[i] ?? unitShape, shapes) });
   return (value, room) => {
     let text = "";
     for (let i = 0; i < fields.length; i++) {

@@ -3,7 +3,7 @@
 import { limits } from "../ir/cost-table.ts";
 import type { IrTable, NamedShape, Shape } from "../ir/ir.ts";
 import { bytesOfText, type Encoder, encoderOf, textOfBytes, type Weigher, weigherFor } from "./canonical.ts";
-import { decode } from "./decode.ts";
+import { decodeBy, type Encoded, type Reader, readerOf } from "./decode.ts";
 import type { Home } from "./home.ts";
 import { isWellFormed, packedFrom, type Run, rowsIn } from "./packed.ts";
 import { type Held, type NewValue, pageRowsMax } from "./page.ts";
@@ -24,6 +24,9 @@ const namedByBytesMax = 16_383;
 /** No canonical encoding starts with this byte. */
 const byHash = "\xff";
 
+/** Stamps are only compared for equality, so no outcome depends on them. */
+let stamps = 0;
+
 /** A table, which all versions of a module share. */
 export class Table {
   /** Lineage and name. Diffs and exports are ordered by it. */
@@ -35,12 +38,14 @@ export class Table {
    * is below 0, which matches no version.
    */
   epoch = 0;
+  #rowsStamp = ++stamps;
   /** Named by the key's canonical bytes, or by their hash if they are long. */
   readonly #rows: Pages;
   #shape: IrTable;
   #shapes: readonly NamedShape[];
   #writeKey: Encoder | undefined;
   #writeValue: Encoder | undefined;
+  #readValue: Reader | undefined;
   #weigh: Weigher | undefined;
   #weighKey: Weigher | undefined;
   readonly #home: Home;
@@ -49,7 +54,7 @@ export class Table {
     this.id = id;
     this.#home = home;
     const form = {
-      open: (bytes: string, value: string) => this.#open(bytes, value),
+      open: (bytes: string, value: Encoded) => this.#open(bytes, value),
       valueBytes: (value: Value) => this.valueBytes(value),
       nameOf: (bytes: string) => this.#nameOf(bytes),
     };
@@ -83,8 +88,14 @@ export class Table {
     this.#shapes = shapes;
     this.#writeKey = undefined;
     this.#writeValue = undefined;
+    this.#readValue = undefined;
     this.#weigh = undefined;
     this.#weighKey = undefined;
+  }
+
+  /** Changes when a row is added, and no other table ever has it: a key that was missing under this number is still missing. */
+  get rowsStamp(): number {
+    return this.#rowsStamp;
   }
 
   /** The number of rows; while a command runs, it includes places without a row. */
@@ -128,17 +139,17 @@ export class Table {
     if (there !== undefined) return there;
     const row = new Row(this, bytes, undefined, 0);
     this.#rows.add(row);
+    this.#rowsStamp = ++stamps;
     return row;
   }
 
-  #open(bytes: string, value: string): Row {
-    const decoded = this.#decode(value, this.#shape.value);
+  #open(bytes: string, value: Encoded): Row {
+    const decoded = this.#valueOf(value);
     return new Row(this, bytes, decoded, this.weigh(decoded));
   }
 
   /** Adds the next rows of a state to the table, above all others; returns where they end. Throws if they are not in their form. */
   load(state: Uint8Array, at: number, rows: number): number {
-    const { shape } = this;
     let next = at;
     let last: string | undefined;
     for (let left = rows; left > 0; left -= loadedRows) {
@@ -147,10 +158,11 @@ export class Table {
       for (const { bytes, value } of rowsIn(packed)) {
         if (last !== undefined && last >= bytes) throw new Error(`rows of ${this.id} are not in order`);
         last = bytes;
-        this.#decode(bytes, shape.key);
-        this.#decode(value, shape.value);
+        this.keyOf(bytes);
+        this.#valueOf(value);
       }
       this.#rows.append(packed);
+      this.#rowsStamp = ++stamps;
       next += packed.bytes.length;
     }
     return next;
@@ -158,11 +170,16 @@ export class Table {
 
   /** The key with these canonical bytes. */
   keyOf(bytes: string): Value {
-    return this.#decode(bytes, this.#shape.key);
+    return this.#decode(readerOf(this.#shape.key, this.#shapes), bytes);
   }
 
-  #decode(bytes: string, shape: Shape): Value {
-    const decoded = decode(bytes, shape, this.#shapes, limits.valueBytes, this.#home.findModule);
+  #valueOf(bytes: Encoded): Value {
+    this.#readValue ??= readerOf(this.#shape.value, this.#shapes);
+    return this.#decode(this.#readValue, bytes);
+  }
+
+  #decode(read: Reader, bytes: Encoded): Value {
+    const decoded = decodeBy(read, bytes, limits.valueBytes, this.#home.findModule);
     if (!decoded.ok)
       throw new Error(`a row of ${this.id} is not in its form: ${decoded.reason}, at byte ${decoded.at}`);
     return decoded.value;

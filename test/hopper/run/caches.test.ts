@@ -24,7 +24,8 @@ test("bytes and strings convert alike at every length and offset", (t) => {
 });
 
 test("marks find the same page as a search among strings", (t) => {
-  const ending = fc.string({ unit: fc.constantFrom("\x00", "\x01", "\xff"), maxLength: 9 });
+  // Two long units reach the end of a mark.
+  const ending = fc.string({ unit: fc.constantFrom("\x00", "\x01", "\xff", "k".repeat(23)), maxLength: 9 });
   const key = fc.tuple(fc.constantFrom("", "a", "ab", "a".repeat(300)), ending).map((parts) => parts.join(""));
   fc.assert(
     fc.property(key, fc.uniqueArray(ending, { maxLength: 30 }), fc.array(key), (start, endings, others) => {
@@ -33,7 +34,7 @@ test("marks find the same page as a search among strings", (t) => {
       const keys = [...others, ...froms.flatMap((from) => [from, `${from}\x00`, from.slice(0, -1)])];
       const marks = marksOf(pages);
       t.deepEqual(
-        keys.map((one) => indexByMarks(marks, pages, one)),
+        keys.map((one) => indexByMarks(marks, pages, one, copyOf(one))),
         keys.map((one) => indexIn(pages, one)),
       );
     }),

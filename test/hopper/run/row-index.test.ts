@@ -2,6 +2,7 @@
 /** Rows are found whatever the hashes of their keys are. */
 import test from "ava";
 import fc from "fast-check";
+import { copyOf } from "../../../hopper/run/byte-strings.ts";
 import { hashOfKey } from "../../../hopper/run/key-hash.ts";
 import { joined, packedFrom, placeOf, rowText, takeOut } from "../../../hopper/run/packed.ts";
 import { RowIndex } from "../../../hopper/run/row-index.ts";
@@ -30,7 +31,7 @@ test("packed rows have the same places before and after there are guesses, and m
   const { run, rows } = joined(keys.map((bytes) => ({ rows: 1, run: rowText({ bytes, value: "v" }) })));
   const packed = packedFrom(run, 0, rows);
   takeOut(packed, 7);
-  const find = (key) => placeOf(packed, key, hashOfKey(key));
+  const find = (key) => placeOf(packed, copyOf(key), key.length, hashOfKey(key));
   const expected = keys.map((_, at) => (at === 7 ? -1 : at));
   for (let round = 0; round < 2; round++) t.deepEqual(keys.map(find), expected);
   t.deepEqual(["", "account 1", "account 10000", "z"].map(find), [-1, -1, -1, -1]);
