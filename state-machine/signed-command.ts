@@ -5,6 +5,7 @@
  * Rules 3        only the listed keys count; a command with valid signatures is spent whatever its outcome; expired marks go
  */
 import { bytesOfText, textOfBytes } from "../hopper/run/canonical.ts";
+import { recentKey } from "../hopper/run/recent-keys.ts";
 import type { Table } from "../hopper/run/table.ts";
 import type { Bytes } from "../hopper/run/value.ts";
 import {
@@ -104,9 +105,10 @@ export function applyVerified(contracts: Contracts, given: CommandContext, run: 
   const until = untilAt(verified, 0);
   const count = verified.charCodeAt(markBytes);
   if (index > until || count > keysMaxIn(contracts)) return undefined;
-  const listed: string[] = [];
+  const listed = new Array<string>(count);
   let at = markBytes + 1;
-  for (; listed.length < count; at += hashBytes) listed.push(verified.slice(at, at + hashBytes));
+  // A set is much slower with a slice than with the string that the arguments have for this key.
+  for (let i = 0; i < count; i++, at += hashBytes) listed[i] = recentKey(verified.slice(at, at + hashBytes)).bytes;
   const within = verified.slice(at);
   const inner = beginsCall(within.charCodeAt(0)) ? readCall(within) : plainCommandOf(within);
   if (inner === undefined) throw new Error("assert: a verified command can be decoded");
@@ -128,8 +130,7 @@ function runOnce(contracts: Contracts, signed: Signed, given: CommandContext, ru
   const { machine } = contracts;
   const { spent } = machine.own;
   const isBefore3 = machine.rules.number < 3;
-  const hash = { bytes: mark.bytes.slice(untilBytes) };
-  if (hasOldMarks(spent) && spent.row(hash) !== undefined) return failed("Error: this command has run before");
+  if (hasOldMarks(spent) && spent.row(oldMarkOf(mark)) !== undefined) return failed("Error: this command has run before");
   // One search finds the mark, or its place.
   const row = spent.place(mark);
   if (row.value !== undefined) return failed(`Error: this command has run before, at index ${row.value}`);
@@ -137,6 +138,7 @@ function runOnce(contracts: Contracts, signed: Signed, given: CommandContext, ru
   if (invalid >= 0 || isBefore3) spent.remove(row);
   if (invalid >= 0) return failed(`Error: the signature of key ${invalid + 1} is not valid for this command`);
   if (isBefore3) {
+    const hash = oldMarkOf(mark);
     oldMarks.set(spent, true);
     const outcome = run(contracts, inner, { ...given, signers: new Set([...given.signers, ...listed]) });
     if (outcome.ok) spent.set(hash, until);
@@ -146,6 +148,10 @@ function runOnce(contracts: Contracts, signed: Signed, given: CommandContext, ru
   if (until < (firstExpiry.get(spent) ?? 0)) firstExpiry.set(spent, until);
   removeExpired(spent, given.index);
   return withMark(run(contracts, inner, { ...given, signers: new Set(listed) }), { key: mark, value: given.index });
+}
+
+function oldMarkOf({ bytes }: Bytes): Bytes {
+  return { bytes: bytes.slice(untilBytes) };
 }
 
 function hasOldMarks(spent: Table): boolean {

@@ -193,8 +193,10 @@ export function repack(packed: Packed, from: number, to: number, more: readonly 
   const parts: Part[] = [];
   let place = from;
   for (const row of more) {
-    const next = placeFrom(packed, row.bytes);
-    parts.push(...runsIn(packed, place, next), { rows: 1, run: rowText(row) });
+    // Tables that only grow, such as that of signed commands, mostly add rows after all others.
+    const next = place === to ? to : placeFrom(packed, row.bytes);
+    if (next > place) parts.push(...runsIn(packed, place, next));
+    parts.push({ rows: 1, run: rowText(row) });
     place = next;
   }
   parts.push(...runsIn(packed, place, to));

@@ -59,6 +59,9 @@ export class Pages {
   readonly #form: Form;
   readonly #openRows: OpenRows;
   readonly #loans: Loan[] = [];
+  /** The page and the hash of the last key that had no row. */
+  #missedPage: Page | undefined;
+  #missedHash = 0;
   #size = 0;
   #keyBytes = 0;
   /** Rows from this key on are still to be read by the freeze; undefined if there is none. */
@@ -100,7 +103,11 @@ export class Pages {
     const page = this.#pageOf(bytes, key);
     const { packed } = page;
     const place = packed.left === 0 ? -1 : placeOf(packed, key, bytes.length, hash);
-    if (place < 0) return undefined;
+    if (place < 0) {
+      this.#missedPage = page;
+      this.#missedHash = hash;
+      return undefined;
+    }
     // Decoded first: if that throws in a query, the node goes on and the row has to be there still.
     const opened = this.#form.open(bytes, valueSpanAt(packed, place));
     opened.packed = packed;
@@ -146,11 +153,13 @@ export class Pages {
     return row;
   }
 
-  /** The row must be new. */
-  add(row: Row): void {
+  /** Adds the row that `find` has just missed. */
+  addMissed(row: Row): void {
     this.keepBorrowed();
-    const page = this.#pageOf(row.bytes);
-    this.#addOpen(page, row);
+    const page = this.#missedPage;
+    if (page === undefined) throw new Error("assert: a new row was looked for first");
+    this.#missedPage = undefined;
+    this.#addOpen(page, row, this.#missedHash);
     this.#size++;
     this.#keyBytes += row.bytes.length;
     if (isTooLarge(page)) this.#split(page);

@@ -138,7 +138,7 @@ export class Table {
     const there = this.#rows.find(bytes);
     if (there !== undefined) return there;
     const row = new Row(this, bytes, undefined, 0);
-    this.#rows.add(row);
+    this.#rows.addMissed(row);
     this.#rowsStamp = ++stamps;
     return row;
   }
