@@ -15,10 +15,10 @@ import type { Hash } from "../wire/chain.ts";
 import type { InForce } from "../wire/configuration.ts";
 import { isOfConfiguration } from "../wire/domain.ts";
 import { commandAt, commandBytes, type Entries, sliceEntries } from "../wire/entries.ts";
-import { encodeEnvelope, encodeSigned } from "../wire/envelope.ts";
+import { encodeEnvelope, encodeSigned, sealInPlace, type Unsealed } from "../wire/envelope.ts";
 import { withHints } from "../wire/hints.ts";
 import { entriesBytesMax, frameBytesMax } from "../wire/limits.ts";
-import { encodeResponse } from "../wire/results.ts";
+import { responseToSeal } from "../wire/results.ts";
 import { digestInput, signatureInput } from "../wire/signature-input.ts";
 import type {
   Body,
@@ -133,7 +133,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
   }
 }
 
-type Answer = { readonly client: ClientId; readonly signed: Uint8Array };
+type Answer = { readonly client: ClientId; readonly unsealed: Unsealed };
 
 /** Signs answers: together for the clients that read paths, and one by one for the others. */
 function answer(state: State, { clients, ends, results }: Answers): Post[] {
@@ -146,23 +146,24 @@ function answer(state: State, { clients, ends, results }: Answers): Post[] {
     const mode = state.modes.get(client) ?? "alone";
     // Clients that send their commands elsewhere learn from the answers who leads.
     if (isBusy && (mode === "spareLeader" || (mode === "spare" && !leading))) continue;
-    const signed = encodeResponse(cluster, self, client, results.subarray(ends[at - 1] ?? 0, ends[at]), leading);
-    if (mode === "alone") alone.push([{ client, signed }]);
-    else together.push({ client, signed });
+    const unsealed = responseToSeal(cluster, self, client, results.subarray(ends[at - 1] ?? 0, ends[at]), leading);
+    if (mode === "alone") alone.push([{ client, unsealed }]);
+    else together.push({ client, unsealed });
   }
   const count = together.length + alone.length;
   tally(state.counters, "commandResponse", count);
   if (count < clients.length) tally(state.counters, "answers spared", clients.length - count);
   return [together, ...alone].flatMap((group) => {
     if (group[0] === undefined) return [];
+    const messages = group.map(({ unsealed }) => unsealed.signed);
     const { root, paths } = buildTree(
       hash,
-      group.map(({ signed }) => hash(signed)),
+      messages.map((signed) => hash(signed)),
     );
-    const signature = state.io.sign(digestInput(root), ...group.map(({ signed }) => signed));
+    const signature = state.io.sign(digestInput(root), ...messages);
     const hasPath = group.length > 1;
-    return group.map(({ client, signed }, at): Post => {
-      const frame = encodeEnvelope(signed, signature, paths[at]);
+    return group.map(({ client, unsealed }, at): Post => {
+      const frame = sealInPlace(unsealed, signature, paths[at]);
       return { to: "receiver", mail: { kind: "reply", client, frame, hasPath } };
     });
   });

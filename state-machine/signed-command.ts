@@ -130,7 +130,8 @@ function runOnce(contracts: Contracts, signed: Signed, given: CommandContext, ru
   const { machine } = contracts;
   const { spent } = machine.own;
   const isBefore3 = machine.rules.number < 3;
-  if (hasOldMarks(spent) && spent.row(oldMarkOf(mark)) !== undefined) return failed("Error: this command has run before");
+  if (hasOldMarks(spent) && spent.row(oldMarkOf(mark)) !== undefined)
+    return failed("Error: this command has run before");
   // One search finds the mark, or its place.
   const row = spent.place(mark);
   if (row.value !== undefined) return failed(`Error: this command has run before, at index ${row.value}`);

@@ -15,6 +15,7 @@ const hashBytes = 32;
 /** With more levels, clients would hash for longer than the signatures take that are saved. */
 const levelsMax = 5;
 export const answersPerTreeMax: number = 2 ** levelsMax;
+export const pathBytesLimit: number = levelsMax * hashBytes;
 /** A node that answers so many clients at once is busy. It then leaves out those that call it spare. */
 export const busyAnswersMin = 8;
 /** Nearly all paths of such a tree are at least this long. */
@@ -59,7 +60,7 @@ function levelAbove(hash: Hash, level: readonly Uint8Array[]): Uint8Array[] {
 
 /** The root that a path leads to; undefined if no tree has a path of this length. */
 export function rootOf(hash: Hash, leaf: Uint8Array, path: Uint8Array): Uint8Array | undefined {
-  if (path.length > levelsMax * hashBytes || !Number.isInteger(path.length / hashBytes)) return undefined;
+  if (path.length > pathBytesLimit || !Number.isInteger(path.length / hashBytes)) return undefined;
   let root = leaf;
   for (let at = 0; at < path.length; at += hashBytes) root = forkOf(hash, root, path, at);
   return root;

@@ -9,7 +9,7 @@ import { envelopeShape, isCanonical, signedShape } from "./canonical.ts";
 import { type Carried, findCarried, nothingCarried } from "./carried.ts";
 import { hintsTag, signatureTag, signedTag } from "./command-tags.ts";
 import { domainOf, isOfConfiguration } from "./domain.ts";
-import { bytesFieldBytes, putBytes } from "./fields.ts";
+import { bytesFieldBytes, putBytes, putVarint, varintBytes } from "./fields.ts";
 import * as proto from "./gen/juno.ts";
 import { frameBytesMax } from "./limits.ts";
 import { flawOf, type List } from "./message-flaw.ts";
@@ -49,6 +49,26 @@ export function encodeEnvelope(signed: Uint8Array, signature: Uint8Array, hints:
   const end = putBytes(frame, putBytes(frame, 0, signedTag, signed), signatureTag, signature);
   putBytes(frame, end, hintsTag, hints);
   return frame;
+}
+
+/** A frame whose signed bytes are written in their place, which saves a copy of a long message. */
+export type Unsealed = { readonly signed: Uint8Array; readonly memory: Uint8Array; readonly end: number };
+
+const signatureFieldBytes = 2 + 64;
+
+/** Allocates a frame for so many signed bytes, a signature, and hints of up to `hintsBytesMax`. */
+export function createUnsealed(signedBytes: number, hintsBytesMax: number): Unsealed {
+  const start = 1 + varintBytes(signedBytes);
+  const end = start + signedBytes;
+  const memory = new Uint8Array(end + signatureFieldBytes + 1 + varintBytes(hintsBytesMax) + hintsBytesMax);
+  memory[0] = signedTag;
+  putVarint(memory, 1, signedBytes);
+  return { signed: memory.subarray(start, end), memory, end };
+}
+
+/** The same frame as `encodeEnvelope` gives. */
+export function sealInPlace({ memory, end }: Unsealed, signature: Uint8Array, hints: Uint8Array = noHints): Uint8Array {
+  return memory.subarray(0, putBytes(memory, putBytes(memory, end, signatureTag, signature), hintsTag, hints));
 }
 
 const noHints = new Uint8Array(0);

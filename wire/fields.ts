@@ -6,7 +6,7 @@
 /** Size of a number from 0 to 2^53 - 1 in its shortest form. */
 export function varintBytes(value: number): number {
   let bytes = 1;
-  for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) bytes++;
+  for (let bound = 128; bound <= value; bound *= 128) bytes++;
   return bytes;
 }
 
@@ -20,11 +20,12 @@ export function bytesFieldBytes({ length }: Uint8Array): number {
   return length === 0 ? 0 : 1 + varintBytes(length) + length;
 }
 
-/** Writes a number in its shortest form and returns its end. Bit operations would not work above 2^31. */
+/** Writes a number in its shortest form and returns its end. Shifts are faster than divisions, but only work below 2^31. */
 export function putVarint(into: Uint8Array, at: number, value: number): number {
   let end = at;
   let rest = value;
-  for (; rest >= 128; rest = Math.floor(rest / 128)) into[end++] = (rest % 128) | 0x80;
+  for (; rest >= 2 ** 31; rest = Math.floor(rest / 128)) into[end++] = (rest % 128) | 0x80;
+  for (; rest >= 128; rest >>= 7) into[end++] = (rest & 0x7f) | 0x80;
   into[end++] = rest;
   return end;
 }

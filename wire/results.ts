@@ -4,7 +4,9 @@
  *
  * Source: docs/reference/wire-format.md, CommandResponse.
  */
+import { pathBytesLimit } from "./answer-tree.ts";
 import { signerTag } from "./command-tags.ts";
+import { createUnsealed, type Unsealed } from "./envelope.ts";
 import { bytesFieldBytes, numberFieldBytes, putBytes, putNumber, putVarint, varintBytes } from "./fields.ts";
 import {
   clientTag,
@@ -60,10 +62,22 @@ export function encodeResponse(
   results: Uint8Array,
   leading: boolean,
 ): Uint8Array {
+  return responseToSeal(cluster, node, client, results, leading).signed;
+}
+
+/** The same inside their frame, which has room for a path of answer-tree.ts. */
+export function responseToSeal(
+  cluster: Digest,
+  node: NodeId,
+  client: ClientId,
+  results: Uint8Array,
+  leading: boolean,
+): Unsealed {
   const prefix = signedPrefix("commandResponse", cluster);
   const bodyBytes = numberFieldBytes(node) + numberFieldBytes(client) + results.length + (leading ? 2 : 0);
   const headBytes = prefix.length + numberFieldBytes(node) + 1 + varintBytes(bodyBytes);
-  const signed = new Uint8Array(headBytes + bodyBytes);
+  const unsealed = createUnsealed(headBytes + bodyBytes, pathBytesLimit);
+  const { signed } = unsealed;
   signed.set(prefix);
   let at = putNumber(signed, prefix.length, signerTag, node);
   signed[at++] = responseTag;
@@ -76,5 +90,5 @@ export function encodeResponse(
     signed[at++] = leadingTag;
     signed[at++] = 1;
   }
-  return signed;
+  return unsealed;
 }

@@ -22,11 +22,16 @@ export const unaskedBytesMax = 1024;
 export function applySegment(state: State, { first, entries, hashes }: Segment): void {
   if (first !== state.appliedIndex + 1) throw new Error(`entry ${first} does not follow on ${state.appliedIndex}`);
   const verified = state.io.verifiedIn?.(entries);
+  let applied = 0;
+  // Neighbouring entries are mostly of one client.
+  let lastId: ClientId | undefined;
+  let client: Client | undefined;
   for (let row = 0; row < entries.count; row++) {
     const index = (first + row) as LogIndex;
     const request = (entries.requests[row] ?? 0) as RequestId;
     const id = (entries.clients[row] ?? 0) as ClientId;
-    const client = clientOf(state, id);
+    if (client === undefined || id !== lastId) client = clientOf(state, id);
+    lastId = id;
     if (id !== state.spent.client) spendOn(state.spent, id, state.io.now());
     const standing = standingOf(client.window, request);
     // Its answer is that of a repeat; the change itself must not be lost.
@@ -37,7 +42,7 @@ export function applySegment(state: State, { first, entries, hashes }: Segment):
         mark(client.window, request);
         const outcome = state.io.machine.apply(payloadAt(entries, row), id, index, verified?.[row]);
         addResult(client.results, request, markAt(entries.leaves, row), index, outcome);
-        tally(state.counters, "applied");
+        applied++;
         if (id >= validatorClientsFrom) keepReport(state.reports, id, entries, row);
         break;
       }
@@ -50,7 +55,10 @@ export function applySegment(state: State, { first, entries, hashes }: Segment):
         refuseStale(client, request, digestAt(entries.leaves, row));
         break;
     }
-    if (state.io.machine.isChange?.(id)) renumber(state);
+    if (state.io.machine.isChange?.(id)) {
+      renumber(state);
+      client = undefined;
+    }
     if (index % expiryEntries === 0 && state.io.machine.boundsStorage?.()) expireResults(state.clients, index);
     state.appliedIndex = index;
     if (index === state.queries.next) answerDue(state, index);
@@ -58,6 +66,7 @@ export function applySegment(state: State, { first, entries, hashes }: Segment):
     if (index === state.checkpoints.next) startCheckpoint(state, index, digestAt(hashes, row));
     if (index === state.hashes.next) startHash(state);
   }
+  if (applied > 0) tally(state.counters, "applied", applied);
 }
 
 /** Forgets the numbers and results of the clients whose stolen keys a change has replaced. */

@@ -324,8 +324,11 @@ function giveRoom({ left }: CommandPool, waiting: Waiting): void {
 }
 
 function eachRequest(pool: CommandPool, entries: Entries, visit: (client: Client, request: RequestId) => void): void {
-  for (let row = 0; row < entries.count; row++) {
-    visit(clientOf(pool, entries.clients[row] ?? 0), (entries.requests[row] ?? 0) as RequestId);
+  const { count, clients, requests } = entries;
+  for (let row = 0; row < count; ) {
+    const id = clients[row] ?? 0;
+    const client = clientOf(pool, id);
+    for (; row < count && (clients[row] ?? 0) === id; row++) visit(client, (requests[row] ?? 0) as RequestId);
   }
   // If one command is never ordered, the ones that overtook it must not stay in memory.
   if (pool.turns.size > 2 * pool.waitingCount + goneMax) keepItems(pool.turns, (waiting) => !waiting.gone);

@@ -3,7 +3,7 @@ import { limits } from "../ir/cost-table.ts";
 import { fault } from "./fault.ts";
 import { bytesOf, compareInt } from "./integer.ts";
 import { isSurrogate, utf8Size } from "./utf8.ts";
-import type { Bytes, Data, Dictionary, List, Rat, Value } from "./value.ts";
+import type { Bytes, Data, Dictionary, Int, List, Rat, Value } from "./value.ts";
 
 /** Both values were weighed. Each value has one form, so values are equal if their parts are. A migration compares two types. */
 export function equal(a: Value, b: Value): boolean {
@@ -87,7 +87,7 @@ export function weight(value: Value, depth = 1): number {
   if (depth > limits.valueNesting) fault("DepthExceeded");
   if (Array.isArray(value)) return weightOfAll(value as Data, depth);
   if (isBytes(value)) return 1 + value.bytes.length;
-  if ("n" in value) return 1 + weight(value.n) + weight(value.d);
+  if ("n" in value) return 1 + weightOfInt(value.n) + weightOfInt(value.d);
   if ("items" in value) return weightOfAll(value.items, depth);
   if ("captured" in value) return 40 + weightOfAll(value.captured, depth);
   let sum = 1;
@@ -96,6 +96,10 @@ export function weight(value: Value, depth = 1): number {
     if (sum > limits.valueBytes) fault("TooLarge");
   }
   return sum;
+}
+
+function weightOfInt(value: Int): number {
+  return typeof value === "number" ? 4 : 1 + bytesOf(value);
 }
 
 function weightOfAll(items: readonly Value[], depth: number): number {
