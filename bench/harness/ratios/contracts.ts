@@ -27,6 +27,7 @@ const nodes = 4;
 const singles: Load = { open: 256, perMessage: 1 };
 const batches: Load = { open: 4, perMessage: 1000 };
 const queriesAtOnce = 50;
+const standardAccounts = 100_000;
 /** Each signs in turn, so a key rarely comes twice in a batch. */
 const endUsers = 2000;
 
@@ -85,7 +86,7 @@ export const moneyRatios: RatioGroup = {
   names: ["nodes' time, std/money among 100,000 accounts / demo"],
   measure: async (session, sizes) => {
     await using cluster = await startBenchCluster({ nodes, engine: session.engine, signal: session.signal });
-    const { sender, accounts } = await openBank(cluster, 100_000);
+    const { sender, accounts } = await openBank(cluster, standardAccounts);
     const flood = { load: batches, count: sizes.commands, signal: cluster.signal };
     const usOf = (next: () => Uint8Array) => () =>
       usPerCommand(nodesUs(cluster), (length) => sendPayloads(sender.client, Array.from({ length }, next)), flood);
@@ -131,10 +132,13 @@ export const signedRatios: RatioGroup = {
   measure: async (session, sizes) => {
     const { engine, signal, random } = session;
     await using cluster = await startBenchCluster({ nodes, engine, signal, layout: "spread" });
-    const count = Math.ceil(sizes.commands / 4);
+    const count = Math.ceil(sizes.commands / 2);
     const users = Array.from({ length: Math.min(endUsers, count) }, generateKeyPair);
     const owners = users.map(({ publicKey }) => ownerOf(publicKey));
-    const { sender, accounts } = await openBank(cluster, 2 * (owners.length + 1), owners);
+    // Both sides pay from and to random ones of as many accounts, so they differ only in signatures and keys.
+    const { sender, accounts } = await openBank(cluster, standardAccounts / 2, owners);
+    const own = { owners: [sender.owner], count: accounts.count };
+    await openMoneyAccounts(sender.client, own, cluster);
     const { pids } = cluster;
     const appliersUs = () => pids.reduce((sum, pid) => sum + readThreadTimes(pid).applier, 0) / nodes;
     const flood = { load: { open: 4, perMessage: Math.min(500, count) }, count, signal: cluster.signal };
@@ -142,9 +146,9 @@ export const signedRatios: RatioGroup = {
       usPerCommand(appliersUs, (length) => sendPayloads(sender.client, Array.from({ length }, next)), flood);
     const sides = {
       signed: usOf(await signedTransfers({ cluster, sender, accounts }, users, random)),
-      plain: usOf(() => payloadOf(transferCall(accounts, 0, random))),
+      plain: usOf(() => payloadOf(transferCall(own, 0, random))),
     };
-    // Each run has a quarter of the usual commands.
+    // Each run has half of the usual commands.
     const us = await inTurn(sides, "µs of an applier", { runs: 2 * sizes.runs, warmUps: 4 * sizes.warmUps }, session);
     return [over(us("signed"), us("plain"))];
   },
