@@ -8,6 +8,7 @@ import { checkModule } from "../hopper/check/module.ts";
 import { type Rules, rules1 } from "../hopper/ir/rules.ts";
 import { lowerModule } from "../hopper/lower/lower-module.ts";
 import { decode } from "../hopper/run/decode.ts";
+import type { Signers } from "../hopper/run/execution.ts";
 import {
   changeRules,
   commandOf,
@@ -105,7 +106,7 @@ function stopModules({ modules }: Machine, { stopped }: Recheck): void {
 /** A command's data in the log, apart from its payload. */
 export type CommandContext = {
   /** SHA-256 of the public keys that signed, each as a string of 32 characters below 256. */
-  readonly signers: ReadonlySet<string>;
+  readonly signers: Signers;
   /** Milliseconds since 1970. */
   readonly now: number;
   /** The command's log index. */

@@ -5,6 +5,7 @@
  * Rules 3        only the listed keys count; a command with valid signatures is spent whatever its outcome; expired marks go
  */
 import { bytesOfText, textOfBytes } from "../hopper/run/canonical.ts";
+import type { Signers } from "../hopper/run/execution.ts";
 import { recentKey } from "../hopper/run/recent-keys.ts";
 import type { Table } from "../hopper/run/table.ts";
 import type { Bytes } from "../hopper/run/value.ts";
@@ -107,13 +108,13 @@ export function applyVerified(contracts: Contracts, given: CommandContext, run: 
   if (index > until || count > keysMaxIn(contracts)) return undefined;
   const listed = new Array<string>(count);
   let at = markBytes + 1;
-  // A set is much slower with a slice than with the string that the arguments have for this key.
+  // The arguments mostly name this key too, and one string is compared with itself at once.
   for (let i = 0; i < count; i++, at += hashBytes) listed[i] = recentKey(verified.slice(at, at + hashBytes)).bytes;
   const within = verified.slice(at);
   const inner = beginsCall(within.charCodeAt(0)) ? readCall(within) : plainCommandOf(within);
   if (inner === undefined) throw new Error("assert: a verified command can be decoded");
   const mark = { bytes: verified.slice(0, markBytes) };
-  const isInvalid = (signer: string): boolean => retired?.has(signer) === true;
+  const isInvalid = (signer: string): boolean => retired !== undefined && retired.size > 0 && retired.has(signer);
   return runOnce(contracts, { inner, until, mark, listed, isInvalid }, given, run);
 }
 
@@ -138,17 +139,27 @@ function runOnce(contracts: Contracts, signed: Signed, given: CommandContext, ru
   const invalid = listed.findIndex(isInvalid);
   if (invalid >= 0 || isBefore3) spent.remove(row);
   if (invalid >= 0) return failed(`Error: the signature of key ${invalid + 1} is not valid for this command`);
+  const signers = setOf(listed);
   if (isBefore3) {
     const hash = oldMarkOf(mark);
     oldMarks.set(spent, true);
-    const outcome = run(contracts, inner, { ...given, signers: new Set([...given.signers, ...listed]) });
+    const outcome = run(contracts, inner, {
+      ...given,
+      signers: { has: (key) => given.signers.has(key) || signers.has(key) },
+    });
     if (outcome.ok) spent.set(hash, until);
     return withMark(outcome, { key: hash, value: until });
   }
   spent.write(row, given.index);
   if (until < (firstExpiry.get(spent) ?? 0)) firstExpiry.set(spent, until);
   removeExpired(spent, given.index);
-  return withMark(run(contracts, inner, { ...given, signers: new Set(listed) }), { key: mark, value: given.index });
+  return withMark(run(contracts, inner, { ...given, signers }), { key: mark, value: given.index });
+}
+
+/** Most commands have one key. A `Set` would hash it, which takes as long as reading a row. */
+function setOf(keys: readonly string[]): Signers {
+  const [only] = keys;
+  return keys.length === 1 ? { has: (key) => key === only } : new Set(keys);
 }
 
 function oldMarkOf({ bytes }: Bytes): Bytes {

@@ -50,10 +50,12 @@ export type Promised = {
   readonly gains: readonly boolean[];
 };
 
+export type Signers = Pick<ReadonlySet<string>, "has">;
+
 /** Who signed the command, the time in the log, and the gas that it may use. */
 export type Circumstances = {
   /** SHA-256 of the public keys that signed, each as a string of 32 characters below 256. */
-  readonly signers: ReadonlySet<string>;
+  readonly signers: Signers;
   /** Milliseconds since 1970. */
   readonly now: number;
   readonly gasLimit: number;

@@ -21,7 +21,7 @@ export type RecentKey = {
 export const keyBytes = 32;
 
 /** A power of two. The first bits of a key give its place. */
-export const keyPlaces = 4096;
+export const keyPlaces = 16_384;
 const recent = new Array<RecentKey | undefined>(keyPlaces).fill(undefined);
 /** The bytes of the keys by place, and behind them those of the key that is looked up. */
 const all = new Uint8Array((keyPlaces + 1) * keyBytes);
