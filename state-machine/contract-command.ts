@@ -17,7 +17,7 @@ import { bytesOfText, encode, textOfBytes } from "../hopper/run/canonical.ts";
 import { decode } from "../hopper/run/decode.ts";
 import type { Bytes, Data, List, Value } from "../hopper/run/value.ts";
 import type { ReportedState } from "./agreed-state.ts";
-import { type Call, type ContractExpectation, callTag, readCall } from "./read-call.ts";
+import { type Call, type ContractExpectation, callTag, decodeCall } from "./decode-call.ts";
 
 export type { ContractExpectation };
 
@@ -183,7 +183,7 @@ function stateOf(payload: string): StateCommand | undefined {
 }
 
 function callOf(payload: string): PlainCommand | undefined {
-  const call = readCall(payload);
+  const call = decodeCall(payload);
   return call && { ...call, args: call.args.map(({ bytes, start, end }) => textOfRange(bytes, start, end)) };
 }
 

@@ -36,10 +36,10 @@ import {
   type PlainCommand,
   type Runnable,
 } from "./contract-command.ts";
+import { type Call, decodeCall } from "./decode-call.ts";
 import { demoPath } from "./demo/front.ts";
 import { failed, type Outcome } from "./outcome.ts";
 import { applyPublish } from "./publish-command.ts";
-import { type Call, readCall } from "./read-call.ts";
 import { importsAmong, publishedSources, type Recheck, recheck, startRecheck } from "./recheck.ts";
 import { type Applied, faultText, outcomeOf, shownChanges } from "./show-outcome.ts";
 import { applySigned, applyVerified, type Verified } from "./signed-command.ts";
@@ -130,7 +130,7 @@ export function applyContractCommand(contracts: Contracts, payload: Uint8Array, 
 export function runContractCommand(contracts: Contracts, payload: Uint8Array, given: CommandContext): Applied {
   const early = applyVerified(contracts, given, applyPlain);
   if (early !== undefined) return early;
-  const command = beginsCall(payload[0]) ? readCall(payload) : decodeContractCommand(payload);
+  const command = beginsCall(payload[0]) ? decodeCall(payload) : decodeContractCommand(payload);
   if (command === undefined) return failed("Error: not a command for contracts in its canonical form");
   if (isValidatorCommand(command)) {
     if (given.validator === undefined)

@@ -160,13 +160,16 @@ export function shownChanges(machine: Machine, changes: readonly Change[]): Row[
   const most = sideLettersMax(changes.length);
   const rows = shownRows(machine, changes, most);
   if (machine.rules.number < 3) return rows;
-  const fits = rows.length < manyRows || bytesOfRows(rows) <= rowsBytesMax;
+  const fits = rows.length < manyRows || isWithinBytes(rows);
   // A migration may change a row and not its text, as when it reorders constructors. Clients refuse an outcome with such a row.
   return (fits ? rows : shownRows(machine, changes, shortSideLetters)).filter(({ before, after }) => before !== after);
 }
 
-function bytesOfRows(rows: Outcome["diff"]): number {
-  return rows.reduce((sum, { key, before, after }) => sum + utf8Size(key + (before ?? "") + (after ?? "")), 0);
+function isWithinBytes(rows: Outcome["diff"]): boolean {
+  const sumOf = (size: (text: string) => number): number =>
+    rows.reduce((sum, { key, before, after }) => sum + size(key) + size(before ?? "") + size(after ?? ""), 0);
+  // A letter has at most three bytes, and counting letters is far cheaper.
+  return 3 * sumOf((text) => text.length) <= rowsBytesMax || sumOf(utf8Size) <= rowsBytesMax;
 }
 
 function shownRows(machine: Machine, changes: readonly Change[], most: number): Outcome["diff"][number][] {

@@ -19,8 +19,8 @@ import {
   signingBytes,
 } from "./contract-command.ts";
 import type { CommandContext, Contracts, SignatureCheck } from "./contracts.ts";
+import { decodeCall } from "./decode-call.ts";
 import { failed } from "./outcome.ts";
-import { readCall } from "./read-call.ts";
 import { type Applied, withMark } from "./show-outcome.ts";
 
 /** Limits, since each key takes a signature check. From rules 3 on, all admins of a cluster can sign one command. */
@@ -111,7 +111,7 @@ export function applyVerified(contracts: Contracts, given: CommandContext, run: 
   // The arguments mostly name this key too, and one string is compared with itself at once.
   for (let i = 0; i < count; i++, at += hashBytes) listed[i] = recentKey(verified.slice(at, at + hashBytes)).bytes;
   const within = verified.slice(at);
-  const inner = beginsCall(within.charCodeAt(0)) ? readCall(within) : plainCommandOf(within);
+  const inner = beginsCall(within.charCodeAt(0)) ? decodeCall(within) : plainCommandOf(within);
   if (inner === undefined) throw new Error("assert: a verified command can be decoded");
   const mark = { bytes: verified.slice(0, markBytes) };
   const isInvalid = (signer: string): boolean => retired !== undefined && retired.size > 0 && retired.has(signer);

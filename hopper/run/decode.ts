@@ -24,7 +24,7 @@ import {
   readText,
   refuse,
   skipItem,
-} from "./read-items.ts";
+} from "./read-scalars.ts";
 import { keyBytes, recentKeyAt } from "./recent-keys.ts";
 import { isSameShape } from "./same-shape.ts";
 import { hexOf } from "./show.ts";

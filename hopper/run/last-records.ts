@@ -3,7 +3,7 @@
  * object too, which rows share, and whose encoding and weight are cached.
  */
 import { isSameRange, viewOf } from "./byte-strings.ts";
-import type { Input } from "./read-items.ts";
+import type { Input } from "./read-scalars.ts";
 import type { Value } from "./value.ts";
 
 export type LastRecord = {

@@ -9,11 +9,12 @@ import test from "ava";
 import fc from "fast-check";
 import { publicKeyOf } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { pathBytesLimit } from "../../wire/answer-tree.ts";
 import { domainOf } from "../../wire/domain.ts";
-import { encodeEnvelope, encodeSigned, open, senderOf } from "../../wire/envelope.ts";
+import { encodeEnvelope, encodeSigned, open, sealInPlace, senderOf } from "../../wire/envelope.ts";
 import { validatorsMax } from "../../wire/limits.ts";
 import { faultyMax, quorumOf } from "../../wire/quorum.ts";
-import { encodeResponse, putResult, resultBytesOver } from "../../wire/results.ts";
+import { encodeResponse, putResult, responseToSeal, resultBytesOver } from "../../wire/results.ts";
 import { signatureInput } from "../../wire/signature-input.ts";
 import type { BodyCase, ClientId, LogIndex, NodeId, RequestId } from "../../wire/types.ts";
 import { arbitraryBodies } from "./arbitrary-body.ts";
@@ -89,6 +90,11 @@ test("results made once are byte for byte what the schema's codec makes", (t) =>
       const own = encodeResponse(cluster, node as NodeId, client as ClientId, encoded.subarray(0, end), leading);
       const value = { node: node as NodeId, client: client as ClientId, results: list, leading };
       t.is(hexOf(own), hexOf(encodeSigned(cluster, node, { $case: "commandResponse", value })));
+      const signature = new Uint8Array(64).fill(9);
+      for (const path of [0, 32, pathBytesLimit].map((length) => new Uint8Array(length).fill(3))) {
+        const unsealed = responseToSeal(cluster, node as NodeId, client as ClientId, encoded.subarray(0, end), leading);
+        t.is(hexOf(sealInPlace(unsealed, signature, path)), hexOf(encodeEnvelope(own, signature, path)));
+      }
     }),
     { numRuns: 300 },
   );

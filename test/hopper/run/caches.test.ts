@@ -4,12 +4,18 @@ import fc from "fast-check";
 import { limits } from "../../../hopper/ir/cost-table.ts";
 import type { NamedShape, Shape } from "../../../hopper/ir/ir.ts";
 import { copyOf, textOfRange, writeText } from "../../../hopper/run/byte-strings.ts";
-import { encode } from "../../../hopper/run/canonical.ts";
+import { bytesOfText, encode, encodePrincipal } from "../../../hopper/run/canonical.ts";
 import { decode } from "../../../hopper/run/decode.ts";
+import { homeOf } from "../../../hopper/run/home.ts";
+import { createOwnTables } from "../../../hopper/run/own-tables.ts";
+import { rowText } from "../../../hopper/run/packed.ts";
 import { indexIn, newPage } from "../../../hopper/run/page.ts";
 import { indexByMarks, marksOf } from "../../../hopper/run/page-marks.ts";
+import { policyOf } from "../../../hopper/run/policies.ts";
 import { showUpTo } from "../../../hopper/run/show.ts";
-import type { Value } from "../../../hopper/run/value.ts";
+import type { Table } from "../../../hopper/run/table.ts";
+import { principal, type Value } from "../../../hopper/run/value.ts";
+import { sha256 } from "../../../pools/sha256.ts";
 
 test("bytes and strings convert alike at every length and offset", (t) => {
   for (const length of [...Array(100).keys(), 256, 257, 65_535, 65_536, 65_537]) {
@@ -85,4 +91,19 @@ test("a record that was decoded before is still refused where it lies too deep",
     [4, 3, 2, 1].map((less) => isReadAt(limits.valueNesting - less)),
     [true, true, false, false],
   );
+});
+
+test("a key that had no policy has one as soon as it is set or restored, and only in that table", (t) => {
+  const who = [principal.key, { bytes: "p".repeat(32) }] as const;
+  const policy = [principal.key, { bytes: "q".repeat(32) }] as const;
+  const [set, restored, other] = [1, 2, 3].map(() => createOwnTables(homeOf(sha256)).policies) as [Table, Table, Table];
+  for (const table of [set, restored, other]) table.set([principal.key, { bytes: "a".repeat(32) }], policy);
+  t.is(policyOf(set, who), undefined);
+  set.set(who, policy);
+  t.deepEqual(policyOf(set, who), policy);
+  t.is(policyOf(restored, who), undefined);
+  restored.load(bytesOfText(rowText({ bytes: encodePrincipal(who), value: encodePrincipal(policy) })), 0, 1);
+  t.deepEqual(policyOf(restored, who), policy);
+  t.is(policyOf(other, who), undefined);
+  t.deepEqual(policyOf(set, who), policy);
 });

@@ -463,7 +463,7 @@ const allowed: Readonly<Record<string, RegExp>> = {
   // Only messages of Juno's own errors, of a refused state, and of tests.
   "messages of the platform": /run\/(?:decode|state-bytes|run-tests)\.ts$/,
   "shifts and remainders":
-    /(?:run\/(?:canonical|date-primitives|dictionary|heads|integer|journal|key-hash|packed|page-marks|read-items|utf8)|core\/cbor|check\/literal|state-machine\/(?:canonical-bytes|utf8|demo\/(?:direct-transfer|rational|show|show-double)))\.ts$/,
+    /(?:run\/(?:canonical|date-primitives|dictionary|heads|integer|journal|key-hash|packed|page-marks|read-scalars|utf8)|core\/cbor|check\/literal|state-machine\/(?:canonical-bytes|utf8|demo\/(?:direct-transfer|rational|show|show-double)))\.ts$/,
 };
 
 for (const [what, words] of Object.entries(unreachable)) {

@@ -12,7 +12,7 @@ import {
   readNat,
   readText,
   refuse,
-} from "../hopper/run/read-items.ts";
+} from "../hopper/run/read-scalars.ts";
 import type { Int } from "../hopper/run/value.ts";
 
 export type ContractExpectation = {
@@ -39,7 +39,7 @@ const callItems = 6;
 const shared: Copy = newCopy(4 * 1024);
 
 /** Undefined for any bytes but a call's canonical form. The arguments are valid until the next call is read. */
-export function readCall(payload: Uint8Array | string): Call<Span> | undefined {
+export function decodeCall(payload: Uint8Array | string): Call<Span> | undefined {
   const { length } = payload;
   if (length > limits.valueBytes) return undefined;
   const { bytes, view } = length <= shared.bytes.length ? shared : newCopy(length);
@@ -47,7 +47,7 @@ export function readCall(payload: Uint8Array | string): Call<Span> | undefined {
   else bytes.set(payload);
   const input: Input = { bytes, view, at: 0, end: length };
   try {
-    const call = readItems(input);
+    const call = readCallItems(input);
     return input.at === length ? call : undefined;
   } catch (error) {
     if (error instanceof Refused || error instanceof Fault) return undefined;
@@ -59,7 +59,7 @@ const noExpectations: readonly ContractExpectation[] = [];
 /** The names in the last call. V8 has to hash a new string before it looks it up, and most calls repeat their names. */
 const last = { module: "", command: "" };
 
-function readItems(input: Input): Call<Span> | undefined {
+function readCallItems(input: Input): Call<Span> | undefined {
   if (readHead(input, 4) !== callItems || readNat(input) !== callTag) return undefined;
   last.module = readName(input, last.module);
   last.command = readName(input, last.command);
