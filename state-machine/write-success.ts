@@ -13,6 +13,8 @@ import { fieldLettersMax, nameOfTable, type SpentMark, type Success, sideLetters
 
 /** Rows are sorted by insertion, and their count takes one byte. */
 const rowsMax = 32;
+/** The layout of an event is built at once and kept, for no gas. */
+const eventFieldsMax = 32;
 /** The flag for success, and a count of up to two bytes: all texts on the sheet are shorter than 2^14. */
 const headBytes = 3;
 
@@ -99,7 +101,7 @@ function layoutOfEvent({ module: { ir }, event }: Emitted): EventLayout {
 
 /** Here and below, limits for letters are applied to bytes: a text has no more letters than that. */
 function putEvent(event: Emitted, at: number): number {
-  if (at >= full) return full;
+  if (at >= full || event.fields.length > eventFieldsMax) return full;
   const { open, fields } = layoutOfEvent(event);
   const most = fieldLettersMax(fields.length);
   let end = putWords(open, at);

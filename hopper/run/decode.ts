@@ -11,6 +11,7 @@ import type { Linked } from "./execution.ts";
 import { Fault } from "./fault.ts";
 import { hasFewParts } from "./few-parts.ts";
 import { createLastRecord, keepRecord, sameRecordAt } from "./last-records.ts";
+import { type OfShape, perShape } from "./per-shape.ts";
 import {
   type Input,
   Refused,
@@ -95,23 +96,7 @@ function roomFor(modules: FindModule | undefined): number {
   return modules === undefined ? limits.valueNesting : storedNestingMax;
 }
 
-const readers = new WeakMap<readonly NamedShape[], WeakMap<Shape | NamedShape, Reader>>();
-
-/** The reader of a shape, which is built once. `shapes` are those of one module and never change. */
-export function readerOf(shape: Shape, shapes: readonly NamedShape[]): Reader {
-  let known = readers.get(shapes);
-  if (known === undefined) {
-    known = new WeakMap();
-    readers.set(shapes, known);
-  }
-  const key = shape.of === "named" ? (shapes[shape.index] ?? shape) : shape;
-  let reader = known.get(key);
-  if (reader === undefined) {
-    reader = newReader(shape, shapes);
-    known.set(key, reader);
-  }
-  return reader;
-}
+export const readerOf: OfShape<Reader> = perShape(newReader);
 
 /** Readers of parts are built for the first value: types may be far larger and deeper than any value. */
 function newReader(shape: Shape, shapes: readonly NamedShape[]): Reader {

@@ -4,6 +4,7 @@
  */
 import type { NamedShape, Shape } from "../ir/ir.ts";
 import { hasFewParts } from "./few-parts.ts";
+import { type OfShape, perShape } from "./per-shape.ts";
 import {
   full,
   putHex,
@@ -47,36 +48,55 @@ export function putByteString(value: Value, at: number): number {
   return putWords(bytesClose, putHex((value as Bytes).bytes, putWords(bytesOpen, at)));
 }
 
-function smallPutter(shape: Shape, shapes: readonly NamedShape[]): Put {
-  const general = generalPutter(shape, shapes, showUpTo);
+const [putLongNumber, putEscaped, putComposed] = [generalOf("Int"), generalOf("Text"), generalOf("Principal")];
+
+function generalOf(of: "Int" | "Text" | "Principal"): Put {
+  return generalPutter({ of }, [], showUpTo);
+}
+
+function putNumber(value: Value, at: number): number {
+  return typeof value === "number" ? putInteger(value, at) : putLongNumber(value, at);
+}
+
+function putBool(value: Value, at: number): number {
+  return putWords(value === true ? trueWord : falseWord, at);
+}
+
+function putText(value: Value, at: number): number {
+  const end = putPlainQuoted(value as string, at);
+  return end < 0 ? putEscaped(value, at) : end;
+}
+
+function putPrincipal(value: Value, at: number): number {
+  const who = value as Data;
+  if (who[0] !== principal.key) return putComposed(value, at);
+  return putWords(keyClose, putKeyHex((who[1] as Bytes).bytes, putWords(keyOpen, at)));
+}
+
+const smallPutter: OfShape<Put> = perShape(newSmallPutter);
+
+function newSmallPutter(shape: Shape, shapes: readonly NamedShape[]): Put {
   switch (shape.of) {
     case "Int":
     case "Nat":
     case "Time":
     case "Duration":
-      return (value, at) => (typeof value === "number" ? putInteger(value, at) : general(value, at));
+      return putNumber;
     case "Bool":
-      return (value, at) => putWords(value === true ? trueWord : falseWord, at);
+      return putBool;
     case "Text":
-      return (value, at) => {
-        const end = putPlainQuoted(value as string, at);
-        return end < 0 ? general(value, at) : end;
-      };
+      return putText;
     case "Bytes":
     case "Id":
       return putByteString;
     case "Principal":
-      return (value, at) => {
-        const who = value as Data;
-        if (who[0] !== principal.key) return general(value, at);
-        return putWords(keyClose, putKeyHex((who[1] as Bytes).bytes, putWords(keyOpen, at)));
-      };
+      return putPrincipal;
     case "tuple":
       return fieldsPutter(tupleFrame, shape.items, shapes);
     case "named":
       return namedPutter(shapes[shape.index], shapes);
     default:
-      return general;
+      return generalPutter(shape, shapes, showUpTo);
   }
 }
 

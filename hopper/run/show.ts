@@ -3,6 +3,7 @@ import type { NamedShape, Shape } from "../ir/ir.ts";
 import { hasDeepKey, postpone, withDeepKeys } from "./deep-keys.ts";
 import { hasFewParts } from "./few-parts.ts";
 import { firstDigits } from "./integer.ts";
+import { type OfShape, perShape } from "./per-shape.ts";
 import { recentKey } from "./recent-keys.ts";
 import { bytesAtOnce, textOf } from "./utf8.ts";
 import {
@@ -68,23 +69,8 @@ function quoted(text: string, most: number): string {
 /** The first `room` letters are right, and the text is longer only if the whole text is. So a cut bounds the work. */
 type Printer = (value: Value, room: number) => string;
 
-const printers = new WeakMap<readonly NamedShape[], WeakMap<Shape | NamedShape, Printer>>();
-
-/** Built once, so that constant pieces are not joined again for every value. `shapes` never change. */
-function printerOf(shape: Shape, shapes: readonly NamedShape[]): Printer {
-  let known = printers.get(shapes);
-  if (known === undefined) {
-    known = new WeakMap();
-    printers.set(shapes, known);
-  }
-  const key = shape.of === "named" ? (shapes[shape.index] ?? shape) : shape;
-  let printer = known.get(key);
-  if (printer === undefined) {
-    printer = newPrinter(shape, shapes);
-    known.set(key, printer);
-  }
-  return printer;
-}
+/** Built once, so that constant pieces are not joined again for every value. */
+const printerOf: OfShape<Printer> = perShape(newPrinter);
 
 /** Printers of parts are built for the first value: types may be far larger and deeper than any value. */
 function newPrinter(shape: Shape, shapes: readonly NamedShape[]): Printer {

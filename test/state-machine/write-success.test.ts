@@ -5,6 +5,7 @@ import fc from "fast-check";
 import { rulesOf } from "../../hopper/ir/rules.ts";
 import { createMachine } from "../../hopper/run/machine.ts";
 import { full } from "../../hopper/run/sheet.ts";
+import { putterOf } from "../../hopper/run/show-on-sheet.ts";
 import { Table } from "../../hopper/run/table.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";
@@ -95,6 +96,7 @@ test("at each limit an outcome is the same, or is left to its texts", (t) => {
     [100_000 / 10, (long) => ({ events: [Array.from({ length: 9 }, (_, i) => [text, fewer(long, i)])] })],
     [300_000 / 60, (long) => ({ tables: rowsOf(20, (_, i) => [fewer(long, i), "a", "b"]) })],
     [300_000 / 60, (long) => ({ tables: rowsOf(20, (_, i) => [`${i}`, fewer(long, i), "b"]) })],
+    [32, (long) => ({ events: [Array.from(long, (letter) => [text, letter])] })],
     [32, (long) => ({ tables: rowsOf(long.length, (_, i) => [`${i}`, undefined, "b"]) })],
   ];
   for (const [limit, partsOf] of limits) {
@@ -113,4 +115,9 @@ test("counts of one byte and of two are right in each place", (t) => {
 test("a text like the mark of a cut, and a row with equal texts, are left to the rules", (t) => {
   t.false(isWrittenAlike({ events: [[[text, `…#${"0".repeat(16)}`]]] }));
   t.false(isWrittenAlike({ tables: rowsOf(1, () => ["k", "same", "same"]) }));
+});
+
+test("all uses of a type share one function, so a wide event costs no more memory than its types", (t) => {
+  const [one, other] = [1, 2].map(() => putterOf({ of: "named", index: 0 }, namedShapes));
+  t.is(one, other);
 });
