@@ -1,6 +1,6 @@
 /** Writes the result of a contract command as the text and the rows of its outcome. */
 
-import type { IrCommand, NamedShape, Shape } from "../hopper/ir/ir.ts";
+import type { IrCommand, IrEvent, NamedShape, Shape } from "../hopper/ir/ir.ts";
 import { bytesOfText, encode, textOfBytes } from "../hopper/run/canonical.ts";
 import type { Emitted } from "../hopper/run/execution.ts";
 import type { Change, Form } from "../hopper/run/journal.ts";
@@ -136,20 +136,28 @@ function shownEvents(machine: Machine, events: readonly Emitted[]): string {
   return text;
 }
 
+type EventWording = { readonly open: string; readonly leads: readonly string[]; readonly close: string };
+
+/** The text around an event's fields. It names the module too: two may have events of one name, and recipients of payments rely on it. */
+export function wordingOfEvent(path: string, { name, fields }: IrEvent): EventWording {
+  const leads = fields.map((field, i) => `${i === 0 ? "" : ", "}${field.name} = `);
+  return { open: `${path}.${name} { `, leads, close: " }" };
+}
+
 /** From rules 3 on, no text can make the other fields unreadable (typed-outcome.ts): one that looks like the older mark of a cut is escaped. */
 function shownEvent(machine: Machine, omitted: Omitted, { module, event, fields }: Emitted): string {
   const { ir } = module;
   const shape = ir.events[event];
   if (shape === undefined) throw new Error("assert: a module has the events that it tells");
   const most = fieldLettersMax(fields.length);
-  // Name the module too: events of two modules may have the same name, and recipients of payments rely on this text.
-  let text = `${ir.path}.${shape.name} { `;
-  for (const [i, { name, shape: form }] of shape.fields.entries()) {
+  const { open, leads, close } = wordingOfEvent(ir.path, shape);
+  let text = open;
+  for (const [i, { shape: form }] of shape.fields.entries()) {
     const field = fields[i];
     if (field === undefined) throw new Error("assert: an event has the fields of its shape");
-    text += `${i === 0 ? "" : ", "}${name} = ${shownField(machine, omitted, most, field, form, ir.shapes)}`;
+    text += `${leads[i]}${shownField(machine, omitted, most, field, form, ir.shapes)}`;
   }
-  text += " }";
+  text += close;
   return machine.rules.number >= 3 && text.includes("…") ? text.replace(/…(?=#[\da-f]{16})/g, "\\u2026") : text;
 }
 

@@ -156,7 +156,7 @@ function runOnce(contracts: Contracts, signed: Signed, given: CommandContext, ru
   return withMark(run(contracts, inner, { ...given, signers }), { key: mark, value: given.index });
 }
 
-/** Most commands have one key. A `Set` would hash it, which takes as long as reading a row. */
+/** Most commands have one key. A `Set` would have to hash it. */
 function setOf(keys: readonly string[]): Signers {
   const [only] = keys;
   return keys.length === 1 ? { has: (key) => key === only } : new Set(keys);

@@ -9,7 +9,14 @@ import type { Machine } from "../hopper/run/machine.ts";
 import { compareRanges, full, putInteger, putWords, sheet, type Words, wordsOf } from "../hopper/run/sheet.ts";
 import { keyPutterOf, type Put, putByteString, putterOf } from "../hopper/run/show-on-sheet.ts";
 import type { Value } from "../hopper/run/value.ts";
-import { fieldLettersMax, nameOfTable, type SpentMark, type Success, sideLettersMax } from "./show-outcome.ts";
+import {
+  fieldLettersMax,
+  nameOfTable,
+  type SpentMark,
+  type Success,
+  sideLettersMax,
+  wordingOfEvent,
+} from "./show-outcome.ts";
 
 /** Rows are sorted by insertion, and their count takes one byte. */
 const rowsMax = 32;
@@ -18,7 +25,7 @@ const eventFieldsMax = 32;
 /** The flag for success, and a count of up to two bytes: all texts on the sheet are shorter than 2^14. */
 const headBytes = 3;
 
-const [forWord, gasWord, eventClose] = [wordsOf(" for "), wordsOf(" gas"), wordsOf(" }")];
+const [forWord, gasWord] = [wordsOf(" for "), wordsOf(" gas")];
 const [markOpen, keyClose] = [wordsOf("spent["), wordsOf("]")];
 
 /** The outcome's bytes, valid until the next call; undefined if it has to be written from its texts. */
@@ -81,7 +88,7 @@ function resultPutterOf({ command, shapes }: Success): Put {
 }
 
 type Field = { readonly lead: Words; readonly put: Put };
-type EventLayout = { readonly open: Words; readonly fields: readonly Field[] };
+type EventLayout = { readonly open: Words; readonly fields: readonly Field[]; readonly close: Words };
 
 const eventLayouts = new WeakMap<IrEvent, EventLayout>();
 
@@ -90,11 +97,12 @@ function layoutOfEvent({ module: { ir }, event }: Emitted): EventLayout {
   if (shape === undefined) throw new Error("assert: a module has the events that it tells");
   const known = eventLayouts.get(shape);
   if (known !== undefined) return known;
-  const fields = shape.fields.map(({ name, shape: form }, i) => ({
-    lead: wordsOf(`${i === 0 ? "" : ", "}${name} = `),
-    put: putterOf(form, ir.shapes),
+  const { open, leads, close } = wordingOfEvent(ir.path, shape);
+  const fields = shape.fields.map((field, i) => ({
+    lead: wordsOf(leads[i] ?? ""),
+    put: putterOf(field.shape, ir.shapes),
   }));
-  const layout = { open: wordsOf(`\n${ir.path}.${shape.name} { `), fields };
+  const layout = { open: wordsOf(`\n${open}`), fields, close: wordsOf(close) };
   eventLayouts.set(shape, layout);
   return layout;
 }
@@ -102,7 +110,7 @@ function layoutOfEvent({ module: { ir }, event }: Emitted): EventLayout {
 /** Here and below, limits for letters are applied to bytes: a text has no more letters than that. */
 function putEvent(event: Emitted, at: number): number {
   if (at >= full || event.fields.length > eventFieldsMax) return full;
-  const { open, fields } = layoutOfEvent(event);
+  const { open, fields, close } = layoutOfEvent(event);
   const most = fieldLettersMax(fields.length);
   let end = putWords(open, at);
   for (let i = 0; i < fields.length; i++) {
@@ -111,7 +119,7 @@ function putEvent(event: Emitted, at: number): number {
     end = put(event.fields[i] as Value, start);
     if (end - start > most) return full;
   }
-  return putWords(eventClose, end);
+  return putWords(close, end);
 }
 
 type RowLayout = { readonly open: Words; readonly putKey: Put; readonly put: Put };

@@ -48,7 +48,8 @@ export type DriverOptions = {
   readonly checkout?: string;
 };
 
-const standard = { keys: 256, accounts: 100_000 };
+export const standardAccounts = 100_000;
+const standard = { keys: 256, accounts: standardAccounts };
 const quick = { keys: 8, accounts: 1000 };
 const demoAccounts = 2;
 

@@ -10,6 +10,7 @@ import { weight } from "./compare.ts";
 import { hasDeepKey, postpone, withDeepKeys } from "./deep-keys.ts";
 import { fault } from "./fault.ts";
 import { hasFewParts, haveFewParts } from "./few-parts.ts";
+import { type OfShape, perShape } from "./per-shape.ts";
 import { straightWeigher, straightWeigherOfAll, straightWriter } from "./straight.ts";
 import { bytesAtOnce, textOf, utf8, utf8Size } from "./utf8.ts";
 import {
@@ -32,25 +33,19 @@ export function encode(value: Value, shape: Shape, shapes: readonly NamedShape[]
   return encoderOf(shape, shapes)(value);
 }
 
-const known = new WeakMap<readonly NamedShape[], WeakMap<Shape, Encoder>>();
+/** The encoder of a shape, which is built once. */
+export const encoderOf: OfShape<Encoder> = perShape(newEncoder);
 
-/** The encoder of a shape, which is built once. `shapes` are those of one module and never change. */
-export function encoderOf(shape: Shape, shapes: readonly NamedShape[]): Encoder {
-  const before = known.get(shapes)?.get(shape);
-  if (before !== undefined) return before;
-  const ofModule = known.get(shapes) ?? new WeakMap<Shape, Encoder>();
-  known.set(shapes, ofModule);
+function newEncoder(shape: Shape, shapes: readonly NamedShape[]): Encoder {
   const write = writerFor(shape, shapes);
   const open = !hasFewParts(shape, shapes);
-  const encoder: Encoder = (value) => {
+  return (value) => {
     // A shape with few parts bounds the size of its values.
     if (open) weight(value);
     const bytes = open ? withDeepKeys(() => write(value), limits.valueBytes) : write(value);
     if (bytes.length > limits.valueBytes) fault("TooLarge");
     return bytes;
   };
-  ofModule.set(shape, encoder);
-  return encoder;
 }
 
 /** Computes the weight of values of one shape. */
@@ -73,18 +68,8 @@ export function weigherForAll(
   return straightWeigherOfAll(fields, shapes, { weight: general, size: utf8Size }) ?? general;
 }
 
-const writers = new WeakMap<readonly NamedShape[], WeakMap<Shape, Encoder>>();
-
 /** Encodes a value as part of a larger one, which was weighed before. */
-function writerFor(shape: Shape, shapes: readonly NamedShape[]): Encoder {
-  const before = writers.get(shapes)?.get(shape);
-  if (before !== undefined) return before;
-  const ofModule = writers.get(shapes) ?? new WeakMap<Shape, Encoder>();
-  writers.set(shapes, ofModule);
-  const writer = writerOf(shape, { shapes, named: new Map() }, "");
-  ofModule.set(shape, writer);
-  return writer;
-}
+const writerFor: OfShape<Encoder> = perShape((shape, shapes) => writerOf(shape, { shapes, named: new Map() }, ""));
 
 /** Types may contain themselves, so each named shape has one encoder. */
 type Making = { readonly shapes: readonly NamedShape[]; readonly named: Map<number, Encoder> };

@@ -80,10 +80,9 @@ function sameBefore(a: string, b: string, length: number): number {
  * build a value that takes forever to walk, and recursion uses the platform's stack.
  */
 export function weight(value: Value, depth = 1): number {
-  if (typeof value === "number") return 4;
+  if (typeof value === "number" || typeof value === "bigint") return weightOfInt(value);
   if (typeof value === "boolean") return 1;
   if (typeof value === "string") return 1 + utf8Size(value);
-  if (typeof value === "bigint") return 1 + bytesOf(value);
   if (depth > limits.valueNesting) fault("DepthExceeded");
   if (Array.isArray(value)) return weightOfAll(value as Data, depth);
   if (isBytes(value)) return 1 + value.bytes.length;

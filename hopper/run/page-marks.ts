@@ -9,7 +9,6 @@ import { indexIn, type Page } from "./page.ts";
 export type PageMarks = {
   /** The bytes with which the keys of all pages but the first begin. */
   readonly shared: DataView;
-  readonly sharedBytes: number;
   /** `markBytes` for each page. Bytes after a key's end count as 0, so a larger key never has a smaller mark. */
   readonly marks: DataView;
 };
@@ -25,12 +24,17 @@ export function marksOf(pages: readonly Page[]): PageMarks {
   while (length < Math.min(second.length, sharedBytesMax) && second[length] === last[length]) length++;
   const marks = new Uint8Array(pages.length * markBytes);
   for (const [i, { from }] of pages.entries()) writeText(marks, i * markBytes, from.slice(length, length + markBytes));
-  return { shared: viewOf(bytesOfText(second.slice(0, length))), sharedBytes: length, marks: viewOf(marks) };
+  return { shared: viewOf(bytesOfText(second.slice(0, length))), marks: viewOf(marks) };
 }
 
-/** The same as `indexIn`. `copy` has the bytes of `key`. */
-export function indexByMarks(made: PageMarks, pages: readonly Page[], key: string, { view }: Copy): number {
-  const { shared, sharedBytes, marks } = made;
+/** The same as `indexIn`. The last argument has the bytes of `key`. */
+export function indexByMarks(
+  { shared, marks }: PageMarks,
+  pages: readonly Page[],
+  key: string,
+  { view }: Copy,
+): number {
+  const sharedBytes = shared.byteLength;
   if (key.length < sharedBytes || !isSameRange(shared, 0, view, 0, sharedBytes)) return indexIn(pages, key);
   const first = wordAt(view, sharedBytes, key.length);
   let low = 0;

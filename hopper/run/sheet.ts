@@ -3,7 +3,9 @@
  * offset after it. It returns `full` if there is no room, and always when it starts there, so callers check only at their end.
  */
 import { viewOf } from "./byte-strings.ts";
+import { putDigits } from "./put-digits.ts";
 import { keyBytes, keyPlaces, recentKey } from "./recent-keys.ts";
+import { isPlainLetter } from "./show.ts";
 import { encodeUtf8, writeUtf8 } from "./utf8.ts";
 
 /** Work on a text that turns out longer is wasted, so the sheet is small. */
@@ -49,7 +51,7 @@ export function putPlainQuoted(text: string, at: number): number {
   if (at + length + 2 >= full) return full;
   for (let i = 0; i < length; i++) {
     const unit = text.charCodeAt(i);
-    if (unit < 0x20 || unit > 0x7e || unit === 0x22 || unit === 0x5c) return -1;
+    if (!isPlainLetter(unit)) return -1;
     sheet[at + 1 + i] = unit;
   }
   sheet[at] = 0x22;
@@ -75,7 +77,7 @@ const keyDigits = 2 * keyBytes;
 /** The digits of recent keys, by their places. */
 const digits = viewOf(new Uint8Array(keyPlaces * keyDigits));
 
-/** `putHex` for the hash of a key. Copying its digits is five times as fast as reading its string again. */
+/** `putHex` for the hash of a key. Copying its digits is faster than reading its string again. */
 export function putKeyHex(bytes: string, at: number): number {
   if (at + keyDigits >= full) return full;
   const recent = recentKey(bytes);
@@ -95,23 +97,13 @@ function copyDigits(source: DataView, from: number, target: DataView, to: number
 
 /** The sign and the digits of 2^53. */
 const integerBytesMax = 17;
-const int32Max = 0x7fff_ffff;
 
 /** Writes a safe integer in decimal. */
 export function putInteger(value: number, at: number): number {
   if (at + integerBytesMax >= full) return full;
-  let start = at;
-  if (value < 0) sheet[start++] = 0x2d;
-  const size = Math.abs(value);
-  let end = start + 1;
-  for (let bound = 10; bound <= size; bound *= 10) end++;
-  let next = end;
-  let rest = size;
-  for (; rest > int32Max; rest = Math.floor(rest / 10)) sheet[--next] = 0x30 + (rest - 10 * Math.floor(rest / 10));
-  // V8 divides a 32-bit integer several times as fast as a double.
-  for (let small = rest | 0; next > start; small = (small / 10) | 0)
-    sheet[--next] = 0x30 + small - 10 * ((small / 10) | 0);
-  return end;
+  if (value >= 0) return putDigits(sheet, at, value);
+  sheet[at] = 0x2d;
+  return putDigits(sheet, at + 1, -value);
 }
 
 /** Compares the bytes of two ranges; a range that begins the other one is smaller. */

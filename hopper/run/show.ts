@@ -52,11 +52,13 @@ const shortMax = 16;
 
 function isUsual(text: string): boolean {
   if (text.length > shortMax) return !unusual.test(text);
-  for (let i = 0; i < text.length; i++) {
-    const unit = text.charCodeAt(i);
-    if (unit < 0x20 || unit > 0x7e || unit === 0x22 || unit === 0x5c) return false;
-  }
+  for (let i = 0; i < text.length; i++) if (!isPlainLetter(text.charCodeAt(i))) return false;
   return true;
+}
+
+/** Whether a code unit is printable ASCII that needs no escape. */
+export function isPlainLetter(unit: number): boolean {
+  return unit >= 0x20 && unit <= 0x7e && unit !== 0x22 && unit !== 0x5c;
 }
 
 function quoted(text: string, most: number): string {

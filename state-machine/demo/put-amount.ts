@@ -1,4 +1,5 @@
 /** Writes amounts into outcomes as show-double.ts and printed-ledger.ts print them, mostly without making a text. */
+import { putDigits } from "../../hopper/run/put-digits.ts";
 import type { Rat } from "../../hopper/run/value.ts";
 import { putText, type Sink } from "../canonical-bytes.ts";
 import { amountOf } from "./printed-ledger.ts";
@@ -71,33 +72,6 @@ export function putBalance(sink: Sink, balance: Rat): void {
   sink.bytes[lengthAt] = sink.length - lengthAt - 1;
 }
 
-const halfDigits = 8;
-const half = 1e8;
-
-/** Writes the digits of a number from 0 to 2^53. */
 function putWhole(sink: Sink, n: number): void {
-  if (n < half) {
-    putDigits(sink, n, digitsOf(n));
-    return;
-  }
-  const high = Math.floor(n / half);
-  putWhole(sink, high);
-  putDigits(sink, n - high * half, halfDigits);
-}
-
-function digitsOf(n: number): number {
-  let digits = 1;
-  for (let end = 10; end <= n; end *= 10) digits++;
-  return digits;
-}
-
-function putDigits(sink: Sink, n: number, digits: number): void {
-  const { bytes, length: start } = sink;
-  let rest = n | 0;
-  for (let at = start + digits - 1; at >= start; at--) {
-    const next = (rest / 10) | 0;
-    bytes[at] = zero + rest - next * 10;
-    rest = next;
-  }
-  sink.length = start + digits;
+  sink.length = putDigits(sink.bytes, sink.length, n);
 }

@@ -20,14 +20,13 @@ import {
 import type { Random } from "../random.ts";
 import type { Session } from "../session.ts";
 import { readThreadTimes, threadsObstacle } from "../thread-times.ts";
-import { at, openDemoAccounts, openMoneyAccounts, type Sender, sendPayloads } from "../workloads.ts";
+import { at, openDemoAccounts, openMoneyAccounts, type Sender, sendPayloads, standardAccounts } from "../workloads.ts";
 import { inTurn, over, type RatioGroup, type RatioSizes } from "./group.ts";
 
 const nodes = 4;
 const singles: Load = { open: 256, perMessage: 1 };
 const batches: Load = { open: 4, perMessage: 1000 };
 const queriesAtOnce = 50;
-const standardAccounts = 100_000;
 /** Each signs in turn, so a key rarely comes twice in a batch. */
 const endUsers = 2000;
 
