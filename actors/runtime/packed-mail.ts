@@ -16,7 +16,7 @@ export type Mail = Mailbox[ActorName];
 /** Larger entries and results are in memory that threads share. */
 const dataBytesMax = 4096;
 
-const kinds = { write: 1, vote: 2, apply: 3, results: 4, applyAndTell: 5 } as const;
+const kinds = { write: 1, vote: 2, apply: 3, results: 4, applyAndTell: 5, reply: 6, credit: 7, applied: 8 } as const;
 /** Bits for the parts that a write has. */
 const parts = { append: 1, acknowledged: 2, lock: 4, commit: 8 } as const;
 
@@ -51,6 +51,19 @@ function packMail(to: Packer, mail: Mail): boolean {
       for (const numbers of [mail.clients, mail.ends]) packList(to, numbers, packNumber);
       to.bytes(mail.results);
       return true;
+    case "credit":
+      to.number(kinds.credit);
+      return packList(to, mail.room, packAmount);
+    case "applied":
+      to.number(kinds.applied);
+      to.number(mail.index);
+      return packList(to, mail.spent, packAmount);
+    case "reply":
+      to.number(kinds.reply);
+      to.number(mail.client);
+      to.number(mail.hasPath ? 1 : 0);
+      to.bytes(mail.frame);
+      return true;
     default:
       return false;
   }
@@ -66,6 +79,12 @@ function unpackMail(from: Unpacker): Mail {
       return { kind: "apply", segments: unpackList(from, unpackSegment) };
     case kinds.applyAndTell:
       return { kind: "apply", segments: unpackList(from, unpackSegment), tell: true };
+    case kinds.credit:
+      return { kind: "credit", room: unpackList(from, unpackAmount) };
+    case kinds.applied:
+      return { kind: "applied", index: from.number() as LogIndex, spent: unpackList(from, unpackAmount) };
+    case kinds.reply:
+      return { kind: "reply", client: from.number() as ClientId, hasPath: from.number() === 1, frame: from.bytes() };
     default:
       return {
         kind: "results",
@@ -81,13 +100,27 @@ function packNumber(to: Packer, value: number): boolean {
   return true;
 }
 
+type Amount = readonly [ClientId, number];
+
+function packAmount(to: Packer, [client, amount]: Amount): boolean {
+  to.number(client);
+  to.number(amount);
+  return true;
+}
+
+function unpackAmount(from: Unpacker): Amount {
+  return [from.number() as ClientId, from.number()];
+}
+
 function packList<T>(to: Packer, list: readonly T[], write: (to: Packer, one: T) => boolean): boolean {
   to.number(list.length);
   return list.every((one) => write(to, one));
 }
 
 function unpackList<T>(from: Unpacker, read: (from: Unpacker) => T): T[] {
-  return Array.from({ length: from.number() }, () => read(from));
+  const list: T[] = [];
+  for (let left = from.number(); left > 0; left--) list.push(read(from));
+  return list;
 }
 
 function packWrite(to: Packer, write: Write): boolean {

@@ -6,6 +6,7 @@ import { costOf, type Equation, fitCosts } from "./least-squares.ts";
 
 /** Threads of a node in the layout `spread`; `other` is garbage collection, the main thread and the system's threads. */
 export const threadNames = [
+  "clients",
   "receiver",
   "verifier",
   "consensus",
@@ -43,7 +44,7 @@ export function countsOf({ nodes, leads, commands, batches }: Work): number[] {
 }
 
 /** Threads that do more for a command on the leader, and the one that writes copies to the followers. */
-const leading: readonly ThreadName[] = ["receiver", "consensus", "sender"];
+const leading: readonly ThreadName[] = ["clients", "receiver", "consensus", "sender"];
 const copying: readonly ThreadName[] = ["sender"];
 
 /**
@@ -98,6 +99,7 @@ export function mergeAlike(samples: readonly Sample[]): Sample[] {
 /** Makes a record with a value for each thread. */
 export function byThread<Value>(of: (thread: ThreadName) => Value): Record<ThreadName, Value> {
   return {
+    clients: of("clients"),
     receiver: of("receiver"),
     verifier: of("verifier"),
     consensus: of("consensus"),

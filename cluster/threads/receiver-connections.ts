@@ -2,15 +2,25 @@
 
 import type { Mailbox } from "../../actors/mailbox.ts";
 import type { Entrance } from "../../actors/receiver/admission.ts";
+import type { Io } from "../../actors/receiver.ts";
 import { parseAddress } from "../../transport/address.ts";
 import type { Connection } from "../../transport/connection.ts";
 import { type Listener, type ListenerLimits, listen } from "../../transport/listener.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import type { NodeSetup } from "./boot.ts";
 
+export type Incoming = Extract<Mailbox["receiver"], { kind: "frame" | "closed" }>;
+
+/** The receiver's calls on connections. */
+export type Sockets = Pick<Io, "reply" | "hold" | "known" | "close"> & {
+  /** No connection is read while this is true. */
+  readonly setCongested: (isCongested: boolean) => void;
+};
+
 export type ReceiverConnections = {
-  readonly setup: NodeSetup;
-  readonly deliver: (mail: Mailbox["receiver"]) => void;
+  readonly setup: Pick<NodeSetup, "tls" | "queueBytesMax">;
+  readonly deliver: (mail: Incoming) => void;
+  readonly onOpen: ((number: number) => void) | undefined;
   readonly byNumber: Map<number, { readonly connection: Connection; readonly listener: () => Listener }>;
   /** Connections that are not read. */
   readonly held: Set<number>;
@@ -18,7 +28,7 @@ export type ReceiverConnections = {
   owedBytes: number;
   /** No connection is read while the receiver's mail waits for credit. */
   congested: boolean;
-  /** The last number given to a connection. */
+  /** Connections so far. */
   numbers: number;
 };
 
@@ -32,8 +42,30 @@ const unknownMs = 10_000;
 /** The most bytes of answers that wait for clients to read them, on all connections together. */
 const owedBytesMax = 64 * 1024 * 1024;
 
-export function createConnections(setup: NodeSetup, deliver: ReceiverConnections["deliver"]): ReceiverConnections {
-  return { setup, deliver, byNumber: new Map(), held: new Set(), owedBytes: 0, congested: false, numbers: 0 };
+export function createConnections(
+  setup: ReceiverConnections["setup"],
+  deliver: ReceiverConnections["deliver"],
+  onOpen?: ReceiverConnections["onOpen"],
+): ReceiverConnections {
+  return { setup, deliver, onOpen, byNumber: new Map(), held: new Set(), owedBytes: 0, congested: false, numbers: 0 };
+}
+
+export function socketsOf(connections: ReceiverConnections): Sockets {
+  return {
+    reply: (number, frame) => reply(connections, number, frame),
+    hold: (number, isHeld) => setHeld(connections, number, isHeld),
+    known: (number, member) => {
+      const known = connections.byNumber.get(number);
+      known?.listener().known(known.connection, member);
+    },
+    close: (number, reason) => connections.byNumber.get(number)?.connection.close(reason),
+    setCongested: (isCongested) => setCongested(connections, isCongested),
+  };
+}
+
+/** Clients have the odd numbers and peers the even ones, so each listener can count on its own thread. */
+export function isOfClient(number: number): boolean {
+  return number % 2 === 1;
 }
 
 export function setCongested(connections: ReceiverConnections, congested: boolean): void {
@@ -62,7 +94,7 @@ export function reply(connections: ReceiverConnections, number: number, frame: U
   if (connections.owedBytes > owedBytesMax) connections.owedBytes = known?.listener().relieve(owedBytesMax / 2) ?? 0;
 }
 
-/** Opens a listener. Its connections get numbers that are unique over both listeners, while each listener counts its own. */
+/** Opens a listener. Its connections get numbers that are unique over both listeners. */
 export async function openListener(
   connections: ReceiverConnections,
   entrance: Entrance,
@@ -78,15 +110,17 @@ export async function openListener(
     ...(parsed.address.scheme === "tls+tcp" && setup.tls !== undefined ? { tls: setup.tls } : {}),
     limits: limitsOf(setup),
     onOpen: (connection) => {
-      const number = ++connections.numbers;
+      const number = 2 * ++connections.numbers - (entrance === "client" ? 1 : 0);
       numberOf.set(connection, number);
       byNumber.set(number, { connection, listener: () => listener });
+      connections.onOpen?.(number);
       regulate(connections, number);
     },
     onFrame: (connection, frame) => {
-      const mail = { kind: "frame", entrance, connection: numberOf.get(connection) ?? 0, frame } as const;
+      const number = numberOf.get(connection) ?? 0;
       // Votes are checked at once: a few at a time cost the least here.
-      deliver(entrance === "client" ? { ...mail, more: true } : mail);
+      if (entrance === "peer") deliver({ kind: "frame", entrance, connection: number, frame });
+      else deliver({ kind: "frame", entrance, connection: number, frame, more: true });
     },
     onClose: (connection) => {
       const number = numberOf.get(connection) ?? 0;
@@ -100,7 +134,7 @@ export async function openListener(
   return listener;
 }
 
-function limitsOf(setup: NodeSetup): ListenerLimits {
+function limitsOf(setup: ReceiverConnections["setup"]): ListenerLimits {
   return {
     connectionsMax,
     unknownMs,

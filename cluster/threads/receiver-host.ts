@@ -19,14 +19,15 @@ import { runSoon } from "../../transport/turn.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import type { Boot, NodeSetup, ReceiverControl } from "./boot.ts";
+import { type ClientsLink, startClientsThread } from "./clients-link.ts";
 import { createReaderLink, type ReaderLink } from "./reader-link.ts";
 import {
   createConnections,
+  isOfClient,
   openListener,
   type ReceiverConnections,
-  reply,
-  setCongested,
-  setHeld,
+  type Sockets,
+  socketsOf,
 } from "./receiver-connections.ts";
 
 /**
@@ -46,6 +47,10 @@ const laterMs = 20;
 type HostState = {
   readonly setup: NodeSetup;
   readonly connections: ReceiverConnections;
+  /** Those of `connections`. */
+  readonly sockets: Sockets;
+  /** Has the clients' sockets in the layout `spread`. */
+  clientsThread: ClientsLink | undefined;
   readonly reader: ReaderLink;
   readonly deliver: (mail: Mailbox["receiver"]) => void;
   readonly send: (post: Post) => void;
@@ -73,9 +78,11 @@ export function host({ setup, ports, notes }: Boot): ReceiverControl {
   const own: HostState = {
     setup,
     connections,
+    sockets: socketsOf(connections),
+    clientsThread: undefined,
     reader: createReaderLink({
       setup,
-      reply: (connection, frame) => reply(connections, connection, frame),
+      reply: (connection, frame) => socketsFor(own, connection).reply(connection, frame),
       warn: (text) => notes.postMessage({ level: "warn", text, facts: {} }),
     }),
     deliver,
@@ -97,7 +104,10 @@ export function host({ setup, ports, notes }: Boot): ReceiverControl {
       return [];
     },
     drained: { kind: "drained" } as const,
-    congested: (congested: boolean) => setCongested(own.connections, congested),
+    congested: (congested: boolean) => {
+      own.clientsThread?.setCongested(congested);
+      own.sockets.setCongested(congested);
+    },
   };
   const shell = runShell<"receiver">({ ports, behaviour, mailboxMax: setup.mailboxMax });
   return {
@@ -112,15 +122,22 @@ export function host({ setup, ports, notes }: Boot): ReceiverControl {
     },
     stop: async () => {
       own.stopping = true;
-      await Promise.all([own.reader.close(), ...own.listeners.map((listener) => listener.close())]);
+      await Promise.all([
+        own.reader.close(),
+        own.clientsThread?.stop(),
+        ...own.listeners.map((listener) => listener.close()),
+      ]);
       await own.verifier?.close();
       shell.close();
     },
   };
 }
 
+function socketsFor({ sockets, clientsThread }: HostState, number: number): Sockets {
+  return clientsThread !== undefined && isOfClient(number) ? clientsThread : sockets;
+}
+
 function ioOf(own: HostState): Io {
-  const { connections } = own;
   return {
     checkHere: ({ signature, message, key }) => {
       if (own.engine === undefined) throw new Error("verification before its start");
@@ -128,17 +145,14 @@ function ioOf(own: HostState): Io {
       return own.engine.verify(signature, message, key);
     },
     verify: (task, batch, lane) => verify(own, task, batch, lane),
-    reply: (number, frame) => reply(connections, number, frame),
+    reply: (number, frame) => socketsFor(own, number).reply(number, frame),
     askReader: own.reader.ask,
     later: () => {
       own.laterTimer ??= setTimeout(beginInterval, laterMs, own);
     },
-    hold: (number, isHeld) => setHeld(connections, number, isHeld),
-    known: (number, member) => {
-      const known = connections.byNumber.get(number);
-      known?.listener().known(known.connection, member);
-    },
-    close: (number, reason) => connections.byNumber.get(number)?.connection.close(reason),
+    hold: (number, isHeld) => socketsFor(own, number).hold(number, isHeld),
+    known: (number, member) => socketsFor(own, number).known(number, member),
+    close: (number, reason) => socketsFor(own, number).close(number, reason),
   };
 }
 
@@ -194,12 +208,22 @@ async function startListening(
     });
     const peers = await openListener(connections, "peer", setup.listenPeers);
     own.listeners = [peers];
-    const clientSide = await openListener(connections, "client", setup.listenClients);
-    own.listeners = [peers, clientSide];
-    return { ok: true, value: { peers: formatAddress(peers.address), clients: formatAddress(clientSide.address) } };
+    return { ok: true, value: { peers: formatAddress(peers.address), clients: await listenForClients(own) } };
   } catch (error) {
     return { ok: false, reason: error instanceof Error ? error.message : String(error) };
   }
+}
+
+/** Resolves to the address. */
+async function listenForClients(own: HostState): Promise<string> {
+  if (own.setup.layout === "spread") {
+    own.clientsThread = startClientsThread(own.setup, own.deliver);
+    if (own.connections.congested) own.clientsThread.setCongested(true);
+    return await own.clientsThread.listening;
+  }
+  const listener = await openListener(own.connections, "client", own.setup.listenClients);
+  own.listeners = [...own.listeners, listener];
+  return formatAddress(listener.address);
 }
 
 /** To be called outside of any promise, so that it ends the thread, and with it the node. */

@@ -43,6 +43,9 @@ const vote: Arbitrary<Outgoing> = fc
   .oneof(arbitraryBodies.appendEntriesResponse, arbitraryBodies.commitVote)
   .map((body) => ({ kind: "body", to: "everyone", body }));
 
+const client = fc.nat().map((id) => id as ClientId);
+const amounts = fc.array(fc.tuple(client, fc.double({ min: 0, noNaN: true })));
+
 const mail: Arbitrary<Mail> = fc.oneof(
   fc.record({ kind: fc.constant("write" as const), write, release: fc.array(vote, { maxLength: 3 }) }),
   fc.record({ kind: fc.constant("send" as const), message: vote }),
@@ -56,10 +59,13 @@ const mail: Arbitrary<Mail> = fc.oneof(
   ),
   fc.record({
     kind: fc.constant("results" as const),
-    clients: fc.array(fc.nat().map((id) => id as ClientId)),
+    clients: fc.array(client),
     ends: fc.array(fc.nat()),
     results: fc.uint8Array({ maxLength: 100 }),
   }),
+  fc.record({ kind: fc.constant("reply" as const), client, hasPath: fc.boolean(), frame: fc.uint8Array() }),
+  fc.record({ kind: fc.constant("credit" as const), room: amounts }),
+  fc.record({ kind: fc.constant("applied" as const), index, spent: amounts }),
 );
 
 test("packed mail is unpacked unchanged", (t) => {

@@ -7,6 +7,7 @@ const entries = [
   "cli/juno.ts",
   "cluster/threads/actor-thread.ts",
   "cluster/threads/archive-thread.ts",
+  "cluster/threads/clients-thread.ts",
   "cluster/threads/reader-thread.ts",
   "cluster/threads/signed-thread.ts",
   "gateway/replica/checker-thread.ts",

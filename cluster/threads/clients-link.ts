@@ -1,0 +1,101 @@
+/** The receiver's side of clients-thread.ts: the same `Sockets` as receiver-connections.ts gives, on another thread. */
+import { extname } from "node:path";
+import { Worker } from "node:worker_threads";
+import { Packer, Unpacker } from "../../actors/runtime/packer.ts";
+import { threadMemory } from "../../pools/thread-memory.ts";
+import { runAtEnd } from "../../transport/turn.ts";
+import type { Checked } from "../../wire/types.ts";
+import { events, orders, unwrittenBytesMax } from "./clients-protocol.ts";
+import type { ClientsBoot } from "./clients-thread.ts";
+import type { Incoming, Sockets } from "./receiver-connections.ts";
+
+export type ClientsLink = Sockets & {
+  /** The address with its real port. Rejects with one line that says what to correct. */
+  readonly listening: Promise<string>;
+  /** Closes the listener and every connection. */
+  readonly stop: () => Promise<void>;
+};
+
+type Link = {
+  readonly worker: Worker;
+  readonly deliver: (mail: Incoming) => void;
+  /** Connections whose frames count: none that the receiver has closed. */
+  readonly open: Set<number>;
+  /** The orders of this turn. */
+  packer: Packer | undefined;
+  unwrittenBytes: number;
+};
+
+const encoder = new TextEncoder();
+
+/** An error of the thread ends the caller's thread too. */
+export function startClientsThread(setup: ClientsBoot, deliver: Link["deliver"]): ClientsLink {
+  const { name, listenClients, tls, queueBytesMax } = setup;
+  const worker = new Worker(new URL(`./clients-thread${extname(import.meta.filename)}`, import.meta.url), {
+    name: `${name}/clients`,
+    workerData: { name, listenClients, tls, queueBytesMax } satisfies ClientsBoot,
+    resourceLimits: threadMemory,
+  });
+  const link: Link = { worker, deliver, open: new Set(), packer: undefined, unwrittenBytes: 0 };
+  const { promise: listening, resolve, reject } = Promise.withResolvers<string>();
+  worker.on("message", (message: Uint8Array | Checked<string>) => {
+    if (message instanceof Uint8Array) receive(link, message);
+    else if (message.ok) resolve(message.value);
+    else reject(new Error(message.reason));
+  });
+  return {
+    listening,
+    reply: (connection, frame) => reply(link, connection, frame),
+    hold: (connection, isHeld) => order(link, orders.hold, connection).number(isHeld ? 1 : 0),
+    known: (connection, member) => order(link, orders.known, connection).bytes(encoder.encode(member)),
+    close: (connection, reason) => {
+      if (link.open.delete(connection)) order(link, orders.close, connection).bytes(encoder.encode(reason));
+    },
+    setCongested: (isCongested) => order(link, orders.congested, 0).number(isCongested ? 1 : 0),
+    stop: async () => void (await worker.terminate()),
+  };
+}
+
+/** Returns the packer for the order's own part. */
+function order(link: Link, kind: number, connection: number): Packer {
+  const packer = link.packer ?? beginOrders(link);
+  packer.number(kind);
+  packer.number(connection);
+  return packer;
+}
+
+function beginOrders(link: Link): Packer {
+  const packer = new Packer();
+  link.packer = packer;
+  runAtEnd(() => {
+    link.packer = undefined;
+    link.worker.postMessage(packer.pack());
+  });
+  return packer;
+}
+
+function reply(link: Link, connection: number, frame: Uint8Array): void {
+  if (link.unwrittenBytes + frame.length > unwrittenBytesMax) return;
+  link.unwrittenBytes += frame.length;
+  order(link, orders.reply, connection).bytes(frame);
+}
+
+function receive(link: Link, packed: Uint8Array): void {
+  const { open, deliver } = link;
+  for (const from = new Unpacker(packed); !from.isEmpty; ) {
+    const event = from.number();
+    const connection = from.number();
+    if (event === events.frame) {
+      const view = from.bytes();
+      // A copy: while it waits in its lane, a view would keep the frames of all other clients.
+      if (open.has(connection))
+        deliver({ kind: "frame", entrance: "client", connection, frame: view.slice(), more: true });
+    } else if (event === events.opened) open.add(connection);
+    else if (event === events.written) link.unwrittenBytes -= from.number();
+    else {
+      open.delete(connection);
+      deliver({ kind: "closed", connection });
+    }
+  }
+  order(link, orders.taken, 0);
+}

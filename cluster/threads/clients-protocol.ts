@@ -1,0 +1,28 @@
+/** The messages between the receiver (clients-link.ts) and the thread of the clients' sockets (clients-thread.ts), and their limits. */
+import { frameBytesMax } from "../../wire/limits.ts";
+
+/**
+ * Each message is one piece of a `Packer`: a series of a kind, a connection, and the kind's own part.
+ * The thread sends `opened`, `frame` with its bytes, `closed`, and `written` with a number of bytes.
+ */
+export const events = { opened: 1, frame: 2, closed: 3, written: 4 } as const;
+
+/** The receiver sends `reply` with its bytes, `known` and `close` with a text, `hold` and `congested` with 0 or 1, and `taken`. */
+export const orders = { reply: 1, known: 2, close: 3, hold: 4, congested: 5, taken: 6 } as const;
+
+/** A frame counts this many bytes more, for the work of handling it. */
+export const frameWeight = 256;
+/** A connection is not read while the receiver has not taken this much of it. So much may still come after `hold`, and one frame. */
+export const connectionAheadMax: number = 256 * 1024;
+/** The same for all connections together. */
+export const aheadMax: number = frameBytesMax;
+
+/** Answers on their way to the thread. Further ones are dropped, and their clients ask again. */
+export const unwrittenBytesMax: number = 16 * frameBytesMax;
+/** The thread reports answers once it has queued this many bytes. */
+export const writtenBytesMin: number = frameBytesMax;
+
+/** While this many connections have sent frames within `crowdMs`, messages to the receiver are at least `gatherMs` apart. */
+export const crowdMin = 32;
+export const crowdMs = 100;
+export const gatherMs = 3;

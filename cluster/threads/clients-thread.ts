@@ -1,0 +1,174 @@
+/**
+ * The thread of the clients' sockets in the layout `spread`. With many clients, each command costs a system call in each direction.
+ *
+ * In    bytes of clients; orders from clients-link.ts
+ * Out   whole frames to the receiver; answers to clients
+ * Owns  the listener for clients, and its connections
+ * Rule  one message of frames is on its way at a time, and the next one gathers meanwhile
+ */
+import { parentPort, workerData } from "node:worker_threads";
+import { Packer, Unpacker } from "../../actors/runtime/packer.ts";
+import { nameThread } from "../../pools/name-thread.ts";
+import { formatAddress } from "../../transport/address.ts";
+import { runAtEnd } from "../../transport/turn.ts";
+import type { Checked } from "../../wire/types.ts";
+import type { NodeSetup } from "./boot.ts";
+import {
+  aheadMax,
+  connectionAheadMax,
+  crowdMin,
+  crowdMs,
+  events,
+  frameWeight,
+  gatherMs,
+  orders,
+  writtenBytesMin,
+} from "./clients-protocol.ts";
+import { createConnections, type Incoming, openListener, socketsOf } from "./receiver-connections.ts";
+
+export type ClientsBoot = Pick<NodeSetup, "name" | "listenClients" | "tls" | "queueBytesMax">;
+
+/** Events for one message, with the weight of its frames by connection. */
+type Parcel = { readonly packer: Packer; readonly weights: Map<number, number>; weight: number; isEmpty: boolean };
+
+const boot: ClientsBoot = workerData;
+nameThread(`${boot.name}/clients`);
+if (parentPort === null) throw new Error("the clients' sockets run on a thread of their own");
+const port = parentPort;
+const connections = createConnections(boot, gather, (connection) => add(events.opened, connection));
+const sockets = socketsOf(connections);
+const decoder = new TextDecoder();
+/** Connections that the receiver holds, and those that are too far ahead of it. */
+const held = new Set<number>();
+const ahead = new Set<number>();
+let gathered = createParcel();
+let sent: Parcel | undefined;
+let isCongested = false;
+let writtenBytes = 0;
+/** The connections that have sent frames since `since`, and whether the period before had a crowd. */
+const crowd = { senders: new Set<number>(), since: 0, wasLarge: false };
+let sentAt = 0;
+let timer: NodeJS.Timeout | undefined;
+
+function createParcel(): Parcel {
+  return { packer: new Packer(), weights: new Map(), weight: 0, isEmpty: true };
+}
+
+/** Returns the packer for the event's own part. */
+function add(event: number, connection: number): Packer {
+  const { packer } = gathered;
+  if (gathered.isEmpty && sent === undefined) runAtEnd(send);
+  gathered.isEmpty = false;
+  packer.number(event);
+  packer.number(connection);
+  return packer;
+}
+
+function send(): void {
+  if (sent !== undefined || gathered.isEmpty || timer !== undefined) return;
+  const now = performance.now();
+  // A message for a few frames costs the receiver and the verifier more than its frames do.
+  if (isCrowded(now) && now - sentAt < gatherMs && ahead.size === 0 && gathered.weight < aheadMax) {
+    timer = setTimeout(sendGathered, gatherMs - (now - sentAt));
+    return;
+  }
+  sendGathered();
+}
+
+function isCrowded(now: number): boolean {
+  if (now - crowd.since >= crowdMs) {
+    crowd.wasLarge = crowd.senders.size >= crowdMin && now - crowd.since < 2 * crowdMs;
+    crowd.senders.clear();
+    crowd.since = now;
+  }
+  return crowd.wasLarge;
+}
+
+function sendGathered(): void {
+  timer = undefined;
+  sentAt = performance.now();
+  for (const connection of gathered.weights.keys()) if (crowd.senders.size < crowdMin) crowd.senders.add(connection);
+  sent = gathered;
+  gathered = createParcel();
+  port.postMessage(sent.packer.pack());
+}
+
+function gather(mail: Incoming): void {
+  const { connection } = mail;
+  if (mail.kind === "closed") {
+    held.delete(connection);
+    ahead.delete(connection);
+    add(events.closed, connection);
+    return;
+  }
+  add(events.frame, connection).bytes(mail.frame);
+  const weight = mail.frame.length + frameWeight;
+  gathered.weights.set(connection, (gathered.weights.get(connection) ?? 0) + weight);
+  gathered.weight += weight;
+  if (isAhead(connection)) regulate(connection);
+  regulateAll();
+}
+
+function isAhead(connection: number): boolean {
+  return (gathered.weights.get(connection) ?? 0) + (sent?.weights.get(connection) ?? 0) >= connectionAheadMax;
+}
+
+function regulate(connection: number): void {
+  if (isAhead(connection)) ahead.add(connection);
+  else ahead.delete(connection);
+  sockets.hold(connection, held.has(connection) || ahead.has(connection));
+}
+
+function regulateAll(): void {
+  const isFull = isCongested || gathered.weight >= aheadMax;
+  if (isFull !== connections.congested) sockets.setCongested(isFull);
+}
+
+function onTaken(): void {
+  sent = undefined;
+  // At the end of the turn, so that the next message has all frames that this turn reads.
+  runAtEnd(() => {
+    send();
+    for (const connection of [...ahead]) regulate(connection);
+    regulateAll();
+  });
+}
+
+function reply(connection: number, frame: Uint8Array): void {
+  // A copy: in the queue of a slow client, a view would keep the answers of all others.
+  sockets.reply(connection, frame.slice());
+  writtenBytes += frame.length;
+  if (writtenBytes < writtenBytesMin) return;
+  add(events.written, 0).number(writtenBytes);
+  writtenBytes = 0;
+}
+
+function hold(connection: number, isHeld: boolean): void {
+  if (!connections.byNumber.has(connection)) return;
+  if (isHeld) held.add(connection);
+  else held.delete(connection);
+  regulate(connection);
+}
+
+function obey(from: Unpacker): void {
+  const order = from.number();
+  const connection = from.number();
+  if (order === orders.reply) reply(connection, from.bytes());
+  else if (order === orders.taken) onTaken();
+  else if (order === orders.hold) hold(connection, from.number() === 1);
+  else if (order === orders.known) sockets.known(connection, decoder.decode(from.bytes()));
+  else if (order === orders.close) sockets.close(connection, decoder.decode(from.bytes()));
+  else {
+    isCongested = from.number() === 1;
+    regulateAll();
+  }
+}
+
+port.on("message", (packed: Uint8Array) => {
+  for (const from = new Unpacker(packed); !from.isEmpty; ) obey(from);
+});
+const opened: Checked<string> = await openListener(connections, "client", boot.listenClients).then(
+  ({ address }) => ({ ok: true, value: formatAddress(address) }),
+  (error: unknown) => ({ ok: false, reason: error instanceof Error ? error.message : String(error) }),
+);
+port.postMessage(opened);

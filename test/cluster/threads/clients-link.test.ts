@@ -1,0 +1,112 @@
+/** The thread of the clients' sockets, with real connections. */
+import { once } from "node:events";
+import { connect } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import test, { type ExecutionContext } from "ava";
+import { type ClientsLink, startClientsThread } from "../../../cluster/threads/clients-link.ts";
+import { connectionAheadMax, crowdMin, unwrittenBytesMax } from "../../../cluster/threads/clients-protocol.ts";
+import { type Incoming, isOfClient } from "../../../cluster/threads/receiver-connections.ts";
+import { createFrameReader, encodeFrames } from "../../../transport/frame.ts";
+import { encodeHello } from "../../../transport/hello.ts";
+import { frameBytesMax } from "../../../wire/limits.ts";
+import { eventually } from "../../e2e/cluster-processes.ts";
+
+const setup = { name: "test", listenClients: "tcp://127.0.0.1:0", tls: undefined, queueBytesMax: 4 * frameBytesMax };
+const until = (what: string, holds: () => boolean) => eventually(what, async () => holds() || undefined);
+const numbered = (count: number, bytes = 4) =>
+  Array.from({ length: count }, (_, i) => {
+    const frame = Buffer.alloc(bytes);
+    frame.writeUInt32BE(i);
+    return frame;
+  });
+const numbersOf = (frames: Uint8Array[]) => frames.map((frame) => Buffer.from(frame).readUInt32BE());
+
+type OnFrame = (link: ClientsLink, mail: Extract<Incoming, { kind: "frame" }>) => void;
+
+async function start(t: ExecutionContext, onFrame: OnFrame = () => undefined) {
+  const frames: Uint8Array[] = [];
+  const closed: number[] = [];
+  const link: ClientsLink = startClientsThread(setup, (mail) => {
+    if (mail.kind === "closed") return closed.push(mail.connection);
+    frames.push(mail.frame);
+    return onFrame(link, mail);
+  });
+  t.teardown(link.stop);
+  const address = await link.listening;
+  const dial = async () => {
+    const socket = connect(Number(new URL(address).port), "127.0.0.1").on("error", () => undefined);
+    t.teardown(() => socket.destroy());
+    socket.write(encodeHello("pair0"));
+    await once(socket, "data");
+    const reader = createFrameReader("stream", frameBytesMax);
+    const answers: Uint8Array[] = [];
+    socket.on("data", (chunk: Buffer) => answers.push(...reader.feed(chunk).frames));
+    return { socket, answers, send: (all: Uint8Array[]) => socket.write(Buffer.concat(encodeFrames(all, "stream"))) };
+  };
+  return { link, address, frames, closed, dial };
+}
+
+test("each of a crowd gets its own answers in order, and frames own their memory", async (t) => {
+  const { frames, closed, dial } = await start(t, (link, { connection, frame }) => link.reply(connection, frame));
+  const clients = await Promise.all(Array.from({ length: 2 * crowdMin }, dial));
+  const sent = numbered(40 * clients.length, 100);
+  for (const [i, frame] of sent.entries()) {
+    clients[i % clients.length]?.send([frame]);
+    if (i % 10 === 0) await sleep(1);
+  }
+  await until("all answers", () => clients.every(({ answers }) => answers.length === 40));
+  for (const [own, { answers }] of clients.entries())
+    t.deepEqual(numbersOf(answers), numbersOf(sent.filter((_, i) => i % clients.length === own)));
+  t.true(frames.every((frame) => frame.buffer.byteLength === frame.length));
+  for (const { socket } of clients) socket.destroy();
+  await until("all closings", () => closed.length === clients.length);
+  t.true(closed.every(isOfClient));
+});
+
+const brakes: Record<string, (link: ClientsLink, connection: number, isOn: boolean) => void> = {
+  "a held connection": (link, connection, isOn) => link.hold(connection, isOn),
+  "a congested receiver": (link, _, isOn) => link.setCongested(isOn),
+};
+for (const [what, brake] of Object.entries(brakes)) {
+  test(`${what} gets a bounded rest of a flood, and later all of it in order`, async (t) => {
+    let first: number | undefined;
+    const { link, frames, dial } = await start(t, (own, { connection }) => {
+      if (first === undefined) brake(own, connection, true);
+      first ??= connection;
+    });
+    const sent = numbered(4000, 1000);
+    (await dial()).send(sent);
+    await until("a frame", () => frames.length > 0);
+    await sleep(300);
+    t.true(frames.length * 1000 <= connectionAheadMax, `${frames.length} frames`);
+    brake(link, first ?? 0, false);
+    await until("all frames", () => frames.length === sent.length);
+    t.deepEqual(numbersOf(frames), numbersOf(sent));
+  });
+}
+
+test("no frame follows the one at which the receiver closes a connection", async (t) => {
+  const { frames, closed, dial } = await start(t, (link, { connection }) => link.close(connection, "forged"));
+  const { socket, send } = await dial();
+  send(numbered(500));
+  await until("the closing", () => closed.length === 1 && socket.destroyed);
+  t.is(frames.length, 1);
+});
+
+test("answers keep coming after more bytes than may be on their way", async (t) => {
+  const large = new Uint8Array(frameBytesMax);
+  const { dial } = await start(t, (link, { connection }) => link.reply(connection, large));
+  const { socket, send, answers } = await dial();
+  for (let bytes = 0; bytes <= unwrittenBytesMax; bytes += large.length) {
+    send(numbered(1));
+    while (answers.length === 0) await once(socket, "data");
+    t.is(answers.pop()?.length, large.length);
+  }
+});
+
+test("a port that is taken is reported with its correction", async (t) => {
+  const { address } = await start(t);
+  const second = startClientsThread({ ...setup, listenClients: address }, () => undefined);
+  t.teardown(second.stop);
+  await t.throwsAsync(second.listening, { message: /the port is taken/ });
+});
