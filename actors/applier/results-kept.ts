@@ -9,6 +9,7 @@ import { putResult, resultBytesOver } from "../../wire/results.ts";
 import type { Digest, LogIndex, RequestId } from "../../wire/types.ts";
 import {
   bytesOf,
+  clearPart,
   createPart,
   dropPart,
   headNumbers,
@@ -87,6 +88,8 @@ function partFor(kept: ResultsKept, request: RequestId, room: number): Part {
   const { memory, parts } = kept;
   holdForSnapshot(kept);
   const of = Math.floor(request / partWidth);
+  const reused = parts[0];
+  if (reused !== undefined && mayReuse(kept, reused, request, room)) return clearPart(memory, reused, of);
   let after = parts.length;
   while (after > 0 && (parts[after - 1]?.of ?? 0) > of) after--;
   const last = parts[after - 1];
@@ -97,6 +100,19 @@ function partFor(kept: ResultsKept, request: RequestId, room: number): Part {
   const part = createPart(memory, of, Math.max(room, likelyBytes(request, last, parts[after - 2])));
   parts.splice(after, 0, part);
   return part;
+}
+
+/**
+ * True if this request makes the client's only part obsolete, nothing else reads it, and it has about the right size. A client that waits
+ * for each answer numbers its requests by the time, so each one may leave the window of the one before.
+ */
+function mayReuse({ memory, parts, answers }: ResultsKept, part: Part, request: RequestId, room: number): boolean {
+  if (parts.length > 1 || !isBelowWindow(part, request) || answers.length > 0 || memory.frozen > 0) return false;
+  return room <= part.bytes.length && part.bytes.length <= 4 * room;
+}
+
+function isBelowWindow({ of }: Part, highest: number): boolean {
+  return (of + 1) * partWidth - 1 <= highest - requestWindowWidth;
 }
 
 /** The expected size of a new part, since growing means copying. It takes two parts to tell: the last may be the rest of a full one. */
@@ -125,8 +141,7 @@ function endResult(kept: ResultsKept, part: Part, request: RequestId, mark: numb
 
 /** Drops parts whose requests have all left the window. */
 function forgetOld({ memory, parts, highest }: ResultsKept): void {
-  const stale = highest - requestWindowWidth;
-  for (let first = parts[0]; first !== undefined && (first.of + 1) * partWidth - 1 <= stale; first = parts[0]) {
+  for (let first = parts[0]; first !== undefined && isBelowWindow(first, highest); first = parts[0]) {
     dropPart(memory, first);
     parts.shift();
   }

@@ -6,7 +6,7 @@
 /** Results of some neighbouring requests of one client, in the order in which they took effect. */
 export type Part = {
   /** The numbers of these requests divided by `partWidth`. */
-  readonly of: number;
+  of: number;
   /** For each result `headNumbers` numbers: its request modulo `partWidth`, the mark of its command, where it ends in `bytes`. */
   heads: Uint32Array;
   count: number;
@@ -80,6 +80,15 @@ export function createPart(memory: ResultsMemory, of: number, room: number): Par
   const part: Part = { of, heads, count: 0, bytes: new Uint8Array(room), used: 0, at: undefined };
   memory.inMemory.add(part);
   memory.bytes += sizeInMemory(part);
+  return part;
+}
+
+/** Empties a part that is in memory, for other requests. */
+export function clearPart(memory: ResultsMemory, part: Part, of: number): Part {
+  memory.results -= part.count;
+  part.of = of;
+  part.count = 0;
+  part.used = 0;
   return part;
 }
 

@@ -117,3 +117,26 @@ test("a flood's results take little more memory than their bytes, whatever their
     t.true(one.memory.bytes < 1.3 * used, `results of ${size} bytes: ${one.memory.bytes} for ${used}`);
   }
 });
+
+test("a request beyond the window reuses the memory of the last result, unless an answer or a snapshot still reads it", (t) => {
+  const one = bench();
+  const { results } = clientOf(one, 1);
+  const far = (step: number): number => step * 2 * requestWindowWidth + step;
+  run(one, 1, far(1), 100);
+  const [first] = results.parts;
+  run(one, 1, far(2), 100);
+  t.is(results.parts[0], first);
+  t.deepEqual([results.parts.length, one.memory.results, again(results, far(1))], [1, 1, ""]);
+  const second = again(results, far(2));
+  t.true(second.endsWith(((31 + far(2)) % 256).toString(16).repeat(100)));
+
+  const before = bytesOf(one)();
+  const read = bytesOf(one);
+  run(one, 1, far(3), 100);
+  t.deepEqual(read(), before);
+
+  const third = again(results, far(3));
+  queueResultAgain(results, far(3) as RequestId, leafOf(far(3)));
+  addResult(results, far(4) as RequestId, 0, 9 as LogIndex, new Uint8Array(100));
+  t.true(third.length > 200 && again(results, far(4)).startsWith(third));
+});
