@@ -22,7 +22,7 @@ import { behind, inStep, recordComplaint, recordFarBehind } from "./followers.ts
 import { adopt, chainEntries, displaceFrom, endHashOf } from "./log.ts";
 import { addProposed, mustWait } from "./pacing/backlog.ts";
 import { oldestSince, removeBatch } from "./pacing/command-pool.ts";
-import { shouldGrow } from "./pacing/flood.ts";
+import { expectsBurst, recordCut, shouldGrow } from "./pacing/flood.ts";
 import { batchWorkMax, openWorkMax, uncommittedWorkMax } from "./pacing/limits.ts";
 import { windowBytes } from "./pacing/link-window.ts";
 import { endWithinWork, expectedWorkIn } from "./pacing/log-work.ts";
@@ -59,7 +59,7 @@ export function becomeLeader(state: State, proof: ElectionProof): Effect[] {
 }
 
 /**
- * True if the next batch should be cut now. The first one goes at once. While others are in flight, the next one goes
+ * True if the next batch should be cut now. The first one goes at once, unless a burst begins. Otherwise it goes
  * when it is half full or its oldest command has waited long enough: longer for each batch in flight, and longest in a
  * flood. A batch costs as much as hundreds of commands, so under load, commands that arrive meanwhile should share it. No
  * batch goes while the state machine is behind: its commands would only wait there, and delay those of clients that come
@@ -70,7 +70,8 @@ function isDue(state: State, inFlight: number): boolean {
   if (pool.waitingCount === 0 || inFlight >= config.windowBatches || !hasRoom(state) || mustWait(backlog)) return false;
   if (endsInChange(state) || (inFlight > 0 && state.tail.bytes >= windowBytes(state))) return false;
   if (pool.waitingCount * 2 >= config.batchCommandsMax) return true;
-  if (tick - (oldestSince(pool) ?? tick) < inFlight * config.batchDelayTicks) return false;
+  const delays = inFlight === 0 && expectsBurst(flood, config, tick, pool.turns.lines.size) ? 1 : inFlight;
+  if (tick - (oldestSince(pool) ?? tick) < delays * config.batchDelayTicks) return false;
   return !shouldGrow(flood, config, { commands: pool.waitingCount, inFlight });
 }
 
@@ -103,6 +104,7 @@ export function propose(state: State): Effect[] {
     const countMax = config.batchCommandsMax;
     const bytesMax = Math.min(config.batchBytesMax, windowBytes(state) / 2);
     const isLast = (client: ClientId): boolean => isConfigurationCommand(state.configuration, client);
+    const clients = state.pool.turns.lines.size;
     const { rows, work } = removeBatch(state.pool, { countMax, bytesMax, workMax: batchWorkMax, isLast });
     const entries = gather(rows, config.allocate);
     entries.terms.fill(term);
@@ -113,7 +115,7 @@ export function propose(state: State): Effect[] {
     const index = lastIndex(state.tail);
     state.acknowledged = index;
     role.inFlight.push(index);
-    Object.assign(state.flood, { cutTick: state.tick, batchCommands: rows.length });
+    recordCut(state.flood, config, { tick: state.tick, commands: rows.length, clients });
     addProposed(state.backlog, index, work);
     role.sentTick = state.tick;
     // Followers may get the batch before it is on this node's disk: this node's own AER waits for the disk like theirs.

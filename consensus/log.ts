@@ -11,6 +11,7 @@ import { configuredBy } from "./committed-change.ts";
 import { usableDisplaced } from "./displaced.ts";
 import { addCommitted } from "./pacing/backlog.ts";
 import { markDisplaced, markLogged } from "./pacing/command-pool.ts";
+import { recordCommit } from "./pacing/flood.ts";
 import { addCarried } from "./pacing/link-window.ts";
 import type { Effect } from "./protocol.ts";
 import { commitIndexOf, commitTermOf, endOfSegments, followerOf, type State } from "./state.ts";
@@ -129,7 +130,7 @@ export function commitTo(state: State, certificate: Certificate): Effect[] {
   addCarried(state, bytesOf(segments));
   if (role.kind === "leader") {
     role.inFlight = role.inFlight.filter((end) => end > certificate.index);
-    if (role.inFlight.length === 0) state.flood.commitTicks = state.tick - state.flood.cutTick;
+    if (role.inFlight.length === 0) recordCommit(state.flood, state.tick);
   }
   if (role.kind === "follower") role.accepted = role.accepted.filter((ae) => ae.endIndex > certificate.index);
   resetTimeouts(state);

@@ -228,8 +228,12 @@ export function oldestWaiting(pool: CommandPool, client: number, countMax: numbe
 
 /** The tick at which the oldest waiting command arrived. */
 export function oldestSince(pool: CommandPool): number | undefined {
+  dropHeads(pool.turns, isGone);
   let oldest: number | undefined;
-  for (const { since } of oldestOfEach(pool)) if (oldest === undefined || since < oldest) oldest = since;
+  for (const { items, head } of pool.turns.lines.values()) {
+    const since = items[head]?.since;
+    if (since !== undefined && (oldest === undefined || since < oldest)) oldest = since;
+  }
   return oldest;
 }
 
@@ -242,8 +246,7 @@ export function oldestOfEach(pool: CommandPool): Waiting[] {
 /** These commands have got a place in the log. */
 export function markLogged(pool: CommandPool, entries: Entries): void {
   eachRequest(pool, entries, (client, request) => {
-    const before = client.requests.get(request);
-    if (before !== undefined && before !== "logged") leave(pool, before);
+    leaveIfWaiting(pool, client, request);
     client.requests.set(request, "logged");
   });
 }
@@ -258,13 +261,18 @@ export function markDisplaced(pool: CommandPool, entries: Entries): void {
 /** These commands are committed. Waiting commands that fall below their client's window are dropped. */
 export function markCommitted(pool: CommandPool, entries: Entries): void {
   eachRequest(pool, entries, (client, request) => {
-    const before = client.requests.get(request);
-    if (before !== undefined && before !== "logged") leave(pool, before);
+    leaveIfWaiting(pool, client, request);
     client.requests.delete(request);
     if (standingOf(client.committed, request) !== "fresh") return;
     mark(client.committed, request);
     if (standingOf(client.committed, client.lowestWaiting as RequestId) === "stale") dropStale(pool, client);
   });
+}
+
+function leaveIfWaiting(pool: CommandPool, client: Client, request: RequestId): void {
+  // On a follower, mostly nothing waits.
+  const before = pool.waitingCount === 0 ? undefined : client.requests.get(request);
+  if (before !== undefined && before !== "logged") leave(pool, before);
 }
 
 function dropStale(pool: CommandPool, client: Client): void {

@@ -10,6 +10,9 @@ export type Flood = {
   batchCommands: number;
   cutTick: number;
   commitTicks: number;
+  /** The most clients that waited for a recent batch, and the longest commit; each batch reduces both by a quarter. */
+  burstClients: number;
+  burstTicks: number;
   /** Bytes that were committed lately (pacing/link-window.ts). */
   carriedBytes: number;
 };
@@ -21,9 +24,45 @@ const keptEachTick = 3 / 4;
 const floodPart = 1 / 8;
 /** A few commands are no flood, however small the batches are. */
 const floodMin = 8;
+const keptEachBatch = 3 / 4;
+/** Fewer clients are not worth a wait. */
+const burstClientsMin = 32;
+/** After so many batch delays without a batch, the clients of a burst count as gone. */
+const burstDelaysMax = 10;
 
 export function createFlood(): Flood {
-  return { arrived: 0, batchCommands: 0, cutTick: 0, commitTicks: 0, carriedBytes: 0 };
+  return { arrived: 0, batchCommands: 0, cutTick: 0, commitTicks: 0, burstClients: 0, burstTicks: 0, carriedBytes: 0 };
+}
+
+type Cut = { readonly tick: number; readonly commands: number; readonly clients: number };
+
+export function recordCut(flood: Flood, { batchDelayTicks }: Batching, { tick, commands, clients }: Cut): void {
+  const kept = isRecent(flood, batchDelayTicks, tick) ? keptEachBatch : 0;
+  flood.burstClients = Math.max(clients, flood.burstClients * kept);
+  flood.burstTicks *= kept;
+  flood.batchCommands = commands;
+  flood.cutTick = tick;
+}
+
+/** To be called when the last batch in flight is committed. */
+export function recordCommit(flood: Flood, tick: number): void {
+  flood.commitTicks = tick - flood.cutTick;
+  flood.burstTicks = Math.max(flood.burstTicks, flood.commitTicks);
+}
+
+function isRecent({ cutTick }: Flood, batchDelayTicks: number, tick: number): boolean {
+  return tick - cutTick < burstDelaysMax * batchDelayTicks;
+}
+
+/**
+ * True if so many waiting clients are probably the first of a burst. Clients that get their answers together send their next
+ * commands together, and a batch for the first of them would delay the rest. It is false where batches commit within
+ * half of the wait.
+ */
+export function expectsBurst(flood: Flood, { batchDelayTicks }: Batching, tick: number, clients: number): boolean {
+  const { burstClients, burstTicks } = flood;
+  if (burstClients < burstClientsMin || clients >= burstClients) return false;
+  return burstTicks * 2 > batchDelayTicks && isRecent(flood, batchDelayTicks, tick);
 }
 
 /** To be called at each tick. */

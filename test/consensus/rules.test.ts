@@ -282,6 +282,11 @@ function batching(changes: Parameters<typeof leading>[0]) {
   return {
     send: (count: number) =>
       cut(step(state, { kind: "commands", entries: commands(Array.from({ length: count }, () => ++request)) })),
+    sendOfClients: (count: number) => {
+      const entries = commands(Array.from({ length: count }, () => ++request));
+      for (const row of entries.clients.keys()) entries.clients[row] = entries.requests[row] ?? 0;
+      return cut(step(state, { kind: "commands", entries }));
+    },
     tick: (count = 1) => cut(ticks(state, count)),
     commit: (index: number) =>
       cut(
@@ -317,6 +322,33 @@ test("in a flood a batch grows while another is in flight, and then to the size 
   t.deepEqual(commit(21), [], "the commit took long, and one more is to be expected");
   t.deepEqual(send(1), ["AE(4, 21+20) to others"]);
   t.deepEqual([send(15), commit(41)].flat(), ["AE(4, 41+15) to others"], "a fast commit: the cluster is not busy");
+});
+
+/** A leader whose last batch had commands of 40 clients or of one, and took so many ticks. */
+function afterBatch(of: "send" | "sendOfClients", commitTicks: number) {
+  const leader = batching({ batchDelayTicks: 2, batchCommandsMax: 1000 });
+  leader[of](40);
+  leader.tick(commitTicks);
+  leader.commit(40);
+  return leader;
+}
+
+test("the first clients of a burst wait for the others, for one batch delay at most", (t) => {
+  const whole = afterBatch("sendOfClients", 2);
+  t.deepEqual([whole.sendOfClients(1), whole.tick(), whole.sendOfClients(38)].flat(), []);
+  t.deepEqual(whole.sendOfClients(1), ["AE(4, 40+40) to others"]);
+  const alone = afterBatch("sendOfClients", 2);
+  t.deepEqual([alone.send(1), alone.tick()].flat(), []);
+  t.deepEqual(alone.tick(), ["AE(4, 40+1) to others"]);
+  alone.tick(2);
+  t.deepEqual([alone.commit(41), alone.send(1)].flat(), ["AE(4, 41+1) to others"], "the others did not come");
+});
+
+test("no command waits for a burst after one client's batch, a fast commit or a pause", (t) => {
+  const paused = afterBatch("sendOfClients", 2);
+  paused.tick(18);
+  for (const leader of [afterBatch("send", 2), afterBatch("sendOfClients", 1), paused])
+    t.deepEqual(leader.send(1), ["AE(4, 40+1) to others"]);
 });
 
 function hashOf(state: ReturnType<typeof core>, index: number) {
