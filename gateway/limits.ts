@@ -88,6 +88,8 @@ export const entriesWaitingMax = 4096;
 export const applyMs = 5;
 /** The processor time of its longest turn, while other work takes more than `applyMs`. */
 export const applyMsMax = 30;
+/** A module of this size is checked in one turn of the replica, and compiled in the next. */
+export const twoTurnsBytesMin: number = 16 * 1024;
 /** A body or a page of rows up to this size is dealt with in one turn. Entries between two turns would make a page short. */
 export const turnBytesMax: number = 128 * 1024;
 /** The default of nodes. If they use another interval, the gateway takes it from their checkpoints. */
@@ -104,5 +106,8 @@ export const pageBytesMax: number = 4 * 1024 * 1024;
 export const aliveMs = 15_000;
 /** The longest wait for an index that a caller names with `atLeast`. */
 export const atLeastMs = 10_000;
+/** An answer with this many results, or bytes of outcomes, waits up to `lagMs` for the replica, so that the next reads need not. */
+export const dearResultsMin = 64;
+export const dearOutcomeBytesMin: number = 64 * 1024;
 /** The longest wait for the replica if nothing shows that the wanted entry or module exists. */
 export const lagMs = 2_000;

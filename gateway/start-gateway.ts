@@ -158,17 +158,13 @@ async function startOnce(
   const stopping = new AbortController();
   opened.defer(() => stopping.abort());
   const cluster = clusterIdOf(sha256, files.value.genesis);
-  const { written } = replica.value;
   const commands = createCommands({
     client: client.value.client,
     cluster,
     keys: keys.value,
     searchLog: replica.value.searchLog,
     stopped: stopping.signal,
-    onSettled: ({ index, latencyMs }) => {
-      observe(metrics.commands, latencyMs);
-      written.index = Math.max(written.index, index);
-    },
+    onSettled: ({ latencyMs }) => observe(metrics.commands, latencyMs),
   });
   recoverCommands(commands);
   const server: { current?: HttpServer } = {};

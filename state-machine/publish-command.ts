@@ -1,11 +1,11 @@
 /** Commands that publish modules: every node checks and compiles the source itself. */
-import { checkModule, type Imports } from "../hopper/check/module.ts";
+import { type Checked, checkModule, type Imports } from "../hopper/check/module.ts";
 import { checkUpgrade } from "../hopper/check/upgrade.ts";
 import type { IrModule } from "../hopper/ir/ir.ts";
 import { lowerWithinBudget } from "../hopper/lower/lower-module.ts";
 import type { Machine } from "../hopper/run/machine.ts";
 import { continueUpgrade, type Publishing, publish } from "../hopper/run/publish.ts";
-import type { PlainCommand } from "./contract-command.ts";
+import { decodeContractCommand, type PlainCommand } from "./contract-command.ts";
 import type { CommandContext, Contracts } from "./contracts.ts";
 import { givenUpText, rowsLeftText } from "./long-upgrade.ts";
 import { failed, type Outcome } from "./outcome.ts";
@@ -14,11 +14,36 @@ import { byKey, faultText, placeOf, shownChanges } from "./show-outcome.ts";
 /** The gas of a publication is bounded by the length of its source, and so by that of a command. */
 const publishGas = 1_000_000;
 
-export function applyPublish(
-  contracts: Contracts,
-  { path, source }: Extract<PlainCommand, { kind: "publish" }>,
-  { signers, now }: CommandContext,
-): Outcome {
+type Publish = Extract<PlainCommand, { kind: "publish" }>;
+
+/** A check depends only on the source, the rules and the published modules, and these are never removed. */
+type Ahead = Publish & { readonly rules: number; readonly modules: number; readonly result: Checked };
+
+const checkedAhead = new WeakMap<Contracts, Ahead>();
+
+/**
+ * Checks the source of a publication that is applied next, so that the caller can do other work between check and compilation. It changes
+ * no outcome. Returns false if the payload is no publication, or is checked already.
+ */
+export function checkAhead(contracts: Contracts, payload: Uint8Array): boolean {
+  const command = decodeContractCommand(payload);
+  if (command?.kind !== "publish" || resultAhead(contracts, command) !== undefined) return false;
+  const { rules, modules, upgrades } = contracts.machine;
+  if (upgrades.get(command.path)?.source === command.source) return false;
+  const result = checkModule(command.source, command.path, importsOf(contracts), rules.number);
+  checkedAhead.set(contracts, { ...command, rules: rules.number, modules: modules.size, result });
+  return true;
+}
+
+function resultAhead(contracts: Contracts, { path, source }: Publish): Checked | undefined {
+  const { rules, modules } = contracts.machine;
+  const ahead = checkedAhead.get(contracts);
+  if (ahead?.path !== path || ahead.source !== source) return undefined;
+  return ahead.rules === rules.number && ahead.modules === modules.size ? ahead.result : undefined;
+}
+
+export function applyPublish(contracts: Contracts, command: Publish, { signers, now }: CommandContext): Outcome {
+  const { path, source } = command;
   const { machine, checked } = contracts;
   const circumstances = { signers, now, gasLimit: publishGas };
   const underWay = machine.upgrades.get(path);
@@ -29,7 +54,9 @@ export function applyPublish(
     if (ran.failure !== undefined) checked.delete(ir.hash);
     return outcomeOf(machine, ir, ran);
   }
-  const result = checkModule(source, path, importsOf(contracts), machine.rules.number);
+  const result =
+    resultAhead(contracts, command) ?? checkModule(source, path, importsOf(contracts), machine.rules.number);
+  checkedAhead.delete(contracts);
   if (!result.ok) {
     const [first] = result.diagnostics;
     const more = result.diagnostics.length - 1;

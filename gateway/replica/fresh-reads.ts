@@ -1,20 +1,47 @@
 /**
  * Lets reads wait for the replica, which learns of an entry a little later than the sender of its command.
  *
- * Rule  a read sees every command whose result this gateway had when the read came
+ * Rule  a read sees every command whose result this gateway had shown to anyone when the read came
  */
-import { atLeastMs, lagMs } from "../limits.ts";
+import { atLeastMs, dearOutcomeBytesMin, dearResultsMin, lagMs } from "../limits.ts";
 import type { Answer } from "../routes/route.ts";
 import { waitFor } from "../wait-for.ts";
 import { behind } from "./progress.ts";
 import type { Replica } from "./replica.ts";
 
 export type Freshness = Pick<Replica, "results" | "progress" | "onNews" | "hurry"> & {
-  /** The highest log index of a result that validators gave this gateway. */
+  /** The highest log index of a result that this gateway has shown. */
   readonly written: { index: number };
 };
 
+export type ShownResult = { readonly index: number; readonly outcome?: Uint8Array };
+
+type Showing = Pick<Freshness, "written"> & { readonly waitForEntry: (index: number) => Promise<unknown> };
+
 const lookMs = 100;
+
+/** To be awaited before an answer leaves with these results. If they take long to apply, their sender waits instead of all readers. */
+export async function beforeShowing(replica: Showing, results: readonly (ShownResult | undefined)[]): Promise<void> {
+  const { written } = replica;
+  let [index, count, bytes] = [0, 0, 0];
+  for (const result of results) {
+    if (result === undefined || result.index <= written.index) continue;
+    index = Math.max(index, result.index);
+    count++;
+    bytes += result.outcome?.length ?? 0;
+  }
+  if (count >= dearResultsMin || bytes >= dearOutcomeBytesMin) await replica.waitForEntry(index);
+  written.index = Math.max(written.index, index);
+}
+
+/** Waits up to `lagMs` for state and log to have this entry, unless the replica is far behind. */
+export function waitForEntry(replica: Freshness, index: number): Promise<boolean> {
+  const isOver = (): boolean => {
+    const { isBehind, applied } = replica.progress();
+    return isBehind || Math.min(applied, replica.results.last) >= index;
+  };
+  return waitForReplica(replica, isOver, lagMs);
+}
 
 /** Answers once state and log have this gateway's own commands and entry `atLeast`; after `atLeastMs`, with 503 `behind`. */
 export async function whenFresh(

@@ -20,7 +20,7 @@ import type { Host, Job, ReplicaBoot, ReplicaService, Standing } from "./replica
 export type ReplicaLink = Pick<Replica, "progress" | "newest" | "hasState" | "onNews" | "close"> &
   Pick<Freshness, "written"> &
   Pick<Prover, "completeReceipt"> &
-  Pick<ReplicaService, "searchLog" | "searchBeforeKey"> & {
+  Pick<ReplicaService, "waitForEntry" | "searchLog" | "searchBeforeKey"> & {
     /** All routes that read the ledger. */
     readonly routes: readonly ServedRoute[];
     readonly describe: () => Promise<ApiPart>;
@@ -73,6 +73,7 @@ export async function startReplicaThread({ onNote, query, ...boot }: Options): P
     encodeContracts: (bodies, signal) => runJob(own, signal, (job) => remote.encode(job, bodies)),
     completeReceipt: (draft, { index, signal }) =>
       runJob(own, signal, async (job) => await remote.completeReceipt(job, draft, index)),
+    waitForEntry: (index) => remote.waitForEntry(index).catch(() => false),
     searchLog: ({ client, request, envelope }) =>
       remote.searchLog({ client, request, envelope }).catch(() => "unknown"),
     searchBeforeKey: (publicKey, commands) => remote.searchBeforeKey(publicKey, commands),

@@ -11,10 +11,11 @@ import type { Trust } from "../../cluster/replica/known-log.ts";
 import { type ApplierOptions, type OpenApplier, openApplier, startEmpty } from "../../cluster/replica/open-applier.ts";
 import { createHashRequests } from "../../cluster/replica/state-hashes.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
+import { checkAhead } from "../../state-machine/publish-command.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
-import { lastOf, type Segment, sliceSegment } from "../../wire/entries.ts";
+import { lastOf, payloadAt, type Segment, sliceSegment } from "../../wire/entries.ts";
 import type { ClientId, Genesis, LogIndex, SnapshotManifest } from "../../wire/types.ts";
-import { checkpointEntries } from "../limits.ts";
+import { checkpointEntries, twoTurnsBytesMin } from "../limits.ts";
 import { logOfResults } from "./replica-log.ts";
 import type { Results } from "./results.ts";
 
@@ -25,8 +26,9 @@ export type ReplicaState = {
   /** The highest request of this client that has taken effect; 0 if none has. */
   readonly highestRequest: (client: ClientId) => number;
   /**
-   * Applies entries that follow the last one: at least one, and no more once `performance.now()` has reached `until`. Returns the outcome
-   * of each; undefined for a repeat of an earlier command. Throws if the state then differs from the one that validators agree on.
+   * Applies entries that follow the last one: no more once `performance.now()` has reached `until`, or a large module is checked. Returns
+   * the outcome of each; undefined for a repeat of an earlier command.
+   * Throws if the state then differs from the one that validators agree on.
    */
   readonly apply: (segment: Segment, until: number) => (Uint8Array | undefined)[];
   /** To be called when no more entries wait: checkpoints are encoded then. */
@@ -105,6 +107,8 @@ export function openReplicaState(options: Options): ReplicaState {
       outcomes = new Map();
       const found: (Uint8Array | undefined)[] = [];
       for (let index = segment.first; index <= lastOf(segment); index++) {
+        const payload = payloadAt(segment.entries, index - segment.first);
+        if (payload.length >= twoTurnsBytesMin && checkAhead(machine.contracts, payload)) break;
         // One at a time: a single call may take longer than thousands of others.
         receive(state, { kind: "replay", segments: [sliceSegment(segment, index, index)] });
         found.push(outcomes.get(index));

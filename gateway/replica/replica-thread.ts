@@ -25,6 +25,7 @@ import { type Found, logSearcher, type SearchLog, type Sought, searchBeforeKey }
 import { type ApiPart, describeRoutes } from "../routes/openapi.ts";
 import type { Answer, RawCall, Route, ServedRoute } from "../routes/route.ts";
 import { completeReceipt } from "./complete-receipt.ts";
+import { waitForEntry } from "./fresh-reads.ts";
 import type { Progress } from "./replica.ts";
 import { replicaRoutes, type StartedReplica, startReplica } from "./start-replica.ts";
 
@@ -65,6 +66,7 @@ export type ReplicaService = {
   readonly abort: (id: number) => void;
   readonly encode: (job: Job, bodies: readonly ContractBody[]) => Promise<readonly (Uint8Array | Failure)[]>;
   readonly completeReceipt: (job: Job, draft: Receipt, index: number | undefined) => Promise<Checked<Receipt>>;
+  readonly waitForEntry: (index: number) => Promise<boolean>;
   readonly searchLog: SearchLog;
   readonly searchBeforeKey: (publicKey: Uint8Array, commands: readonly Sought[]) => Promise<readonly Found[]>;
   readonly close: () => Promise<void>;
@@ -158,6 +160,7 @@ const service: ReplicaService = {
     runJob(job, (signal) =>
       completeReceipt(opened().replica, draft, { signal, ...(index !== undefined && { index }) }),
     ),
+  waitForEntry: (index) => waitForEntry(opened().replica, index),
   searchLog: (command) => opened().searchLog(command),
   searchBeforeKey: (publicKey, commands) => searchBeforeKey(opened().replica, publicKey, commands),
   close: async () => {

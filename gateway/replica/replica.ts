@@ -53,6 +53,8 @@ type Work = {
   readonly certificate: Certificate | undefined;
   /** From results.sqlite. */
   readonly isStored: boolean;
+  /** Present if the entries are applied, and only wait to be stored. */
+  readonly outcomes?: readonly (Uint8Array | undefined)[];
   /** A stored chunk whose outcomes are computed again, with those so far. */
   readonly renewed?: Chunk & { readonly outcomes: (Uint8Array | undefined)[] };
 };
@@ -198,8 +200,16 @@ function applyNext(own: Own, until: number): void {
     return;
   }
   const { segment } = next;
+  if (next.outcomes !== undefined) {
+    gather(own, segment, next.outcomes, next.certificate);
+    return;
+  }
   const limit = Math.min(lastOf(segment), segment.first + pieceEntriesMax - 1) as LogIndex;
   const outcomes = own.state.apply(sliceSegment(segment, segment.first, limit), until);
+  if (outcomes.length === 0) {
+    own.waiting.unshift(next);
+    return;
+  }
   const end = (segment.first + outcomes.length - 1) as LogIndex;
   const piece = sliceSegment(segment, segment.first, end);
   const isLast = end === lastOf(segment);
@@ -209,7 +219,14 @@ function applyNext(own: Own, until: number): void {
   }
   next.renewed?.outcomes.push(...outcomes);
   if (isLast && next.renewed !== undefined) own.results.renew(next.renewed);
-  if (!next.isStored) gather(own, piece, outcomes, isLast ? next.certificate : undefined);
+  // A step of its own, since storing a large outcome takes about as long as computing it.
+  if (!next.isStored)
+    own.waiting.unshift({
+      segment: piece,
+      certificate: isLast ? next.certificate : undefined,
+      isStored: false,
+      outcomes,
+    });
 }
 
 /** Entries that an earlier process stored after the last checkpoint. */

@@ -25,6 +25,7 @@ import {
 import type { GivenCommand } from "../commands/read-command.ts";
 import type { ProveResult } from "../commands/receipts.ts";
 import { batchCommandsMax, keyCharactersMax, waitDefault } from "../limits.ts";
+import { beforeShowing } from "../replica/fresh-reads.ts";
 import { waitFor } from "../wait-for.ts";
 import type { Flaw } from "./check-request.ts";
 import { type Answer, type Call, json, type RawCall, type Route, route } from "./route.ts";
@@ -95,7 +96,7 @@ export function commandRoutes(parts: Parts): readonly Route[] {
         if (sent === undefined)
           return failureAnswer(undecided("not-found", "this gateway knows no such command, or not any more"));
         if (isUnderWay(sent)) await waitFor(sent.submission.settled.promise, query.wait * 1000, signal);
-        return answerOf(commands, sent);
+        return answerOf(parts, sent);
       },
     }),
   ];
@@ -132,10 +133,10 @@ async function start(
 }
 
 /** Has the results of an earlier request with the same key. */
-async function refusalOf(commands: Commands, { headers }: Call, failure: Failure): Promise<Answer> {
+async function refusalOf(parts: Parts, { headers }: Call, failure: Failure): Promise<Answer> {
   const answer = failureAnswer(failure);
   if (failure.effect === "never") return answer;
-  return withResults(answer, commands, submissionOf(commands, keyOf(headers) ?? "")?.sent ?? []);
+  return withResults(answer, parts, submissionOf(parts.commands, keyOf(headers) ?? "")?.sent ?? []);
 }
 
 async function sendOne(parts: Parts, call: Call<{ wait: number; receipt: number }, GivenCommand>): Promise<Answer> {
@@ -143,12 +144,12 @@ async function sendOne(parts: Parts, call: Call<{ wait: number; receipt: number 
   using hold = new DisposableStack();
   if (call.query.receipt === 1) hold.use(commands.client.holdNumbers());
   const started = await start(parts, call, [call.body]);
-  if ("code" in started) return refusalOf(commands, call, started);
+  if ("code" in started) return refusalOf(parts, call, started);
   const [sent] = started.sent;
   if (sent === undefined) throw new Error("assert: a submission has a command");
   const proving = call.query.receipt === 1 ? proveWhenSettled(parts, sent, hold.move()) : undefined;
   await waitForResults(commands, started, call.query.wait * 1000, call.signal);
-  return answerOf(commands, sent, sent.receipt && (await proving));
+  return answerOf(parts, sent, sent.receipt && (await proving));
 }
 
 /** Goes on if the caller stops waiting: when it asks again, the validators may have forgotten the result. Never rejects. */
@@ -163,9 +164,12 @@ async function proveWhenSettled({ commands, prove }: Parts, sent: Sent, hold: Di
   }).catch((error: unknown) => ({ receipt: null, noReceipt: String(error) }));
 }
 
-async function answerOf(commands: Commands, sent: Sent, proven: WithReceipt = {}): Promise<Answer> {
-  if (sent.receipt !== undefined)
-    return resultAnswer({ ...(await resultOf(commands.client.id, sent.receipt)), ...proven });
+async function answerOf({ commands, replica }: Parts, sent: Sent, proven: WithReceipt = {}): Promise<Answer> {
+  if (sent.receipt !== undefined) {
+    const answer = await resultAnswer({ ...(await resultOf(commands.client.id, sent.receipt)), ...proven });
+    await beforeShowing(replica, [sent.receipt]);
+    return answer;
+  }
   const state = pendingOf(commands, sent);
   const headers = state.request === null ? {} : { Location: `/v1/commands/${state.client}/${state.request}` };
   return sent.failure === undefined ? json(state, 202, headers) : failureAnswer(sent.failure, headers);
@@ -176,23 +180,32 @@ async function sendBatch(parts: Parts, call: Call<{ wait: number }>, given: read
   if ("code" in started) {
     const { command, detail } = started;
     const placed = command === undefined ? detail : `command ${command}: ${detail}`;
-    return refusalOf(parts.commands, call, { ...started, detail: placed });
+    return refusalOf(parts, call, { ...started, detail: placed });
   }
   await waitForResults(parts.commands, started, call.query.wait * 1000, call.signal);
   const sent = given.map((_, position) => started.sent[position]);
   const failure = sent.find((one) => one?.failure !== undefined)?.failure;
   if (failure !== undefined && effectOf(started) === "never") return failureAnswer(failure);
-  if (failure !== undefined) return withResults(failureAnswer({ ...failure, effect: "unknown" }), parts.commands, sent);
+  if (failure !== undefined) return withResults(failureAnswer({ ...failure, effect: "unknown" }), parts, sent);
   const isDone = sent.every((one) => one?.receipt !== undefined);
-  return withResults(json({}, isDone ? 200 : 202), parts.commands, sent);
+  return withResults(json({}, isDone ? 200 : 202), parts, sent);
 }
 
-function withResults(answer: Answer, commands: Commands, sent: readonly (Sent | undefined)[]): Promise<Answer> {
-  return withList(answer, "results", sent, async (one) =>
+async function withResults(
+  answer: Answer,
+  { commands, replica }: Parts,
+  sent: readonly (Sent | undefined)[],
+): Promise<Answer> {
+  const whole = await withList(answer, "results", sent, async (one) =>
     one?.receipt === undefined
       ? JSON.stringify(pendingOf(commands, one))
       : jsonOfResult(await resultOf(commands.client.id, one.receipt)),
   );
+  await beforeShowing(
+    replica,
+    sent.map((one) => one?.receipt),
+  );
+  return whole;
 }
 
 function pendingOf({ client }: Commands, sent: Sent | undefined): Pending {

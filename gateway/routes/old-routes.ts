@@ -9,6 +9,7 @@ import type { Sent } from "../commands/commands.ts";
 import { findCommand, type Sender, submit, waitForResults } from "../commands/keyed-commands.ts";
 import { inSlices } from "../in-slices.ts";
 import { bodyBytesMax, pollBytesMax, underWayMax, waitMax } from "../limits.ts";
+import { beforeShowing } from "../replica/fresh-reads.ts";
 import { checkText } from "./check-request.ts";
 import { type Answer, json, plainText, type Route, route } from "./route.ts";
 import { withList } from "./with-list.ts";
@@ -152,20 +153,23 @@ function malformed(reason: string): Submitted {
 
 async function pollAll(sender: Sender, ids: readonly (string | number)[]): Promise<Answer> {
   const texts: string[] = [];
+  const shown: Sent["receipt"][] = [];
   let letters = 0;
   for await (const id of inSlices(ids.filter((one) => one !== ""))) {
-    const text = JSON.stringify(poll(sender, String(id)));
+    const [, client, request] = /^(\d+)-(\d+)$/.exec(String(id)) ?? [];
+    const sent = findCommand(sender.commands, Number(client), Number(request));
+    const text = JSON.stringify(poll(sent, String(id)));
+    shown.push(sent?.receipt);
     letters += text.length;
     if (letters > pollBytesMax)
       return json({ status: "Failure", cmdid: "", message: `the results are too large; poll ${texts.length} at most` });
     texts.push(text);
   }
+  await beforeShowing(sender.replica, shown);
   return withList(json({}), "results", texts, String);
 }
 
-function poll({ commands }: Sender, cmdid: string): z.output<typeof polled> {
-  const [, client, request] = /^(\d+)-(\d+)$/.exec(cmdid) ?? [];
-  const sent = findCommand(commands, Number(client), Number(request));
+function poll(sent: Sent | undefined, cmdid: string): z.output<typeof polled> {
   if (sent?.receipt !== undefined) {
     const { index, outcome } = sent.receipt;
     return { status: "ACCEPTED", cmdid, logidx: index, message: "", payload: showOutcome(outcome).text };
@@ -183,7 +187,7 @@ function poll({ commands }: Sender, cmdid: string): z.output<typeof polled> {
 async function textOf(sender: Sender, text: string, signal: AbortSignal): Promise<string> {
   const sent = await lastSent(sender, [text], waitMax * 1000, signal);
   if ("code" in sent) return detailOf(sent);
-  return sent.receipt === undefined
-    ? `request ${sent.request} may still take effect`
-    : showOutcome(sent.receipt.outcome).text;
+  if (sent.receipt === undefined) return `request ${sent.request} may still take effect`;
+  await beforeShowing(sender.replica, [sent.receipt]);
+  return showOutcome(sent.receipt.outcome).text;
 }

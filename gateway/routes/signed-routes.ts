@@ -29,6 +29,7 @@ import { hasRoom, readNote, syncKeys, writeNote } from "../commands/keys.ts";
 import { readEnvelope, readSigned, type SignedCommand } from "../commands/read-signed.ts";
 import type { ProveResult } from "../commands/receipts.ts";
 import { keyCharactersMax, waitDefault } from "../limits.ts";
+import { beforeShowing } from "../replica/fresh-reads.ts";
 import type { ReplicaLink } from "../replica/replica-link.ts";
 import { waitFor } from "../wait-for.ts";
 import { problem } from "./problems.ts";
@@ -89,6 +90,8 @@ async function answerOf(
   await waitFor(ending, query.wait * 1000, signal);
   const end = await Promise.race([ending, undefined]);
   if (end === undefined) return json({ client, request, pending: true } satisfies Pending, 202);
+  // Also for a result that was stored before a restart, or found in the log.
+  await beforeShowing(parts.replica, ["ok" in end ? end : end.result]);
   return "ok" in end ? resultAnswer(end) : failureAnswer(end);
 }
 
@@ -133,9 +136,9 @@ async function pass(parts: Parts, key: string, command: SignedCommand): Promise<
     return undecided("busy", "too many signed commands are under way, or another one with this number");
   const answers = agreed.answers.map(inBase64);
   if (agreed.refused !== undefined) return { ...(await refusalOf(parts, command, agreed)), answers };
-  replica.written.index = Math.max(replica.written.index, agreed.index);
   const result = { ...(await resultOf(command.client, agreed)), answers };
   writeNote(keys, key, "result", await jsonOfResult(result));
+  await beforeShowing(replica, [agreed]);
   return result;
 }
 

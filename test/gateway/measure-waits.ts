@@ -35,7 +35,9 @@ const dir = mkdtempSync(join(tmpdir(), "juno-waits-"));
 const members = { nodes: 4, clients: 1, admins: 0, gateway: true };
 const cluster = clusterOf(accepted(await initCluster({ dir, ...members, rules: 3, basePort: 0, threads: 1 })));
 opened.defer(cluster.dispose);
-for (const node of [0, 1, 2, 3]) cluster.start(node, { JUNO_THREADS_LAYOUT: "single" });
+// The default tick, since it decides how soon the replica gets an entry.
+const settings = { JUNO_THREADS_LAYOUT: "single", JUNO_CONSENSUS_TICK_MS: "10" };
+for (const node of [0, 1, 2, 3]) cluster.start(node, settings);
 const client = opened.use(await connect(join(dir, "client0/config.toml")));
 const watcher = join(import.meta.dirname, "watch-turns.ts");
 const config = cluster.layout.gateway;
@@ -87,6 +89,7 @@ const kinds: Record<string, (round: number) => Promise<unknown>> = {
   "all modules, and a proof": () => ask("/v1/modules").then(() => ask("/v1/entries/1/proof")),
   "query that spends all gas in a loop": () => query("heavy", endless),
   "query that spends it in a match of 100 texts": () => query("heavy", matching),
+  "entry: a small call": (round) => send(`one(${round})`),
   "entry: a loop of 10,000,000 gas": () => send("spin()", 422),
   "entry: 4,000 rows": (round) => send(`fill(${round})`),
   "entry: a module of 60 kB": (round) => publish(`large${round}`, large),

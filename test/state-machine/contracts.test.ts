@@ -14,6 +14,7 @@ import {
 } from "../../state-machine/contract-command.ts";
 import { type Contracts, createContracts, exportContracts, importContracts } from "../../state-machine/contracts.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
+import { checkAhead } from "../../state-machine/publish-command.ts";
 import { createStateMachine } from "../../state-machine/state-machine.ts";
 import { seededRuns } from "../search-size.ts";
 import { demoSource } from "./demo/start-front.ts";
@@ -197,4 +198,30 @@ test("texts run the demo's ledger, and the state hash covers it and the contract
   const decoded = decodeOutcome(stateMachine.apply(publish, 1, 2).slice());
   t.true(decoded.ok && decoded.outcome.ok);
   t.notDeepEqual(stateMachine.stateHash(), alone.stateHash());
+});
+
+test("checks ahead change no outcome and no state, whatever is published between check and command", (t) => {
+  const publication = fc.constantFrom(
+    ...[
+      ["a", "pub fn one () -> Nat = 1"],
+      ["a", "pub fn one () -> Nat = 2"],
+      ["b", "use a (one)\ncommand two () = one() + 1"],
+      ["b", "command two () = nothing"],
+    ].map(([path = "", text]): ContractCommand => ({ kind: "publish", path, source: `module ${path}\n${text}\n` })),
+  );
+  let used = 0;
+  fc.assert(
+    fc.property(fc.array(fc.tuple(publication, fc.boolean()), { maxLength: 10 }), (steps) => {
+      const [plain, ahead] = [createContracts({ sha256, signatures }), createContracts({ sha256, signatures })];
+      for (const [command, isApplied] of steps) {
+        const payload = encodeContractCommand(command);
+        if (checkAhead(ahead, payload)) used++;
+        t.false(checkAhead(ahead, payload));
+        if (isApplied) t.deepEqual(step(ahead, 1, command), step(plain, 1, command));
+      }
+      t.deepEqual(exportContracts(ahead), exportContracts(plain));
+    }),
+    seededRuns(30),
+  );
+  t.true(used > 0);
 });
