@@ -46,6 +46,8 @@ export function applyPublish(contracts: Contracts, command: Publish, { signers, 
   const { path, source } = command;
   const { machine, checked } = contracts;
   const circumstances = { signers, now, gasLimit: publishGas };
+  const ahead = resultAhead(contracts, command);
+  checkedAhead.delete(contracts);
   const underWay = machine.upgrades.get(path);
   // Do not compile it again: the modules that it imports may have newer versions by now.
   if (underWay?.source === source) {
@@ -54,9 +56,7 @@ export function applyPublish(contracts: Contracts, command: Publish, { signers, 
     if (ran.failure !== undefined) checked.delete(ir.hash);
     return outcomeOf(machine, ir, ran);
   }
-  const result =
-    resultAhead(contracts, command) ?? checkModule(source, path, importsOf(contracts), machine.rules.number);
-  checkedAhead.delete(contracts);
+  const result = ahead ?? checkModule(source, path, importsOf(contracts), machine.rules.number);
   if (!result.ok) {
     const [first] = result.diagnostics;
     const more = result.diagnostics.length - 1;

@@ -108,7 +108,7 @@ function partFor(kept: ResultsKept, request: RequestId, room: number): Part {
  */
 function mayReuse({ memory, parts, answers }: ResultsKept, part: Part, request: RequestId, room: number): boolean {
   if (parts.length > 1 || !isBelowWindow(part, request) || answers.length > 0 || memory.frozen > 0) return false;
-  return room <= part.bytes.length && part.bytes.length <= 4 * room;
+  return part.at === undefined && room <= part.bytes.length && part.bytes.length <= 4 * room;
 }
 
 function isBelowWindow({ of }: Part, highest: number): boolean {

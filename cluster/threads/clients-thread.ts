@@ -24,7 +24,7 @@ import {
   orders,
   writtenBytesMin,
 } from "./clients-protocol.ts";
-import { createConnections, type Incoming, openListener, socketsOf } from "./receiver-connections.ts";
+import { createConnections, type Incoming, openListener, putLast, socketsOf } from "./receiver-connections.ts";
 
 export type ClientsBoot = Pick<NodeSetup, "name" | "listenClients" | "tls" | "queueBytesMax">;
 
@@ -88,6 +88,7 @@ function sendGathered(): void {
   timer = undefined;
   sentAt = performance.now();
   for (const connection of gathered.weights.keys()) if (crowd.senders.size < crowdMin) crowd.senders.add(connection);
+  if (connections.congested) for (const connection of gathered.weights.keys()) putLast(connections, connection);
   sent = gathered;
   gathered = createParcel();
   port.postMessage(sent.packer.pack());

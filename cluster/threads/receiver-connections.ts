@@ -73,6 +73,12 @@ export function setCongested(connections: ReceiverConnections, congested: boolea
   for (const number of connections.byNumber.keys()) regulate(connections, number);
 }
 
+/** After a congestion, this connection is read after all others. The first ones may cause the next congestion. */
+export function putLast({ byNumber }: ReceiverConnections, number: number): void {
+  const known = byNumber.get(number);
+  if (known !== undefined && byNumber.delete(number)) byNumber.set(number, known);
+}
+
 export function setHeld(connections: ReceiverConnections, number: number, isHeld: boolean): void {
   if (isHeld) connections.held.add(number);
   else connections.held.delete(number);

@@ -4,7 +4,12 @@ import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
 import { type ClientsLink, startClientsThread } from "../../../cluster/threads/clients-link.ts";
-import { connectionAheadMax, crowdMin, unwrittenBytesMax } from "../../../cluster/threads/clients-protocol.ts";
+import {
+  aheadMax,
+  connectionAheadMax,
+  crowdMin,
+  unwrittenBytesMax,
+} from "../../../cluster/threads/clients-protocol.ts";
 import { type Incoming, isOfClient } from "../../../cluster/threads/receiver-connections.ts";
 import { createFrameReader, encodeFrames } from "../../../transport/frame.ts";
 import { encodeHello } from "../../../transport/hello.ts";
@@ -84,6 +89,26 @@ for (const [what, brake] of Object.entries(brakes)) {
     t.deepEqual(numbersOf(frames), numbersOf(sent));
   });
 }
+
+test("floods that together outrun the receiver leave a turn to the newest connection", async (t) => {
+  let isSlow = true;
+  let quietAt = -1;
+  const { frames, dial } = await start(t, (_, { frame }) => {
+    if (frame.length === 4) quietAt = frames.length;
+    else if (isSlow && frames.length % 50 === 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
+  });
+  const flooders = await Promise.all(Array.from({ length: (4 * aheadMax) / connectionAheadMax }, dial));
+  const quiet = await dial();
+  const flood = Buffer.concat(encodeFrames(numbered(256, 8192), "stream"));
+  for (const { socket } of flooders) socket.write(flood);
+  await until("a congestion", () => frames.length * 8192 > 2 * aheadMax);
+  const sentAt = frames.length;
+  quiet.send(numbered(1));
+  await until("the quiet frame", () => quietAt >= 0);
+  isSlow = false;
+  // A round of all connections, and the two messages on their way.
+  t.true((quietAt - sentAt) * 8192 <= 7 * aheadMax, `after ${quietAt - sentAt} frames`);
+});
 
 test("no frame follows the one at which the receiver closes a connection", async (t) => {
   const { frames, closed, dial } = await start(t, (link, { connection }) => link.close(connection, "forged"));
