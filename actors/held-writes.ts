@@ -16,9 +16,6 @@ export type HeldWrites = {
 
 /** The most ticks that a write waits. */
 const heldTicksMax = 5;
-/** After fewer entries, the next write is not expected soon, and gateways wait for the certificate. */
-const busyEntriesMin = 16;
-const idleTicksMax = 3;
 /** A certificate alone lets this many ticks pass before it takes part in another write. */
 const aloneTicksMin = 2;
 /** The log keeps a certificate at least this often, since nodes that catch up get chunks that end in one. */
@@ -52,10 +49,7 @@ export function releaseAll(held: HeldWrites): readonly LogWrite[] {
 
 /** A tick has passed: returns the writes that have waited long enough. */
 export function releaseLate(held: HeldWrites): readonly LogWrite[] {
-  const newest = held.writes.at(-1)?.write.commit;
-  if (newest === undefined) return [];
-  const isBusy = newest.index - held.commitIndex >= busyEntriesMin;
-  return ++held.ticks >= (isBusy ? heldTicksMax : idleTicksMax) ? releaseAll(held) : [];
+  return held.writes.length > 0 && ++held.ticks >= heldTicksMax ? releaseAll(held) : [];
 }
 
 function isOnlyCommit({ write, release }: LogWrite): boolean {

@@ -50,14 +50,11 @@ test("a commit certificate is written together with another write two ticks late
   t.deepEqual(releaseHeld(state), []);
 });
 
-test("a commit certificate waits three ticks for another write, and five after many entries", (t) => {
-  const ticksAfter = (count: number): string[] => {
-    const state = follower(...Array.from({ length: count }, (_, i) => i + 1));
-    receive(state, { kind: "committed", certificate: certificate(1, count, lastHash(state.core.tail)) });
-    return Array.from({ length: 6 }, () => logged(receive(state, tick)).join());
-  };
-  t.deepEqual(ticksAfter(15), ["", "", "commit", "", "", ""]);
-  t.deepEqual(ticksAfter(16), ["", "", "", "", "commit", ""]);
+test("a commit certificate waits at most five ticks for another write", (t) => {
+  const state = follower(1);
+  receive(state, committed(state));
+  const ticks = Array.from({ length: 6 }, () => logged(receive(state, tick)).join());
+  t.deepEqual(ticks, ["", "", "", "", "commit", ""]);
 });
 
 test("the log gets committed entries before the request to serve them", (t) => {
