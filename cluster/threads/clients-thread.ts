@@ -12,6 +12,7 @@ import { nameThread } from "../../pools/name-thread.ts";
 import { formatAddress } from "../../transport/address.ts";
 import { runAtEnd } from "../../transport/turn.ts";
 import type { Checked } from "../../wire/types.ts";
+import { because } from "../files/because.ts";
 import type { NodeSetup } from "./boot.ts";
 import {
   aheadMax,
@@ -170,6 +171,6 @@ port.on("message", (packed: Uint8Array) => {
 });
 const opened: Checked<string> = await openListener(connections, "client", boot.listenClients).then(
   ({ address }) => ({ ok: true, value: formatAddress(address) }),
-  (error: unknown) => ({ ok: false, reason: error instanceof Error ? error.message : String(error) }),
+  (error: unknown) => ({ ok: false, reason: because(error) }),
 );
 port.postMessage(opened);

@@ -68,7 +68,7 @@ export function isOfClient(number: number): boolean {
   return number % 2 === 1;
 }
 
-export function setCongested(connections: ReceiverConnections, congested: boolean): void {
+function setCongested(connections: ReceiverConnections, congested: boolean): void {
   connections.congested = congested;
   for (const number of connections.byNumber.keys()) regulate(connections, number);
 }
@@ -79,7 +79,7 @@ export function putLast({ byNumber }: ReceiverConnections, number: number): void
   if (known !== undefined && byNumber.delete(number)) byNumber.set(number, known);
 }
 
-export function setHeld(connections: ReceiverConnections, number: number, isHeld: boolean): void {
+function setHeld(connections: ReceiverConnections, number: number, isHeld: boolean): void {
   if (isHeld) connections.held.add(number);
   else connections.held.delete(number);
   regulate(connections, number);
@@ -93,7 +93,7 @@ function regulate({ byNumber, held, congested }: ReceiverConnections, number: nu
 }
 
 /** Sends an answer to a client. If too many bytes wait, closes the connections that read least. */
-export function reply(connections: ReceiverConnections, number: number, frame: Uint8Array): void {
+function reply(connections: ReceiverConnections, number: number, frame: Uint8Array): void {
   const known = connections.byNumber.get(number);
   known?.connection.send(frame);
   connections.owedBytes += frame.length;

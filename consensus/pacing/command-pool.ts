@@ -228,12 +228,8 @@ export function oldestWaiting(pool: CommandPool, client: number, countMax: numbe
 
 /** The tick at which the oldest waiting command arrived. */
 export function oldestSince(pool: CommandPool): number | undefined {
-  dropHeads(pool.turns, isGone);
   let oldest: number | undefined;
-  for (const { items, head } of pool.turns.lines.values()) {
-    const since = items[head]?.since;
-    if (since !== undefined && (oldest === undefined || since < oldest)) oldest = since;
-  }
+  for (const { since } of oldestOfEach(pool)) if (oldest === undefined || since < oldest) oldest = since;
   return oldest;
 }
 
