@@ -88,8 +88,6 @@ export const entriesWaitingMax = 4096;
 export const applyMs = 5;
 /** The processor time of its longest turn, while other work takes more than `applyMs`. */
 export const applyMsMax = 30;
-/** A module of this size, unless it is inside a signed command, is checked in one turn of the replica, and compiled in the next. */
-export const twoTurnsBytesMin: number = 16 * 1024;
 /** A body or a page of rows up to this size is dealt with in one turn. Entries between two turns would make a page short. */
 export const turnBytesMax: number = 128 * 1024;
 /** The default of nodes. If they use another interval, the gateway takes it from their checkpoints. */

@@ -85,6 +85,11 @@ export function isContractCommand(payload: Uint8Array): boolean {
   return first >= lead.two && first <= lead.six;
 }
 
+/** False if the payload is no publication. */
+export function beginsPublish(payload: Uint8Array): boolean {
+  return payload[0] === lead.three && payload[1] === tags.publish;
+}
+
 /** False if a payload with this first byte is no call. */
 export function beginsCall(first: number | undefined): boolean {
   return first === lead.six;

@@ -1,11 +1,12 @@
 /** Commands that publish modules: every node checks and compiles the source itself. */
-import { type Checked, checkModule, type Imports } from "../hopper/check/module.ts";
+import { type Checked, checkInStages, checkModule, type Imports } from "../hopper/check/module.ts";
 import { checkUpgrade } from "../hopper/check/upgrade.ts";
+import type { Stages } from "../hopper/core/stages.ts";
 import type { IrModule } from "../hopper/ir/ir.ts";
 import { lowerWithinBudget } from "../hopper/lower/lower-module.ts";
 import type { Machine } from "../hopper/run/machine.ts";
 import { continueUpgrade, type Publishing, publish } from "../hopper/run/publish.ts";
-import { decodeContractCommand, type PlainCommand } from "./contract-command.ts";
+import { beginsPublish, decodeContractCommand, type PlainCommand } from "./contract-command.ts";
 import type { CommandContext, Contracts } from "./contracts.ts";
 import { givenUpText, rowsLeftText } from "./long-upgrade.ts";
 import { failed, type Outcome } from "./outcome.ts";
@@ -17,36 +18,52 @@ const publishGas = 1_000_000;
 type Publish = Extract<PlainCommand, { kind: "publish" }>;
 
 /** A check depends only on the source, the rules and the published modules, and these are never removed. */
-type Ahead = Publish & { readonly rules: number; readonly modules: number; readonly result: Checked };
+type Ahead = Publish & {
+  readonly rules: number;
+  readonly modules: number;
+  readonly stages: Stages<Checked>;
+  result: Checked | undefined;
+};
 
 const checkedAhead = new WeakMap<Contracts, Ahead>();
 
 /**
- * Checks the source of a publication that is applied next, so that the caller can do other work between check and compilation. It changes
- * no outcome. Returns false if the payload is no publication, or is checked already.
+ * Checks the source of a publication that is applied next, until `mustPause`. The next call goes on from there, so the caller can do
+ * other work meanwhile. It changes no outcome. Returns false if the payload is no publication, or is checked already.
  */
-export function checkAhead(contracts: Contracts, payload: Uint8Array): boolean {
-  const command = decodeContractCommand(payload);
-  if (command?.kind !== "publish" || resultAhead(contracts, command) !== undefined) return false;
+export function checkAhead(contracts: Contracts, payload: Uint8Array, mustPause: () => boolean): boolean {
+  const command = beginsPublish(payload) ? decodeContractCommand(payload) : undefined;
+  if (command?.kind !== "publish") return false;
   const { rules, modules, upgrades } = contracts.machine;
   if (upgrades.get(command.path)?.source === command.source) return false;
-  const result = checkModule(command.source, command.path, importsOf(contracts), rules.number);
-  checkedAhead.set(contracts, { ...command, rules: rules.number, modules: modules.size, result });
+  const ahead = aheadOf(contracts, command) ?? {
+    ...command,
+    rules: rules.number,
+    modules: modules.size,
+    stages: checkInStages(command.source, command.path, importsOf(contracts), rules.number),
+    result: undefined,
+  };
+  if (ahead.result !== undefined) return false;
+  checkedAhead.set(contracts, ahead);
+  do {
+    const next = ahead.stages.next();
+    if (next.done === true) ahead.result = next.value;
+  } while (ahead.result === undefined && !mustPause());
   return true;
 }
 
-function resultAhead(contracts: Contracts, { path, source }: Publish): Checked | undefined {
+function aheadOf(contracts: Contracts, { path, source }: Publish): Ahead | undefined {
   const { rules, modules } = contracts.machine;
   const ahead = checkedAhead.get(contracts);
   if (ahead?.path !== path || ahead.source !== source) return undefined;
-  return ahead.rules === rules.number && ahead.modules === modules.size ? ahead.result : undefined;
+  return ahead.rules === rules.number && ahead.modules === modules.size ? ahead : undefined;
 }
 
 export function applyPublish(contracts: Contracts, command: Publish, { signers, now }: CommandContext): Outcome {
   const { path, source } = command;
   const { machine, checked } = contracts;
   const circumstances = { signers, now, gasLimit: publishGas };
-  const ahead = resultAhead(contracts, command);
+  const ahead = aheadOf(contracts, command)?.result;
   checkedAhead.delete(contracts);
   const underWay = machine.upgrades.get(path);
   // Do not compile it again: the modules that it imports may have newer versions by now.

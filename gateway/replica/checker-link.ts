@@ -1,5 +1,5 @@
 /**
- * Compiles calls and queries without holding up the replica's thread, since a check cannot be cut into slices. A text is first tried in
+ * Compiles calls and queries without holding up the replica's thread, since an expression is checked in one piece. A text is first tried in
  * place, within `turnStepsMax` and `turnGasMax`. One that needs more goes to checker-thread.ts, which starts then.
  *
  * Rule  the answer does not depend on the thread, and a cheap text never waits for a dear one

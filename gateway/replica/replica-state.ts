@@ -15,7 +15,7 @@ import { checkAhead } from "../../state-machine/publish-command.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
 import { lastOf, payloadAt, type Segment, sliceSegment } from "../../wire/entries.ts";
 import type { ClientId, Genesis, LogIndex, SnapshotManifest } from "../../wire/types.ts";
-import { checkpointEntries, twoTurnsBytesMin } from "../limits.ts";
+import { checkpointEntries } from "../limits.ts";
 import { logOfResults } from "./replica-log.ts";
 import type { Results } from "./results.ts";
 
@@ -26,7 +26,7 @@ export type ReplicaState = {
   /** The highest request of this client that has taken effect; 0 if none has. */
   readonly highestRequest: (client: ClientId) => number;
   /**
-   * Applies entries that follow the last one: no more once `performance.now()` has reached `until`, or a large module is checked. Returns
+   * Applies entries that follow the last one: no more once `performance.now()` has reached `until`, or a module is being checked. Returns
    * the outcome of each; undefined for a repeat of an earlier command.
    * Throws if the state then differs from the one that validators agree on.
    */
@@ -108,7 +108,7 @@ export function openReplicaState(options: Options): ReplicaState {
       const found: (Uint8Array | undefined)[] = [];
       for (let index = segment.first; index <= lastOf(segment); index++) {
         const payload = payloadAt(segment.entries, index - segment.first);
-        if (payload.length >= twoTurnsBytesMin && checkAhead(machine.contracts, payload)) break;
+        if (checkAhead(machine.contracts, payload, () => performance.now() >= until)) break;
         // One at a time: a single call may take longer than thousands of others.
         receive(state, { kind: "replay", segments: [sliceSegment(segment, index, index)] });
         found.push(outcomes.get(index));

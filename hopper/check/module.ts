@@ -2,11 +2,12 @@
 
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { budgetOf, withinBudget } from "../core/budget.ts";
+import { budgetOf, stagesWithinBudget } from "../core/budget.ts";
 import { checkerRules, underRules } from "../core/checker-rules.ts";
 import { encodeModule } from "../core/encode.ts";
 import { readKind } from "../core/kind.ts";
 import type { CoreFunction, CoreModule, Effects } from "../core/module.ts";
+import { mapInStages, runToEnd, type Stages } from "../core/stages.ts";
 import type { Ref, Span, Term } from "../core/term.ts";
 import type { Owner } from "../core/type.ts";
 import type { Declaration, Module, Use } from "../syntax/tree.ts";
@@ -34,22 +35,33 @@ export type Checked =
  * module that checks without that is the same under all rules, and so is its hash.
  */
 export function checkModule(source: string, name: string, imports: Imports, rules = 1): Checked {
-  return underRules(rules, () => checkSource(source, name, imports));
+  return runToEnd(checkInStages(source, name, imports, rules));
 }
 
-function checkSource(source: string, name: string, imports: Imports): Checked {
+/** The same with a pause after each declaration's body. `imports` must not change meanwhile. */
+export function* checkInStages(source: string, name: string, imports: Imports, rules: number): Stages<Checked> {
+  const stages = checkSource(source, name, imports);
+  for (;;) {
+    const next = underRules(rules, () => stages.next());
+    if (next.done === true) return next.value;
+    yield;
+  }
+}
+
+function* checkSource(source: string, name: string, imports: Imports): Stages<Checked> {
   const parsed = parseModule(source);
   if (parsed.diagnostics.length > 0) return { ok: false, diagnostics: parsed.diagnostics };
-  const check = (isDependent: boolean): Checked => checkParsed(parsed.tree, name, imports, isDependent);
-  if (checkerRules() < 2) return check(false);
+  yield;
+  const check = (isDependent: boolean): Stages<Checked> => checkParsed(parsed.tree, name, imports, isDependent);
+  if (checkerRules() < 2) return yield* check(false);
   const { declarations, uses } = parsed.tree;
   const isDependent = uses.some(({ path, hash }) => imports(path.name, hash?.name ?? null)?.isDependent === true);
-  if (isDependent || declarations.some(takesValues)) return check(true);
-  const plain = check(false);
+  if (isDependent || declarations.some(takesValues)) return yield* check(true);
+  const plain = yield* check(false);
   if (plain.ok) return plain;
   // Values in types only add steps.
   const isOverBudget = checkerRules() >= 3 && plain.diagnostics.some(({ code }) => code === "too-long");
-  return isOverBudget ? plain : check(true);
+  return isOverBudget ? plain : yield* check(true);
 }
 
 /** True if a type or a function takes values in its types. */
@@ -58,7 +70,7 @@ function takesValues(node: Declaration): boolean {
   return params.some(({ type }) => type.kind !== "name" || readKind(type.name) === null);
 }
 
-function checkParsed(tree: Module, name: string, imports: Imports, isDependent: boolean): Checked {
+function* checkParsed(tree: Module, name: string, imports: Imports, isDependent: boolean): Stages<Checked> {
   const report = startReport();
   const { path } = tree;
   if (path.name !== name)
@@ -70,8 +82,8 @@ function checkParsed(tree: Module, name: string, imports: Imports, isDependent: 
     return { ok: false, diagnostics: report.found };
   }
   builtInFunctions();
-  const module = withinBudget(
-    () => checkTree(tree, report, imports, isDependent),
+  const module = yield* stagesWithinBudget(
+    checkTree(tree, report, imports, isDependent),
     budgetOf(checkerRules(), isDependent),
   );
   if (module === null)
@@ -89,7 +101,7 @@ function pick<K extends Declaration["kind"]>(tree: Module, kind: K): readonly Ex
   return tree.declarations.filter((d): d is Extract<Declaration, { kind: K }> => d.kind === kind);
 }
 
-function checkTree(tree: Module, report: Reporter, findModule: Imports, isDependent: boolean): CheckedModule {
+function* checkTree(tree: Module, report: Reporter, findModule: Imports, isDependent: boolean): Stages<CheckedModule> {
   const owner: Owner = { path: tree.path.name, hash: null, isLoose: checkerRules() < 3 };
   const imported: CheckedModule[] = [];
   const entries: FunctionEntry[] = [];
@@ -129,6 +141,7 @@ function checkTree(tree: Module, report: Reporter, findModule: Imports, isDepend
   for (const [i, node] of functionNodes.entries()) {
     const entry = entries[i];
     if (entry !== undefined) bodies.push(checkFunction(names, report, node, entry));
+    yield;
   }
   const effectsOf = (ref: Ref): Effects => imported.find((m) => m.hash === ref.hash)?.effects[ref.index] ?? noEffects;
   const effects = inferEffects(
@@ -138,25 +151,28 @@ function checkTree(tree: Module, report: Reporter, findModule: Imports, isDepend
   const functions = bodies.map((f, i) => ({ ...f, effects: effects[i] ?? noEffects }));
   checkTermination(report, functionNodes, functions);
   checkEffects(report, functionNodes, functions, names);
-  const commandBodies = commandNodes.map((node) => checkCommand(names, report, node));
+  const commandBodies = yield* mapInStages(commandNodes, (node) => checkCommand(names, report, node));
   const commandEffects = inferEffects(
     [...functions, ...commandBodies].map((f) => f.body),
     effectsOf,
   ).slice(functions.length);
   const commands = commandBodies.map((c, i) => ({ ...c, effects: commandEffects[i] ?? noEffects }));
 
-  const laws = pick(tree, "law").map((node) => checkLaw(names, report, node));
-  const migrations = pick(tree, "migrate").map((node) => {
+  const laws = yield* mapInStages(pick(tree, "law"), (node) => checkLaw(names, report, node));
+  const migrations = yield* mapInStages(pick(tree, "migrate"), (node) => {
     // Refuse a second migration of a table: it would find rows of the new type.
     declareName(report, new Map(), places.migrations, node.name, node);
     return checkMigration(names, report, node);
   });
-  const tests = pick(tree, "test").map((node) => checkTest(names, report, node, commands, checkerRules() >= 3));
+  const tests = yield* mapInStages(pick(tree, "test"), (node) =>
+    checkTest(names, report, node, commands, checkerRules() >= 3),
+  );
   const authority: Term | null = tree.authority === null ? null : checkAuthority(names, report, tree.authority);
   const imports = imported.map((m) => m.hash);
   const core: CoreModule = { owner, imports, authority, types, tables, events, functions, commands };
   const rest = { tests, laws, migrations, used: imported, isDependent, names, depths, rules: checkerRules() };
   if (report.found.length > 0) return { ...unnamed, ...rest, path: owner.path, core, effects };
+  yield;
   return seal(core, entries, rest);
 }
 

@@ -2,6 +2,8 @@
  * Bounds the work of checking one module, counted in visits to types and patterns. Inferred types can be exponentially larger than the
  * text, matches can have as many combinations, and every node checks each published module.
  */
+import type { Stages } from "./stages.ts";
+
 export class OverBudget extends Error {}
 
 export type Budget = {
@@ -97,6 +99,21 @@ export function withinBudget<T>(run: () => T, budget: Budget): T | null {
     if (allowance.steps !== endless) allowance.steps = Math.max(0, allowance.steps - (steps - left.steps));
     start(unbounded);
   }
+}
+
+/** The same for stages, which share one budget. Other checks may run between them. */
+export function* stagesWithinBudget<T>(stages: Stages<T>, budget: Budget): Stages<T | null> {
+  let rest = budget;
+  const runStage = (): IteratorResult<void, T> => {
+    const next = stages.next();
+    rest = { ...budget, ...left };
+    return next;
+  };
+  for (let next = withinBudget(runStage, rest); next !== null; next = withinBudget(runStage, rest)) {
+    if (next.done === true) return next.value;
+    yield;
+  }
+  return null;
 }
 
 let allowance = { steps: endless, isExceeded: false };

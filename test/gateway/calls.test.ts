@@ -8,7 +8,6 @@ import { isDeepStrictEqual, promisify } from "node:util";
 import test from "ava";
 import { generateApi } from "swagger-typescript-api";
 import { connect } from "../../client/index.ts";
-import { twoTurnsBytesMin } from "../../gateway/limits.ts";
 import { problemSchema, resultSchema } from "../../gateway/routes/schemas.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { readGenesis } from "../../sdk/genesis.ts";
@@ -338,11 +337,10 @@ test.serial("a result with thousands of rows is the same as in the library", asy
     t.true(isDeepStrictEqual([one.changes, one.rows, one.gas, one.cut], [changes, rows, gas, undefined]));
 });
 
-test.serial("a module that takes two turns is published, and read at once", async (t) => {
+test.serial("a module that takes several turns is published, and read at once", async (t) => {
   const functions = Array.from({ length: 700 }, (_, i) => `fn number${i} () -> Nat = ${i}`);
   const source = `module large\n${functions.join("\n")}\n`;
   const { index } = await client.send(encodeContractCommand({ kind: "publish", path: "large", source }));
-  t.true(source.length > twoTurnsBytesMin);
   t.regex((await post("/v1/query", { module: "large", expression: "number699()", atLeast: index })).text, /^699 for/);
   t.like((await read(`/v1/entries?from=${index}&limit=1`)).entries[0], { index, ok: true });
 });

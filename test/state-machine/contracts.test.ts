@@ -211,12 +211,12 @@ test("checks ahead change no outcome and no state, whatever is published between
   );
   let used = 0;
   fc.assert(
-    fc.property(fc.array(fc.tuple(publication, fc.boolean()), { maxLength: 10 }), (steps) => {
+    fc.property(fc.array(fc.tuple(publication, fc.boolean(), fc.nat(6)), { maxLength: 10 }), (steps) => {
       const [plain, ahead] = [createContracts({ sha256, signatures }), createContracts({ sha256, signatures })];
-      for (const [command, isApplied] of steps) {
+      for (const [command, isApplied, stages] of steps) {
         const payload = encodeContractCommand(command);
-        if (checkAhead(ahead, payload)) used++;
-        t.false(checkAhead(ahead, payload));
+        for (let left = stages; left > 0; left--) if (checkAhead(ahead, payload, () => true)) used++;
+        if (stages === 6) t.false(checkAhead(ahead, payload, () => true));
         if (isApplied) t.deepEqual(step(ahead, 1, command), step(plain, 1, command));
       }
       t.deepEqual(exportContracts(ahead), exportContracts(plain));
