@@ -79,7 +79,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       compare(state);
       state.spent = createTimeSpent();
       for (const results of state.owed.values()) dropAnswers(results);
-      state.owed.clear();
+      state.owed = new Map();
       return [];
     case "repeat":
       return answerRepeats(state, mail.requests);
@@ -117,7 +117,8 @@ function answer(state: State): Post[] {
   const posts = collectAnswers(state.owed, state.io.isSenderNear).map(
     (answers): Post => ({ to: "sender", mail: { kind: "results", ...answers } }),
   );
-  state.owed.clear();
+  // Not `clear`: a cleared map would grow again in old memory, which only full collections free.
+  if (state.owed.size > 0) state.owed = new Map();
   return posts;
 }
 

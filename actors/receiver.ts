@@ -162,7 +162,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     case "queried":
       removeOpen(state.queries, mail.client);
       // Queries that reach the applier have limits of their own.
-      pay(state.accounts, accountOf(state.accounts, clientAccountId(mail.client, true)), deliveryCost);
+      pay(accountOf(state.accounts, clientAccountId(mail.client, true)), deliveryCost);
       return [];
     case "reply":
       // A connection that is newer than the sender's knowledge may not read paths. Its client asks again.
@@ -207,8 +207,7 @@ function disownOldKeys(state: State, before: ReadonlyMap<ClientId, Uint8Array>):
   for (const [client, key] of members.clients) {
     if (sameBytes(key, before.get(client) ?? key)) continue;
     replaced.add(client);
-    for (const greeted of [false, true])
-      pay(accounts, accountOf(accounts, clientAccountId(client, greeted)), 2 * balanceMax);
+    for (const greeted of [false, true]) pay(accountOf(accounts, clientAccountId(client, greeted)), 2 * balanceMax);
   }
   for (const [connection, { client }] of clients.known) {
     if (!replaced.has(client)) continue;

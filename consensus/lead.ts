@@ -70,7 +70,7 @@ function isDue(state: State, inFlight: number): boolean {
   if (pool.waitingCount === 0 || inFlight >= config.windowBatches || !hasRoom(state) || mustWait(backlog)) return false;
   if (endsInChange(state) || (inFlight > 0 && state.tail.bytes >= windowBytes(state))) return false;
   if (pool.waitingCount * 2 >= config.batchCommandsMax) return true;
-  const delays = inFlight === 0 && expectsBurst(flood, config, tick, pool.turns.lines.size) ? 1 : inFlight;
+  const delays = inFlight === 0 && expectsBurst(flood, config, tick, pool.turns.clients) ? 1 : inFlight;
   if (tick - (oldestSince(pool) ?? tick) < delays * config.batchDelayTicks) return false;
   return !shouldGrow(flood, config, { commands: pool.waitingCount, inFlight });
 }
@@ -104,7 +104,7 @@ export function propose(state: State): Effect[] {
     const countMax = config.batchCommandsMax;
     const bytesMax = Math.min(config.batchBytesMax, windowBytes(state) / 2);
     const isLast = (client: ClientId): boolean => isConfigurationCommand(state.configuration, client);
-    const clients = state.pool.turns.lines.size;
+    const { clients } = state.pool.turns;
     const { rows, work } = removeBatch(state.pool, { countMax, bytesMax, workMax: batchWorkMax, isLast });
     const entries = gather(rows, config.allocate);
     entries.terms.fill(term);

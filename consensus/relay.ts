@@ -3,6 +3,7 @@ import { gather, type Row } from "../wire/entries.ts";
 import type { NodeId } from "../wire/types.ts";
 import { bytesOf, markRelayed, oldestWaiting } from "./pacing/command-pool.ts";
 import { windowBytes } from "./pacing/link-window.ts";
+import { waitingLines } from "./pacing/turns.ts";
 import type { Effect } from "./protocol.ts";
 import type { State } from "./state.ts";
 
@@ -17,7 +18,9 @@ export function relayNext(state: State, clients?: Iterable<number>): Effect[] {
   const bytesMax = windowBytes(state) / 2;
   return relayWaiting(
     state,
-    [...(clients ?? pool.turns.lines.keys())].flatMap((client) => markRelayed(pool, client, bytesMax, state.tick)),
+    [...(clients ?? waitingLines(pool.turns).map(({ client }) => client))].flatMap((client) =>
+      markRelayed(pool, client, bytesMax, state.tick),
+    ),
   );
 }
 

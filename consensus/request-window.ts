@@ -49,12 +49,14 @@ export function mark(window: RequestWindow, request: RequestId): void {
   const { runs } = window;
   window.highest = Math.max(window.highest, request);
   const last = runs.length - 1;
-  if (runs[last] === request - 1) {
+  // A negative index would be looked up as a property, which is slow.
+  const highest = last < 0 ? -1 : (runs[last] ?? 0);
+  if (highest === request - 1) {
     runs[last] = request;
     return;
   }
   // A client that waits for each answer begins a new run with each request.
-  const at = request > (runs[last] ?? 0) ? runs.length : runsBelow(runs, request);
+  const at = request > highest ? runs.length : runsBelow(runs, request);
   const joinsBefore = at > 0 && runs[at - 1] === request - 1;
   const joinsAfter = runs[at] === request + 1;
   if (joinsBefore && joinsAfter) runs.splice(at - 1, 2);

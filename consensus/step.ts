@@ -62,7 +62,7 @@ export function step(state: State, event: Event): Effect[] {
   const { pool } = state;
   if (pool.left.size > 0) {
     effects.push({ kind: "credit", room: [...pool.left] });
-    pool.left.clear();
+    pool.left = new Map();
   }
   if (pool.stale.length > 0) {
     effects.push({ kind: "repeat", requests: pool.stale });

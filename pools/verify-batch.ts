@@ -51,6 +51,8 @@ function verifyCheck(engine: Engine, batch: SignatureBatch, number: number, verd
 
 /** Reused buffer for what is hashed for a leaf: the tag, then the command. */
 let preimage = new Uint8Array(0);
+/** Its part in use. Most commands are as long as the one before. */
+let hashed = preimage;
 
 /** Hashes one leaf into the verdict. */
 export function hashLeaf(batch: SignatureBatch, number: number, verdict: BatchVerdict): void {
@@ -61,5 +63,6 @@ export function hashLeaf(batch: SignatureBatch, number: number, verdict: BatchVe
     preimage.set(leafTag);
   }
   preimage.set(batch.data.subarray(start, end), leafTag.length);
-  sha256Into(preimage.subarray(0, length), verdict.leaves, number * 32);
+  if (hashed.length !== length) hashed = preimage.subarray(0, length);
+  sha256Into(hashed, verdict.leaves, number * 32);
 }

@@ -111,19 +111,25 @@ export function gather(rows: readonly Row[], allocate: Allocate): Entries {
   const data = allocate(bytes);
   const columns = emptyColumns(rows.length);
   let at = 0;
+  // Neighbouring rows are copied together, since a view of each costs more than its bytes.
+  let uncopied = 0;
   rows.forEach(({ entries, row }, i) => {
     const start = entries.starts[row] ?? 0;
     const end = entries.ends[row] ?? 0;
-    data.set(entries.data.subarray(start, end), at);
     columns.starts[i] = at;
     columns.ends[i] = at + end - start;
     columns.payloadStarts[i] = at + (entries.payloadStarts[row] ?? 0) - start;
     columns.payloadEnds[i] = at + (entries.payloadEnds[row] ?? 0) - start;
     columns.clients[i] = entries.clients[row] ?? 0;
     columns.requests[i] = entries.requests[row] ?? 0;
-    columns.leaves.set(digestAt(entries.leaves, row), i * 32);
     columns.terms[i] = entries.terms[row] ?? 0;
     at += end - start;
+    const next = rows[i + 1];
+    if (next?.entries === entries && next.row === row + 1 && entries.starts[row + 1] === end) return;
+    const firstRow = row - (i - uncopied);
+    data.set(entries.data.subarray(entries.starts[firstRow], end), columns.starts[uncopied]);
+    columns.leaves.set(entries.leaves.subarray(firstRow * 32, (row + 1) * 32), uncopied * 32);
+    uncopied = i + 1;
   });
   return { count: rows.length, data, ...columns };
 }

@@ -83,7 +83,7 @@ export type State = {
   readonly counters: Counters;
   readonly clients: Map<number, Client>;
   /** The clients that may have queued answers. */
-  readonly owed: Map<ClientId, ResultsKept>;
+  owed: Map<ClientId, ResultsKept>;
   readonly queries: Queries;
   readonly checkpoints: Checkpoints;
   readonly hashes: StateHashes;

@@ -2,7 +2,7 @@
 import type { RepeatedCommand } from "../../consensus/protocol.ts";
 import { createRequestWindow, mark, standingOf, tookNoEffect } from "../../consensus/request-window.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
-import { digestAt, payloadAt, type Segment } from "../../wire/entries.ts";
+import { digestAt, lastOf, payloadAt, type Segment } from "../../wire/entries.ts";
 import type { ClientId, Digest, LogIndex, RequestId } from "../../wire/types.ts";
 import { tally } from "../mailbox.ts";
 import { answerDue } from "./answer-queries.ts";
@@ -19,14 +19,41 @@ import { spendOn } from "./time-spent.ts";
 export const unaskedBytesMax = 1024;
 
 /** Runs the next entries of the log. */
-export function applySegment(state: State, { first, entries, hashes }: Segment): void {
+export function applySegment(state: State, segment: Segment): void {
+  const { first, entries, hashes } = segment;
   if (first !== state.appliedIndex + 1) throw new Error(`entry ${first} does not follow on ${state.appliedIndex}`);
   const verified = state.io.verifiedIn?.(entries);
+  for (const last = lastOf(segment); state.appliedIndex < last; ) {
+    const index = nextStop(state, last);
+    applyUpTo(state, segment, index, verified);
+    if (index % expiryEntries === 0 && state.io.machine.boundsStorage?.()) expireResults(state.clients, index);
+    if (index === state.queries.next) answerDue(state, index);
+    keepPace(state.checkpoints, index);
+    if (index === state.checkpoints.next) startCheckpoint(state, index, digestAt(hashes, index - first));
+    if (index === state.hashes.next) startHash(state);
+  }
+}
+
+/** The next index after which there may be other work. That work is rare, and in the loop over entries it would make V8 compile the loop again. */
+function nextStop({ appliedIndex, queries, checkpoints, hashes }: State, last: LogIndex): LogIndex {
+  const expiry = appliedIndex + expiryEntries - (appliedIndex % expiryEntries);
+  const piece = Math.max(Math.ceil(checkpoints.underWay?.due ?? last), appliedIndex + 1);
+  let stop = Math.min(last, expiry, piece);
+  for (const next of [queries.next, checkpoints.next, hashes.next]) if (next > appliedIndex && next < stop) stop = next;
+  return stop as LogIndex;
+}
+
+function applyUpTo(
+  state: State,
+  { first, entries }: Segment,
+  last: LogIndex,
+  verified?: readonly (string | undefined)[],
+): void {
   let applied = 0;
   // Neighbouring entries are mostly of one client.
   let lastId: ClientId | undefined;
   let client: Client | undefined;
-  for (let row = 0; row < entries.count; row++) {
+  for (let row = state.appliedIndex + 1 - first; row <= last - first; row++) {
     const index = (first + row) as LogIndex;
     const request = (entries.requests[row] ?? 0) as RequestId;
     const id = (entries.clients[row] ?? 0) as ClientId;
@@ -59,12 +86,7 @@ export function applySegment(state: State, { first, entries, hashes }: Segment):
       renumber(state);
       client = undefined;
     }
-    if (index % expiryEntries === 0 && state.io.machine.boundsStorage?.()) expireResults(state.clients, index);
     state.appliedIndex = index;
-    if (index === state.queries.next) answerDue(state, index);
-    if (state.checkpoints.underWay !== undefined) keepPace(state.checkpoints, index);
-    if (index === state.checkpoints.next) startCheckpoint(state, index, digestAt(hashes, row));
-    if (index === state.hashes.next) startHash(state);
   }
   if (applied > 0) tally(state.counters, "applied", applied);
 }

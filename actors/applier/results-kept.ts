@@ -92,12 +92,16 @@ function partFor(kept: ResultsKept, request: RequestId, room: number): Part {
   if (reused !== undefined && mayReuse(kept, reused, request, room)) return clearPart(memory, reused, of);
   let after = parts.length;
   while (after > 0 && (parts[after - 1]?.of ?? 0) > of) after--;
-  const last = parts[after - 1];
+  const last = after > 0 ? parts[after - 1] : undefined;
   if (last?.of === of && last.at === undefined && last.used + room <= partBytesMax) {
     reserve(memory, last, room);
     return last;
   }
-  const part = createPart(memory, of, Math.max(room, likelyBytes(request, last, parts[after - 2])));
+  const part = createPart(
+    memory,
+    of,
+    Math.max(room, likelyBytes(request, last, after > 1 ? parts[after - 2] : undefined)),
+  );
   parts.splice(after, 0, part);
   return part;
 }

@@ -12,12 +12,14 @@ export type Account = {
   readonly id: number;
   /** Below zero, its owner is in debt. */
   left: number;
+  /** It is in `used`. */
+  isUsed: boolean;
 };
 
 export type Accounts = {
   readonly byId: Map<number, Account>;
-  /** Those that are not full: income goes to these only, however many members there are. */
-  readonly used: Set<Account>;
+  /** All that are not full: income goes to these only, however many members there are. */
+  used: Account[];
 };
 
 /** Estimates in microseconds of one core. Bytes cost about twice their time, for the memory that they hold. */
@@ -74,36 +76,38 @@ export function isPeerAccount(id: number): boolean {
 }
 
 export function createAccounts(): Accounts {
-  return { byId: new Map(), used: new Set() };
+  return { byId: new Map(), used: [] };
 }
 
 export function accountOf({ byId }: Accounts, id: number): Account {
   const known = byId.get(id);
   if (known !== undefined) return known;
-  const account = { id, left: balanceMax };
+  const account = { id, left: balanceMax, isUsed: false };
   byId.set(id, account);
   return account;
 }
 
 export function charge({ used }: Accounts, account: Account, cost: number): void {
   account.left = Math.max(account.left - cost, -balanceMax);
-  used.add(account);
+  if (!account.isUsed) used.push(account);
+  account.isUsed = true;
 }
 
-export function pay({ used }: Accounts, account: Account, amount: number): void {
+export function pay(account: Account, amount: number): void {
   account.left = Math.min(account.left + amount, balanceMax);
-  if (account.left === balanceMax) used.delete(account);
 }
 
 export function payForTime(accounts: Accounts, passedMs: number, peers: number): void {
   const ofOnePeer = Math.max(ofAllPeers / Math.max(peers, 1), ofOnePeerMin);
   for (const account of accounts.used) {
-    pay(accounts, account, passedMs * 1000 * (isPeerAccount(account.id) ? ofOnePeer : ofOthers));
+    pay(account, passedMs * 1000 * (isPeerAccount(account.id) ? ofOnePeer : ofOthers));
+    account.isUsed = account.left < balanceMax;
   }
+  accounts.used = accounts.used.filter(({ isUsed }) => isUsed);
 }
 
 /** Any member may have delivered the committed entries, and honest ones repeat some. */
-export function payForCommit(accounts: Accounts, entries: number, bytes: number): void {
+export function payForCommit({ used }: Accounts, entries: number, bytes: number): void {
   const amount = entries * deliveryCost + 2 * bytes * (costs.byteRead + costs.byteVerified);
-  for (const account of accounts.used) if (account.id !== strangersId) pay(accounts, account, amount);
+  for (const account of used) if (account.id !== strangersId) pay(account, amount);
 }

@@ -93,12 +93,12 @@ function lineOf({ admitted, payer }: Arrival): number {
 /** Queues a client's message. Returns false if it is dropped, since the client opens connections instead of waiting. */
 export function addFromClient(lane: CommandLane, arrival: Arrival): boolean {
   const { memory } = lane;
-  const { admitted, connection, payer } = arrival;
+  const { admitted } = arrival;
   const line = lineOf(arrival);
   // Without its HELLO, a new connection would get no answers.
   const excessMax = (admitted.opened?.body.$case === "hello" ? 5 : 2) * frameBytesMax;
   if ((memory.taken.get(line) ?? 0) > Math.max(memory.free, 0) + excessMax) return false;
-  for (const part of partsOf(admitted, lane.workOf)) add(lane, { ...part, connection, payer, line, memory });
+  for (const part of partsOf(admitted, lane.workOf)) add(lane, part, arrival, line, memory);
   return true;
 }
 
@@ -115,7 +115,8 @@ export function mustHold({ memory, held }: CommandLane, arrival: Arrival): boole
  * Queues relayed commands. The peer's connection carries votes too, so it is always read: commands beyond its memory
  * are dropped, and the peer relays them again. Returns the number of dropped commands.
  */
-export function addRelayed(lane: CommandLane, { admitted, connection, payer }: Arrival, peers: number): number {
+export function addRelayed(lane: CommandLane, arrival: Arrival, peers: number): number {
+  const { admitted, payer } = arrival;
   const relays = lane.relays.get(payer) ?? { memory: createShares(memoryMax / Math.max(peers, 1)), lines: new Map() };
   lane.relays.set(payer, relays);
   const { memory, lines } = relays;
@@ -124,14 +125,15 @@ export function addRelayed(lane: CommandLane, { admitted, connection, payer }: A
     if (part.client === undefined) continue;
     const line = lines.get(part.client) ?? --lane.lastRelayLine;
     lines.set(part.client, line);
-    if (mayTake(memory, line)) add(lane, { ...part, connection, payer, line, memory });
+    if (mayTake(memory, line)) add(lane, part, arrival, line, memory);
     else dropped += rowCount(part.admitted.commands);
   }
   return dropped;
 }
 
-function add(lane: CommandLane, queued: Queued): void {
-  addItem(lane.waiting, queued.line, queued);
+function add(lane: CommandLane, part: CommandPart, { connection, payer }: Arrival, line: number, memory: Shares): void {
+  const queued = { admitted: part.admitted, client: part.client, room: part.room, connection, payer, line, memory };
+  addItem(lane.waiting, line, queued);
   count(lane, queued, 1);
   if (mayGo(lane, queued)) lane.isStuck = false;
 }

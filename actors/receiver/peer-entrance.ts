@@ -92,8 +92,8 @@ export function onInterval(entrance: PeerEntrance, passedMs: number): void {
 }
 
 /** A certificate was made: it pays for each peer's vote, and for as much again, such as the leader's AE. */
-export function onCertified({ peers, accounts }: PeerEntrance): void {
-  for (const { account } of peers.all.values()) pay(accounts, account, 2 * (costs.frame + costs.signature));
+export function onCertified({ peers }: PeerEntrance): void {
+  for (const { account } of peers.all.values()) pay(account, 2 * (costs.frame + costs.signature));
 }
 
 /** Stops reading peers that are in debt or have too much waiting, and resumes the others. */

@@ -6,6 +6,7 @@
 export type Shares = {
   /** The unused amount; below zero if the last client took more than was left. */
   free: number;
+  /** Clients stay at 0: deleting and adding them for each command costs more than all else here. */
   readonly taken: Map<number, number>;
 };
 
@@ -20,8 +21,6 @@ export function mayTake({ free, taken }: Shares, client: number): boolean {
 /** A negative amount is given back. */
 export function addTaken(shares: Shares, client: number, amount: number): void {
   const { taken } = shares;
-  const now = (taken.get(client) ?? 0) + amount;
   shares.free -= amount;
-  if (now === 0) taken.delete(client);
-  else taken.set(client, now);
+  taken.set(client, (taken.get(client) ?? 0) + amount);
 }

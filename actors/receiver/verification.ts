@@ -181,6 +181,7 @@ export function refusedCommands(
   { packed }: Task,
   { valid }: BatchVerdict,
 ): readonly { readonly admitted: Admitted; readonly row: number }[] {
+  if (valid.every((one) => one === 1)) return [];
   return packed.flatMap(({ admitted, firstCheck, firstCommandCheck }) => {
     const sound = admitted.checks.every((_, i) => valid[firstCheck + i] === 1);
     const refused: { admitted: Admitted; row: number }[] = [];

@@ -5,7 +5,7 @@ import { Packer, Unpacker } from "../../actors/runtime/packer.ts";
 import { threadMemory } from "../../pools/thread-memory.ts";
 import { runAtEnd } from "../../transport/turn.ts";
 import type { Checked } from "../../wire/types.ts";
-import { events, orders, unwrittenBytesMax } from "./clients-protocol.ts";
+import { events, orders, unwrittenBytesMax, viewedBytesMax, viewsMax } from "./clients-protocol.ts";
 import type { ClientsBoot } from "./clients-thread.ts";
 import type { Incoming, Sockets } from "./receiver-connections.ts";
 
@@ -19,6 +19,8 @@ export type ClientsLink = Sockets & {
 type Link = {
   readonly worker: Worker;
   readonly deliver: (mail: Incoming) => void;
+  /** Number of frames in the receiver's lane of commands. */
+  readonly waitingFrames: () => number;
   /** Connections whose frames count: none that the receiver has closed. */
   readonly open: Set<number>;
   /** The orders of this turn. */
@@ -29,14 +31,18 @@ type Link = {
 const encoder = new TextEncoder();
 
 /** An error of the thread ends the caller's thread too. */
-export function startClientsThread(setup: ClientsBoot, deliver: Link["deliver"]): ClientsLink {
+export function startClientsThread(
+  setup: ClientsBoot,
+  deliver: Link["deliver"],
+  waitingFrames: () => number,
+): ClientsLink {
   const { name, listenClients, tls, queueBytesMax } = setup;
   const worker = new Worker(new URL(`./clients-thread${extname(import.meta.filename)}`, import.meta.url), {
     name: `${name}/clients`,
     workerData: { name, listenClients, tls, queueBytesMax } satisfies ClientsBoot,
     resourceLimits: threadMemory,
   });
-  const link: Link = { worker, deliver, open: new Set(), packer: undefined, unwrittenBytes: 0 };
+  const link: Link = { worker, deliver, waitingFrames, open: new Set(), packer: undefined, unwrittenBytes: 0 };
   const { promise: listening, resolve, reject } = Promise.withResolvers<string>();
   worker.on("message", (message: Uint8Array | Checked<string>) => {
     if (message instanceof Uint8Array) receive(link, message);
@@ -81,15 +87,14 @@ function reply(link: Link, connection: number, frame: Uint8Array): void {
 }
 
 function receive(link: Link, packed: Uint8Array): void {
-  const { open, deliver } = link;
+  const { open, deliver, waitingFrames } = link;
   for (const from = new Unpacker(packed); !from.isEmpty; ) {
     const event = from.number();
     const connection = from.number();
     if (event === events.frame) {
       const view = from.bytes();
-      // A copy: while it waits in its lane, a view would keep the frames of all other clients.
-      if (open.has(connection))
-        deliver({ kind: "frame", entrance: "client", connection, frame: view.slice(), more: true });
+      const frame = packed.length <= viewedBytesMax && waitingFrames() < viewsMax ? view : view.slice();
+      if (open.has(connection)) deliver({ kind: "frame", entrance: "client", connection, frame, more: true });
     } else if (event === events.opened) open.add(connection);
     else if (event === events.written) link.unwrittenBytes -= from.number();
     else {

@@ -17,6 +17,13 @@ export const connectionAheadMax: number = 256 * 1024;
 /** The same for all connections together. */
 export const aheadMax: number = frameBytesMax;
 
+/**
+ * A frame that waits in the receiver's lane as a view keeps its whole message in memory. So frames of larger messages are copied, and
+ * those that find `viewsMax` in the lane.
+ */
+export const viewedBytesMax: number = 128 * 1024;
+export const viewsMax = 256;
+
 /** Answers on their way to the thread. Further ones are dropped, and their clients ask again. */
 export const unwrittenBytesMax: number = 16 * frameBytesMax;
 /** The thread reports answers once it has queued this many bytes. */

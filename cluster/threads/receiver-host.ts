@@ -217,7 +217,7 @@ async function startListening(
 /** Resolves to the address. */
 async function listenForClients(own: HostState): Promise<string> {
   if (own.setup.layout === "spread") {
-    own.clientsThread = startClientsThread(own.setup, own.deliver);
+    own.clientsThread = startClientsThread(own.setup, own.deliver, () => own.state?.lanes.commands.waiting.size ?? 0);
     if (own.connections.congested) own.clientsThread.setCongested(true);
     return await own.clientsThread.listening;
   }

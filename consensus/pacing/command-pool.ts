@@ -10,7 +10,8 @@ import { createRequestWindow, mark, type RequestWindow, standingOf } from "../re
 import { type ExpectedWork, roomOf, turnCostOf } from "./command-cost.ts";
 import { turnCostMax } from "./limits.ts";
 import type { Work } from "./log-work.ts";
-import { addItem, createTurns, dropHeads, keepItems, nextItem, removeItem, type Turns } from "./turns.ts";
+import { hasRequest, type RequestSet, setRequests } from "./request-set.ts";
+import { addItem, createTurns, dropHeads, keepItems, nextItem, removeItem, type Turns, waitingLines } from "./turns.ts";
 
 export type Waiting = {
   entries: Entries;
@@ -26,8 +27,10 @@ export type Waiting = {
 };
 
 type Client = {
-  /** The uncommitted requests: waiting, or in the log above the commit index. */
-  readonly requests: Map<number, Waiting | "logged">;
+  /** The requests that wait for a place in the log. */
+  readonly requests: Map<number, Waiting>;
+  /** The requests in the log above the commit index. */
+  readonly logged: RequestSet;
   /** Requests known to be committed. The applier may know more. */
   committed: RequestWindow;
   /** Lower bound of the waiting requests' numbers. */
@@ -51,7 +54,7 @@ export type CommandPool = {
   /** The sum of all clients' `relayedBytes`. */
   relayedBytes: number;
   /** Room that became free since this was last emptied, by client (command-cost.ts). */
-  readonly left: Map<ClientId, number>;
+  left: Map<ClientId, number>;
   /**
    * Commands that were dropped since this was last emptied, since no leader will order them: later ones of their client took
    * effect, so their own numbers fell below the window, or the configuration has changed.
@@ -81,6 +84,7 @@ export function clientOf(pool: CommandPool, id: number): Client {
   const committed = createRequestWindow();
   const client: Client = {
     requests: new Map(),
+    logged: new Map(),
     committed,
     lowestWaiting: Number.POSITIVE_INFINITY,
     pace: 1,
@@ -116,7 +120,7 @@ export function addCommands(
       giveRoom(pool, waiting);
       continue;
     }
-    if (client.requests.has(request)) {
+    if (client.requests.has(request) || hasRequest(client.logged, request)) {
       giveRoom(pool, waiting);
       continue;
     }
@@ -185,8 +189,8 @@ export function removeBatch(
  */
 export function markRelayed(pool: CommandPool, id: number, bytesMax: number, tick: number): Waiting[] {
   const client = clientOf(pool, id);
-  const { lines } = pool.turns;
-  const hasRoom = (): boolean => pool.relayedBytes < bytesMax || client.relayedBytes < bytesMax / lines.size;
+  const { lines, clients } = pool.turns;
+  const hasRoom = (): boolean => pool.relayedBytes < bytesMax || client.relayedBytes < bytesMax / clients;
   if (!hasRoom()) return [];
   const { items, head } = lines.get(id) ?? { items: [], head: 0 };
   const rows: Waiting[] = [];
@@ -203,7 +207,7 @@ export function markRelayed(pool: CommandPool, id: number, bytesMax: number, tic
 
 /** There is a new leader, which has got no relays yet. */
 export function unmarkRelayed(pool: CommandPool): void {
-  for (const { client, items } of pool.turns.lines.values()) {
+  for (const { client, items } of waitingLines(pool.turns)) {
     clientOf(pool, client).relayedBytes = 0;
     for (const waiting of items) if (waiting !== undefined) waiting.relayedTick = undefined;
   }
@@ -236,45 +240,49 @@ export function oldestSince(pool: CommandPool): number | undefined {
 /** The oldest waiting command of each client. */
 export function oldestOfEach(pool: CommandPool): Waiting[] {
   dropHeads(pool.turns, isGone);
-  return [...pool.turns.lines.values()].flatMap(({ items, head }) => items[head] ?? []);
+  return waitingLines(pool.turns).flatMap(({ items, head }) => items[head] ?? []);
 }
 
 /** These commands have got a place in the log. */
 export function markLogged(pool: CommandPool, entries: Entries): void {
-  eachRequest(pool, entries, (client, request) => {
-    leaveIfWaiting(pool, client, request);
-    client.requests.set(request, "logged");
+  eachRun(pool, entries, (run) => {
+    dropFromWaiting(pool, entries, run);
+    setRequests(run.client.logged, entries.requests, run, true);
   });
 }
 
 /** These commands have lost their place in the log. A client that still wants them sends them again. */
 export function markDisplaced(pool: CommandPool, entries: Entries): void {
-  eachRequest(pool, entries, (client, request) => {
-    if (client.requests.get(request) === "logged") client.requests.delete(request);
-  });
+  eachRun(pool, entries, (run) => setRequests(run.client.logged, entries.requests, run, false));
 }
 
 /** These commands are committed. Waiting commands that fall below their client's window are dropped. */
 export function markCommitted(pool: CommandPool, entries: Entries): void {
-  eachRequest(pool, entries, (client, request) => {
-    leaveIfWaiting(pool, client, request);
-    client.requests.delete(request);
-    if (standingOf(client.committed, request) !== "fresh") return;
-    mark(client.committed, request);
+  eachRun(pool, entries, (run) => {
+    const { client } = run;
+    dropFromWaiting(pool, entries, run);
+    setRequests(client.logged, entries.requests, run, false);
+    for (let row = run.from; row < run.to; row++) {
+      const request = (entries.requests[row] ?? 0) as RequestId;
+      if (standingOf(client.committed, request) === "fresh") mark(client.committed, request);
+    }
     if (standingOf(client.committed, client.lowestWaiting as RequestId) === "stale") dropStale(pool, client);
   });
 }
 
-function leaveIfWaiting(pool: CommandPool, client: Client, request: RequestId): void {
+function dropFromWaiting(pool: CommandPool, entries: Entries, { client: { requests }, from, to }: Run): void {
   // On a follower, mostly nothing waits.
-  const before = pool.waitingCount === 0 ? undefined : client.requests.get(request);
-  if (before !== undefined && before !== "logged") leave(pool, before);
+  for (let row = from; row < to && requests.size > 0; row++) {
+    const waiting = requests.get(entries.requests[row] ?? 0);
+    if (waiting === undefined) continue;
+    requests.delete(waiting.request);
+    leave(pool, waiting);
+  }
 }
 
 function dropStale(pool: CommandPool, client: Client): void {
   client.lowestWaiting = Number.POSITIVE_INFINITY;
   for (const [request, waiting] of client.requests) {
-    if (waiting === "logged") continue;
     if (standingOf(client.committed, request as RequestId) === "stale") {
       client.requests.delete(request);
       leave(pool, waiting);
@@ -288,7 +296,6 @@ export function dropWaiting(pool: CommandPool, isWanted: (client: ClientId) => b
   for (const [id, { requests }] of pool.clients) {
     if (requests.size === 0 || isWanted(id as ClientId)) continue;
     for (const [request, waiting] of requests) {
-      if (waiting === "logged") continue;
       requests.delete(request);
       leave(pool, waiting);
       pool.stale.push(identify(waiting.entries, waiting.row));
@@ -327,12 +334,15 @@ function giveRoom({ left }: CommandPool, waiting: Waiting): void {
   left.set(client, (left.get(client) ?? 0) + roomOf(bytesOf(waiting), waiting.work));
 }
 
-function eachRequest(pool: CommandPool, entries: Entries, visit: (client: Client, request: RequestId) => void): void {
-  const { count, clients, requests } = entries;
-  for (let row = 0; row < count; ) {
-    const id = clients[row] ?? 0;
-    const client = clientOf(pool, id);
-    for (; row < count && (clients[row] ?? 0) === id; row++) visit(client, (requests[row] ?? 0) as RequestId);
+/** Neighbouring entries of one client: rows [from, to). */
+type Run = { readonly client: Client; readonly from: number; readonly to: number };
+
+function eachRun(pool: CommandPool, { count, clients }: Entries, visit: (run: Run) => void): void {
+  for (let from = 0, to = 0; from < count; from = to) {
+    const id = clients[from] ?? 0;
+    do to++;
+    while (to < count && clients[to] === id);
+    visit({ client: clientOf(pool, id), from, to });
   }
   // If one command is never ordered, the ones that overtook it must not stay in memory.
   if (pool.turns.size > 2 * pool.waitingCount + goneMax) keepItems(pool.turns, (waiting) => !waiting.gone);

@@ -38,7 +38,7 @@ export function watchFairness(state: State): Effect[] {
 /** Updates each client's oldest waiting command; called at each tick. */
 export function updateOldest(state: State): void {
   const { tick, pool } = state;
-  if (pool.turns.lines.size === 0 && state.oldest.size === 0) return;
+  if (pool.turns.size === 0 && state.oldest.size === 0) return;
   const oldest = new Map<number, Oldest>();
   for (const waiting of oldestOfEach(pool)) {
     const client = waiting.entries.clients[waiting.row] ?? 0;

@@ -50,7 +50,7 @@ export function putDouble(sink: Sink, amount: Rat): void {
   while (bytes[end - 1] === zero) end--;
   // Make room for the dot; a single digit gets a zero after it.
   if (end === start + 1) bytes[end++] = zero;
-  bytes.copyWithin(start + 2, start + 1, end);
+  for (let at = end; at > start + 1; at--) bytes[at] = bytes[at - 1] ?? 0;
   bytes[start + 1] = dot;
   bytes[end + 1] = letterE;
   sink.length = end + 2;

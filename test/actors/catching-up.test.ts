@@ -49,7 +49,7 @@ function answer(store: Store, { node, fromIndex }: SyncRequest): Uint8Array[] {
 function arrive(frame: Uint8Array): Event[] {
   const admitted = admit(members, "peer", frame);
   if (!admitted.ok) throw new Error(admitted.reason);
-  const task = pack([{ admitted: admitted.value, connection: 1, payer: { id: 1, left: 0 } }], "own");
+  const task = pack([{ admitted: admitted.value, connection: 1, payer: { id: 1, left: 0, isUsed: false } }], "own");
   return unpack(task, verifier.verifySync(task.batch), members).posts.flatMap(({ to, mail }) =>
     to === "consensus" && mail.kind === "syncResponse" ? [mail] : [],
   );
@@ -133,6 +133,9 @@ test("a signature that only shares memory with its frame is checked as it is", (
     };
   });
   t.true(checks.length > 1);
-  const task = pack([{ admitted: { ...admitted.value, checks }, connection: 1, payer: { id: 1, left: 0 } }], "own");
+  const task = pack(
+    [{ admitted: { ...admitted.value, checks }, connection: 1, payer: { id: 1, left: 0, isUsed: false } }],
+    "own",
+  );
   t.true(verifier.verifySync(task.batch).valid.every((valid) => valid === 1));
 });

@@ -5,7 +5,7 @@
  */
 import { createBacklog } from "../../consensus/pacing/backlog.ts";
 import { createLeaderWatch } from "../../consensus/pacing/leader-watch.ts";
-import type { Turns } from "../../consensus/pacing/turns.ts";
+import { createTurns, restoreLine, type Turns, waitingLines } from "../../consensus/pacing/turns.ts";
 import type { AppendHeader, Effect, Outgoing } from "../../consensus/protocol.ts";
 import { type Config, createState, followerOf, nothingMore, type State } from "../../consensus/state.ts";
 import { sha256 } from "../../pools/sha256.ts";
@@ -241,7 +241,7 @@ export function cloneCore(core: State): State {
   const clients: State["pool"]["clients"] = new Map();
   for (const [id, client] of pool.clients) {
     const committed = { ...client.committed, runs: client.committed.runs.slice() };
-    clients.set(id, { ...client, requests: copyOf(client.requests), committed });
+    clients.set(id, { ...client, requests: copyOf(client.requests), logged: copyOf(client.logged), committed });
   }
   return {
     ...core,
@@ -271,10 +271,13 @@ function copyOf<Key, Value>(map: ReadonlyMap<Key, Value>): Map<Key, Value> {
 }
 
 function copyTurns<T>(turns: Turns<T>): Turns<T> {
-  const lines: Turns<T>["lines"] = new Map();
-  for (const [id, line] of turns.lines) lines.set(id, { ...line, items: line.items.slice() });
-  const [current] = lines.values();
-  return { ...turns, lines, current };
+  const copy = createTurns<T>(turns.quantum);
+  for (const line of waitingLines(turns)) {
+    const own = { ...line, items: line.items.slice(), next: undefined };
+    copy.lines.set(own.client, own);
+    restoreLine(copy, own);
+  }
+  return copy;
 }
 
 /** One change of a node's disk. */
@@ -404,9 +407,10 @@ function keyOf(core: State, durable: Durable): Fingerprint {
     addPoint(key, held?.lock);
   }
   key.add(core.pool.clients.size);
-  for (const { requests, committed } of core.pool.clients.values()) {
-    key.add(requests.size).add(committed.highest);
-    for (const [id, one] of requests) key.add(id).add(Number(one === "logged"));
+  for (const { requests, logged, committed } of core.pool.clients.values()) {
+    key.add(requests.size).add(logged.size).add(committed.highest);
+    for (const id of requests.keys()) key.add(id);
+    for (const [block, bits] of logged) key.add(block).add(bits);
   }
   addPoint(key, durable.lock);
   return key.add(durable.term).add(durable.acknowledged?.term).add(durable.acknowledged?.index);

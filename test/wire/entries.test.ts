@@ -83,7 +83,8 @@ test("gathered rows of several runs are the same rows, in the order asked for, i
   const halves = [sliceEntries(whole, 0, 6), sliceEntries(whole, 6, 12)];
   const row = fc.nat({ max: 11 });
   fc.assert(
-    fc.property(fc.array(row, { maxLength: 30 }), (rows) => {
+    fc.property(fc.array(fc.tuple(row, fc.nat(4)), { maxLength: 15 }), (runs) => {
+      const rows = runs.flatMap(([first, more]) => Array.from({ length: more + 1 }, (_, i) => (first + i) % 12));
       const some = rows.map((i) => ({ entries: (i < 6 ? halves[0] : halves[1]) ?? whole, row: i % 6 }));
       const gathered = gather(some, allocate);
       t.deepEqual(

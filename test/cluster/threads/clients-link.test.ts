@@ -9,6 +9,8 @@ import {
   connectionAheadMax,
   crowdMin,
   unwrittenBytesMax,
+  viewedBytesMax,
+  viewsMax,
 } from "../../../cluster/threads/clients-protocol.ts";
 import { type Incoming, isOfClient } from "../../../cluster/threads/receiver-connections.ts";
 import { createFrameReader, encodeFrames } from "../../../transport/frame.ts";
@@ -28,14 +30,18 @@ const numbersOf = (frames: Uint8Array[]) => frames.map((frame) => Buffer.from(fr
 
 type OnFrame = (link: ClientsLink, mail: Extract<Incoming, { kind: "frame" }>) => void;
 
-async function start(t: ExecutionContext, onFrame: OnFrame = () => undefined) {
+async function start(t: ExecutionContext, onFrame: OnFrame = () => undefined, waiting = () => 0) {
   const frames: Uint8Array[] = [];
   const closed: number[] = [];
-  const link: ClientsLink = startClientsThread(setup, (mail) => {
-    if (mail.kind === "closed") return closed.push(mail.connection);
-    frames.push(mail.frame);
-    return onFrame(link, mail);
-  });
+  const link: ClientsLink = startClientsThread(
+    setup,
+    (mail) => {
+      if (mail.kind === "closed") return closed.push(mail.connection);
+      frames.push(mail.frame);
+      return onFrame(link, mail);
+    },
+    waiting,
+  );
   t.teardown(link.stop);
   const address = await link.listening;
   const dial = async () => {
@@ -51,8 +57,8 @@ async function start(t: ExecutionContext, onFrame: OnFrame = () => undefined) {
   return { link, address, frames, closed, dial };
 }
 
-test("each of a crowd gets its own answers in order, and frames own their memory", async (t) => {
-  const { frames, closed, dial } = await start(t, (link, { connection, frame }) => link.reply(connection, frame));
+test("each of a crowd gets its own answers in order", async (t) => {
+  const { closed, dial } = await start(t, (link, { connection, frame }) => link.reply(connection, frame));
   const clients = await Promise.all(Array.from({ length: 2 * crowdMin }, dial));
   const sent = numbered(40 * clients.length, 100);
   for (const [i, frame] of sent.entries()) {
@@ -62,10 +68,29 @@ test("each of a crowd gets its own answers in order, and frames own their memory
   await until("all answers", () => clients.every(({ answers }) => answers.length === 40));
   for (const [own, { answers }] of clients.entries())
     t.deepEqual(numbersOf(answers), numbersOf(sent.filter((_, i) => i % clients.length === own)));
-  t.true(frames.every((frame) => frame.buffer.byteLength === frame.length));
   for (const { socket } of clients) socket.destroy();
   await until("all closings", () => closed.length === clients.length);
   t.true(closed.every(isOfClient));
+});
+
+test("frames that wait keep a bounded amount of other frames' memory", async (t) => {
+  let waiting = 0;
+  const { frames, dial } = await start(
+    t,
+    () => void waiting++,
+    () => waiting,
+  );
+  const { send } = await dial();
+  const sent = [...numbered(1, viewedBytesMax), ...numbered(2 * viewsMax, 100)];
+  for (const part of [sent.slice(0, 1), sent.slice(1)]) {
+    const count = frames.length + part.length;
+    send(part);
+    await until("the frames", () => frames.length === count);
+  }
+  t.deepEqual(numbersOf(frames), numbersOf(sent));
+  const views = frames.filter((frame) => frame.buffer.byteLength > frame.length);
+  t.is(views.length, viewsMax - 1);
+  t.true(views.every(({ buffer }) => buffer.byteLength <= viewedBytesMax));
 });
 
 const brakes: Record<string, (link: ClientsLink, connection: number, isOn: boolean) => void> = {
@@ -131,7 +156,11 @@ test("answers keep coming after more bytes than may be on their way", async (t) 
 
 test("a port that is taken is reported with its correction", async (t) => {
   const { address } = await start(t);
-  const second = startClientsThread({ ...setup, listenClients: address }, () => undefined);
+  const second = startClientsThread(
+    { ...setup, listenClients: address },
+    () => undefined,
+    () => 0,
+  );
   t.teardown(second.stop);
   await t.throwsAsync(second.listening, { message: /the port is taken/ });
 });

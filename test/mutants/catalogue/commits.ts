@@ -118,7 +118,7 @@ export const commitMutants: readonly Mutant[] = [
     name: "rolled-back-remembered",
     breaks: "a command that lost its place in the log is never taken again (S-09)",
     file: "consensus/pacing/command-pool.ts",
-    find: 'if (client.requests.get(request) === "logged") client.requests.delete(request);',
+    find: "eachRun(pool, entries, (run) => setRequests(run.client.logged, entries.requests, run, false));",
     replace: "",
     liars: false,
     options: manyElections,
