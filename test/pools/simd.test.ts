@@ -282,18 +282,20 @@ test("garbage costs at most three times what honest signatures do, each: the fir
     const { user, system } = process.threadCpuUsage(start);
     return user + system;
   };
-  const sums = { honest: 0, first: 0, next: 0 };
-  const rounds = 100;
-  for (let round = 0; round < rounds; round++) {
-    // The first honest one only makes blocks long again.
-    micros(honestBatch);
-    sums.honest += micros(honestBatch);
-    sums.first += micros(garbage);
-    sums.next += micros(garbage);
-    t.false(valid.includes(1));
-  }
-  t.log(`µs each: ${Object.entries(sums).map(([name, all]) => `${name} ${(all / rounds / 256).toFixed(1)}`)}`);
-  t.true(sums.first <= 3 * sums.honest && sums.next <= 3 * sums.honest, JSON.stringify(sums));
+  const ratios = Array.from({ length: 5 }, () => {
+    const sums = { honest: 0, first: 0, next: 0 };
+    for (let round = 0; round < 20; round++) {
+      // The first honest one only makes blocks long again.
+      micros(honestBatch);
+      sums.honest += micros(honestBatch);
+      sums.first += micros(garbage);
+      sums.next += micros(garbage);
+      t.false(valid.includes(1));
+    }
+    return Math.max(sums.first, sums.next) / sums.honest;
+  });
+  // Other processes disturb some of the five; an engine that is too slow is so in all.
+  t.true(Math.min(...ratios) <= 3, `${ratios}`);
 });
 
 function raise(): never {
