@@ -85,9 +85,12 @@ export function isContractCommand(payload: Uint8Array): boolean {
   return first >= lead.two && first <= lead.six;
 }
 
-/** False if the payload is no publication. */
-export function beginsPublish(payload: Uint8Array): boolean {
-  return payload[0] === lead.three && payload[1] === tags.publish;
+/** False if the payload is no publication, plain or signed. It decodes nothing. */
+export function mayPublish(payload: Uint8Array): boolean {
+  // The head of a byte string says how many bytes its length takes: none up to 0x57, and then 1, 2, 4 or 8.
+  const head = payload[2] ?? 0;
+  const start = payload[0] === lead.five ? 3 + (head < 0x58 ? 0 : 2 ** (head - 0x58)) : 0;
+  return payload[start] === lead.three && payload[start + 1] === tags.publish;
 }
 
 /** False if a payload with this first byte is no call. */

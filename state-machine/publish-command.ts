@@ -6,11 +6,12 @@ import type { IrModule } from "../hopper/ir/ir.ts";
 import { lowerWithinBudget } from "../hopper/lower/lower-module.ts";
 import type { Machine } from "../hopper/run/machine.ts";
 import { continueUpgrade, type Publishing, publish } from "../hopper/run/publish.ts";
-import { beginsPublish, decodeContractCommand, type PlainCommand } from "./contract-command.ts";
+import { decodeContractCommand, mayPublish, type PlainCommand } from "./contract-command.ts";
 import type { CommandContext, Contracts } from "./contracts.ts";
 import { givenUpText, rowsLeftText } from "./long-upgrade.ts";
 import { failed, type Outcome } from "./outcome.ts";
 import { byKey, faultText, placeOf, shownChanges } from "./show-outcome.ts";
+import { mayRun } from "./signed-command.ts";
 
 /** The gas of a publication is bounded by the length of its source, and so by that of a command. */
 const publishGas = 1_000_000;
@@ -28,15 +29,24 @@ type Ahead = Publish & {
 const checkedAhead = new WeakMap<Contracts, Ahead>();
 
 /**
- * Checks the source of a publication that is applied next, until `mustPause`. The next call goes on from there, so the caller can do
- * other work meanwhile. It changes no outcome. Returns false if the payload is no publication, or is checked already.
+ * Checks the source of a publication that is applied next, at `index`, until `mustPause`. The next call goes on from there, so the caller
+ * can do other work meanwhile. It changes no outcome. Returns false if the payload needs no check, or is checked already.
  */
-export function checkAhead(contracts: Contracts, payload: Uint8Array, mustPause: () => boolean): boolean {
-  const command = beginsPublish(payload) ? decodeContractCommand(payload) : undefined;
+export function checkAhead(
+  contracts: Contracts,
+  payload: Uint8Array,
+  index: number,
+  mustPause: () => boolean,
+): boolean {
+  const whole = mayPublish(payload) ? decodeContractCommand(payload) : undefined;
+  const command = whole?.kind === "signed" ? whole.inner : whole;
   if (command?.kind !== "publish") return false;
   const { rules, modules, upgrades } = contracts.machine;
   if (upgrades.get(command.path)?.source === command.source) return false;
-  const ahead = aheadOf(contracts, command) ?? {
+  const begun = aheadOf(contracts, command);
+  // Validators refuse such commands quickly, so a flood of them would leave the caller behind.
+  if (begun === undefined && whole?.kind === "signed" && !mayRun(contracts, whole, index)) return false;
+  const ahead = begun ?? {
     ...command,
     rules: rules.number,
     modules: modules.size,

@@ -99,6 +99,16 @@ export function verifyCommand(
   return [mark, String.fromCharCode(keys.length), ...listed, innerBytes].join("");
 }
 
+/** False if `applySigned` would refuse the command at this index without running it. It changes nothing. */
+export function mayRun(contracts: Contracts, command: SignedCommand, index: number): boolean {
+  const { machine, signatures } = contracts;
+  if (refusalOf(command, index, keysMaxIn(contracts)) !== undefined) return false;
+  const message = signingBytes(signatures.cluster, command);
+  const mark = { bytes: markOf(command.until, machine.sha256(message)) };
+  if ([mark, oldMarkOf(mark)].some((one) => machine.own.spent.row(one) !== undefined)) return false;
+  return command.keys.every((_, i) => isValid(signatures, command, i, message));
+}
+
 /** The outcome of `applySigned`, computed from `given.verified` alone; undefined if there is none, or if the command is refused unread. */
 export function applyVerified(contracts: Contracts, given: CommandContext, run: RunPlain): Applied | undefined {
   const { verified, validator, index, retired } = given;

@@ -10,11 +10,13 @@ import { createCheckpointFiles, forgetCheckpoint } from "../../cluster/replica/c
 import type { Trust } from "../../cluster/replica/known-log.ts";
 import { type ApplierOptions, type OpenApplier, openApplier, startEmpty } from "../../cluster/replica/open-applier.ts";
 import { createHashRequests } from "../../cluster/replica/state-hashes.ts";
+import { standingOf } from "../../consensus/request-window.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
 import { checkAhead } from "../../state-machine/publish-command.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
+import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { lastOf, payloadAt, type Segment, sliceSegment } from "../../wire/entries.ts";
-import type { ClientId, Genesis, LogIndex, SnapshotManifest } from "../../wire/types.ts";
+import type { ClientId, Genesis, LogIndex, RequestId, SnapshotManifest } from "../../wire/types.ts";
 import { checkpointEntries } from "../limits.ts";
 import { logOfResults } from "./replica-log.ts";
 import type { Results } from "./results.ts";
@@ -107,8 +109,10 @@ export function openReplicaState(options: Options): ReplicaState {
       outcomes = new Map();
       const found: (Uint8Array | undefined)[] = [];
       for (let index = segment.first; index <= lastOf(segment); index++) {
-        const payload = payloadAt(segment.entries, index - segment.first);
-        if (checkAhead(machine.contracts, payload, () => performance.now() >= until)) break;
+        const row = index - segment.first;
+        const payload = payloadAt(segment.entries, row);
+        const mustPause = (): boolean => performance.now() >= until;
+        if (isFreshOfClient(state, segment, row) && checkAhead(machine.contracts, payload, index, mustPause)) break;
         // One at a time: a single call may take longer than thousands of others.
         receive(state, { kind: "replay", segments: [sliceSegment(segment, index, index)] });
         found.push(outcomes.get(index));
@@ -125,6 +129,14 @@ export function openReplicaState(options: Options): ReplicaState {
       spill.close();
     },
   };
+}
+
+/** False for repeats and for validators' commands, whose publications the state machine never checks. */
+function isFreshOfClient({ clients }: OpenApplier["state"], { entries }: Segment, row: number): boolean {
+  const client = (entries.clients[row] ?? 0) as ClientId;
+  if (client >= validatorClientsFrom) return false;
+  const window = clients.get(client)?.window;
+  return window === undefined || standingOf(window, (entries.requests[row] ?? 0) as RequestId) === "fresh";
 }
 
 /** Lets the stored entries continue from the state. In a recovered cluster, the state is empty until a snapshot has come. */

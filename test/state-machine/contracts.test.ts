@@ -2,15 +2,19 @@
 import { readFileSync } from "node:fs";
 import test from "ava";
 import fc from "fast-check";
+import { rulesOf } from "../../hopper/ir/rules.ts";
 import { encode, textOfBytes } from "../../hopper/run/canonical.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import type { Value } from "../../hopper/run/value.ts";
+import { nobleEngine } from "../../pools/noble.ts";
+import { publicKeyOf } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import {
   type ContractCommand,
   decodeContractCommand,
   encodeContractCommand,
   isContractCommand,
+  signingBytes,
 } from "../../state-machine/contract-command.ts";
 import { type Contracts, createContracts, exportContracts, importContracts } from "../../state-machine/contracts.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
@@ -215,8 +219,8 @@ test("checks ahead change no outcome and no state, whatever is published between
       const [plain, ahead] = [createContracts({ sha256, signatures }), createContracts({ sha256, signatures })];
       for (const [command, isApplied, stages] of steps) {
         const payload = encodeContractCommand(command);
-        for (let left = stages; left > 0; left--) if (checkAhead(ahead, payload, () => true)) used++;
-        if (stages === 6) t.false(checkAhead(ahead, payload, () => true));
+        for (let left = stages; left > 0; left--) if (checkAhead(ahead, payload, 1, () => true)) used++;
+        if (stages === 6) t.false(checkAhead(ahead, payload, 1, () => true));
         if (isApplied) t.deepEqual(step(ahead, 1, command), step(plain, 1, command));
       }
       t.deepEqual(exportContracts(ahead), exportContracts(plain));
@@ -224,4 +228,29 @@ test("checks ahead change no outcome and no state, whatever is published between
     seededRuns(30),
   );
   t.true(used > 0);
+});
+
+test("a signed publication of any length is checked ahead, unless it is refused unread", (t) => {
+  const seed = new Uint8Array(32).fill(9);
+  for (const rules of [2, 3].map(rulesOf)) {
+    for (const letters of [0, 100, 1000]) {
+      const options = { sha256, signatures, rules };
+      const [plain, ahead] = [createContracts(options), createContracts(options)];
+      const inner = { kind: "publish", path: "a", source: `module a${"\n".repeat(letters)}` } as const;
+      const unsigned = { kind: "signed", inner, until: 5, keys: [textOfBytes(publicKeyOf(seed))] } as const;
+      const signature = textOfBytes(nobleEngine.sign(signingBytes(signatures.cluster, unsigned), seed));
+      const command = { ...unsigned, signatures: [signature] };
+      const isChecked = (one: ContractCommand, index: number) =>
+        checkAhead(ahead, encodeContractCommand(one), index, () => false);
+      t.false(isChecked(command, 6), "expired");
+      t.false(isChecked({ ...command, until: 6 }, 1), "forged");
+      t.true(isChecked(command, 1));
+      t.false(isChecked(command, 1), "checked already");
+      const outcome = step(ahead, 1, command);
+      t.true(outcome.ok);
+      t.deepEqual(outcome, step(plain, 1, command));
+      t.false(isChecked(command, 2), "spent");
+      t.deepEqual(exportContracts(ahead), exportContracts(plain));
+    }
+  }
 });
