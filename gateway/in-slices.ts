@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
+import type { Stages } from "../hopper/core/stages.ts";
 import { applyMs } from "./limits.ts";
 
 /** The items one by one. Every few milliseconds, the gateway's other requests have their turn. */
@@ -23,11 +24,8 @@ export async function eachInSlices<T>(items: Iterable<T>, act: (item: T) => void
   }
 }
 
-/** Work that may pause at each `yield`. */
-export type Steps<T> = Generator<void, T, undefined>;
-
 /** The result of the steps, which run in the same slices. */
-export async function runInSlices<T>(steps: Steps<T>): Promise<T> {
+export async function runInSlices<T>(steps: Stages<T>): Promise<T> {
   for (let until = performance.now() + applyMs; ; ) {
     const step = steps.next();
     if (step.done) return step.value;

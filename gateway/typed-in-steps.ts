@@ -1,7 +1,8 @@
 /** Reads an outcome as JSON values, a slice of its rows at a time: one outcome can have megabytes of them. */
+
+import type { Stages } from "../hopper/core/stages.ts";
 import type { Change } from "../state-machine/outcome.ts";
 import { type ChangedRow, type TypedOutcome, typedOutcome, typedRows } from "../state-machine/typed-outcome.ts";
-import type { Steps } from "./in-slices.ts";
 
 export const sliceRows = 256;
 
@@ -12,7 +13,7 @@ export function* slicesOf<T>(items: readonly T[]): Generator<readonly T[], void,
 type Shown = { readonly ok: boolean; readonly text: string; readonly changes: readonly Change[] };
 
 /** Gives what `typedOutcome` gives. */
-export function* typedInSteps({ ok, text, changes }: Shown): Steps<TypedOutcome> {
+export function* typedInSteps({ ok, text, changes }: Shown): Stages<TypedOutcome> {
   if (changes.length <= sliceRows) return typedOutcome({ ok, text, changes });
   const typed = typedOutcome({ ok, text });
   if (typed.rows === undefined) return typed;

@@ -1,6 +1,7 @@
 /** Log entries with their results as JSON, and callers' filters. Each entry is read once, however many callers want it. */
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
+import type { Stages } from "../../hopper/core/stages.ts";
 import { bytesOfText } from "../../hopper/run/canonical.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import { principalOf } from "../../sdk/sign-call.ts";
@@ -16,7 +17,7 @@ import { lacksEvents, type TypedOutcome } from "../../state-machine/typed-outcom
 import type { CommandReader } from "../../wire/command-reader.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import type { Configuration } from "../../wire/types.ts";
-import { runInSlices, type Steps } from "../in-slices.ts";
+import { runInSlices } from "../in-slices.ts";
 import { typedInSteps } from "../typed-in-steps.ts";
 import type { Chunk } from "./chunk.ts";
 import { changeText, commandText } from "./command-text.ts";
@@ -81,7 +82,7 @@ export type EntryWriter = {
 
 export function createEntryWriter(sources: EntrySources): EntryWriter {
   const known = new WeakMap<Chunk, (Read | undefined)[]>();
-  function* write(chunk: Chunk, from: number, filter: Filter): Steps<WrittenEntry[]> {
+  function* write(chunk: Chunk, from: number, filter: Filter): Stages<WrittenEntry[]> {
     const all = known.get(chunk) ?? [];
     known.set(chunk, all);
     const written: WrittenEntry[] = [];
@@ -116,7 +117,7 @@ function passes({ head, outcome }: Read, { client, account, row, hidesReports }:
   );
 }
 
-function* passesTyped(sources: EntrySources, entry: Read, { module, event, table }: Filter): Steps<boolean> {
+function* passesTyped(sources: EntrySources, entry: Read, { module, event, table }: Filter): Stages<boolean> {
   if (module === undefined && event === undefined && table === undefined) return true;
   const { call, published, events = [], rows = [] } = yield* typedOf(sources, entry);
   const isWanted = (one: (typeof events)[number]): boolean =>
@@ -130,7 +131,7 @@ function* passesTyped(sources: EntrySources, entry: Read, { module, event, table
   );
 }
 
-function* jsonOf(sources: EntrySources, entry: Read, { withText, isTyped }: Filter): Steps<string> {
+function* jsonOf(sources: EntrySources, entry: Read, { withText, isTyped }: Filter): Stages<string> {
   const { head, payload, outcome } = entry;
   entry.json ??= JSON.stringify({
     ...head,
@@ -145,12 +146,12 @@ function* jsonOf(sources: EntrySources, entry: Read, { withText, isTyped }: Filt
   return more === "{}" ? entry.json : `${entry.json.slice(0, -1)},${more.slice(1)}`;
 }
 
-function* typedOf(sources: EntrySources, entry: Read): Steps<Typed> {
+function* typedOf(sources: EntrySources, entry: Read): Stages<Typed> {
   entry.typed ??= yield* readTyped(sources, entry);
   return entry.typed;
 }
 
-function* readTyped(sources: EntrySources, entry: Read): Steps<Typed> {
+function* readTyped(sources: EntrySources, entry: Read): Stages<Typed> {
   const { head, payload, outcome } = entry;
   const command = decodeContractCommand(payload);
   if (outcome === undefined || command === undefined || isValidatorCommand(command)) return {};

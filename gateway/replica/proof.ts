@@ -1,10 +1,11 @@
 /** Makes the proof that an entry is committed, for `checkProof` in sdk/. Source: docs/reference/wire-format.md, Hash chain. */
 import { entryProof } from "../../client/receipts/entry-proof.ts";
+import type { Stages } from "../../hopper/core/stages.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { Proof } from "../../sdk/check-proof.ts";
 import { chainer, leafHash } from "../../wire/chain.ts";
 import type { LogIndex, Term } from "../../wire/types.ts";
-import { runInSlices, type Steps } from "../in-slices.ts";
+import { runInSlices } from "../in-slices.ts";
 import { type Chunk, lastIndexOf } from "./chunk.ts";
 import { type Freshness, waitForReplica } from "./fresh-reads.ts";
 import type { Results } from "./results.ts";
@@ -27,7 +28,7 @@ export async function waitForProof(
 }
 
 /** A step for each chunk: after catching up, many megabytes may lie before the next certificate. */
-export function* proofOf(results: Results, index: LogIndex): Steps<Proof | undefined> {
+export function* proofOf(results: Results, index: LogIndex): Stages<Proof | undefined> {
   const chunks = yield* chunksToCertificate(results, index);
   const [first] = chunks;
   const certificate = chunks.at(-1)?.certificate;
@@ -55,7 +56,7 @@ export function* proofOf(results: Results, index: LogIndex): Steps<Proof | undef
 }
 
 /** The chunks from the entry's own to the next one that ends in a certificate. */
-function* chunksToCertificate(results: Results, index: LogIndex): Steps<Chunk[]> {
+function* chunksToCertificate(results: Results, index: LogIndex): Stages<Chunk[]> {
   const chunks: Chunk[] = [];
   for (let chunk = results.chunkAt(index); chunk !== undefined; ) {
     chunks.push(chunk);

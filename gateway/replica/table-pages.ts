@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
+import type { Stages } from "../../hopper/core/stages.ts";
 import { type Column, columnOfField, columnsOf, constructorsOf, type JsonRow } from "../../hopper/json/columns.ts";
 import { encodeJson } from "../../hopper/json/encode-json.ts";
 import {
@@ -23,7 +24,7 @@ import type { Table } from "../../hopper/run/table.ts";
 import type { Contracts } from "../../state-machine/contracts.ts";
 import { jsonOfBytes, splitTable } from "../../state-machine/typed-call.ts";
 import type { Checked } from "../../wire/types.ts";
-import { runInSlices, type Steps } from "../in-slices.ts";
+import { runInSlices } from "../in-slices.ts";
 import { applyMs, pageBytesMax, rowsLookedMax, turnBytesMax } from "../limits.ts";
 
 export type FoundTable = {
@@ -207,7 +208,7 @@ function cursorOf(from: string): string {
 }
 
 /** If the row of a long cursor is gone, the rows that begin like it come again. */
-function* startOf(table: Table, cursor: string): Steps<string> {
+function* startOf(table: Table, cursor: string): Stages<string> {
   const [start = "", whole] = cursor.split(".");
   const from = Buffer.from(start, "base64url").toString("latin1");
   if (whole === undefined) return from;

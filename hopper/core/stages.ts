@@ -1,5 +1,5 @@
 /** Work that can pause: a generator that yields between its stages, and returns its result. */
-export type Stages<T> = Iterator<void, T, void> & Iterable<void, T, void>;
+export type Stages<T> = Generator<void, T, undefined>;
 
 export function runToEnd<T>(stages: Stages<T>): T {
   for (;;) {
