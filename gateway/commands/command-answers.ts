@@ -72,18 +72,38 @@ export async function resultOf(
 }
 
 export async function jsonOfResult(result: Result): Promise<string> {
-  if (result.changes.length <= sliceRows) return JSON.stringify(result);
-  const { changes, rows, ...rest } = result;
-  let text = JSON.stringify(rest).slice(0, -1);
-  for (const [name, items] of Object.entries({ changes, ...(rows && { rows }) })) {
-    const parts: string[] = [];
-    await eachInSlices(slicesOf<unknown>(items), (slice) => parts.push(JSON.stringify(slice).slice(1, -1)));
-    text += `,"${name}":[${parts.join(",")}]`;
-  }
-  return `${text}}`;
+  if (isSmall(result)) return JSON.stringify(result);
+  let text = "";
+  await eachInSlices(piecesOf(result), (piece) => {
+    text += piece;
+  });
+  return text;
 }
 
 export async function resultAnswer(result: Result): Promise<Answer> {
   if (!result.ok) return problem("refused", result.text, { effect: "done", result });
-  return { ...json({}), content: `${await jsonOfResult(result)}\n` };
+  if (isSmall(result)) return json(result);
+  // As bytes: the server would encode a text of megabytes in one piece.
+  const pieces: Uint8Array[] = [];
+  await eachInSlices(piecesOf(result), (piece) => pieces.push(Buffer.from(piece)));
+  return { ...json({}), content: [...pieces, Buffer.from("\n")] };
+}
+
+function isSmall({ changes }: Result): boolean {
+  return changes.length <= sliceRows;
+}
+
+/** The JSON of a result, in pieces of at most `sliceRows` rows. */
+function* piecesOf({ changes, rows, ...rest }: Result): Generator<string> {
+  yield JSON.stringify(rest).slice(0, -1);
+  for (const [name, items] of Object.entries({ changes, ...(rows && { rows }) })) {
+    yield `,"${name}":[`;
+    let comma = "";
+    for (const slice of slicesOf<unknown>(items)) {
+      yield comma + JSON.stringify(slice).slice(1, -1);
+      comma = ",";
+    }
+    yield "]";
+  }
+  yield "}";
 }
