@@ -22,6 +22,7 @@ import { behind, inStep, recordComplaint, recordFarBehind } from "./followers.ts
 import { adopt, chainEntries, displaceFrom, endHashOf } from "./log.ts";
 import { addProposed, mustWait } from "./pacing/backlog.ts";
 import { oldestSince, removeBatch } from "./pacing/command-pool.ts";
+import { addToCrowd, awaitsMore, crowdDelaysMax } from "./pacing/crowd.ts";
 import { expectsBurst, recordCut, shouldGrow } from "./pacing/flood.ts";
 import { batchWorkMax, openWorkMax, uncommittedWorkMax } from "./pacing/limits.ts";
 import { windowBytes } from "./pacing/link-window.ts";
@@ -59,7 +60,7 @@ export function becomeLeader(state: State, proof: ElectionProof): Effect[] {
 }
 
 /**
- * True if the next batch should be cut now. The first one goes at once, unless a burst begins. Otherwise it goes
+ * True if the next batch should be cut now. The first one goes at once, unless more clients are expected. Otherwise it goes
  * when it is half full or its oldest command has waited long enough: longer for each batch in flight, and longest in a
  * flood. A batch costs as much as hundreds of commands, so under load, commands that arrive meanwhile should share it. No
  * batch goes while the state machine is behind: its commands would only wait there, and delay those of clients that come
@@ -70,9 +71,15 @@ function isDue(state: State, inFlight: number): boolean {
   if (pool.waitingCount === 0 || inFlight >= config.windowBatches || !hasRoom(state) || mustWait(backlog)) return false;
   if (endsInChange(state) || (inFlight > 0 && state.tail.bytes >= windowBytes(state))) return false;
   if (pool.waitingCount * 2 >= config.batchCommandsMax) return true;
-  const delays = inFlight === 0 && expectsBurst(flood, config, tick, pool.turns.clients) ? 1 : inFlight;
-  if (tick - (oldestSince(pool) ?? tick) < delays * config.batchDelayTicks) return false;
+  if (tick - (oldestSince(pool) ?? tick) < delaysOf(state, inFlight) * config.batchDelayTicks) return false;
   return !shouldGrow(flood, config, { commands: pool.waitingCount, inFlight });
+}
+
+/** How many batch delays the oldest command waits for others. */
+function delaysOf({ pool, tick, config, flood, crowd }: State, inFlight: number): number {
+  const { clients } = pool.turns;
+  if (awaitsMore(crowd, clients)) return Math.max(inFlight, crowdDelaysMax);
+  return inFlight === 0 && expectsBurst(flood, config, tick, clients) ? 1 : inFlight;
 }
 
 /** True if another full batch keeps the uncommitted log within its bound. One batch is always allowed. */
@@ -116,6 +123,7 @@ export function propose(state: State): Effect[] {
     state.acknowledged = index;
     role.inFlight.push(index);
     recordCut(state.flood, config, { tick: state.tick, commands: rows.length, clients });
+    addToCrowd(state.crowd, entries.clients);
     addProposed(state.backlog, index, work);
     role.sentTick = state.tick;
     // Followers may get the batch before it is on this node's disk: this node's own AER waits for the disk like theirs.

@@ -26,6 +26,7 @@ import { type Backlog, createBacklog } from "./pacing/backlog.ts";
 import type { ExpectedWork } from "./pacing/command-cost.ts";
 import { type CommandPool, createCommandPool, markLogged } from "./pacing/command-pool.ts";
 import type { Conduct } from "./pacing/conduct.ts";
+import { type Crowd, createCrowd } from "./pacing/crowd.ts";
 import type { Oldest } from "./pacing/fairness.ts";
 import { createFlood, type Flood } from "./pacing/flood.ts";
 import { createLeaderWatch, type LeaderWatch } from "./pacing/leader-watch.ts";
@@ -116,6 +117,7 @@ export type State = {
   readonly pool: CommandPool;
   readonly backlog: Backlog;
   readonly flood: Flood;
+  readonly crowd: Crowd;
   /** Each client's oldest waiting command. */
   oldest: ReadonlyMap<number, Oldest>;
   readonly tail: Tail;
@@ -187,6 +189,7 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
     pool,
     backlog,
     flood: createFlood(),
+    crowd: createCrowd(),
     oldest: new Map(),
     tail: createTail(committed.index, committed.hash, durable.tail),
     timeouts: new Map(),

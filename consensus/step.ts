@@ -37,6 +37,7 @@ import { stepPassively } from "./next-core.ts";
 import { applierIsBehind, removeApplied } from "./pacing/backlog.ts";
 import { addCommands, compactWaiting } from "./pacing/command-pool.ts";
 import { watchConduct } from "./pacing/conduct.ts";
+import { countCrowd } from "./pacing/crowd.ts";
 import { updateOldest, watchFairness } from "./pacing/fairness.ts";
 import { fadeArrivals } from "./pacing/flood.ts";
 import { fadeCarried } from "./pacing/link-window.ts";
@@ -75,6 +76,7 @@ function react(state: State, event: Event): Effect[] {
   if (!isActive(state)) return stepPassively(state, event);
   switch (event.kind) {
     case "tick":
+      state.crowd.isSaturated = event.isSaturated === true;
       return onTick(state, event.missed ?? 0);
     case "commands":
       return onCommands(state, event.entries);
@@ -119,6 +121,7 @@ function react(state: State, event: Event): Effect[] {
 function onTick(state: State, missed: number): Effect[] {
   state.tick++;
   fadeArrivals(state.flood);
+  countCrowd(state.crowd, state.tick, state.config.batchDelayTicks);
   fadeCarried(state);
   updateOldest(state);
   forgetOldTimeouts(state);

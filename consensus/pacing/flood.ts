@@ -2,6 +2,7 @@
  * Tells a leader whether more commands should share the next batch, because there is a flood. A batch costs a busy
  * cluster as much as hundreds of commands. An idle cluster loses nothing by small batches, but time by waiting.
  */
+import { crowdMin } from "./crowd.ts";
 
 export type Flood = {
   /** Commands that arrived lately; each tick reduces it by a quarter. */
@@ -25,8 +26,6 @@ const floodPart = 1 / 8;
 /** A few commands are no flood, however small the batches are. */
 const floodMin = 8;
 const keptEachBatch = 3 / 4;
-/** Fewer clients are not worth a wait. */
-const burstClientsMin = 32;
 /** After so many batch delays without a batch, the clients of a burst count as gone. */
 const burstDelaysMax = 10;
 
@@ -61,7 +60,7 @@ function isRecent({ cutTick }: Flood, batchDelayTicks: number, tick: number): bo
  */
 export function expectsBurst(flood: Flood, { batchDelayTicks }: Batching, tick: number, clients: number): boolean {
   const { burstClients, burstTicks } = flood;
-  if (burstClients < burstClientsMin || clients >= burstClients) return false;
+  if (burstClients < crowdMin || clients >= burstClients) return false;
   return burstTicks * 2 > batchDelayTicks && isRecent(flood, batchDelayTicks, tick);
 }
 

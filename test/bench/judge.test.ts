@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
 import { rowsOf } from "../../bench/cores.ts";
-import { coreCounts, processorsOf } from "../../bench/harness/cpu-mask.ts";
+import { coreCounts } from "../../bench/harness/cpu-mask.ts";
 import { listIn } from "../../bench/harness/flags.ts";
 import { boundsFile, judge, type Ratio, readBounds, renderVerdicts } from "../../bench/harness/judge.ts";
 import { ratioGroups } from "../../bench/harness/ratios/groups.ts";
@@ -53,10 +53,7 @@ test("the stored bounds are those of the ratios that are measured", (t) => {
   t.deepEqual(stored.ok && Object.keys(stored.value).sort(), names.sort());
 });
 
-test("lists of processors and of counts", (t) => {
-  t.deepEqual(processorsOf("0-2,6"), [0, 1, 2, 6]);
-  t.deepEqual(processorsOf("5"), [5]);
-  t.throws(() => processorsOf("x"), { instanceOf: RangeError });
+test("lists of counts", (t) => {
   t.deepEqual(coreCounts(2), [1, 2]);
   t.deepEqual(coreCounts(12), [1, 2, 3, 4, 8, 12]);
   t.deepEqual(listIn(1, 32)("4, 7,10"), [4, 7, 10]);

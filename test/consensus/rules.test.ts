@@ -288,6 +288,8 @@ function batching(changes: Parameters<typeof leading>[0]) {
       return cut(step(state, { kind: "commands", entries }));
     },
     tick: (count = 1) => cut(ticks(state, count)),
+    saturatedTick: (count = 1) =>
+      cut(Array.from({ length: count }, () => step(state, { kind: "tick", isSaturated: true })).flat()),
     commit: (index: number) =>
       cut(
         step(state, {
@@ -349,6 +351,35 @@ test("no command waits for a burst after one client's batch, a fast commit or a 
   paused.tick(18);
   for (const leader of [afterBatch("send", 2), afterBatch("sendOfClients", 1), paused])
     t.deepEqual(leader.send(1), ["AE(4, 40+1) to others"]);
+});
+
+/** A leader that had commands of so many clients in its last period of 20 ticks. */
+function afterCrowd(clients: number) {
+  const leader = batching({ batchDelayTicks: 2, batchCommandsMax: 1000 });
+  leader.sendOfClients(clients);
+  leader.commit(clients);
+  leader.saturatedTick(20);
+  return leader;
+}
+
+test("on a saturated machine a batch waits for half of the recent clients, for three batch delays at most", (t) => {
+  const half = afterCrowd(40);
+  t.deepEqual([half.sendOfClients(1), half.saturatedTick(3), half.sendOfClients(18)].flat(), []);
+  t.deepEqual(half.sendOfClients(1), ["AE(4, 40+20) to others"]);
+  const alone = afterCrowd(40);
+  t.deepEqual([alone.send(1), alone.saturatedTick(5)].flat(), []);
+  t.deepEqual(alone.saturatedTick(), ["AE(4, 40+1) to others"]);
+  t.deepEqual(afterCrowd(40).send(500), ["AE(4, 40+500) to others"], "half full");
+});
+
+test("no command waits for a crowd that is small or gone, or while a processor is idle", (t) => {
+  t.deepEqual(afterCrowd(31).send(1), ["AE(4, 31+1) to others"]);
+  const gone = afterCrowd(40);
+  gone.saturatedTick(20);
+  t.deepEqual(gone.send(1), ["AE(4, 40+1) to others"]);
+  const idle = afterCrowd(40);
+  t.deepEqual(idle.send(1), []);
+  t.deepEqual(idle.tick(), ["AE(4, 40+1) to others"]);
 });
 
 function hashOf(state: ReturnType<typeof core>, index: number) {

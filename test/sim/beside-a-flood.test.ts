@@ -50,3 +50,36 @@ for (const [name, payload, count, mostMs] of [
     t.is(cluster.term(), term);
   });
 }
+
+/** The longest of 1,000 waits of 64 clients. After each answer, a client pauses for as many milliseconds as its number. */
+function longestWaitInCrowd(cluster: Crowd): number {
+  const dueAt = Array.from({ length: 64 }, (_, client) => cluster.now() + client);
+  const sentAt = dueAt.map((): number | undefined => undefined);
+  let [answers, longestMs] = [0, 0];
+  cluster.until(() => {
+    for (const [client, since] of sentAt.entries()) {
+      if (since !== undefined && cluster.open(client) === 0) {
+        longestMs = Math.max(longestMs, cluster.now() - since);
+        answers++;
+        sentAt[client] = undefined;
+        dueAt[client] = cluster.now() + client;
+      } else if (since === undefined && cluster.now() >= (dueAt[client] ?? 0)) {
+        sentAt[client] = cluster.now();
+        cluster.send(client, cluster.leader(), [transfer], false);
+      }
+    }
+    return answers >= 1000;
+  }, 60_000);
+  return longestMs;
+}
+
+test("on saturated machines, many clients wait for each other for three batch delays at most", (t) => {
+  const [idle, saturated] = [false, true].map((isSaturated) => createCrowd(64, () => 0.012, isSaturated)) as [
+    Crowd,
+    Crowd,
+  ];
+  const term = saturated.term();
+  const [idleMs, saturatedMs] = [longestWaitInCrowd(idle), longestWaitInCrowd(saturated)];
+  t.true(idleMs < saturatedMs && saturatedMs < 80, `${idleMs} ${saturatedMs}`);
+  t.is(saturated.term(), term);
+});

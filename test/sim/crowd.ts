@@ -63,7 +63,7 @@ type State = {
 };
 
 /** `apply` says how many milliseconds a command takes the state machine. Returns once there is a leader. */
-export function createCrowd(clientCount: number, apply: (payload: Uint8Array) => number): Crowd {
+export function createCrowd(clientCount: number, apply: (payload: Uint8Array) => number, isSaturated = false): Crowd {
   const crypto = idealCrypto();
   const members = simMembers(crypto, nodeCount, clientCount);
   const schedule = createSchedule();
@@ -71,7 +71,7 @@ export function createCrowd(clientCount: number, apply: (payload: Uint8Array) =>
   const clients = Array.from({ length: clientCount }, (_, id) => createClient(crypto, members, id as ClientId));
   const crowd: State = { crypto, members, schedule, wires: inOrder(schedule), nodes, clients };
 
-  const around = surroundingsOf(crowd, apply);
+  const around = surroundingsOf(crowd, apply, isSaturated);
   for (const node of nodes) boot(node, around, seedFor(nodeName(node.id)));
   clients.forEach(({ identity }, id) => {
     for (const node of nodes) fromClient(crowd, id, node.id, identity.hello(node.id));
@@ -95,7 +95,7 @@ function createClient({ engine }: SimCrypto, { cluster, validators, hash }: Memb
   return { pending, matching, identity: createIdentity(cluster, id, hash, sign) };
 }
 
-function surroundingsOf(crowd: State, apply: (payload: Uint8Array) => number): Surroundings {
+function surroundingsOf(crowd: State, apply: (payload: Uint8Array) => number, isSaturated: boolean): Surroundings {
   const { crypto, members, schedule } = crowd;
   return {
     paceOf: () => inOrder(schedule),
@@ -105,7 +105,14 @@ function surroundingsOf(crowd: State, apply: (payload: Uint8Array) => number): S
     tickMs: 10,
     core,
     chunkCommandsMax: 2000,
-    load: { commandsWaitingMax: 20_000, checkpointEvery: 1_000_000, bounds: wireBounds, check: checkMs, apply },
+    load: {
+      commandsWaitingMax: 20_000,
+      checkpointEvery: 1_000_000,
+      bounds: wireBounds,
+      check: checkMs,
+      apply,
+      isSaturated,
+    },
     remember: (durable) => durable,
     transmit: (from, to, frame) => toNode(crowd, `${from} to ${to}`, to, "peer", from + 1, frame.slice()),
     reply: (from, connection, frame) => {
