@@ -60,7 +60,7 @@ export function becomeLeader(state: State, proof: ElectionProof): Effect[] {
 }
 
 /**
- * True if the next batch should be cut now. The first one goes at once, unless more clients are expected. Otherwise it goes
+ * True if the next batch should be cut now. The first one goes at once, unless more commands are expected. Otherwise it goes
  * when it is half full or its oldest command has waited long enough: longer for each batch in flight, and longest in a
  * flood. A batch costs as much as hundreds of commands, so under load, commands that arrive meanwhile should share it. No
  * batch goes while the state machine is behind: its commands would only wait there, and delay those of clients that come
@@ -77,9 +77,8 @@ function isDue(state: State, inFlight: number): boolean {
 
 /** How many batch delays the oldest command waits for others. */
 function delaysOf({ pool, tick, config, flood, crowd }: State, inFlight: number): number {
-  const { clients } = pool.turns;
-  if (awaitsMore(crowd, clients)) return Math.max(inFlight, crowdDelaysMax);
-  return inFlight === 0 && expectsBurst(flood, config, tick, clients) ? 1 : inFlight;
+  if (awaitsMore(crowd, pool.waitingCount)) return Math.max(inFlight, crowdDelaysMax);
+  return inFlight === 0 && expectsBurst(flood, config, tick, pool.turns.clients) ? 1 : inFlight;
 }
 
 /** True if another full batch keeps the uncommitted log within its bound. One batch is always allowed. */
@@ -123,7 +122,7 @@ export function propose(state: State): Effect[] {
     state.acknowledged = index;
     role.inFlight.push(index);
     recordCut(state.flood, config, { tick: state.tick, commands: rows.length, clients });
-    addToCrowd(state.crowd, entries.clients);
+    addToCrowd(state.crowd, entries.clients, index - state.tail.base + state.pool.waitingCount);
     addProposed(state.backlog, index, work);
     role.sentTick = state.tick;
     // Followers may get the batch before it is on this node's disk: this node's own AER waits for the disk like theirs.

@@ -1,48 +1,53 @@
 /**
- * Tells a leader whether the next batch should wait for more clients. Clients that wait for their answers circulate in groups, one for
- * each batch. Two groups keep both nodes and clients busy, and more only add the cost of their batches. Waiting costs throughput wherever
- * a processor is idle meanwhile, so it is done only on a saturated machine.
+ * Tells a leader whether the next batch should wait for more commands. Clients send further commands when they get answers, so commands
+ * circulate in groups, one for each batch. Two groups keep both nodes and clients busy, and more only add the cost of their batches.
+ * Waiting costs throughput wherever a processor is idle meanwhile, so it is done only on a saturated machine.
  */
 
 export type Crowd = {
-  /** The clients that had a command in a batch since `sinceTick`. */
+  /** Since `sinceTick`: the clients that had a command in a batch, and the most commands that waited or were uncommitted at once. */
   clients: Set<number>;
+  peak: number;
   sinceTick: number;
-  /** Their number in the period before. */
+  /** The number of commands that circulate at least: the larger of those two figures in the period before. */
   size: number;
   /** This node's processors were hardly idle lately. */
   isSaturated: boolean;
 };
 
-/** Fewer clients are not worth a wait. */
+/** A smaller crowd is not worth a wait. */
 export const crowdMin = 32;
 /** The longest wait, in batch delays: as long as a batch waits behind three others. */
 export const crowdDelaysMax = 3;
-/** The period in which clients are counted, in batch delays. */
+/** The period of counting, in batch delays. */
 const periodDelays = 10;
 
 export function createCrowd(): Crowd {
-  return { clients: new Set(), sinceTick: 0, size: 0, isSaturated: false };
+  return { clients: new Set(), peak: 0, sinceTick: 0, size: 0, isSaturated: false };
 }
 
-/** To be called with the client of each command in a new batch. */
-export function addToCrowd({ clients }: Crowd, ofCommands: Iterable<number>): void {
+/** To be called for each new batch, with the client of each command, and the number of all commands that wait or are uncommitted. */
+export function addToCrowd(crowd: Crowd, ofCommands: Uint32Array, open: number): void {
   let last: number | undefined;
   for (const client of ofCommands) {
-    if (client !== last) clients.add(client);
+    if (client !== last) crowd.clients.add(client);
     last = client;
   }
+  crowd.peak = Math.max(crowd.peak, open);
+  // After a wait in vain, the next batch expects no more than this one got.
+  if (crowd.isSaturated) crowd.size = Math.min(crowd.size, 2 * ofCommands.length);
 }
 
 /** To be called at each tick. */
 export function countCrowd(crowd: Crowd, tick: number, batchDelayTicks: number): void {
   if (tick - crowd.sinceTick < periodDelays * batchDelayTicks) return;
   crowd.sinceTick = tick;
-  crowd.size = crowd.clients.size;
-  if (crowd.size > 0) crowd.clients = new Set();
+  crowd.size = Math.max(crowd.clients.size, crowd.peak);
+  crowd.peak = 0;
+  if (crowd.clients.size > 0) crowd.clients = new Set();
 }
 
-/** True if a batch with so many waiting clients should wait for more. */
-export function awaitsMore(crowd: Crowd, clients: number): boolean {
-  return crowd.isSaturated && crowd.size >= crowdMin && 2 * clients < crowd.size;
+/** True if a batch with so many commands should wait for more. */
+export function awaitsMore({ isSaturated, size }: Crowd, commands: number): boolean {
+  return isSaturated && size >= crowdMin && 2 * commands < size;
 }

@@ -353,24 +353,29 @@ test("no command waits for a burst after one client's batch, a fast commit or a 
     t.deepEqual(leader.send(1), ["AE(4, 40+1) to others"]);
 });
 
-/** A leader that had commands of so many clients in its last period of 20 ticks. */
-function afterCrowd(clients: number) {
+/** A leader whose last period of 20 ticks had so many commands: all at once from one client, or in turn from as many clients. */
+function afterCrowd(size: number, of: "one client" | "many clients" = "many clients") {
   const leader = batching({ batchDelayTicks: 2, batchCommandsMax: 1000 });
-  leader.sendOfClients(clients);
-  leader.commit(clients);
+  if (of === "one client") leader.send(size);
+  for (let index = 1; index <= size; index++) {
+    if (of === "many clients") leader.sendOfClients(1);
+    if (of === "many clients" || index === size) leader.commit(index);
+  }
   leader.saturatedTick(20);
   return leader;
 }
 
-test("on a saturated machine a batch waits for half of the recent clients, for three batch delays at most", (t) => {
-  const half = afterCrowd(40);
-  t.deepEqual([half.sendOfClients(1), half.saturatedTick(3), half.sendOfClients(18)].flat(), []);
-  t.deepEqual(half.sendOfClients(1), ["AE(4, 40+20) to others"]);
-  const alone = afterCrowd(40);
-  t.deepEqual([alone.send(1), alone.saturatedTick(5)].flat(), []);
-  t.deepEqual(alone.saturatedTick(), ["AE(4, 40+1) to others"]);
-  t.deepEqual(afterCrowd(40).send(500), ["AE(4, 40+500) to others"], "half full");
-});
+for (const whose of ["one client", "many clients"] as const) {
+  test(`on a saturated machine a batch waits for half of the commands of ${whose}, for three batch delays at most`, (t) => {
+    const half = afterCrowd(40, whose);
+    t.deepEqual([half.send(1), half.saturatedTick(3), half.send(18)].flat(), []);
+    t.deepEqual(half.send(1), ["AE(4, 40+20) to others"]);
+    const alone = afterCrowd(40, whose);
+    t.deepEqual([alone.send(1), alone.saturatedTick(5)].flat(), []);
+    t.deepEqual(alone.saturatedTick(), ["AE(4, 40+1) to others"]);
+    t.deepEqual([alone.commit(41), alone.send(1)].flat(), ["AE(4, 41+1) to others"], "no second wait in vain");
+  });
+}
 
 test("no command waits for a crowd that is small or gone, or while a processor is idle", (t) => {
   t.deepEqual(afterCrowd(31).send(1), ["AE(4, 31+1) to others"]);
