@@ -32,6 +32,9 @@ import { commitIndexOf, type State } from "./state.ts";
 import { atHand, hashAtHand, lastHash, lastIndex } from "./tail.ts";
 import { acknowledgement } from "./votes.ts";
 
+/** The longest wait for expected commands, as a part of the shortest election timeout. */
+const expectingPartMax = 1 / 8;
+
 /** Q validators have voted for this node: opens the term with an AE that proves it. */
 export function becomeLeader(state: State, proof: ElectionProof): Effect[] {
   const cut = proof.lock === undefined ? [] : dropSurplus(state, proof.lock);
@@ -71,14 +74,17 @@ function isDue(state: State, inFlight: number): boolean {
   if (pool.waitingCount === 0 || inFlight >= config.windowBatches || !hasRoom(state) || mustWait(backlog)) return false;
   if (endsInChange(state) || (inFlight > 0 && state.tail.bytes >= windowBytes(state))) return false;
   if (pool.waitingCount * 2 >= config.batchCommandsMax) return true;
-  if (tick - (oldestSince(pool) ?? tick) < delaysOf(state, inFlight) * config.batchDelayTicks) return false;
+  if (tick - (oldestSince(pool) ?? tick) < waitTicks(state, inFlight)) return false;
   return !shouldGrow(flood, config, { commands: pool.waitingCount, inFlight });
 }
 
-/** How many batch delays the oldest command waits for others. */
-function delaysOf({ pool, tick, config, flood, crowd }: State, inFlight: number): number {
-  if (awaitsMore(crowd, pool.waitingCount)) return Math.max(inFlight, crowdDelaysMax);
-  return inFlight === 0 && expectsBurst(flood, config, tick, pool.turns.clients) ? 1 : inFlight;
+/** How long the oldest command waits for others. */
+function waitTicks({ pool, tick, config, flood, crowd }: State, inFlight: number): number {
+  const burstDelays = expectsBurst(flood, config, tick, pool.turns.clients) ? 1 : 0;
+  const delays = awaitsMore(crowd, pool.waitingCount) ? crowdDelaysMax : burstDelays;
+  // This wait may go on with no batch in flight, and followers see no progress meanwhile.
+  const forExpected = Math.min(delays * config.batchDelayTicks, config.electionTimeoutTicksMin * expectingPartMax);
+  return Math.max(inFlight * config.batchDelayTicks, forExpected);
 }
 
 /** True if another full batch keeps the uncommitted log within its bound. One batch is always allowed. */

@@ -173,11 +173,14 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         fallback: 4,
       }),
       // Guess: long against the work of a batch on one machine, short against a round trip between continents.
-      batchDelayMs: wholeNumber("How long a command waits for others to share its batch, for each batch in flight.", {
-        min: 0,
-        max: hour,
-        fallback: 20,
-      }),
+      batchDelayMs: wholeNumber(
+        "How long a command waits for others to share its batch: once for each batch in flight, or up to three times under load.",
+        {
+          min: 0,
+          max: hour,
+          fallback: 20,
+        },
+      ),
       batchCommandsMax: wholeNumber("Commands in one batch.", {
         min: 1,
         max: commandsPerMessageMax,

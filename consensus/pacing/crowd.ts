@@ -11,6 +11,9 @@ export type Crowd = {
   sinceTick: number;
   /** The number of commands that circulate at least: the larger of those two figures in the period before. */
   size: number;
+  /** The number of commands in the newest batch, and in the one before it. */
+  lastBatch: number;
+  earlierBatch: number;
   /** This node's processors were hardly idle lately. */
   isSaturated: boolean;
 };
@@ -23,7 +26,7 @@ export const crowdDelaysMax = 3;
 const periodDelays = 10;
 
 export function createCrowd(): Crowd {
-  return { clients: new Set(), peak: 0, sinceTick: 0, size: 0, isSaturated: false };
+  return { clients: new Set(), peak: 0, sinceTick: 0, size: 0, lastBatch: 0, earlierBatch: 0, isSaturated: false };
 }
 
 /** To be called for each new batch, with the client of each command, and the number of all commands that wait or are uncommitted. */
@@ -34,8 +37,8 @@ export function addToCrowd(crowd: Crowd, ofCommands: Uint32Array, open: number):
     last = client;
   }
   crowd.peak = Math.max(crowd.peak, open);
-  // After a wait in vain, the next batch expects no more than this one got.
-  if (crowd.isSaturated) crowd.size = Math.min(crowd.size, 2 * ofCommands.length);
+  crowd.earlierBatch = crowd.lastBatch;
+  crowd.lastBatch = ofCommands.length;
 }
 
 /** To be called at each tick. */
@@ -48,6 +51,8 @@ export function countCrowd(crowd: Crowd, tick: number, batchDelayTicks: number):
 }
 
 /** True if a batch with so many commands should wait for more. */
-export function awaitsMore({ isSaturated, size }: Crowd, commands: number): boolean {
-  return isSaturated && size >= crowdMin && 2 * commands < size;
+export function awaitsMore({ isSaturated, size, lastBatch, earlierBatch }: Crowd, commands: number): boolean {
+  // At most twice the smaller of two batches: a single burst, or a crowd that has left, must not delay lone commands.
+  const wanted = Math.min(size / 2, 2 * lastBatch, 2 * earlierBatch);
+  return isSaturated && 2 * wanted >= crowdMin && commands < wanted;
 }

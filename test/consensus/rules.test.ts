@@ -353,38 +353,57 @@ test("no command waits for a burst after one client's batch, a fast commit or a 
     t.deepEqual(leader.send(1), ["AE(4, 40+1) to others"]);
 });
 
-/** A leader whose last period of 20 ticks had so many commands: all at once from one client, or in turn from as many clients. */
-function afterCrowd(size: number, of: "one client" | "many clients" = "many clients") {
-  const leader = batching({ batchDelayTicks: 2, batchCommandsMax: 1000 });
-  if (of === "one client") leader.send(size);
-  for (let index = 1; index <= size; index++) {
-    if (of === "many clients") leader.sendOfClients(1);
-    if (of === "many clients" || index === size) leader.commit(index);
+/** A leader whose last period had these batches: all in flight at once from one client, or in turn from many clients. */
+function afterCrowd(batches: number[], whose = "many clients", batchDelayTicks = 2) {
+  const leader = batching({
+    batchDelayTicks,
+    batchCommandsMax: 1000,
+    electionTimeoutTicksMin: 480,
+    electionTimeoutTicksMax: 480,
+  });
+  let index = 0;
+  for (const [inFlight, size] of batches.entries()) {
+    index += size;
+    leader[whose === "one client" ? "send" : "sendOfClients"](size);
+    if (whose === "one client") leader.tick(inFlight * batchDelayTicks);
+    else leader.commit(index);
   }
-  leader.saturatedTick(20);
+  leader.commit(index);
+  leader.saturatedTick(10 * batchDelayTicks);
   return leader;
 }
 
-for (const whose of ["one client", "many clients"] as const) {
+const forty = [10, 10, 10, 10];
+
+for (const whose of ["one client", "many clients"]) {
   test(`on a saturated machine a batch waits for half of the commands of ${whose}, for three batch delays at most`, (t) => {
-    const half = afterCrowd(40, whose);
+    const half = afterCrowd(forty, whose);
     t.deepEqual([half.send(1), half.saturatedTick(3), half.send(18)].flat(), []);
     t.deepEqual(half.send(1), ["AE(4, 40+20) to others"]);
-    const alone = afterCrowd(40, whose);
+    const alone = afterCrowd(forty, whose);
     t.deepEqual([alone.send(1), alone.saturatedTick(5)].flat(), []);
     t.deepEqual(alone.saturatedTick(), ["AE(4, 40+1) to others"]);
     t.deepEqual([alone.commit(41), alone.send(1)].flat(), ["AE(4, 41+1) to others"], "no second wait in vain");
   });
 }
 
-test("no command waits for a crowd that is small or gone, or while a processor is idle", (t) => {
-  t.deepEqual(afterCrowd(31).send(1), ["AE(4, 31+1) to others"]);
-  const gone = afterCrowd(40);
+test("no command waits for a crowd that is small or gone, after a single burst, or while a processor is idle", (t) => {
+  t.deepEqual(afterCrowd([10, 10, 11]).send(1), ["AE(4, 31+1) to others"]);
+  t.deepEqual(afterCrowd([1, 100], "one client").send(1), ["AE(4, 101+1) to others"]);
+  const gone = afterCrowd(forty);
   gone.saturatedTick(20);
   t.deepEqual(gone.send(1), ["AE(4, 40+1) to others"]);
-  const idle = afterCrowd(40);
+  const idle = afterCrowd(forty);
   t.deepEqual(idle.send(1), []);
   t.deepEqual(idle.tick(), ["AE(4, 40+1) to others"]);
+});
+
+test("whatever the batch delay, a wait for a crowd ends after an eighth of the election timeout", (t) => {
+  for (const batchDelayTicks of [20, 21, 30]) {
+    const leader = afterCrowd(forty, "many clients", batchDelayTicks);
+    t.deepEqual([leader.send(1), leader.saturatedTick(59)].flat(), []);
+    t.deepEqual(leader.saturatedTick(), ["AE(4, 40+1) to others"]);
+  }
 });
 
 function hashOf(state: ReturnType<typeof core>, index: number) {
