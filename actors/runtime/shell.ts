@@ -49,6 +49,8 @@ export type Shell<Name extends ActorName> = {
   /** Sends mail to another actor that is not the result of received mail. */
   readonly send: (post: Post) => void;
   readonly status: () => Record<string, EdgeStatus>;
+  /** Handles all mail that has arrived, at once. */
+  readonly drain: () => void;
   /** Closes the ports; mail after that is lost. */
   readonly close: () => void;
 };
@@ -101,6 +103,7 @@ export function runShell<Name extends ActorName>({ ports, behaviour, mailboxMax 
       flush(state);
     },
     status: () => Object.fromEntries([...edges].map(([name, edge]) => [name, statusOf(edge)])),
+    drain: () => drain(state),
     close: () => {
       state.closed = true;
       for (const { port } of edges.values()) port.close();
@@ -156,6 +159,13 @@ function pump<Name extends ActorName>(state: State<Name>, onlyNear: boolean, sta
     }
     if (!any) break;
   }
+  finish(state);
+}
+
+function drain<Name extends ActorName>(state: State<Name>): void {
+  for (const edge of state.edges.values())
+    for (let parcel = edge.port.next(); parcel !== undefined; parcel = edge.port.next())
+      handleParcel(state, edge, parcel);
   finish(state);
 }
 

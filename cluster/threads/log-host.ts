@@ -131,7 +131,8 @@ export function host({ setup, ports, notes }: Boot): LogControl {
     }),
     stop: async () => {
       await stopPruning?.();
-      if (state !== undefined) receive(state, { kind: "drained" });
+      // The last writes of consensus may still be in the mailbox.
+      if (state !== undefined) shell.drain();
       shell.close();
       store?.close();
     },

@@ -144,6 +144,30 @@ const wayBetween: { readonly [way: string]: () => readonly [Port, Port] } = {
 };
 
 for (const [way, ports] of Object.entries(wayBetween)) {
+  test(`between two shells of ${way}, a stopping actor can handle the last mail of one that has stopped`, (t) => {
+    const [port1, port2] = ports();
+    const events: (number | "drained")[] = [];
+    const consensus = runShell<"consensus">({
+      ports: new Map<ActorName, Port>([["applier", port1]]),
+      mailboxMax: 100,
+      behaviour: { receive: () => [] },
+    });
+    const receive = (mail: Mailbox["applier"]) => {
+      events.push(mail.kind === "drained" ? "drained" : numberIn(mail));
+      return [];
+    };
+    const applier = runShell<"applier">({
+      ports: new Map<ActorName, Port>([["consensus", port2]]),
+      mailboxMax: 100,
+      behaviour: { receive, drained: { kind: "drained" } },
+    });
+    for (const number of range(1, 40)) consensus.send(numbered(number));
+    consensus.close();
+    applier.drain();
+    applier.close();
+    t.deepEqual(events, [...range(1, 40), "drained"]);
+  });
+
   test(`between two shells of ${way} mail keeps its order, and credit returns by itself`, async (t) => {
     const [port1, port2] = ports();
     const events: (number | "drained")[] = [];
