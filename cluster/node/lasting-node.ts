@@ -22,7 +22,10 @@ export async function startLastingNode(
       await node.stop();
       return isStopping ? node : start({ ...next, createStore: false });
     });
-    current.catch(failure.reject);
+    current.catch((error: unknown) => {
+      // A start that was aborted has not failed.
+      if (!stop?.aborted || error !== stop.reason) failure.reject(error);
+    });
   };
   const start = async (now: NodeSetup): Promise<RunningNode> => {
     const onRestart: NodeEvents["onRestart"] = (why, facts, change = {}) => {
