@@ -19,7 +19,7 @@ import { flawOfOldStore, noteReached } from "./files/reached.ts";
 import { openHttp } from "./http/open-http.ts";
 import { startLastingNode } from "./node/lasting-node.ts";
 import { setUpNode } from "./node/node-setup.ts";
-import type { NodeEvents, RunningNode } from "./node/start-node.ts";
+import { isAbortedStart, type NodeEvents, type RunningNode } from "./node/start-node.ts";
 import type { NodeConfig } from "./node-config.ts";
 import { controlPath } from "./status/control-path.ts";
 import { startingStatus } from "./status/idle-status.ts";
@@ -83,7 +83,7 @@ export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<N
   } catch (error) {
     await Promise.all([control?.close(), http?.close()]);
     lock.value.release();
-    if (stop?.aborted && error === stop.reason) return "stopped";
+    if (isAbortedStart(error, stop)) return "stopped";
     return { ok: false, reason: error instanceof Error ? error.message : String(error), configuration: false };
   }
   const tuning = tuneHeapLater();

@@ -6,7 +6,7 @@ import { because } from "../files/because.ts";
 import { readLeft } from "../files/left-file.ts";
 import type { NodeSetup } from "../threads/boot.ts";
 import { startLeftNode } from "./left-node.ts";
-import { type NodeEvents, type RunningNode, startNode } from "./start-node.ts";
+import { isAbortedStart, type NodeEvents, type RunningNode, startNode } from "./start-node.ts";
 
 /** Like `startNode`; the addresses stay the same unless the settings leave the choice of ports to the system. */
 export async function startLastingNode(
@@ -23,8 +23,7 @@ export async function startLastingNode(
       return isStopping ? node : start({ ...next, createStore: false });
     });
     current.catch((error: unknown) => {
-      // A start that was aborted has not failed.
-      if (!stop?.aborted || error !== stop.reason) failure.reject(error);
+      if (!isAbortedStart(error, stop)) failure.reject(error);
     });
   };
   const start = async (now: NodeSetup): Promise<RunningNode> => {

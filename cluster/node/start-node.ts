@@ -68,6 +68,11 @@ export async function startNode(setup: NodeSetup, events: NodeEvents, stop?: Abo
   }
 }
 
+/** True if `startNode` rejected only because `stop` aborted, which is no failure. */
+export function isAbortedStart(error: unknown, stop: AbortSignal | undefined): boolean {
+  return stop?.aborted === true && error === stop.reason;
+}
+
 /** Rejects with the signal's reason once it aborts. */
 function rejectionOf(signal: AbortSignal | undefined): Promise<never> {
   return new Promise((_, reject) => {
