@@ -55,7 +55,7 @@ test("a ratio beyond its bound, a quick run and a failed group are marked; a par
   const text = writeBlock("check", "ratios + setup", folder);
   t.regex(text, /^\| batched \/ one at a time \| 99\.0 \| >= \d+ \|$/m);
   t.regex(text, /^\| elections in a flood of 200,000 \| 1\.00 \| <= 0: \*\*not met\*\* \|$/m);
-  t.regex(text, /accounts \/ demo \| 2\.10 \| <= [\d.]+, goal 2: \*\*not met/);
+  t.regex(text, /accounts \/ demo \| 2\.10 \| <= 2\.3, goal 2: \*\*not met/);
   t.regex(text, /A quick run: not a result.*Incomplete: links: no leader/);
 });
 

@@ -110,7 +110,10 @@ test("pruned nodes start from their checkpoint, serve what they have, and send t
   t.true(((await cluster.status(3))?.logFrom ?? 0) > lastIndex);
   // A new node needs the change in which it was added, too.
   const added = cluster.start(4, { ...keeping(100), JUNO_THREADS_LAYOUT: "packed" });
-  await eventually("its second start", async () => /starting again with the state/.test(added.output) || undefined);
+  await eventually(
+    "its second start",
+    async () => /starting again with the state of other nodes/.test(added.output) || undefined,
+  );
   t.is(await cluster.end(4, "SIGTERM"), 0);
   t.notRegex(added.output, /"level":60/, "a stop during that start is no failure");
   cluster.start(4, { ...keeping(100), JUNO_THREADS_LAYOUT: "packed" });
