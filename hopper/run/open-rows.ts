@@ -17,6 +17,8 @@ const staysOneIn = 31;
 
 export class OpenRows {
   max: number;
+  /** Tests make pages small, so that they split often. No outcome depends on it. */
+  pageRowsMax: number = pageRowsMax;
   count = 0;
   weight = 0;
   /** Rows that were opened or grew since the last `trim`; a large row counts once for each KiB. */
@@ -37,7 +39,7 @@ export class OpenRows {
    * its old generation.
    */
   wantsLoan(): boolean {
-    if (this.count + pageRowsMax < this.max) return false;
+    if (this.count + this.pageRowsMax < this.max) return false;
     if (++this.#loans === staysOneIn) this.#loans = 0;
     return this.#loans !== 0;
   }

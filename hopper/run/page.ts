@@ -17,7 +17,7 @@ import type { Row } from "./row.ts";
 import type { Value } from "./value.ts";
 
 export type Page = {
-  /** All keys of the page are at least this one and below the next page's. The first page also has all smaller keys. */
+  /** All keys of the page are at least this one and below the next page's. It is "" for the first page. */
   readonly from: string;
   /** Open rows, in the order in which they were opened. */
   open: Row[];
@@ -76,10 +76,10 @@ export function keyBytesOf({ openKeyBytes, packed }: Page): number {
   return openKeyBytes + packed.keyBytes;
 }
 
-export function isTooLarge(page: Page): boolean {
+export function isTooLarge(page: Page, rowsMax: number): boolean {
   const size = sizeOf(page);
   if (size < 2) return false;
-  return size > pageRowsMax || keyBytesOf(page) > pageKeyBytesMax || page.packed.bytes.length > packedBytesMax;
+  return size > rowsMax || keyBytesOf(page) > pageKeyBytesMax || page.packed.bytes.length > packedBytesMax;
 }
 
 /**

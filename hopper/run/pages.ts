@@ -162,7 +162,7 @@ export class Pages {
     this.#addOpen(page, row, this.#missedHash);
     this.#size++;
     this.#keyBytes += row.bytes.length;
-    if (isTooLarge(page)) this.#split(page);
+    if (isTooLarge(page, this.#openRows.pageRowsMax)) this.#split(page);
   }
 
   /** The row must exist and be open. */
@@ -205,7 +205,7 @@ export class Pages {
     this.#forgetMarks();
     this.#size += packed.left;
     this.#keyBytes += packed.keyBytes;
-    if (isTooLarge(page)) this.#split(page);
+    if (isTooLarge(page, this.#openRows.pageRowsMax)) this.#split(page);
   }
 
   #openAll(page: Page): readonly Row[] {
@@ -242,7 +242,7 @@ export class Pages {
     }
     page.open = page.open.slice(rows.length);
     this.#openRows.removed(page, rows);
-    if (isTooLarge(page)) this.#split(page);
+    if (isTooLarge(page, this.#openRows.pageRowsMax)) this.#split(page);
     return isWhole;
   }
 
@@ -285,13 +285,15 @@ export class Pages {
 
   #readEarly(page: Page): void {
     const end = this.#pages[this.#pages.indexOf(page) + 1]?.from;
-    page.early = runOf(itemsOf(page, this.#frozenFrom ?? "", end), this.#frozenBytes);
+    const unread = this.#frozenFrom ?? "";
+    // The saved values include those of earlier pages that were split off the same one.
+    page.early = runOf(itemsOf(page, unread > page.from ? unread : page.from, end), this.#frozenBytes);
     page.saved = undefined;
   }
 
-  /** The page before takes over its range of keys. */
+  /** The page before takes over its range of keys. The first page stays: a freeze relies on no key being below its page's `from`. */
   #dropIfEmpty(page: Page): void {
-    if (sizeOf(page) > 0 || page.saved !== undefined || page.early !== undefined || this.#pages.length === 1) return;
+    if (sizeOf(page) > 0 || page.saved !== undefined || page.early !== undefined || page.from === "") return;
     this.#pages.splice(this.#pages.indexOf(page), 1);
     this.#forgetMarks();
   }
@@ -361,6 +363,6 @@ export class Pages {
     this.#openRows.split(this, page, second);
     this.#pages.splice(this.#pages.indexOf(page) + 1, 0, second);
     this.#forgetMarks();
-    for (const half of [page, second]) if (isTooLarge(half)) this.#split(half);
+    for (const half of [page, second]) if (isTooLarge(half, this.#openRows.pageRowsMax)) this.#split(half);
   }
 }
