@@ -87,7 +87,7 @@ export const rulesCommand: Command<Context> = buildCommand<RulesFlags, [number?]
     brief: "Show the rules that decide what commands lead to, or put newer ones into force",
     customUsage: [
       { input: "", brief: "shows them" },
-      { input: "3 --check", brief: "lists the modules that rules 3 refuse" },
+      { input: "4 --check", brief: "lists the modules that rules 4 refuse" },
       { input: "3", brief: "from the next entry on; there is no way back" },
     ],
     fullDescription: approvals,

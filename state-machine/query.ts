@@ -4,9 +4,9 @@
  *
  *   question = path || line feed || expression        in UTF-8, such as "std/coin\nget purse[usd, alice]"
  */
-import { addedCommandOffset, checkAddedCommand } from "../hopper/check/added-command.ts";
+import { addedCommandOffset, checkAddedCommand, rulesOfAddedCommand } from "../hopper/check/added-command.ts";
 import type { CheckedModule } from "../hopper/check/checked-module.ts";
-import { checkModule, type Imports } from "../hopper/check/module.ts";
+import { type Checked, checkModule, type Imports } from "../hopper/check/module.ts";
 import { spendAllowance } from "../hopper/core/budget.ts";
 import type { IrCommand, IrModule } from "../hopper/ir/ir.ts";
 import type { Rules } from "../hopper/ir/rules.ts";
@@ -117,7 +117,8 @@ function cached(
   if (source === undefined || module === undefined) throw new Error("assert: a published module was checked");
   const forms = known.get(contracts) ?? createForms();
   known.set(contracts, forms);
-  return compileByForm(forms, { scope: `${rules.number} ${hash}`, text, rules: module.rules }, (learning) => {
+  const asked = { scope: `${rules.number} ${hash}`, text, rules: rulesOfAddedCommand(module, rules.number) };
+  return compileByForm(forms, asked, (learning) => {
     renew(machine, published);
     const queried = { module, source, ir: published.ir, rules, isStopped: published.isStopped === true, checked };
     const made = compile(queried, learning);
@@ -133,15 +134,25 @@ function partsOf(queried: QueriedModule, expression: string): Parts {
   return { ...queried, name, head: `command ${name} () =\n  `, expression };
 }
 
+/** True for a module that goes on running in its form of rules 3 (recheck.ts). Its queries may use the forms of the rules in force. */
+function keepsRules3({ module, rules }: QueriedModule): boolean {
+  return module.rules === 3 && rules.number > 3;
+}
+
 function compileWithModule(parts: Parts): CompiledQuery {
   const { source, rules, isStopped, name, head, expression } = parts;
   const before = `${source}\n${head}`;
   const text = `${before}${expression}\n`;
-  const result = checkModule(text, parts.ir.path, importsOf(parts), rules.number);
+  const checkUnder = (number: number): Checked => checkModule(text, parts.ir.path, importsOf(parts), number);
+  const present = checkUnder(rules.number);
+  const older = !present.ok && keepsRules3(parts) ? checkUnder(3) : undefined;
+  const result = older?.ok === true ? older : present;
   if (!result.ok) {
-    // A stopped module has errors of its own.
-    const first = result.diagnostics.find(({ span }) => !isStopped || span.start >= before.length);
-    if (first === undefined) return { refused: "Error: a query of a stopped module is one short expression" };
+    // Such modules have errors of their own.
+    const isOutdated = isStopped || keepsRules3(parts);
+    const first = result.diagnostics.find(({ span }) => !isOutdated || span.start >= before.length);
+    if (first === undefined)
+      return { refused: `Error: a query of ${isStopped ? "a stopped" : "this"} module is one short expression` };
     const at = Math.max(0, Math.min(first.span.start - before.length, expression.length));
     const message = cutAfter(messageLettersMax, first.message);
     return { refused: `Error: the query does not check at ${placeOf(expression, at)}: ${message}` };
@@ -161,7 +172,7 @@ function compileAlone(parts: Parts, { check, constants }: Learning): CompiledQue
   const { module, rules, isStopped, head, expression } = parts;
   // All that checks under rules 1 means the same under rules 2. The rows of a stopped module are read by the rules that accepted it.
   const { number } = rules;
-  const hasItsChecker = module.rules === number || number === 2 || isStopped;
+  const hasItsChecker = module.rules === number || number === 2 || isStopped || keepsRules3(parts);
   if (!hasItsChecker) return undefined;
   const text = `${head}${expression}\n`;
   const checked = check(addedCommandOffset + head.length, () => checkAddedCommand(module, text, number));

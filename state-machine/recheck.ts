@@ -1,14 +1,15 @@
 /**
  * Checks published modules again, in the order of their publication: at a restore, at a change of the rules, and in tools that predict one.
  *
- * A module that older rules accepted and these rules refuse is *stopped*. That follows from the sources alone, so the state has no mark
- * for it. It keeps its form of rules 2, which describes its rows and lets a later version follow it.
+ * A module that rules 3 accept goes on running under later rules. If these refuse it or give it another hash, it keeps its form of rules 3.
+ * Any other module that these rules refuse is *stopped*. It keeps its form of rules 2, which describes its rows and lets a later version
+ * follow it. Both follow from the sources alone, so the state has no mark for them.
  */
 import type { CheckedModule } from "../hopper/check/checked-module.ts";
 import { checkModule, type Imports } from "../hopper/check/module.ts";
 import type { Diagnostic } from "../hopper/check/report.ts";
 import { checkUpgrade } from "../hopper/check/upgrade.ts";
-import { type Rules, rules2 } from "../hopper/ir/rules.ts";
+import { type Rules, rules2, rules3 } from "../hopper/ir/rules.ts";
 import { lowerWithinBudget } from "../hopper/lower/lower-module.ts";
 import type { Machine } from "../hopper/run/machine.ts";
 import { placeOf } from "./show-outcome.ts";
@@ -32,6 +33,8 @@ export type Recheck = {
   readonly checked: Map<string, CheckedModule>;
   /** By hash: why a module is stopped. */
   readonly stopped: Map<string, string>;
+  /** By hash: why these rules would not accept a module that goes on running. */
+  readonly outdated: Map<string, string>;
   /** The same modules under rules 2, up to the last stopped one. */
   older?: Recheck;
 };
@@ -44,7 +47,14 @@ export function publishedSources({ modules }: Machine): PublishedSource[] {
 
 /** Checks these modules; `recheck` adds further ones. */
 export function startRecheck(rules: Rules, sources: readonly PublishedSource[] = []): Recheck {
-  const state: Recheck = { rules, sources: [], versions: new Map(), checked: new Map(), stopped: new Map() };
+  const state: Recheck = {
+    rules,
+    sources: [],
+    versions: new Map(),
+    checked: new Map(),
+    stopped: new Map(),
+    outdated: new Map(),
+  };
   for (const source of sources) recheck(state, source);
   return state;
 }
@@ -52,9 +62,11 @@ export function startRecheck(rules: Rules, sources: readonly PublishedSource[] =
 /** Checks the next module. Throws if it cannot have been published. */
 export function recheck(state: Recheck, published: PublishedSource): CheckedModule {
   const { hash, path } = published;
-  const verdict = verdictOn(state, published);
+  const present = verdictOn(state, published, state.rules);
+  const verdict = typeof present === "string" && state.rules.number > 3 ? verdictOn(state, published, rules3) : present;
   const module = typeof verdict === "string" ? underOlderRules(state, published) : verdict;
   if (typeof verdict === "string") state.stopped.set(hash, verdict);
+  else if (typeof present === "string" && present !== otherHash) state.outdated.set(hash, present);
   const versions = state.versions.get(path) ?? [];
   versions.push(published);
   state.versions.set(path, versions);
@@ -68,14 +80,19 @@ export function importsAmong({ versions, checked }: Recheck, among: number = Num
   return (path, hash) => checked.get(hash ?? versions.get(path)?.findLast((one) => one.position < among)?.hash ?? "");
 }
 
-/** The checked module, or why these rules refuse it. */
-function verdictOn(state: Recheck, { hash, path, source, among }: PublishedSource): CheckedModule | string {
-  const { rules } = state;
+const otherHash = "its text has another meaning under these rules";
+
+/** The checked module, or why `rules` refuse it. */
+function verdictOn(
+  state: Recheck,
+  { hash, path, source, among }: PublishedSource,
+  rules: Rules,
+): CheckedModule | string {
   const imports = importsAmong(state, among);
   const describe = (found?: Diagnostic): string => `${placeOf(source, found?.span.start ?? 0)}: ${found?.message}`;
   const result = checkModule(source, path, imports, rules.number);
   if (!result.ok) return describe(result.diagnostics[0]);
-  if (result.module.hash !== hash) return "its text has another meaning under these rules";
+  if (result.module.hash !== hash) return otherHash;
   if (rules.number < 3) return result.module;
   const before = imports(path, null);
   const [flaw] = before === undefined ? [] : checkUpgrade(before, result.module);

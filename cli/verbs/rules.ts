@@ -14,7 +14,7 @@ import type { Context } from "../context.ts";
 export type RulesFlags = ChangeFlags & { readonly check: boolean };
 
 const adminsNotice =
-  'Under rules 3 the admins sign for key("consortium"): they can upgrade std/coin, std/money, and stopped modules or their importers without `upgrade by`.';
+  'From rules 3 on the admins sign for key("consortium"): they can upgrade std/coin, std/money, and stopped modules or their importers without `upgrade by`.';
 
 export async function rules(this: Context, flags: RulesFlags, wanted?: number): Promise<void> {
   const { stdout, stderr } = this.process;
@@ -38,7 +38,7 @@ export async function rules(this: Context, flags: RulesFlags, wanted?: number): 
 
 const noSteps: Checked<readonly Step[]> = { ok: true, value: [] };
 
-/** A line for each path whose newest version is stopped, or imports stopped code; undefined if the nodes do not answer in time. */
+/** A line for each path whose newest version is stopped or outdated, or imports stopped code; undefined if the nodes do not answer in time. */
 async function stoppedUnder(opened: Opened, number: number, seconds: number): Promise<readonly string[] | undefined> {
   await using client = await opened.connectReader();
   const options = seconds > 0 ? { signal: AbortSignal.timeout(Math.ceil(seconds * 1000)) } : {};
@@ -46,7 +46,8 @@ async function stoppedUnder(opened: Opened, number: number, seconds: number): Pr
   return published && describeStopped(startRecheck(rulesOf(number), published.modules));
 }
 
-function describeStopped({ sources, versions, checked, stopped, rules: { number } }: Recheck): readonly string[] {
+function describeStopped({ sources, versions, checked, stopped, outdated, rules }: Recheck): readonly string[] {
+  const { number } = rules;
   /** By hash: the path of a stopped module that it is, or imports at any depth. */
   const causes = new Map<string, string | undefined>();
   return sources.flatMap(({ hash, path }) => {
@@ -56,7 +57,9 @@ function describeStopped({ sources, versions, checked, stopped, rules: { number 
     if (versions.get(path)?.at(-1)?.hash !== hash) return [];
     if (reason !== undefined)
       return `${path} does not check under rules ${number}, and stops until it is upgraded; its rows stay. ${reason}`;
-    return imported === undefined ? [] : `${path} imports a stopped version of ${imported}: calls of that code fail`;
+    if (imported !== undefined) return `${path} imports a stopped version of ${imported}: calls of that code fail`;
+    const flaw = outdated.get(hash);
+    return flaw === undefined ? [] : `${path} goes on running, but its next version has to fix this. ${flaw}`;
   });
 }
 

@@ -14,12 +14,17 @@ const beforeCommand = "module m\n";
 /** Where the command begins, for the spans of its parts. */
 export const addedCommandOffset: number = beforeCommand.length;
 
+/** The rules under which a command is added to `module` while `rules` are in force. From rules 3 on, later ones only add forms. */
+export function rulesOfAddedCommand(module: CheckedModule, rules: number): number {
+  return module.rules >= 3 ? rules : module.rules;
+}
+
 /**
  * Undefined unless `text` is exactly one command, without errors, within the budget of `rules`. Its effects are not inferred, and the
  * module stays as it is.
  */
 export function checkAddedCommand(module: CheckedModule, text: string, rules: number): CoreCommand | undefined {
-  return underRules(module.rules, () => {
+  return underRules(rulesOfAddedCommand(module, rules), () => {
     const { tree, diagnostics } = parseModule(`${beforeCommand}${text}`);
     const [node, another] = tree.declarations;
     if (diagnostics.length > 0 || tree.uses.length > 0 || node?.kind !== "command" || another !== undefined)

@@ -18,7 +18,7 @@ import {
   showType,
   type Type,
 } from "../core/type.ts";
-import type { Declaration, Param } from "../syntax/tree.ts";
+import type { Declaration, Name, Param } from "../syntax/tree.ts";
 import { namesFrom } from "./named.ts";
 import { declareName, type Names } from "./names.ts";
 import type { Reporter } from "./report.ts";
@@ -88,11 +88,20 @@ export function declareTypes(
     if (data === undefined) return;
     for (const [j, made] of data.constructors.entries()) {
       const name = node.constructors[j]?.name ?? node.name;
+      if (checkerRules() >= 4) requireCapital(report, name);
       declareName(report, names.values, places.values, name, { kind: "constructor", constructor: made });
     }
     checkData(report, node, data);
   });
   return declared;
+}
+
+function requireCapital(report: Reporter, { name, span }: Name): void {
+  if (/^[A-Z]/.test(name)) return;
+  const hint = `in a pattern, \`${name}\` would be a new variable that matches everything`;
+  report.error("constructor-name", span, `a constructor starts with a capital letter, and \`${name}\` does not`, {
+    hint,
+  });
 }
 
 /** Arguments of a type are read from left to right, so `(x : A, A : Data)` would check x against an unrelated A. */

@@ -17,7 +17,10 @@ export const rules2: Rules = { number: 2, costs: costTable, bounds: looseBounds 
 /** A stricter checker, checks of assets at run time, bounded work, and signers' authority alone: docs/hopper/rules.md. */
 export const rules3: Rules = { number: 3, costs: costTable, bounds: tightBounds };
 
-const known: readonly Rules[] = [rules1, rules2, rules3];
+/** More forms of the language, and a checker that refuses misleading ones. Modules of rules 3 go on running: docs/hopper/rules.md. */
+export const rules4: Rules = { number: 4, costs: costTable, bounds: tightBounds };
+
+const known: readonly Rules[] = [rules1, rules2, rules3, rules4];
 
 /** The newest rules that this program knows, by number. */
 export const newestRules: number = known.length;

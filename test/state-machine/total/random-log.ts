@@ -1,4 +1,5 @@
 /** Random logs: publications, upgrades, calls, clocks and changes, some with damaged bytes or sources, and a query after each entry. */
+import { newestRules } from "../../../hopper/ir/rules.ts";
 import { encode } from "../../../hopper/run/canonical.ts";
 import { moduleNamed } from "../../../hopper/run/machine.ts";
 import { mulberry32 } from "../../../hopper/tools/mulberry32.ts";
@@ -114,12 +115,9 @@ function upgrade(writer: Writer): Sent {
 
 /** Under rules 1 and 2 a state does not hold the time after a change of f, so f changes only under later rules. */
 function change({ tape, host: { setup } }: Writer): Entry {
-  if (setup.rules >= 3) return { kind: "change", rules: setup.rules, validators: tape.one(1, 2, 4, 7) };
-  return {
-    kind: "change",
-    rules: setup.rules + tape.below(2),
-    validators: (setup.validators < 4 ? 1 : 4) + tape.below(3),
-  };
+  const rules = Math.min(setup.rules + tape.below(2), newestRules);
+  const validators = setup.rules >= 3 ? tape.one(1, 2, 4, 7) : (setup.validators < 4 ? 1 : 4) + tape.below(3);
+  return { kind: "change", rules, validators };
 }
 
 function question(tape: Tape): Step["question"] {

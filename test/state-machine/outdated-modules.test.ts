@@ -1,0 +1,37 @@
+/** A module of rules 3 that rules 4 would refuse keeps its hash and goes on running. */
+import test from "ava";
+import { rules4 } from "../../hopper/ir/rules.ts";
+import { publishedSources, startRecheck } from "../../state-machine/recheck.ts";
+import { call, keyedLedger, publish } from "./keyed-ledger.ts";
+
+const status = (path: string, frozen: string) => `module ${path} upgrade by @bank
+data Status = Open | ${frozen}
+table states : Nat => Status
+pub fn twice (n : Nat) -> Nat = 2 * n
+command freeze (n : Nat) = put states[n] = ${frozen}
+`;
+const user = "module user\nuse status (twice)\ncommand through () = twice(2)\n";
+const freeze = call(status("status", "Frozen"), "freeze(3)");
+const through = { ...freeze, module: "user", command: "through", args: [] };
+
+for (const rules of [1, 3]) {
+  test(`a module of rules ${rules} that rules 4 refuse goes on running, also after a restore`, (t) => {
+    const first = keyedLedger(rules);
+    t.like(first.send("bank", publish(status("status", "frozen"))), { ok: true });
+    first.machine.changeRules(rules4);
+    t.like(first.send("bank", publish(user)), { ok: true });
+    const { outdated, stopped } = startRecheck(rules4, publishedSources(first.machine.contracts.machine));
+    t.is(stopped.size, 0);
+    t.regex([...outdated.values()].join(), /^2:22: a constructor starts with a capital letter/);
+    const hashes = [first, first.restored()].map(({ send, ask, restored }) => {
+      t.like(send("eve", freeze), { ok: true });
+      t.regex(send("eve", through).text, /^4 for/);
+      t.regex(ask("status\nget states[3]"), /^frozen for/);
+      t.regex(ask("status\nthrice(1)\nfn thrice (n : Nat) -> Nat = 3 * n"), /^3 for/);
+      t.regex(ask("status\n1 + nobody"), /^Error: the query does not check at 1:5: there is no `nobody`/);
+      t.regex(send("bank", publish(status("other", "frozen"))).text, /does not check at 2:22: a constructor starts/);
+      return restored().machine.stateHash();
+    });
+    t.deepEqual(hashes[0], hashes[1]);
+  });
+}
