@@ -10,16 +10,33 @@
  */
 
 import { addAbortListener } from "node:events";
+import {
+  checkCommand,
+  checkOptions,
+  commandGuards,
+  kinds,
+  noReceipts,
+  queryNames,
+  spreadable,
+  type Warned,
+  warned,
+} from "../sdk/check-options.ts";
 import { toJson } from "../sdk/native-values.ts";
 import { principalOf } from "../sdk/sign-call.ts";
-import { refuseMisspelt, refuseStrays } from "../sdk/stray-names.ts";
+import type { Fits, Names } from "../sdk/stray-names.ts";
 import { encodeContractCommand, type SignedCommand } from "../state-machine/contract-command.ts";
 import { demoPath } from "../state-machine/demo/front.ts";
 import type { Change } from "../state-machine/outcome.ts";
 import { readSignedFile, type SignedFile, signedCommandOf } from "../state-machine/proposal.ts";
 import { type TypedOutcome, typedAnswer, typedOutcome } from "../state-machine/typed-outcome.ts";
 import type { Checked } from "../wire/types.ts";
-import { type ConnectOptions, connect as connectClient, type JunoClient, type SendOptions } from "./client.ts";
+import {
+  type ConnectOptions,
+  connect as connectClient,
+  type JunoClient,
+  limitsDefault,
+  type SendOptions,
+} from "./client.ts";
 import type { ClientStatus } from "./client-status.ts";
 import type { ContractCall } from "./contracts/encode-call.ts";
 import { createKnownModules, type KnownModules, resolveCall } from "./contracts/known-modules.ts";
@@ -33,7 +50,8 @@ import { showOutcome } from "./shown-outcome.ts";
 
 /** A command's result, as f+1 validators agree on it. */
 export type Result = TypedOutcome &
-  WithReceipt & {
+  WithReceipt &
+  Warned & {
     /** The number that this client gave the command. */
     readonly request: number;
     /** The command's log index. */
@@ -48,7 +66,10 @@ export type Result = TypedOutcome &
     readonly nodes: readonly number[];
   };
 
-export type QueryResult = Pick<Result, "index" | "ok" | "text" | "nodes" | "gas" | "value" | "fault" | "cut"> &
+export type QueryResult = Pick<
+  Result,
+  "index" | "ok" | "text" | "nodes" | "gas" | "value" | "fault" | "cut" | "warnings"
+> &
   WithReceipt;
 
 /** With `receipt`, the result has one that anyone can check offline. */
@@ -70,7 +91,8 @@ export class Refused extends Error {
   }
 }
 
-export type Ledger = {
+/** Its `warnings` are about the options of `connect`. */
+export type Ledger = Warned & {
   /**
    * Sends a command and waits until f+1 validators agree on its result. Rejects with `Refused` if the ledger refuses it, and with
    * `StillPending` if the signal ends the waiting: the command may still take effect then.
@@ -98,7 +120,9 @@ export type Ledger = {
 export async function connect(client: string | ConnectOptions): Promise<Ledger> {
   const tooOld = tooOldNode(process.versions.node);
   if (tooOld !== undefined) throw new Error(tooOld);
-  return ledgerOf(typeof client === "string" ? await clientOf(client) : await connectClient(client));
+  if (typeof client === "string") return ledgerOf(await clientOf(client));
+  const warnings = [...checkOptions(client, connectNames), ...checkOptions(client.limits, limitNames, "limits.")];
+  return warned(ledgerOf(await connectClient(client)), warnings);
 }
 
 async function clientOf(file: string): Promise<JunoClient> {
@@ -107,41 +131,62 @@ async function clientOf(file: string): Promise<JunoClient> {
   return opened.value.client;
 }
 
-const sendOptions: readonly string[] = ["signal", "onSigned", "receipt"];
+const { object, number } = kinds;
+const connectNames: Names = {
+  known: {
+    genesis: object,
+    client: number,
+    secretSeed: object,
+    urls: object,
+    trust: number,
+    tls: object,
+    engine: kinds.text,
+    limits: object,
+    configuration: object,
+  } satisfies Record<keyof ConnectOptions, Fits>,
+};
+const limitNames: Names = { known: Object.fromEntries(Object.keys(limitsDefault).map((name) => [name, number])) };
+const ofBatch = { signal: object, onSigned: kinds.function } satisfies Record<keyof SendOptions, Fits>;
+const sendNames: Names = { known: { ...ofBatch, receipt: kinds.switch }, guarded: commandGuards };
+const batchNames: Names = { known: ofBatch, guarded: commandGuards, elsewhere: noReceipts };
 
 /** The ledger over a client that is connected already. */
 export function ledgerOf(client: JunoClient): Ledger {
   const known = createKnownModules((path) => publishedModules(client, { path }));
-  const send = async (command: Command, options?: SendOptions & ReceiptOption): Promise<Result> => {
-    refuseStrays(options ?? {}, sendOptions);
+  const send = async (given: Command, options?: SendOptions & ReceiptOption): Promise<Result> => {
+    const { known: command, warnings } = checked(given);
+    warnings.push(...checkOptions(options, sendNames));
     const payload = isPayload(command) ? command : await untilAborted(payloadOf(known, command), options?.signal);
     const result = options?.receipt
       ? await sendWithReceipt(client, payload, options)
       : resultOf(await client.send(payload, options));
-    if (!result.ok) throw new Refused(result);
-    return result;
+    if (!result.ok) throw new Refused(warned(result, warnings));
+    return warned(result, warnings);
   };
   return {
     send,
-    sendAll: async (commands, options) => {
-      refuseStrays(options ?? {}, sendOptions);
+    sendAll: async (given, options) => {
+      const [read, warnings] = [given.map(checked), checkOptions(options, batchNames)];
+      const commands = read.map((one) => one.known);
       const payloads = commands.every(isPayload)
         ? commands
         : await untilAborted(Promise.all(commands.map((one) => payloadOf(known, one))), options?.signal);
-      return (await Promise.all(client.sendBatch(payloads, options))).map(resultOf);
+      const results = (await Promise.all(client.sendBatch(payloads, options))).map(resultOf);
+      return results.map((result, i) => warned(result, [...(read[i]?.warnings ?? []), ...warnings]));
     },
-    call: (module, command, { args, gas, expect, ...options } = {}) => {
+    call: async (module, command, given = {}) => {
+      const { args, gas, expect, ...options } = spreadable(given);
       const limits = { ...(gas !== undefined && { gas }), ...(expect !== undefined && { expect }) };
       return send({ module, command, ...(args !== undefined && { args }), ...limits }, options);
     },
     query: async (module, expression, options) => {
-      refuseMisspelt(options ?? {}, ["atLeast", "receipt", "signal"]);
+      const warnings = checkOptions(options, queryNames);
       const question = `${module}\n${expression}`;
       const { outcome, ...answer } = await (options?.receipt
         ? queryWithReceipt(client, question, options)
         : client.query(question, options));
       const { ok, text } = showOutcome(outcome);
-      return { ...answer, ok, text, ...typedAnswer({ ok, text }) };
+      return warned({ ...answer, ok, text, ...typedAnswer({ ok, text }) }, warnings);
     },
     principal: () => principalOf(client.publicKey()),
     status: client.status,
@@ -169,9 +214,12 @@ function isPayload(command: Command): command is string | Uint8Array {
   return typeof command === "string" || command instanceof Uint8Array;
 }
 
+function checked(command: Command): { readonly known: Command; readonly warnings: string[] } {
+  return isPayload(command) ? { known: command, warnings: [] } : checkCommand(command);
+}
+
 async function payloadOf(known: KnownModules, command: Command): Promise<string | Uint8Array> {
   if (isPayload(command)) return command;
-  if ("signed" in command) refuseStrays(command, ["signed"]);
   const call = "signed" in command ? await relayed(known, command.signed) : await resolveCall(known, toJson(command));
   if (!call.ok) throw new Error(call.reason);
   return encodeContractCommand(call.value);

@@ -12,6 +12,8 @@ export const bodyPartsMax = 60_000;
 export const bodyItemsMax = 120_000;
 /** Different unknown members in the objects of one kind, and parameters of one request. */
 export const strayNamesMax = 256;
+/** Of the header `Juno-Warnings`: nginx refuses an answer whose headers have more than 4 KiB. */
+export const warningsHeaderBytesMax = 2_000;
 export const headerBytesMax: number = 16 * 1024;
 /** From a request's first byte to its last. */
 export const requestMs = 30_000;
@@ -53,6 +55,8 @@ export const changesMaxAgeMs = 1_000;
 export const expireMs = 1_000;
 /** Keys stay this long after a start: a caller whose answer was lost could not ask again while the gateway was down. */
 export const keyGraceMs = 3_600_000;
+/** How often the keys' clock is written down. After a crash, keys hold up to this much longer. */
+export const clockSaveMs = 60_000;
 export const keyCharactersMax = 255;
 /** How long a start waits for the results of commands that an earlier process sent. */
 export const recoverMs = 60_000;

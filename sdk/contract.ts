@@ -8,9 +8,11 @@
  */
 import { keyColumnsOf, type ModuleInterface } from "../hopper/json/interface.ts";
 import type { TypedCall } from "../state-machine/typed-call.ts";
+import { readChecked, spreadable, type Warned } from "./check-options.ts";
 import { type EventOptions, eventsOf } from "./events.ts";
 import type { Gateway } from "./http.ts";
 import { fieldsFromJson, fromJson, toJson } from "./native-values.ts";
+import { rowNames, typedEventNames } from "./option-names.ts";
 import { type RowOptions, rowsOf } from "./rows.ts";
 import type { SendOptions } from "./send.ts";
 import type { Call, Result } from "./types.ts";
@@ -37,7 +39,7 @@ export type Contract<Types extends ContractTypes = ContractTypes> = ModuleInterf
 type CallOptions = SendOptions & Pick<TypedCall, "gas" | "expect">;
 
 /** `position` counts the entry's events from 0. With `cut`, the nodes have shortened the entry's outcome, and fields may be missing. */
-export type TypedEvent<Fields> = {
+export type TypedEvent<Fields> = Warned & {
   readonly index: number;
   readonly position: number;
   readonly fields: Fields;
@@ -58,7 +60,7 @@ export type TypedContract<Types extends ContractTypes> = {
       readonly key?: Partial<Types["tables"][Name]["key"]>;
       readonly where?: Partial<Types["tables"][Name]["columns"]>;
     },
-  ) => AsyncGenerator<Pick<Types["tables"][Name], "key" | "value">, void, undefined>;
+  ) => AsyncGenerator<Pick<Types["tables"][Name], "key" | "value"> & Warned, void, undefined>;
   /** Without end, until the `signal` aborts. */
   readonly events: <Name extends keyof Types["events"] & string>(
     event: Name,
@@ -79,7 +81,7 @@ export function typedContract(gateway: Gateway, send: Send, module: ModuleInterf
   const { path, shapes } = module;
   const calls = module.commands.map(({ name: command, result: shape }) => {
     const call = async (args: Record<string, unknown>, options: SendOptions & Pick<Call, "gas" | "expect"> = {}) => {
-      const { gas, expect, ...rest } = options;
+      const { gas, expect, ...rest } = spreadable(options);
       const limits = { ...(gas !== undefined && { gas }), ...(expect !== undefined && { expect }) };
       const result = await send(toJson({ module: path, command, args, ...limits }), rest);
       return { ...result, value: fromJson(result.value, shape, shapes) };
@@ -88,8 +90,10 @@ export function typedContract(gateway: Gateway, send: Send, module: ModuleInterf
   });
   return {
     call: Object.fromEntries(calls),
-    rows: (table: string, options?: RowOptions) => typedRows(gateway, module, table, options),
-    events: (event: string, options?: EventOptions) => typedEvents(gateway, module, event, options),
+    rows: (table: string, options?: RowOptions) =>
+      readChecked(options, rowNames, (known) => typedRows(gateway, module, table, known)),
+    events: (event: string, options?: EventOptions) =>
+      readChecked(options, typedEventNames, (known) => typedEvents(gateway, module, event, known)),
   };
 }
 

@@ -1,7 +1,8 @@
 /** A cluster's ledger over HTTP. */
 import type { JsonRow } from "../hopper/json/columns.ts";
 import type { SignedFile } from "../state-machine/proposal.ts";
-import { callMembers, type TypedExpectation } from "../state-machine/typed-call.ts";
+import type { TypedExpectation } from "../state-machine/typed-call.ts";
+import { checkCommand, checkOptions, queryNames, readChecked, type Warned, warned } from "./check-options.ts";
 import type { Proof } from "./check-proof.ts";
 import { type Contract, type ContractTypes, type TypedContract, typedContract } from "./contract.ts";
 import { Refused, StillPending } from "./errors.ts";
@@ -9,11 +10,11 @@ import { type EntryFilter, type EventOptions, eventsOf, queryOf } from "./events
 import type { GenesisFile } from "./genesis.ts";
 import { changesOf, openGateway } from "./http.ts";
 import { toJson } from "./native-values.ts";
+import { batchNames, eventNames, filterNames, ledgerNames, rowNames, sendNames } from "./option-names.ts";
 import { type RowOptions, rowsOf } from "./rows.ts";
 import { beginSending, refusedResult, type SendOptions, sendOnce } from "./send.ts";
 import type { Signer } from "./sign.ts";
 import { createSignedSender, sendSigned } from "./signed-sender.ts";
-import { refuseMisspelt, refuseStrays } from "./stray-names.ts";
 import type { Account, CommandBody, Entry, Call as JsonCall, Pending, QueryResult, Result } from "./types.ts";
 
 export type LedgerOptions = {
@@ -41,7 +42,8 @@ export type QueryOptions = {
   readonly signal?: AbortSignal;
 };
 
-export type HttpLedger = {
+/** Its `warnings` are about the options of `openLedger`. */
+export type HttpLedger = Warned & {
   /**
    * Sends a command. Rejects with `Refused` if the ledger refuses it, with `StillPending` if its effect is unknown, and with
    * `GatewayError`, which has the `effect`, if the gateway refuses the request.
@@ -54,15 +56,15 @@ export type HttpLedger = {
   /** Evaluates an expression over a contract's state. A number stands for `atLeast`. */
   readonly query: (module: string, expression: string, options?: number | QueryOptions) => Promise<QueryResult>;
   /** All rows of a table such as `std/money.purse`. Later ones may be of a later state. */
-  readonly rows: (table: string, options?: RowOptions) => AsyncGenerator<JsonRow, void, undefined>;
+  readonly rows: (table: string, options?: RowOptions) => AsyncGenerator<JsonRow & Warned, void, undefined>;
   /** Typed calls, rows and events of a module, from the output of `juno hopper types`. */
   readonly contract: <Types extends ContractTypes>(module: Contract<Types>) => TypedContract<Types>;
   /** The demo's accounts, the first 256 by name. */
   readonly accounts: () => Promise<Account[]>;
   /** Every committed entry from an index on, without end, across interruptions. */
-  readonly events: (options?: EventOptions) => AsyncGenerator<Entry, void, undefined>;
+  readonly events: (options?: EventOptions) => AsyncGenerator<Entry & Warned, void, undefined>;
   /** A page of at most 1,000 entries; a negative `from` counts from the end. */
-  readonly entries: (from: number, limit?: number, filter?: EntryFilter) => Promise<Entry[]>;
+  readonly entries: (from: number, limit?: number, filter?: EntryFilter) => Promise<(Entry & Warned)[]>;
   /** For `checkProof`. */
   readonly proof: (index: number) => Promise<Proof>;
   readonly genesis: () => Promise<GenesisFile>;
@@ -70,8 +72,7 @@ export type HttpLedger = {
 
 /** Opens no connection yet. */
 export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedger {
-  // Without its `signer` or `genesis`, a ledger would trust the gateway unnoticed.
-  refuseMisspelt(settings, ["token", "signer", "genesis", "interface"]);
+  const ownWarnings = checkOptions(settings, ledgerNames);
   const { token, signer, genesis: own, interface: trusted } = settings;
   const gateway = openGateway(url, token);
   const { json } = gateway;
@@ -79,20 +80,25 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
   const sender = signer && createSignedSender(gateway, signer, own);
   const ledger: HttpLedger = {
     send: async (command, options) => {
-      const [body, sending] = [bodyOf(command), beginSending(options)];
+      const { body, warnings } = bodyOf(command);
+      warnings.push(...checkOptions(options, sendNames));
+      const sending = beginSending(options);
       const [result] =
         sender === undefined
           ? [await sendOnce<Result>(gateway, "/v1/commands", body, sending).catch(refusedResult)]
           : await sendSigned(sender, [body], sending, options?.interface ?? trusted);
       if (result === undefined) throw new Error("assert: a command has a result");
-      if (!result.ok) throw new Refused(result);
-      return result;
+      if (!result.ok) throw new Refused(warned(result, warnings));
+      return warned(result, warnings);
     },
     batch: async (given, options) => {
-      const [commands, sending] = [given.map(bodyOf), beginSending({ ...options, receipt: false })];
-      return sender === undefined
-        ? (await sendOnce<{ results: Result[] }>(gateway, "/v1/batch", { commands }, sending)).results
-        : sendSigned(sender, commands, sending, options?.interface ?? trusted);
+      const [read, warnings] = [given.map(bodyOf), checkOptions(options, batchNames)];
+      const [commands, sending] = [read.map(({ body }) => body), beginSending({ ...options, receipt: false })];
+      const results =
+        sender === undefined
+          ? (await sendOnce<{ results: Result[] }>(gateway, "/v1/batch", { commands }, sending)).results
+          : await sendSigned(sender, commands, sending, options?.interface ?? trusted);
+      return results.map((result, i) => warned(result, [...(read[i]?.warnings ?? []), ...warnings]));
     },
     result: async (client, request, wait = 0) => {
       const path = `/v1/commands/${client}/${request}?wait=${wait}`;
@@ -101,16 +107,17 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
       return answer;
     },
     query: async (module, expression, options) => {
-      const given: QueryOptions = typeof options === "number" ? { atLeast: options } : { ...options };
-      refuseMisspelt(given, ["atLeast", "receipt", "signal"]);
+      const given: QueryOptions = typeof options === "number" ? { atLeast: options } : (options ?? {});
+      const warnings = checkOptions(given, queryNames);
       const { atLeast, receipt, signal } = given;
-      return json(`/v1/query${receipt ? "?receipt=1" : ""}`, {
+      const answer = await json<QueryResult>(`/v1/query${receipt ? "?receipt=1" : ""}`, {
         method: "POST",
         body: { module, expression, atLeast },
         signal,
       });
+      return warned(answer, warnings);
     },
-    rows: (table, options) => rowsOf(gateway, table, options),
+    rows: (table, options) => readChecked(options, rowNames, (known) => rowsOf(gateway, table, known)),
     contract: (module) =>
       typedContract(
         gateway,
@@ -118,20 +125,23 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
         module,
       ),
     accounts: async () => (await json<{ accounts: Account[] }>("/v1/accounts")).accounts,
-    events: (options = {}) => eventsOf(gateway, options),
-    entries: async (from, limit, filter = {}) =>
-      (await json<{ entries: Entry[] }>(`/v1/entries${queryOf({ from, limit }, filter)}`)).entries,
+    events: (options) => readChecked(options, eventNames, (known) => eventsOf(gateway, known)),
+    entries: async (from, limit, filter = {}) => {
+      const warnings = checkOptions(filter, filterNames);
+      const { entries } = await json<{ entries: Entry[] }>(`/v1/entries${queryOf({ from, limit }, filter)}`);
+      return entries.map((entry) => warned(entry, warnings));
+    },
     proof: async (index) => {
       const proof = await json<Proof>(`/v1/entries/${index}/proof`);
       return proof.configuration === undefined ? proof : { ...proof, changes: await changesOf(gateway) };
     },
     genesis,
   };
-  return ledger;
+  return warned(ledger, ownWarnings);
 }
 
-function bodyOf(command: Command): CommandBody {
-  if (typeof command === "string") return { command };
-  refuseStrays(command, "signed" in command ? ["signed"] : callMembers);
-  return "signed" in command ? command : { call: toJson(command) as JsonCall };
+function bodyOf(command: Command): { readonly body: CommandBody; readonly warnings: string[] } {
+  if (typeof command === "string") return { body: { command }, warnings: [] };
+  const { known, warnings } = checkCommand(command);
+  return { body: "signed" in known ? known : { call: toJson(known) as JsonCall }, warnings };
 }

@@ -9,13 +9,15 @@ import {
   type NamedShapes,
   setMember,
 } from "../hopper/json/interface.ts";
+import { otherReadingOf } from "../hopper/json/scalars.ts";
 
 /** A copy in which each bigint, `Date`, `Uint8Array` and `Map` has its JSON form. `T` has to allow both forms. */
 export function toJson<T>(value: T): T;
 export function toJson(value: unknown): unknown {
   if (typeof value === "bigint") return String(value);
   if (typeof value !== "object" || value === null) return value;
-  if (value instanceof Date) return String(value.getTime());
+  if (value instanceof Date)
+    return otherReadingOf(value.getTime()) === undefined ? String(value.getTime()) : value.toISOString();
   if (value instanceof Uint8Array) return `0x${bytesToHex(value)}`;
   if (Array.isArray(value) || value instanceof Map) return [...value].map(toJson);
   const members: Record<string, unknown> = {};

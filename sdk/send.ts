@@ -8,7 +8,6 @@ import type { ModuleInterface } from "../hopper/json/interface.ts";
 import { GatewayError, StillPending } from "./errors.ts";
 import type { Gateway } from "./http.ts";
 import { pause } from "./pause.ts";
-import { refuseStrays } from "./stray-names.ts";
 import type { Pending, Result } from "./types.ts";
 
 export type SendOptions = {
@@ -41,7 +40,6 @@ const pauseMs = 500;
 
 export function beginSending(options: SendOptions = {}): Sending {
   const { signal = AbortSignal.timeout(patienceMs), key, receipt = false } = options;
-  refuseStrays(options, ["signal", "key", "receipt", "interface"]);
   // Every object would become the same header, and only the first of equal commands would be sent.
   if (typeof key === "function" || (typeof key === "object" && key !== null))
     throw new TypeError("key: expected a text");

@@ -19,9 +19,9 @@ import {
 } from "../state-machine/proposal.ts";
 import { encodeTypedCall, type ShownCall, showTypedCall, type TypedCall } from "../state-machine/typed-call.ts";
 import type { Checked } from "../wire/types.ts";
+import { checkCommand, checkOptions, commandGuards, kinds, type Warned } from "./check-options.ts";
 import { type GenesisFile, readGenesis } from "./genesis.ts";
 import { toJson } from "./native-values.ts";
-import { refuseStrays } from "./stray-names.ts";
 
 /** An Ed25519 public key: one of WebCrypto, its 32 bytes, or these in hex. */
 export type PublicKey = CryptoKey | Uint8Array | string;
@@ -38,6 +38,13 @@ export type SignCallOptions = {
   readonly after: number;
 };
 
+const { object, number } = kinds;
+const signNames = {
+  known: { genesis: object, interface: object, call: object, keys: object, after: number },
+  guarded: commandGuards,
+  elsewhere: { until: "the end follows from after" },
+};
+
 /** Two equal payments need different bytes, so the end is drawn at random. */
 const validEntries = 1_000_000;
 
@@ -50,8 +57,9 @@ export function principalOf(publicKey: PublicKey): string | Promise<string> {
 }
 
 /** The result runs once, however often it is sent. Rejects with a `TypeError` that names a mistake in the call. */
-export async function signCall(options: SignCallOptions): Promise<SignedFile> {
-  refuseStrays(options, ["genesis", "interface", "call", "keys", "after"]);
+export async function signCall(options: SignCallOptions): Promise<SignedFile & Warned> {
+  // The signed file has a fixed form, so the warnings are a property that JSON leaves out.
+  const warnings = [...checkOptions(options, signNames), ...checkCommand(options.call ?? {}).warnings];
   const { genesis, interface: given, call, keys, after } = options;
   if (!Number.isSafeInteger(after) || after < 0) throw new TypeError("after: expected a recent log index");
   if (keys.length === 0) throw new TypeError("keys: expected at least one key");
@@ -64,7 +72,8 @@ export async function signCall(options: SignCallOptions): Promise<SignedFile> {
     signatures: keys.map(() => undefined),
   };
   for (const pair of keys.filter(isPair)) proposal = await signWith(genesis, proposal, pair);
-  return signedFileOf(proposal);
+  const file = signedFileOf(proposal);
+  return warnings.length === 0 ? file : Object.defineProperty(file, "warnings", { value: warnings });
 }
 
 /** Adds a further party's signature. Show that party the call first: `readSignedCall`. */

@@ -1,41 +1,113 @@
-/** Recognises misspelt and misplaced names, for the gateway and both clients. Ignoring them would drop a payment's limit or its key. */
+/**
+ * Decides about a name that its reader does not know, for the gateway and both clients. It may be a field of the program's own, or a wish
+ * that is misspelt or misplaced. None is dropped silently: it is refused if it is most likely a wish, and gets a warning otherwise.
+ */
 import { editDistance } from "../state-machine/demo/command-words.ts";
 
-/** A request without one of these is valid, but does something else. */
-export const conditions: readonly string[] = ["expect", "gas", "args", "atLeast"];
+/** Whether a value could be meant for a name. */
+export type Fits = (value: unknown) => boolean;
 
-export function resembles(name: string, known: string): boolean {
-  const [given, wanted] = [name.toLowerCase().replace(/[-_\s]/g, ""), known.toLowerCase()];
-  const isCondition = conditions.includes(known);
-  if (
-    isCondition &&
-    /^(max)?(s|ed|ing|ations?|limit|max|index)?$/.test(given.replace(wanted, "")) &&
-    given.includes(wanted)
-  )
-    return true;
-  if (Math.abs(given.length - wanted.length) > 2) return false;
-  const sorted = (text: string): string => [...text].sort().join("");
-  const typosMax = isCondition && wanted.length > 4 ? 2 : 1;
-  return sorted(given) === sorted(wanted) || editDistance(given, wanted) <= typosMax;
+/** The names that one object, or one address, may have. */
+export type Names = {
+  readonly known: Readonly<Record<string, Fits>>;
+  /** Wishes for which a warning would come too late, each with the advice for a place that does not know it. */
+  readonly guarded?: Readonly<Partial<Record<Wish, string>>>;
+  /** Known names whose every lookalike is refused if its value fits. */
+  readonly strict?: readonly string[];
+  /** Advice on names that are valid elsewhere, and harmless here. */
+  readonly elsewhere?: Readonly<Record<string, string>>;
+};
+
+/** `text` continues a sentence about the name. */
+export type Verdict = { readonly isRefused: boolean; readonly text: string };
+
+/** `has` tells which other names are given. */
+export type Judge = (value: unknown, has: (name: string) => boolean) => Verdict;
+
+const wishes = ["expect", "gas", "args", "key", "atLeast", "at", "where"] as const;
+export type Wish = (typeof wishes)[number];
+
+const isObject: Fits = (value) => typeof value === "object" && value !== null;
+const isScalar: Fits = (value) => typeof value !== "object" && typeof value !== "boolean";
+/** A number of 13 digits is a time in milliseconds. */
+const isIndex: Fits = (value) => isScalar(value) && /^\d{1,12}$/.test(String(value));
+const isLimit: Fits = (value) => (typeof value === "string" ? value.includes(">=") : "least" in Object(value));
+
+/** Names in lower case without separators: `always` mean the wish whatever their value, `mostly` and misspellings if the value `fits`. */
+const spellings: Readonly<Record<Wish, { readonly always?: RegExp; readonly mostly?: RegExp; readonly fits: Fits }>> = {
+  expect: {
+    always: /^expect(s|ations?)?$/,
+    mostly: /^expect(ed|ing)$/,
+    fits: (value) => [value].flat().every(isLimit),
+  },
+  gas: { always: /^(max)?gas(limit|max)?$/, fits: isIndex },
+  args: { always: /^args$/, fits: isObject },
+  key: { always: /^x?idempoten(t|cy|ce)(key|id|token)?$/, fits: isScalar },
+  atLeast: { always: /^atleast(index)?$/, fits: isIndex },
+  at: { mostly: /^(atindex|asof|asofindex)$/, fits: isIndex },
+  where: { mostly: /^filters?$/, fits: isObject },
+};
+
+/** Longer names are cut in messages. */
+const nameCharactersMax = 100;
+
+/** The work that depends on the name alone is done once: all items of a batch may have the same field. */
+export function judgeOf(name: string, { known, guarded = {}, strict = [], elsewhere = {} }: Names): Judge {
+  const given = plain(name);
+  const own = Object.keys(known);
+  const whole = own.find((one) => name.startsWith(`${one}[`) || (name.startsWith(`${one}.`) && one in guarded));
+  if (whole !== undefined) return () => refused(`is unknown; give ${whole} its whole value, as JSON`);
+  const suspects = wishes.flatMap((wish) => {
+    const fits = guarded[wish] === undefined ? undefined : testFor(given, wish);
+    const text = own.includes(wish) ? `is unknown; write ${wish}` : guarded[wish];
+    return fits === undefined || text === undefined ? [] : [{ fits, text }];
+  });
+  const slipped = own.find((one) => isSlip(given, plain(one)));
+  const similar = slipped ?? own.find((one) => isNear(given, plain(one), 1));
+  const meant = slipped ?? strict.find((one) => one === similar);
+  const advice = Object.hasOwn(elsewhere, name) ? `; ${elsewhere[name]}` : similar && `; did you mean ${similar}?`;
+  return (value, has) => {
+    const suspect = suspects.find(({ fits }) => fits(value));
+    if (suspect !== undefined) return refused(suspect.text);
+    if (meant !== undefined && !has(meant) && known[meant]?.(value)) return refused(`is unknown; write ${meant}`);
+    return { isRefused: false, text: `was ignored${advice ?? ""}` };
+  };
 }
 
-/** Throws a `TypeError` for a member that is not `known` and must not be ignored. Other members of a program's own are harmless. */
-export function refuseStrays(given: object, known: readonly string[]): void {
-  for (const [name, value] of Object.entries(given)) {
-    if (value === undefined || known.includes(name)) continue;
-    const meant = ["expect", "gas", "args"].find((one) => resembles(name, one));
-    if (meant !== undefined)
-      throw new TypeError(`${name} is misspelt or in the wrong place; write ${meant} in the call`);
-    if (name.toLowerCase() === "key" || resembles(name, "idempotencyKey"))
-      throw new TypeError(`${name} has no effect here; juno-bft/http takes a key as in send(command, { key })`);
-  }
-  refuseMisspelt(given, known);
+/** A name as messages show it. */
+export function shownName(name: string): string {
+  return name.length > nameCharactersMax ? `${name.slice(0, nameCharactersMax).toWellFormed()}…` : name;
 }
 
-/** The part of `refuseStrays` for options that have nothing to do with a command. */
-export function refuseMisspelt(given: object, known: readonly string[]): void {
-  for (const [name, value] of Object.entries(given)) {
-    const meant = value === undefined || known.includes(name) ? undefined : known.find((one) => resembles(name, one));
-    if (meant !== undefined) throw new TypeError(`${name} is unknown; write ${meant}`);
-  }
+function refused(text: string): Verdict {
+  return { isRefused: true, text };
+}
+
+function plain(name: string): string {
+  return name.toLowerCase().replace(/[-_\s]/g, "");
+}
+
+/** With which values this name stands for the wish; undefined if with none. */
+function testFor(given: string, wish: Wish): Fits | undefined {
+  const { always, mostly, fits } = spellings[wish];
+  if (always?.test(given) || (wish === "key" && isNear(given, "idempotencykey", 2))) return () => true;
+  const wanted = plain(wish);
+  // One letter turns a short name into many other words: gap, orgs, keys.
+  const editsMax = Math.min(2, Math.max(0, wanted.length - 4));
+  const isMisspelt = isNear(given, wanted, editsMax) || (wanted.length > 2 && isSlip(given, wanted));
+  return isMisspelt || mostly?.test(given) ? fits : undefined;
+}
+
+function isNear(given: string, wanted: string, editsMax: number): boolean {
+  return Math.abs(given.length - wanted.length) <= editsMax && editDistance(given, wanted) <= editsMax;
+}
+
+/** The same letters in another order, or with an inner one left out or any doubled. Unlike another letter, these rarely make another word. */
+function isSlip(given: string, wanted: string): boolean {
+  if (Math.abs(given.length - wanted.length) > 1) return false;
+  if (given.length === wanted.length) return [...given].sort().join("") === [...wanted].sort().join("");
+  return [...wanted].some((letter, i) => {
+    const [before, after] = [wanted.slice(0, i), wanted.slice(i + 1)];
+    return given === before + letter + letter + after || (before !== "" && after !== "" && given === before + after);
+  });
 }

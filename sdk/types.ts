@@ -12,6 +12,8 @@ export type Account = {
 /** In the order of the commands. */
 export type BatchResult = {
   readonly results: readonly (Result | Pending)[];
+  /** Each names a part of the request that was ignored. */
+  readonly warnings?: readonly string[];
 };
 
 /** A command's result. */
@@ -49,6 +51,8 @@ export type Result = {
   readonly receipt?: Receipt | null;
   /** Why `receipt` is null. */
   readonly noReceipt?: string;
+  /** Each names a part of the request that was ignored. */
+  readonly warnings?: readonly string[];
 };
 
 /** One row that a command changed, as text; null where there was or is no row. */
@@ -81,6 +85,8 @@ export type Pending = {
   /** Null until the command is signed. */
   readonly request: number | null;
   readonly pending: true;
+  /** Each names a part of the request that was ignored. */
+  readonly warnings?: readonly string[];
 };
 
 /** A call of a published contract. */
@@ -225,6 +231,8 @@ export type Problem = {
   /** With `behind`: how far the gateway has read the log. */
   readonly applied?: number;
   readonly committed?: number | null;
+  /** Each names a part of the request that was ignored. */
+  readonly warnings?: readonly string[];
 };
 
 /** done: the command is in the log. never: it takes no effect unless it is sent again. unknown: ask again with the same key. */
@@ -251,4 +259,6 @@ export type QueryResult = {
   readonly receipt?: Receipt | null;
   /** Why `receipt` is null. */
   readonly noReceipt?: string;
+  /** Each names a part of the request that was ignored. */
+  readonly warnings?: readonly string[];
 };

@@ -48,7 +48,7 @@ export type FindInterface = (path: string) => ModuleInterface | undefined;
 
 export const gasDefault = 100_000;
 
-export const callMembers: readonly string[] = ["module", "command", "args", "gas", "expect"];
+const callMembers: readonly string[] = ["module", "command", "args", "gas", "expect"];
 
 /** A misspelt `expect` must not go unnoticed, so a call has no other members. */
 export function flawOfCall(call: Pick<TypedCall, "gas">): string | undefined {

@@ -194,7 +194,8 @@ export function findCommand(commands: Commands, client: number, request: number)
   const row = commandOfRequest(commands.keys, known?.request ?? request);
   if (row === undefined) return known;
   const { key, body, position, receipt } = row;
-  if (receipt !== undefined) return addCommand(createSubmission(key, body, true), { request: row.request, receipt });
+  if (receipt !== undefined)
+    return addCommand(createSubmission(key, body, true), { position, request: row.request, receipt });
   const submission = submissionOf(commands, key);
   return submission && resume(commands, submission).sent[position];
 }

@@ -4,6 +4,7 @@
  *
  * Rule  a row with an envelope may take effect at any time
  * Rule  a key is removed as a whole, and only when its time is over
+ * Rule  that time is the gateway's running time: the machine's clock may jump, in either direction and also at a start
  */
 import { closeSync, fsyncSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -19,7 +20,7 @@ import {
   textOf,
 } from "../../ledger/sqlite.ts";
 import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
-import { applyMs, expireMs, keyGraceMs } from "../limits.ts";
+import { applyMs, clockSaveMs, expireMs, keyGraceMs } from "../limits.ts";
 
 export type KeyedCommand = {
   readonly key: string;
@@ -50,6 +51,10 @@ export type Keys = KeyLimits & {
   readonly ticker: NodeJS.Timeout;
   /** By `performance.now`. Until then, keys expire only to make room. */
   readonly graceEnd: number;
+  /** The keys' clock is this plus `performance.now`. It stands still while no gateway has the file open. */
+  readonly clockOffset: number;
+  /** The last time of that clock that was written down. */
+  savedMs: number;
   nextSync: Promise<void> | undefined;
   /** Of the file, without its free pages. */
   bytes: number;
@@ -84,7 +89,15 @@ const migration = `
   PRAGMA user_version = 1;
 `;
 
+/** Up to version 0.3, keys had the machine's time. The keys' own clock starts at the newest of them, unless that lies in the future. */
+const clockMigration = `
+  CREATE TABLE clock (ms INTEGER NOT NULL) STRICT;
+  INSERT INTO clock SELECT min(unixepoch() * 1000, coalesce(max(written_ms), unixepoch() * 1000)) FROM age;
+  UPDATE age SET written_ms = (SELECT ms FROM clock) WHERE written_ms > (SELECT ms FROM clock);
+`;
+
 const queries = {
+  saveClock: "UPDATE clock SET ms = ?",
   // SQLite reads a whole outcome to reach a column behind it.
   find: `SELECT key, position, body, request, envelope, iif(typeof(outcome) = 'blob', log_index, NULL) AS log_index,
     iif(typeof(outcome) = 'blob', NULL, failure) AS failure FROM command WHERE key = ? ORDER BY position`,
@@ -120,6 +133,10 @@ export function openKeys(folder: string, limits: KeyLimits): Keys {
   const db = openDatabase(keysFileIn(folder), "write");
   db.exec(schema);
   if (pragma(db, "user_version") === 0) db.exec(`BEGIN; ${migration} COMMIT`);
+  if (db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'clock'").get() === undefined)
+    db.exec(`BEGIN; ${clockMigration} COMMIT`);
+  const last = db.prepare("SELECT max(ms, coalesce((SELECT max(written_ms) FROM age), 0)) AS ms FROM clock").get();
+  const savedMs = numberOf(last?.ms);
   const prepared = Object.entries(queries).map(([name, text]) => [name, db.prepare(text)]);
   const keys: Keys = {
     ...limits,
@@ -127,7 +144,9 @@ export function openKeys(folder: string, limits: KeyLimits): Keys {
     statements: Object.fromEntries(prepared),
     queue: [],
     makeDurable: () => writeQueue(keys, "FULL"),
-    ticker: setInterval(() => removeExpired(keys), expireMs),
+    ticker: setInterval(() => tick(keys), expireMs),
+    clockOffset: savedMs - performance.now(),
+    savedMs,
     nextSync: undefined,
     graceEnd: performance.now() + Math.min(keyGraceMs, limits.keyHours * 3_600_000),
     bytes: 0,
@@ -140,6 +159,7 @@ export function openKeys(folder: string, limits: KeyLimits): Keys {
 export function closeKeys(keys: Keys): void {
   clearInterval(keys.ticker);
   flush(keys);
+  saveClock(keys);
   keys.db.close();
 }
 
@@ -264,7 +284,7 @@ function writeQueue(keys: Keys, synchronous: "FULL" | "NORMAL"): void {
   keys.queue = [];
   inWrite(keys, synchronous, () => {
     for (const [, write] of queue) write();
-    for (const key of new Set(queue.map(([one]) => one))) statements.touch.run(key, Date.now());
+    for (const key of new Set(queue.map(([one]) => one))) statements.touch.run(key, nowOf(keys));
   });
 }
 
@@ -277,6 +297,24 @@ function inWrite(keys: Keys, synchronous: "FULL" | "NORMAL", write: () => void):
     db.exec("COMMIT");
   } finally {
     if (db.isTransaction) db.exec("ROLLBACK");
+  }
+}
+
+function nowOf({ clockOffset }: Keys): number {
+  return Math.floor(clockOffset + performance.now());
+}
+
+function tick(keys: Keys): void {
+  if (nowOf(keys) - keys.savedMs >= clockSaveMs) saveClock(keys);
+  removeExpired(keys);
+}
+
+function saveClock(keys: Keys): void {
+  keys.savedMs = nowOf(keys);
+  try {
+    inWrite(keys, "NORMAL", () => keys.statements.saveClock.run(keys.savedMs));
+  } catch {
+    // The disk may be full. After a restart, keys then hold longer.
   }
 }
 
@@ -296,11 +334,11 @@ function removeExpired(keys: Keys): void {
   }
 }
 
-function removeOldest({ statements, keyHours }: Keys): boolean {
-  const { expired, hasEnvelope, touch, removeCommands, removeNotes, removeAge } = statements;
-  const key = textOf(expired.get(Date.now() - keyHours * 3_600_000)?.key);
+function removeOldest(keys: Keys): boolean {
+  const { expired, hasEnvelope, touch, removeCommands, removeNotes, removeAge } = keys.statements;
+  const key = textOf(expired.get(nowOf(keys) - keys.keyHours * 3_600_000)?.key);
   if (key === undefined) return false;
-  if (hasEnvelope.get(key) !== undefined) touch.run(key, Date.now());
+  if (hasEnvelope.get(key) !== undefined) touch.run(key, nowOf(keys));
   else for (const remove of [removeCommands, removeNotes, removeAge]) remove.run(key);
   return true;
 }

@@ -2,9 +2,11 @@
 
 import { z } from "zod";
 import { because } from "../../cluster/files/because.ts";
+import { findLoss } from "../../hopper/json/exact-json.ts";
+import { judgeOf, type Names, shownName } from "../../sdk/stray-names.ts";
 import type { Checked } from "../../wire/types.ts";
 import { bodyDepthMax, bodyItemsMax, bodyPartsMax, objectMembersMax, strayNamesMax } from "../limits.ts";
-import { flawOfStray, tidyMembers } from "./stray-members.ts";
+import { type Advice, isRead, tidyMembers } from "./stray-members.ts";
 
 export type Shape = Readonly<Record<string, z.ZodType>>;
 
@@ -13,14 +15,16 @@ export type Flaw = {
   readonly reason: string;
   /** The way to the wrong member of a body. */
   readonly path?: readonly PropertyKey[];
+  readonly warnings?: readonly string[];
 };
 
-export type Read<T> = { readonly ok: true; readonly value: T } | Flaw;
+/** Each of the `warnings` names something that was ignored. */
+export type Read<T> = { readonly ok: true; readonly value: T; readonly warnings?: readonly string[] } | Flaw;
 
 export type BodyForm<Body> = {
   readonly schema: z.ZodType<Body>;
-  /** Makes the document from the body's text, or throws. Default: `JSON.parse`. */
-  readonly parse?: (text: string) => unknown;
+  /** Rewrites the body's text as the JSON that the schema describes, or throws. Default: it is that already. */
+  readonly asJson?: (text: string) => string;
 };
 
 type JsonSchema = z.core.JSONSchema.JSONSchema;
@@ -29,62 +33,98 @@ export function jsonSchemaOf(schema: z.ZodType): JsonSchema {
   return z.toJSONSchema(schema, { io: "input", unrepresentable: "any" });
 }
 
-/** Makes the check of a path's or a query's parameters. With the schema of the `body`, it notices members that belong there. */
+/** Makes the check of a path's or a query's parameters. */
 export function parameterChecker<S extends Shape>(
   shape: S | undefined,
-  body?: z.ZodType,
-): (given: Iterable<readonly [string, string]>) => Read<z.output<z.ZodObject<S>>> {
+  advice: Advice = {},
+): (given: readonly Parameter[]) => Read<z.output<z.ZodObject<S>>> {
   const schema = z.object(shape);
   const forms = new Map(Object.entries(shape ?? {}).map(([name, one]) => [name, jsonSchemaOf(one)]));
-  const names = [...forms.keys()];
+  const fits = (name: string) => (value: unknown) =>
+    shape?.[name]?.safeParse(forms.get(name)?.type === "string" ? String(value) : value).success === true;
+  const names = { ...advice, known: Object.fromEntries([...forms.keys()].map((name) => [name, fits(name)])) };
   return (given) => {
-    const texts = new Map<string, string>();
-    let count = 0;
-    for (const [name, text] of given) {
-      if (++count > strayNamesMax)
-        return { ok: false, reason: `the address has more than ${strayNamesMax} parameters` };
-      const stray = forms.has(name) ? undefined : flawOfStray(name, names, body);
-      if (stray !== undefined) return { ok: false, reason: `the parameter ${name} ${stray}` };
-      if (forms.has(name) && !texts.has(name)) texts.set(name, text);
+    const texts = sortParameters(given, names);
+    if (!texts.ok) return texts;
+    const values: Record<string, unknown> = {};
+    for (const [name, text] of texts.value) {
+      const value = parameterValue(forms.get(name)?.type, text);
+      const loss = typeof value === "object" ? findLoss(text) : undefined;
+      if (loss !== undefined) return { ok: false, reason: `${placeOf([name, ...loss.path])} ${loss.flaw}` };
+      values[name] = value;
     }
-    const values = [...texts].map(([name, text]) => [name, parameterValue(forms.get(name), text)]);
-    const read = checkSchema(schema, Object.fromEntries(values));
-    if (read.ok) return { ok: true, value: read.value as z.output<z.ZodObject<S>> };
+    const read = checkSchema(schema, values);
+    if (read.ok) return { ...texts, value: read.value as z.output<z.ZodObject<S>> };
     const name = String(read.path?.[0]);
     const { type, minimum, maximum } = forms.get(name) ?? {};
     const reason = type === "integer" ? `${name} must be a whole number from ${minimum} to ${maximum}` : read.reason;
-    return { ok: false, reason: `${reason}; is ${JSON.stringify(texts.get(name)) ?? "missing"}` };
+    return { ok: false, reason: `${reason}; is ${JSON.stringify(texts.value.get(name)) ?? "missing"}` };
   };
 }
 
+type Parameter = readonly [name: string, text: string];
+
+/** The texts of the known parameters, with warnings about the others. */
+function sortParameters(given: readonly Parameter[], names: Names): Read<ReadonlyMap<string, string>> {
+  if (given.length > strayNamesMax)
+    return { ok: false, reason: `the address has more than ${strayNamesMax} parameters` };
+  const texts = new Map<string, string>();
+  const warnings = new Set<string>();
+  for (const [name, text] of given) {
+    if (Object.hasOwn(names.known, name)) {
+      if ((texts.get(name) ?? text) !== text)
+        return { ok: false, reason: `the parameter ${name} is given twice, with different values` };
+      texts.set(name, text);
+      continue;
+    }
+    const has = (other: string): boolean => given.some(([one]) => one === other);
+    const verdict = judgeOf(name, names)(parameterValue(undefined, text), has);
+    const message = `the parameter ${shownName(name)} ${verdict.text}`;
+    if (verdict.isRefused) return { ok: false, reason: message };
+    warnings.add(message);
+  }
+  return { ok: true, value: texts, warnings: [...warnings] };
+}
+
 /** A text that is not what the schema wants stays a text, which the schema then refuses. */
-function parameterValue(form: JsonSchema | undefined, text: string): unknown {
-  if (form?.type === "string") return text;
-  if (form?.type === "integer") return /^-?\d{1,16}$/.test(text) ? Number(text) : text;
+function parameterValue(type: JsonSchema["type"], text: string): unknown {
+  if (type === "string") return text;
+  if (type === "integer") return /^-?\d{1,16}$/.test(text) ? Number(text) : text;
   const read = readJson(text);
-  return read.ok ? read.value : text;
+  return read.ok ? read.value.document : text;
 }
 
 /** The media type is ignored but for its charset: `curl -d` sends a wrong one. */
-export function checkBody<Body>(form: BodyForm<Body> | undefined, bytes: Uint8Array, type = ""): Read<Body> {
-  if (form === undefined) return { ok: true, value: undefined as Body };
+export function checkBody<Body>(
+  form: BodyForm<Body> | undefined,
+  advice: Advice,
+  bytes: Uint8Array,
+  type = "",
+): Read<Body> {
+  if (form === undefined)
+    return { ok: true, value: undefined as Body, warnings: bytes.length === 0 ? [] : ["the body was ignored"] };
   const text = decodeBody(bytes, type);
-  return text.ok ? checkText(form, text.value) : text;
+  return text.ok ? checkText(form, advice, text.value) : text;
 }
 
-export function checkText<Body>({ schema, parse }: BodyForm<Body>, text: string): Read<Body> {
-  const document = readJson(text, parse);
-  if (!document.ok) return document;
-  const stray = tidyMembers(schema, document.value);
+export function checkText<Body>({ schema, asJson }: BodyForm<Body>, advice: Advice, text: string): Read<Body> {
+  const read = readJson(text, asJson);
+  if (!read.ok) return read;
+  const { document, json } = read.value;
+  const { refused, ignored } = tidyMembers(schema, document, advice);
+  const stray = refused ?? findLoss(json, (path) => isRead(schema, path));
   if (stray !== undefined) return { ok: false, reason: `${placeOf(stray.path)} ${stray.flaw}`, path: stray.path };
-  return checkSchema(schema, document.value);
+  return { ...checkSchema(schema, document), warnings: ignored.map(({ path, flaw }) => `${placeOf(path)} ${flaw}`) };
 }
 
-function readJson(text: string, parse: (text: string) => unknown = JSON.parse): Checked<unknown> {
-  const reason = text.length > bodyDepthMax ? flawOfStructure(text) : undefined;
-  if (reason !== undefined) return { ok: false, reason };
+function readJson(
+  text: string,
+  asJson: (text: string) => string = String,
+): Checked<{ readonly document: unknown; readonly json: string }> {
   try {
-    return { ok: true, value: parse(text) };
+    const json = asJson(text);
+    const reason = json.length > bodyDepthMax ? flawOfStructure(json) : undefined;
+    return reason === undefined ? { ok: true, value: { document: JSON.parse(json), json } } : { ok: false, reason };
   } catch (error) {
     return { ok: false, reason: `not JSON: ${because(error)}` };
   }

@@ -101,6 +101,7 @@ export function clusterRoutes(parts: Parts): readonly Route[] {
       method: "GET",
       path: "/v1/genesis",
       summary: "The members of the cluster and their keys",
+      isFile: true,
       answers: { 200: { about: "The file genesis.json.", schema: genesisSchema } },
       handle: async () => ({ status: 200, type: "application/json", content: parts.genesisText }),
     }),

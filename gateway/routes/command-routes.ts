@@ -55,7 +55,7 @@ export function commandRoutes(parts: Parts): readonly Route[] {
       body: {
         about: "The command. One of the demo may also be sent as plain text.",
         schema: commandSchema,
-        parse: (text) => (text.trimStart().startsWith("{") ? JSON.parse(text) : { command: text.trim() }),
+        asJson: (text) => (text.trimStart().startsWith("{") ? text : JSON.stringify({ command: text.trim() })),
       },
       answers: commandAnswers,
       handle: (call) => sendOne(parts, call),
@@ -88,7 +88,7 @@ export function commandRoutes(parts: Parts): readonly Route[] {
       path: "/v1/commands/{client}/{request}",
       summary: "The result of a command that was sent before",
       params: { client: z.int().min(0), request: z.int().min(0) },
-      query: { wait: waitParameter(0) },
+      query: { wait: waitParameter(0), receipt: receiptParameter() },
       answers: commandAnswers,
       effectIfUnread: () => "unknown",
       handle: async ({ params, query, signal }) => {
@@ -96,7 +96,8 @@ export function commandRoutes(parts: Parts): readonly Route[] {
         if (sent === undefined)
           return failureAnswer(undecided("not-found", "this gateway knows no such command, or not any more"));
         if (isUnderWay(sent)) await waitFor(sent.submission.settled.promise, query.wait * 1000, signal);
-        return answerOf(parts, sent);
+        if (query.receipt === 0 || sent.receipt === undefined) return answerOf(parts, sent);
+        return answerOf(parts, sent, await proveWhenSettled(parts, sent, commands.client.holdNumbers()));
       },
     }),
   ];
@@ -120,8 +121,9 @@ function malformed(commands: Commands, { reason, path = [] }: Flaw, { headers }:
   });
 }
 
-async function start(
-  parts: Parts,
+/** Sends the commands under the request's Idempotency-Key, if it has one. */
+export async function submitByKey(
+  parts: Sender,
   { headers, bytes, signal }: Call,
   given: readonly GivenCommand[],
 ): Promise<Submission | Failure> {
@@ -143,7 +145,7 @@ async function sendOne(parts: Parts, call: Call<{ wait: number; receipt: number 
   const { commands } = parts;
   using hold = new DisposableStack();
   if (call.query.receipt === 1) hold.use(commands.client.holdNumbers());
-  const started = await start(parts, call, [call.body]);
+  const started = await submitByKey(parts, call, [call.body]);
   if ("code" in started) return refusalOf(parts, call, started);
   const [sent] = started.sent;
   if (sent === undefined) throw new Error("assert: a submission has a command");
@@ -158,7 +160,8 @@ async function proveWhenSettled({ commands, prove }: Parts, sent: Sent, hold: Di
   const { submission } = sent;
   if (isUnderWay(sent)) await submission.settled.promise;
   if (sent.receipt === undefined) return {};
-  return await prove(submission.isStored ? submission.key : undefined, {
+  // The first command's receipt is stored with the key, so the others of a batch must not ask for that.
+  return await prove(submission.isStored && sent.position === 0 ? submission.key : undefined, {
     ...sent.receipt,
     client: commands.client.id,
   }).catch((error: unknown) => ({ receipt: null, noReceipt: String(error) }));
@@ -176,7 +179,7 @@ async function answerOf({ commands, replica }: Parts, sent: Sent, proven: WithRe
 }
 
 async function sendBatch(parts: Parts, call: Call<{ wait: number }>, given: readonly GivenCommand[]): Promise<Answer> {
-  const started = await start(parts, call, given);
+  const started = await submitByKey(parts, call, given);
   if ("code" in started) {
     const { command, detail } = started;
     const placed = command === undefined ? detail : `command ${command}: ${detail}`;

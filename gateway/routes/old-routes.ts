@@ -6,23 +6,29 @@ import { z } from "zod";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { detailOf, type Failure } from "../commands/command-answers.ts";
 import type { Sent } from "../commands/commands.ts";
-import { findCommand, type Sender, submit, waitForResults } from "../commands/keyed-commands.ts";
+import { findCommand, type Sender, waitForResults } from "../commands/keyed-commands.ts";
 import { inSlices } from "../in-slices.ts";
-import { bodyBytesMax, pollBytesMax, underWayMax, waitMax } from "../limits.ts";
+import { bodyBytesMax, pollBytesMax, strayNamesMax, underWayMax, waitMax } from "../limits.ts";
 import { beforeShowing } from "../replica/fresh-reads.ts";
 import { checkText } from "./check-request.ts";
-import { type Answer, json, plainText, type Route, route } from "./route.ts";
+import { submitByKey } from "./command-routes.ts";
+import { type Answer, type Call, json, plainText, type Route, route } from "./route.ts";
+import { adviceOf } from "./warnings.ts";
 import { withList } from "./with-list.ts";
 
 const account = z.string().regex(/^\s*\S+\s*$/, "expected a name without blanks");
 const amount = z.union([z.string(), z.number()]).describe("A number, or a fraction such as 3%2.");
+/** The original Juno ignored them too. */
+const unread = { data: z.unknown().optional(), digest: z.unknown().optional() };
 /** Unknown members next to an account alone are refused: any of them may be a misnamed amount. */
-const creation = z.strictObject({ account, data: z.unknown().optional(), digest: z.unknown().optional() });
-const anyPayload = z.looseObject({
+const creation = z.strictObject({ account, ...unread });
+const anyPayload = z.object({
   code: z.string().optional(),
   account: account.optional(),
   amount: amount.optional(),
+  ...unread,
 });
+const sending = { method: "POST", headers: { "Idempotency-Key": "As for /v1/commands." } } as const;
 
 const submitted = z.object({ status: z.enum(["Success", "Failure"]), cmdid: z.string(), message: z.string() });
 const polled = z.object({
@@ -35,36 +41,49 @@ const polled = z.object({
 type Submitted = z.output<typeof submitted>;
 
 export function oldRoutes(sender: Sender): readonly Route[] {
-  const one = (payload: z.output<typeof anyPayload>, signal: AbortSignal) =>
-    send(sender, [commandOf(payload)], signal).then(json);
+  const one = (payload: z.output<typeof anyPayload>, call: Call) => send(sender, [commandOf(payload)], call).then(json);
   return [
     route({
+      ...sending,
       id: "oldHopper",
-      method: "POST",
       path: "/hopper",
       summary: "Sends a command and returns its text, as in the original Juno",
-      body: { about: "The command.", type: "text/plain", schema: z.string(), parse: (text) => text.trim() },
+      body: {
+        about: "The command.",
+        type: "text/plain",
+        schema: z.string(),
+        asJson: (text) => JSON.stringify(text.trim()),
+      },
       answers: { 200: { about: "Its result, or why there is none.", type: "text/plain" } },
       onMalformed: async ({ reason }) => plainText(reason),
-      handle: async ({ body, signal }) => plainText(await textOf(sender, body, signal)),
+      handle: async (call) => plainText(await textOf(sender, call.body, call)),
     }),
-    oldRoute({ id: "oldCreate", path: "accounts/create", summary: "Makes an account" }, z.object({ account }), one),
     oldRoute(
-      { id: "oldAdjust", path: "accounts/adjust", summary: "Adds to an account" },
-      z.object({ account, amount }),
+      { id: "oldCreate", path: "accounts/create", summary: "Makes an account" },
+      z.object({ account, ...unread }),
       one,
     ),
-    oldRoute({ id: "oldTransact", path: "transact", summary: "Sends a command" }, z.object({ code: z.string() }), one),
+    oldRoute(
+      { id: "oldAdjust", path: "accounts/adjust", summary: "Adds to an account" },
+      z.object({ account, amount, ...unread }),
+      one,
+    ),
+    oldRoute(
+      { id: "oldTransact", path: "transact", summary: "Sends a command" },
+      z.object({ code: z.string(), ...unread }),
+      one,
+    ),
     oldRoute(
       { id: "oldBatch", path: "cmd/batch", summary: "Sends several of these payloads, each as JSON text" },
       z.object({ cmds: z.array(z.string()).min(1).max(underWayMax) }),
-      ({ cmds }, signal) => sendBatch(sender, cmds, signal).then(json),
+      ({ cmds }, call) => sendBatch(sender, cmds, call).then(json),
     ),
     oldRoute(
       {
         id: "oldPoll",
         path: "poll",
         summary: "Says what became of commands",
+        onlyReads: true,
         answer: z.union([z.object({ results: z.array(polled) }), submitted]),
       },
       z.object({ cmdids: z.array(z.union([z.string(), z.number()])) }),
@@ -74,33 +93,41 @@ export function oldRoutes(sender: Sender): readonly Route[] {
 }
 
 function oldRoute<Payload>(
-  { id, path, summary, answer = submitted }: Pick<Route, "id" | "path" | "summary"> & { readonly answer?: z.ZodType },
+  {
+    path,
+    summary,
+    answer = submitted,
+    ...rest
+  }: Pick<Route, "id" | "path" | "summary" | "onlyReads"> & { readonly answer?: z.ZodType },
   payload: z.ZodType<Payload>,
-  handle: (payload: Payload, signal: AbortSignal) => Promise<Answer>,
+  handle: (payload: Payload, call: Call) => Promise<Answer>,
 ): Route {
   return route({
-    id,
-    method: "POST",
+    ...(rest.onlyReads ? { method: "POST" } : sending),
+    ...rest,
     path: `/api/juno/v1/${path}`,
     summary: `${summary}, as in the original Juno`,
-    body: { about: "`digest` is ignored.", schema: z.object({ payload }), parse: parseExactly },
+    body: {
+      about: "`digest` is ignored.",
+      schema: z.object({ payload, digest: unread.digest }),
+      asJson: withFractions,
+    },
     answers: { 200: { about: "With the status `Failure`, nothing was sent.", schema: answer } },
     onMalformed: async ({ reason }) => json(malformed(reason)),
-    handle: ({ body, signal }) => handle(body.payload, signal),
+    handle: (call) => handle(call.body.payload, call),
   });
 }
 
 /** Rewrites each decimal `amount` as a fraction before the text is parsed, which would round it: 1.25 is 125%100. */
-function parseExactly(text: string): unknown {
+function withFractions(text: string): string {
   const decimal = /(?<!\\)"amount"\s*:\s*(-?\d+)(?:\.(\d+))?(?:[eE]([-+]?\d{1,3}))?(?=\s*[,}])/g;
   let zeros = 0;
-  const exact = text.replace(decimal, (_, whole: string, part = "", exponent = "0") => {
+  return text.replace(decimal, (_, whole: string, part = "", exponent = "0") => {
     const places = part.length - Number(exponent);
     zeros += Math.abs(places);
     if (zeros > bodyBytesMax) throw new RangeError("the amounts have too many digits");
     return `"amount":"${whole}${part}${"0".repeat(Math.max(0, -places))}%1${"0".repeat(Math.max(0, places))}"`;
   });
-  return JSON.parse(exact);
 }
 
 function commandOf(payload: z.output<typeof anyPayload>): string {
@@ -110,21 +137,30 @@ function commandOf(payload: z.output<typeof anyPayload>): string {
     : `AdjustAccount ${payload.account} ${payload.amount}`;
 }
 
-async function sendBatch(sender: Sender, texts: readonly string[], signal: AbortSignal): Promise<Submitted> {
+async function sendBatch(sender: Sender, texts: readonly string[], call: Call): Promise<Submitted> {
+  const advice = adviceOf(sending);
+  const warned = new Set<string>();
   const given: string[] = [];
   for await (const text of inSlices(texts)) {
-    const read = checkText({ schema: anyPayload, parse: parseExactly }, text);
+    const read = checkText({ schema: anyPayload, asJson: withFractions }, advice, text);
     const isClear = read.ok && (read.value.code ?? (read.value.account && read.value.amount)) !== undefined;
-    const payload = isClear || !read.ok ? read : checkText({ schema: creation }, text);
+    const payload = isClear || !read.ok ? read : checkText({ schema: creation }, advice, text);
     if (!payload.ok) return malformed(`cmds[${given.length}]: ${payload.reason}`);
+    const { code, account: name, amount: sum } = read.ok ? read.value : {};
+    const unused =
+      code !== undefined && (name ?? sum) !== undefined ? ["account and amount were ignored next to code"] : [];
+    for (const warning of [...(payload.warnings ?? []), ...unused]) {
+      if (warned.size < strayNamesMax && !warned.has(warning)) call.warnings.push(`cmds[${given.length}]: ${warning}`);
+      warned.add(warning);
+    }
     given.push(commandOf(payload.value));
   }
-  return send(sender, given, signal);
+  return send(sender, given, call);
 }
 
 /** Answers as soon as the commands are sent. The id of several is that of the last one, which takes effect after the others. */
-async function send(sender: Sender, given: readonly string[], signal: AbortSignal): Promise<Submitted> {
-  const last = await lastSent(sender, given, 0, signal);
+async function send(sender: Sender, given: readonly string[], call: Call): Promise<Submitted> {
+  const last = await lastSent(sender, given, 0, call);
   if ("code" in last) return { status: "Failure", cmdid: "", message: detailOf(last) };
   const count = last.position + 1;
   const message = count === given.length ? "" : `only the first ${count} commands are sent so far`;
@@ -132,16 +168,11 @@ async function send(sender: Sender, given: readonly string[], signal: AbortSigna
 }
 
 /** The last command that is signed after this time; a failure only if none ever will be. */
-async function lastSent(
-  sender: Sender,
-  given: readonly string[],
-  ms: number,
-  signal: AbortSignal,
-): Promise<Sent | Failure> {
-  const submission = await submit(sender, { given, signal });
+async function lastSent(sender: Sender, given: readonly string[], ms: number, call: Call): Promise<Sent | Failure> {
+  const submission = await submitByKey(sender, call, given);
   if ("code" in submission) return submission;
   const { sent } = submission;
-  await waitForResults(sender.commands, submission, ms, signal);
+  await waitForResults(sender.commands, submission, ms, call.signal);
   const last = sent.findLast(({ request }) => request !== undefined) ?? sent[0]?.failure;
   if (last === undefined) throw new Error("assert: a command is signed or taken back");
   return last;
@@ -184,8 +215,8 @@ function poll(sent: Sent | undefined, cmdid: string): z.output<typeof polled> {
   };
 }
 
-async function textOf(sender: Sender, text: string, signal: AbortSignal): Promise<string> {
-  const sent = await lastSent(sender, [text], waitMax * 1000, signal);
+async function textOf(sender: Sender, text: string, call: Call): Promise<string> {
+  const sent = await lastSent(sender, [text], waitMax * 1000, call);
   if ("code" in sent) return detailOf(sent);
   if (sent.receipt === undefined) return `request ${sent.request} may still take effect`;
   await beforeShowing(sender.replica, [sent.receipt]);

@@ -19,6 +19,7 @@ export function openapiRoute(routes: readonly Route[], describeOthers: () => Pro
     path: "/openapi.json",
     summary: "This description",
     isOpen: true,
+    isFile: true,
     answers: { 200: { about: "An OpenAPI 3.1 document.", schema: anyObject } },
     handle: async () => {
       document ??= openapi(await describeOthers(), describeRoutes([...routes, own]), version);
@@ -43,7 +44,12 @@ function openapi(others: ApiPart, own: ApiPart, version: string): object {
   const token = { type: "http", scheme: "bearer", description: "Only if the gateway has a tokenFile." };
   return {
     openapi: "3.1.0",
-    info: { title: "Juno", version, description: "The HTTP gateway of a Juno cluster." },
+    info: {
+      title: "Juno",
+      version,
+      description:
+        "The HTTP gateway of a Juno cluster. Every answer names the fields and parameters that were ignored, in `warnings` and in the header Juno-Warnings.",
+    },
     // Relative to this document, so that it holds under a proxy's sub-path.
     servers: [{ url: "." }],
     paths: { ...own.paths, ...others.paths },

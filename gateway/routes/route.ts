@@ -21,6 +21,7 @@ import type { Effect } from "../../sdk/types.ts";
 import { turnBytesMax } from "../limits.ts";
 import { type BodyForm, checkBody, type Flaw, parameterChecker, type Shape } from "./check-request.ts";
 import { problem } from "./problems.ts";
+import { adviceOf, checkHeaders, withWarnings } from "./warnings.ts";
 
 export { type Answer, plainText };
 
@@ -45,6 +46,8 @@ export type Call<Query = unknown, Body = unknown, Params = unknown> = Omit<RawCa
   readonly params: Params;
   readonly query: Query;
   readonly body: Body;
+  /** Names what was ignored. The answer gets them, with those that the handler adds. */
+  readonly warnings: string[];
 };
 
 export type Content = {
@@ -73,6 +76,10 @@ type Description<Query extends Shape, Body, Params extends Shape> = {
   readonly answers: Readonly<Record<number, Content>>;
   /** Needs no token: only for probes and for files that hold no secret. */
   readonly isOpen?: true;
+  /** A POST that sends no command. Every other one refuses a key or a limit that it would ignore. */
+  readonly onlyReads?: true;
+  /** Its JSON is a file of a fixed form, so warnings go into the header alone. */
+  readonly isFile?: true;
   /** For routes that send commands: the `effect` of a refusal by the server's guards, which do not know earlier requests. */
   readonly effectIfUnread?: (headers: IncomingHttpHeaders) => Effect;
 };
@@ -93,20 +100,29 @@ export function route<Query extends Shape, Body, Params extends Shape>({
   onMalformed = async ({ reason }) => problem("malformed", reason),
   ...description
 }: Description<Query, Body, Params> & Handlers<Call<Values<Query>, Body, Values<Params>>>): Route {
+  const advice = adviceOf(description);
   const checkParams = parameterChecker(description.params);
-  const checkQuery = parameterChecker(description.query, description.body?.schema);
+  const checkQuery = parameterChecker(description.query, advice);
+  const answer = async (call: RawCall, warnings: string[]): Promise<Answer> => {
+    const { headers, bytes, signal } = call;
+    const params = checkParams(Object.entries(call.params));
+    if (!params.ok) return onMalformed(params, call);
+    const query = checkQuery([...call.search]);
+    if (!query.ok) return onMalformed(query, call);
+    const body = checkBody(description.body, advice, bytes, headers["content-type"]);
+    warnings.push(...(query.warnings ?? []), ...(body.warnings ?? []));
+    if (!body.ok) return onMalformed(body, call);
+    const headed = checkHeaders(description, headers, body.value);
+    if (!headed.ok) return onMalformed(headed, call);
+    warnings.push(...(headed.warnings ?? []));
+    if (bytes.length > turnBytesMax) await nextTurn();
+    return handle({ params: params.value, query: query.value, body: body.value, warnings, headers, bytes, signal });
+  };
   return {
     ...description,
     handle: async (call) => {
-      const { headers, bytes, signal } = call;
-      const params = checkParams(Object.entries(call.params));
-      if (!params.ok) return onMalformed(params, call);
-      const query = checkQuery(call.search);
-      if (!query.ok) return onMalformed(query, call);
-      const body = checkBody(description.body, bytes, headers["content-type"]);
-      if (!body.ok) return onMalformed(body, call);
-      if (bytes.length > turnBytesMax) await nextTurn();
-      return handle({ params: params.value, query: query.value, body: body.value, headers, bytes, signal });
+      const warnings: string[] = [];
+      return withWarnings(await answer(call, warnings), warnings, description.isFile === true);
     },
   };
 }

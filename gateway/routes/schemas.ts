@@ -93,6 +93,14 @@ const withReceipt = {
   noReceipt: z.string().exactOptional().describe("Why `receipt` is null."),
 };
 
+const withWarnings = {
+  warnings: z.array(z.string()).exactOptional().describe("Each names a part of the request that was ignored."),
+};
+
+export function atLeastParameter(): z.ZodType<number> {
+  return z.int().min(0).default(0).describe("Waits until this entry has taken effect.");
+}
+
 const change = z
   .object({ key: z.string(), before: z.string().nullable(), after: z.string().nullable() })
   .meta({ id: "Change", description: "One row that a command changed, as text; null where there was or is no row." });
@@ -147,6 +155,7 @@ export const resultSchema: z.ZodType<Api.Result> = z
       .exactOptional()
       .describe("Only from /v1/signed: the envelope that took effect, if it is an earlier one with this key."),
     ...withReceipt,
+    ...withWarnings,
   })
   .meta({ id: "Result", description: "A command's result." });
 
@@ -155,6 +164,7 @@ export const pendingSchema: z.ZodType<Api.Pending> = z
     client: z.int(),
     request: z.int().nullable().describe("Null until the command is signed."),
     pending: z.literal(true),
+    ...withWarnings,
   })
   .meta({ id: "Pending", description: "A command without a result, which may still take effect." });
 
@@ -182,7 +192,7 @@ export const entrySchema: z.ZodType<Api.Entry> = z
   .meta({ id: "Entry", description: "A committed log entry with its result." });
 
 export const batchResultSchema: z.ZodType<Api.BatchResult> = z
-  .object({ results: z.array(z.union([resultSchema, pendingSchema])) })
+  .object({ results: z.array(z.union([resultSchema, pendingSchema])), ...withWarnings })
   .meta({ id: "BatchResult", description: "In the order of the commands." });
 
 export const accountSchema: z.ZodType<Api.Account> = z
@@ -196,6 +206,7 @@ export const queryResultSchema: z.ZodType<Api.QueryResult> = z
     text: z.string().describe("For people."),
     ...typedAnswer,
     ...withReceipt,
+    ...withWarnings,
   })
   .meta({ id: "QueryResult", description: "An expression's value, as of `index`." });
 
@@ -240,6 +251,7 @@ export const problemSchema: z.ZodType<Api.Problem> = z
     first: z.int().exactOptional().describe("With `gone`: the first entry that the gateway has."),
     applied: z.int().exactOptional().describe("With `behind`: how far the gateway has read the log."),
     committed: z.int().nullable().exactOptional(),
+    ...withWarnings,
   })
   .meta({ id: "Problem", description: "A refusal (RFC 9457)." });
 

@@ -20,7 +20,14 @@ import { publishedSources } from "../replica/published-sources.ts";
 import type { Replica } from "../replica/replica.ts";
 import { problem } from "./problems.ts";
 import { type Answer, type Call, json, type Route, route } from "./route.ts";
-import { accountSchema, moduleSchema, moduleSummarySchema, queryResultSchema, receiptParameter } from "./schemas.ts";
+import {
+  accountSchema,
+  atLeastParameter,
+  moduleSchema,
+  moduleSummarySchema,
+  queryResultSchema,
+  receiptParameter,
+} from "./schemas.ts";
 import { withList } from "./with-list.ts";
 
 type Source = Replica & Freshness & { readonly checker: Checker };
@@ -28,8 +35,10 @@ type Source = Replica & Freshness & { readonly checker: Checker };
 const questionSchema = z.object({
   module: z.string().regex(/^[^\n]*$/, "expected the path of a module"),
   expression: z.string(),
-  atLeast: z.int().min(0).default(0).describe("Waits until this entry has taken effect."),
+  atLeast: atLeastParameter(),
 });
+
+const freshness = { atLeast: atLeastParameter() };
 
 export function stateRoutes(replica: Source, prover: Prover): readonly Route[] {
   const { contracts } = replica.state.machine;
@@ -40,26 +49,30 @@ export function stateRoutes(replica: Source, prover: Prover): readonly Route[] {
       method: "GET",
       path: "/v1/accounts",
       summary: "The demo's accounts, the first 256 by name",
+      query: freshness,
       answers: {
         200: {
           about: "`accounts`, as of `index`.",
           schema: z.object({ index: z.int(), accounts: z.array(accountSchema) }),
         },
       },
-      handle: (call) =>
-        whenFresh(replica, call, () => json({ index: index(), accounts: accountsOf(contracts.machine) })),
+      handle: ({ query, signal }) =>
+        whenFresh(replica, { ...query, signal }, () =>
+          json({ index: index(), accounts: accountsOf(contracts.machine) }),
+        ),
     }),
     route({
       id: "getAccount",
       method: "GET",
       path: "/v1/accounts/{name}",
       params: { name: z.string() },
+      query: freshness,
       summary: "One of the demo's accounts",
       answers: {
         200: { about: "Its balance, as of `index`.", schema: z.object({ index: z.int() }).and(accountSchema) },
       },
-      handle: ({ params: { name }, signal }) =>
-        whenFresh(replica, { signal }, () => {
+      handle: ({ params: { name }, query, signal }) =>
+        whenFresh(replica, { ...query, signal }, () => {
           const balance = balanceOf(contracts.machine, name);
           return balance === undefined
             ? problem("not-found", `there is no account ${name}`)
@@ -70,6 +83,7 @@ export function stateRoutes(replica: Source, prover: Prover): readonly Route[] {
       id: "query",
       method: "POST",
       path: "/v1/query",
+      onlyReads: true,
       summary: "Evaluates an expression over a contract's state",
       about:
         "This gateway's copy of the ledger answers, or the validators for a receipt. With `atLeast`, it first waits until that entry has taken effect.",
@@ -107,14 +121,15 @@ function moduleRoutes(replica: Replica & Freshness): readonly Route[] {
       method: "GET",
       path: "/v1/modules",
       summary: "The published contracts",
+      query: freshness,
       answers: {
         200: {
           about: "`modules`, each with its commands and tables.",
           schema: z.object({ index: z.int(), modules: z.array(moduleSummarySchema) }),
         },
       },
-      handle: (call) =>
-        whenFresh(replica, call, () => {
+      handle: ({ query, signal }) =>
+        whenFresh(replica, { ...query, signal }, () => {
           // The versions of this moment: entries take effect between the slices.
           const versions = [...names.keys()].sort().map((path) => ({ path, hash: names.get(path)?.current ?? "" }));
           return withList(
@@ -130,10 +145,11 @@ function moduleRoutes(replica: Replica & Freshness): readonly Route[] {
       method: "GET",
       path: "/v1/modules/{path*}",
       params: { path: z.string() },
+      query: freshness,
       summary: "A published contract with its source",
       answers: { 200: { about: "Its newest version.", schema: moduleSchema } },
-      handle: ({ params: { path }, signal }) =>
-        whenFresh(replica, { signal }, () => {
+      handle: ({ params: { path }, query, signal }) =>
+        whenFresh(replica, { ...query, signal }, () => {
           const module = describe(replica, path, names.get(path)?.current ?? "");
           const checked = publishedSources(replica)(path);
           return module === undefined || checked === undefined

@@ -1,30 +1,38 @@
-/**
- * Decides about members of a request that its schema does not know. Programs may send members of their own, which are ignored. But a
- * misspelt or misplaced `expect` would drop a payment's limit unnoticed, so names that resemble a known one are refused.
- */
+/** Finds the members of a body that its schema does not know, and has each judged by sdk/stray-names.ts. */
 import { z } from "zod";
 import { isTable } from "../../cluster/settings/layers.ts";
-import { conditions, resembles } from "../../sdk/stray-names.ts";
+import type { JsonPath } from "../../hopper/json/exact-json.ts";
+import { type Judge, judgeOf, type Names, shownName } from "../../sdk/stray-names.ts";
 import { bodyValuesMax, strayNamesMax } from "../limits.ts";
 
-type Stray = { readonly path: readonly PropertyKey[]; readonly flaw: string };
+/** `flaw` continues a sentence about the place. */
+export type Stray = { readonly path: JsonPath; readonly flaw: string };
+
+/** The advice of a route on names that stand in the wrong place. */
+export type Advice = Pick<Names, "guarded" | "elsewhere">;
 
 type Walk = {
-  readonly body: z.ZodType;
-  /** The unknown names that were judged already, by the schema of their object. */
-  readonly harmless: Map<object, Set<string>>;
+  readonly advice: Advice;
+  /** For the unknown names so far, by the schema of their object. */
+  readonly judges: Map<object, Map<string, Judge>>;
+  readonly ignored: Stray[];
   values: number;
 };
 
 /**
- * Returns the first member that must not be ignored. Removes members that are null, as generated clients write absent ones, and the items
- * after a wrong one, since the schema would describe thousands of mistakes.
+ * Finds the first member that must not be ignored, and the first of each name that is. Removes members that are null, as generated clients
+ * write absent ones, and the items after a wrong one, since the schema would describe thousands of mistakes.
  */
-export function tidyMembers(body: z.ZodType, document: unknown): Stray | undefined {
-  return visit({ body, harmless: new Map(), values: 0 }, body, document, []);
+export function tidyMembers(
+  body: z.ZodType,
+  document: unknown,
+  advice: Advice,
+): { readonly refused: Stray | undefined; readonly ignored: readonly Stray[] } {
+  const walk: Walk = { advice, judges: new Map(), ignored: [], values: 0 };
+  return { refused: visit(walk, body, document, []), ignored: walk.ignored };
 }
 
-function visit(walk: Walk, schema: z.core.$ZodType, value: unknown, path: Stray["path"]): Stray | undefined {
+function visit(walk: Walk, schema: z.core.$ZodType, value: unknown, path: JsonPath): Stray | undefined {
   if (++walk.values > bodyValuesMax) return { path: [], flaw: `has more than ${bodyValuesMax} values; split it` };
   if (typeof value !== "object") return undefined;
   for (const form of formsOf(schema)) {
@@ -39,66 +47,77 @@ function visit(walk: Walk, schema: z.core.$ZodType, value: unknown, path: Stray[
   return undefined;
 }
 
-/** Stands for an unknown member, which is searched too: `{"options":{"expect":...}}`. */
-const unknownObject = z.object({});
+/** Stand for unknown members, which are searched too. A `key` is a wish in `{"options":{"key":…}}`, and data in any other object. */
+const ownOptions = z.object({});
+const ownData = z.object({});
 const unsearched = z.unknown();
 
 function visitObject(
   walk: Walk,
   schema: z.ZodObject,
   value: Record<string, unknown>,
-  path: Stray["path"],
+  path: JsonPath,
 ): Stray | undefined {
   const { shape } = schema;
-  const inner = schema === unknownObject ? unsearched : unknownObject;
+  const isOwn = schema === ownOptions || schema === ownData;
   for (const name of Object.keys(value)) {
     const isKnown = Object.hasOwn(shape, name);
-    const flaw = isKnown ? undefined : judge(walk, schema, name);
-    if (flaw !== undefined) return { path: [...path, name], flaw };
-    const stray = visit(walk, isKnown ? shape[name] : inner, value[name], [...path, name]);
+    const isJudged = !isKnown && value[name] !== null && !(schema === ownData && name === "key");
+    const inner = isOwn ? unsearched : /^(options|opts|headers)$/.test(name) ? ownOptions : ownData;
+    const stray =
+      (isJudged ? judge(walk, schema, value, [...path, shownName(name)], name) : undefined) ??
+      visit(walk, isKnown ? shape[name] : inner, value[name], [...path, shownName(name)]);
     if (stray !== undefined) return stray;
     if (value[name] === null) delete value[name];
   }
   return undefined;
 }
 
-function judge({ body, harmless }: Walk, schema: z.ZodObject, name: string): string | undefined {
-  const judged = harmless.get(schema) ?? new Set();
-  if (judged.has(name)) return undefined;
-  harmless.set(schema, judged.add(name));
-  if (judged.size > strayNamesMax) return `is one of more than ${strayNamesMax} unknown members`;
-  return flawOfStray(name, Object.keys(schema.shape), body);
+function judge(
+  { advice, judges, ignored }: Walk,
+  schema: z.ZodObject,
+  value: Record<string, unknown>,
+  path: JsonPath,
+  name: string,
+): Stray | undefined {
+  const earlier = judges.get(schema) ?? new Map<string, Judge>();
+  const isNew = !earlier.has(name);
+  const decide = earlier.get(name) ?? judgeOf(name, { ...advice, known: knownIn(schema) });
+  judges.set(schema, earlier.set(name, decide));
+  if (earlier.size > strayNamesMax) return { path, flaw: `is one of more than ${strayNamesMax} unknown members` };
+  const { isRefused, text: flaw } = decide(value[name], (other) => Object.hasOwn(value, other));
+  if (isRefused) return { path, flaw };
+  // The warning about an unknown object covers its members.
+  if (isNew && schema !== ownOptions && schema !== ownData) ignored.push({ path, flaw });
+  return undefined;
 }
 
-/** Why an unknown name next to the `known` ones must not be ignored, in a request with this `body`. Continues a sentence about the name. */
-export function flawOfStray(name: string, known: readonly string[], body: z.ZodType | undefined): string | undefined {
-  const meant = known.find((one) => resembles(name, one));
-  if (meant !== undefined) return `is unknown; write ${meant}`;
-  const places = body === undefined ? [] : placesIn(body);
-  const place = places.find(([one]) => conditions.includes(one) && resembles(name, one));
-  if (place !== undefined) return `is in the wrong place; write it in the body as ${place[1]}`;
-  const isKey = places.some(([one]) => one === "command") && resembles(name, "idempotencyKey");
-  return isKey ? "is in the wrong place; send the header Idempotency-Key" : undefined;
+/** An array's first item decides, since the check of a long one would describe thousands of mistakes. */
+function knownIn({ shape }: z.ZodObject): Names["known"] {
+  const fits = (member: z.ZodType) => (value: unknown) =>
+    member.safeParse(Array.isArray(value) ? value.slice(0, 1) : value).success;
+  return Object.fromEntries(Object.entries(shape).map(([name, member]) => [name, fits(member)]));
 }
 
-type Place = readonly [name: string, path: string];
-
-const knownPlaces = new WeakMap<z.ZodType, readonly Place[]>();
-
-/** All members of a body, at any depth. */
-function placesIn(body: z.ZodType): readonly Place[] {
-  const places = knownPlaces.get(body) ?? placesBelow(body, "");
-  knownPlaces.set(body, places);
-  return places;
+/** Whether the route reads the value at this place: false inside a member that it ignores. */
+export function isRead(schema: z.core.$ZodType, path: JsonPath, depth = 0): boolean {
+  const part = path[depth];
+  for (const form of formsOf(schema)) {
+    if (form instanceof z.ZodArray && typeof part === "number") return isRead(form.element, path, depth + 1);
+    if (form instanceof z.ZodObject && typeof part === "string")
+      return Object.hasOwn(form.shape, part) && isRead(form.shape[part], path, depth + 1);
+  }
+  return !(schema instanceof z.ZodOptional && schema.unwrap() instanceof z.ZodUnknown);
 }
 
-function placesBelow(schema: z.core.$ZodType, above: string): Place[] {
-  return formsOf(schema).flatMap((form): Place[] => {
-    if (form instanceof z.ZodArray) return placesBelow(form.element, `${above}[]`);
+/** The name and the path of each member of a body, at any depth. */
+export function placesIn(schema: z.core.$ZodType, above = ""): (readonly [name: string, path: string])[] {
+  return formsOf(schema).flatMap((form) => {
+    if (form instanceof z.ZodArray) return placesIn(form.element, `${above}[]`);
     if (!(form instanceof z.ZodObject)) return [];
-    return Object.entries(form.shape).flatMap(([name, member]): Place[] => {
+    return Object.entries(form.shape).flatMap(([name, member]) => {
       const path = above === "" ? name : `${above}.${name}`;
-      return [[name, path], ...placesBelow(member, path)];
+      return [[name, path] as const, ...placesIn(member, path)];
     });
   });
 }

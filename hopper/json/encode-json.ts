@@ -11,7 +11,7 @@ import { canonical } from "../run/integer.ts";
 import { cutAfter } from "../run/show.ts";
 import { principal } from "../run/value.ts";
 import { type Field, fieldsOf, type ModuleInterface, type NamedShapes } from "./interface.ts";
-import { fractionLettersMax, readFraction, readInteger, readTime } from "./scalars.ts";
+import { fractionLettersMax, otherReadingOf, readFraction, readInteger, readTime } from "./scalars.ts";
 
 /** Bytes are strings of characters below 256. A reason begins with the place of the mistake. */
 export type Encoded<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly reason: string };
@@ -59,6 +59,14 @@ function expected(what: string): never {
   throw new Mismatch(`expected ${what}`);
 }
 
+function refuseTime(json: unknown): never {
+  const reading = otherReadingOf(json);
+  if (reading === undefined) expected('milliseconds since 1970, or a time such as "2027-01-31T12:00:00Z"');
+  throw new Mismatch(
+    `${json} looks like ${reading}, not like milliseconds; write a time such as "2027-01-31T12:00:00Z"`,
+  );
+}
+
 function refuseAt(walk: Walk, part: string | number, why: string): never {
   walk.place.push(part);
   throw new Mismatch(why);
@@ -79,9 +87,7 @@ function write(walk: Walk, json: unknown, shape: Shape): string {
       return value < 0n ? expected('a whole number from 0 on, such as "5000"') : writeInteger(value);
     }
     case "Time":
-      return writeInteger(
-        readTime(json) ?? expected('milliseconds since 1970, or a time such as "2027-01-31T12:00:00Z"'),
-      );
+      return writeInteger(readTime(json) ?? refuseTime(json));
     case "Rat": {
       const parts =
         readFraction(json) ??

@@ -33,10 +33,13 @@ export function readFraction(json: unknown): readonly [bigint, bigint] | undefin
 const timeForm =
   /^(\d{4})-(\d\d)-(\d\d)[T ]([01]\d|2[0-3]):([0-5]\d):([0-5]\d)(?:\.(\d+))?(?:Z|([+-])([01]\d|2[0-3]):([0-5]\d))$/i;
 
-/** Milliseconds since 1970, from a whole number or from RFC 3339 with a zone. Parts of a millisecond are dropped. */
+/** Milliseconds since 1970, from RFC 3339 with a zone, or from a whole number that has no other reading. Parts of a millisecond are dropped. */
 export function readTime(json: unknown): bigint | undefined {
   const parts = typeof json === "string" ? timeForm.exec(json) : null;
-  if (parts === null) return readInteger(json);
+  if (parts === null) {
+    const ms = readInteger(json);
+    return ms === undefined || otherReadingOf(json) !== undefined ? undefined : ms;
+  }
   const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = parts.slice(1, 7).map(Number);
   const [decimals = "", sign, zoneHours = "0", zoneMinutes = "0"] = parts.slice(7);
   if (!isDate(year, month, day)) return undefined;
@@ -44,4 +47,27 @@ export function readTime(json: unknown): bigint | undefined {
   const zone = (sign === "-" ? -1 : 1) * (Number(zoneHours) * 60 + Number(zoneMinutes));
   const seconds = ((days * 24 + hour) * 60 + minute - zone) * 60 + second;
   return BigInt(seconds * 1000 + Number(decimals.slice(0, 3).padEnd(3, "0")));
+}
+
+const [year, month, day] = ["(?:19|20|21)\\d\\d", "(?:0[1-9]|1[0-2])", "(?:0[1-9]|[12]\\d|3[01])"];
+const hourAndMinute = "(?:[01]\\d|2[0-3])[0-5]\\d";
+
+/** As milliseconds, these lie in January 1970, in some weeks of 1976, or after the year 2500. */
+const otherReadings: readonly (readonly [RegExp, string])[] = [
+  [new RegExp(`^(?:${year}${month}${day}|(?:${day}${month}|${month}${day})${year})$`), "a date"],
+  [
+    new RegExp(`^(?:20\\d\\d${month}${day}${hourAndMinute}|${year}${month}${day}${hourAndMinute}[0-5]\\d(?:\\d{3})?)$`),
+    "a date and a time",
+  ],
+  [new RegExp(`^20[2-9]\\d${month}?$`), "a year or a month"],
+  // Of the years 2017 to 2036.
+  [/^(?:1[5-9]|20)\d{8}$/, "seconds since 1970"],
+  [/^(?:1[5-9]|20)\d{14}(?:\d{3})?$/, "microseconds or nanoseconds since 1970"],
+];
+
+/** What digits such as `"20270131"` most likely mean, if that is not milliseconds since 1970. */
+export function otherReadingOf(json: unknown): string | undefined {
+  if (typeof json === "object") return undefined;
+  const digits = String(json);
+  return otherReadings.find(([form]) => form.test(digits))?.[1];
 }

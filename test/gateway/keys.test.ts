@@ -21,7 +21,8 @@ test("a known key is done in any notation, and in any refusal of its request", a
   const first = await post("/v1/commands", "CreateAccount Ann", keyed('a"b'));
   await restart({ unsigned: false });
   for (const body of ["CreateAccount Ann\r\n", '{ "try": 2, "command" : "CreateAccount \\u0041nn" }']) {
-    t.is((await post("/v1/commands", body, keyed('"a\\"b"'))).text, first.text);
+    const { warnings, ...result } = jsonIn(await post("/v1/commands", body, keyed('"a\\"b"')));
+    t.deepEqual([result, warnings], [jsonIn(first), body.includes("try") ? ["try was ignored"] : undefined]);
   }
   const other = jsonIn(await post("/v1/commands", "CreateAccount  Ann", keyed('a"b')));
   t.like(other, { code: "key-reused", effect: "done", results: [jsonIn(first)] });
