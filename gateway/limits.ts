@@ -106,6 +106,8 @@ export const rowsLookedMax = 10_000;
 export const pageBytesMax: number = 4 * 1024 * 1024;
 /** A stream without new entries sends a sign of life this often. */
 export const aliveMs = 15_000;
+/** A stream whose filter skips entries reports its position this often. Pruning stays a checkpoint behind, which takes much longer. */
+export const positionMs = 100;
 /** The longest wait for an index that a caller names with `atLeast`. */
 export const atLeastMs = 10_000;
 /** An answer with this many results, or bytes of outcomes, waits up to `lagMs` for the replica, so that the next reads need not. */

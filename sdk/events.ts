@@ -1,6 +1,6 @@
 /**
  * Follows the committed log. It reads JSON lines by fetch, because EventSource cannot send a token, and continues after
- * the last entry when a connection ends, breaks or is silent for too long.
+ * its last position when a connection ends, breaks or is silent for too long.
  */
 
 import { GatewayError } from "./errors.ts";
@@ -31,13 +31,16 @@ export type EntryFilter = {
 };
 
 export type EventOptions = EntryFilter & {
-  /** The first index wanted. Default: 1, the whole log. */
+  /** The first index wanted. Default: 1, the whole log. A negative one counts from the end of the log at the first connection. */
   readonly from?: number;
   /** Ends the iteration, without an error. */
   readonly signal?: AbortSignal;
 };
 
-/** The gateway sends a line every 15 s, so after three times that the connection is dead, whatever TCP says. */
+/** A line without an entry: none before `next` is missing. Gateways before version 0.4 send only `last`, and only at the end of the log. */
+type Mark = { readonly last?: number; readonly next?: number };
+
+/** The gateway sends a line at least every 15 s, so after three times that the connection is dead, whatever TCP says. */
 const silenceMsMax = 45_000;
 const pauseMsMin = 250;
 const pauseMsMax = 10_000;
@@ -51,13 +54,14 @@ export async function* eventsOf(gateway: Gateway, options: EventOptions): AsyncG
     let waitMs = pauseMs;
     const silence = new AbortController();
     const signals = signal === undefined ? silence.signal : AbortSignal.any([signal, silence.signal]);
+    const query = queryOf({ from: next }, options);
     try {
-      const query = queryOf({ from: next }, options);
       const headers = { Accept: "application/x-ndjson" };
-      const { body } = await gateway.request(`/v1/events${query}`, { headers, signal: signals });
+      const { body } = await unlessSilent(gateway.request(`/v1/events${query}`, { headers, signal: signals }), silence);
       for await (const line of linesOf(body, silence)) {
-        const entry: Partial<Entry> = JSON.parse(line);
+        const entry: Partial<Entry> & Mark = JSON.parse(line);
         pauseMs = pauseMsMin;
+        if (entry.last !== undefined) next = Math.max(next, entry.next ?? entry.last + 1);
         if (entry.index === undefined || entry.index < next) continue;
         next = entry.index + 1;
         yield entry as Entry;
@@ -84,13 +88,17 @@ export function queryOf(
   return searchOf({ ...range, client, account, module, event, table, key, ...switches });
 }
 
+function unlessSilent<T>(waiting: Promise<T>, silence: AbortController): Promise<T> {
+  const timer = setTimeout(() => silence.abort(), silenceMsMax);
+  return waiting.finally(() => clearTimeout(timer));
+}
+
 async function* linesOf(body: Response["body"], silence: AbortController): AsyncGenerator<string, void, undefined> {
   if (body === null) return;
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
   for (;;) {
-    const timer = setTimeout(() => silence.abort(), silenceMsMax);
-    const { done, value } = await reader.read().finally(() => clearTimeout(timer));
+    const { done, value } = await unlessSilent(reader.read(), silence);
     if (done) return;
     const lines = (rest + value).split("\n");
     rest = lines.pop() ?? "";

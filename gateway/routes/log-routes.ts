@@ -5,13 +5,14 @@ import { z } from "zod";
 import type { Proof } from "../../sdk/check-proof.ts";
 import type { Contracts } from "../../state-machine/contracts.ts";
 import type { LogIndex } from "../../wire/types.ts";
-import { aliveMs, atLeastMs, entriesPerPageMax, lagMs, pageBytesMax } from "../limits.ts";
-import { type Chunk, lastIndexOf } from "../replica/chunk.ts";
-import type { EntryWriter, Filter, WrittenEntry } from "../replica/entry-text.ts";
+import { atLeastMs, entriesPerPageMax, lagMs, pageBytesMax } from "../limits.ts";
+import { lastIndexOf } from "../replica/chunk.ts";
+import type { EntryWriter, Filter } from "../replica/entry-text.ts";
 import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
 import { behind } from "../replica/progress.ts";
 import { waitForProof } from "../replica/proof.ts";
 import { findTable, namesOfRow } from "../replica/table-pages.ts";
+import { chunkFrom, eventStream, gone, jsonLines, serverSent, tryAgain } from "./event-stream.ts";
 import { problem } from "./problems.ts";
 import { type Answer, type Call, json, type Route, route, type Values } from "./route.ts";
 import { base64, entrySchema, problemAnswer } from "./schemas.ts";
@@ -70,7 +71,7 @@ export function logRoutes(parts: Parts): readonly Route[] {
       path: "/v1/events",
       summary: "Committed entries with their results, without end",
       about:
-        "Server-sent events, or JSON lines if you accept application/x-ndjson. Continue after the last `index` that you have.",
+        "Server-sent events, or JSON lines if you accept application/x-ndjson. Continue after the last `id` or `index` that you have, or from the `next` of a later line without an entry.",
       query: selection,
       headers: { "Last-Event-ID": "The last index that you have; it counts more than `from`." },
       answers: { 200: { about: "The events.", schema: entrySchema, type: "text/event-stream" }, 410: goneAnswer },
@@ -158,12 +159,6 @@ function filterOf({ replica, contracts }: Parts, { query }: Call<Selection>): Fi
   return row?.ok === false ? problem("malformed", row.reason) : { ...filter, row: row?.value };
 }
 
-/** The next chunk that may have a wanted entry. */
-function chunkFrom({ results }: Freshness, from: number, { row }: Filter): Chunk | undefined {
-  const index = Math.max(from, 1);
-  return results.chunkAt((row === undefined ? index : results.nextChangeOf(row, index)) as LogIndex);
-}
-
 async function pageAnswer(parts: Parts, call: Call<Values<typeof paging>>): Promise<Answer> {
   const { replica } = parts;
   // During a long replay, the pages that are there already can be read.
@@ -236,82 +231,29 @@ async function readPage(
   return { page, next };
 }
 
-type Form = {
-  readonly type: string;
-  readonly event: (entry: WrittenEntry) => string;
-  /** Shows that the connection works while there are no new entries. */
-  readonly alive: (last: number) => string;
-  /** Ends the stream with a problem, given as a line of JSON. */
-  readonly failure: (line: string) => string;
-};
-
-const serverSent: Form = {
-  type: "text/event-stream",
-  event: ({ index, json: data }) => `id: ${index}\ndata: ${data}\n\n`,
-  alive: (last) => `: ${last}\n\n`,
-  failure: (line) => `event: problem\ndata: ${line}\n`,
-};
-const jsonLines: Form = {
-  type: "application/x-ndjson",
-  event: ({ json: data }) => `${data}\n`,
-  alive: (last) => `{"last":${last}}\n`,
-  failure: (line) => line,
-};
-
 async function eventsAnswer(parts: Parts, call: Call<Selection>): Promise<Answer> {
-  const seen = call.headers["last-event-id"]?.toString();
-  if (seen !== undefined && !/^\d{1,15}$/.test(seen)) return problem("malformed", "Last-Event-ID must be an index");
-  const start = startOf(parts.replica, seen === undefined ? call.query.from : Number(seen) + 1);
-  if (typeof start !== "number") return start;
-  const refusal = await beyondTheEnd(parts, start, call.signal);
-  if (refusal !== undefined) return refusal;
-  const filter = filterOf(parts, call);
-  if ("status" in filter) return filter;
-  const form = call.headers.accept?.includes(jsonLines.type) === true ? jsonLines : serverSent;
-  return { status: 200, type: form.type, content: events(parts, start, filter, form, call.signal) };
+  const answer = await streamAnswer(parts, call);
+  return answer.status >= 500 && call.headers.accept === serverSent.type ? tryAgain(answer) : answer;
 }
 
-/** Reads from disk at the caller's pace, so that a slow one costs the memory of one piece. */
-async function* events(
-  { replica, entries }: Parts,
-  start: number,
-  filter: Filter,
-  form: Form,
-  signal: AbortSignal,
-): AsyncGenerator<string, void, undefined> {
-  const { results } = replica;
-  let wake = (): void => undefined;
-  const hear = (): void => wake();
-  const stopHearing = replica.onNews(hear);
-  signal.addEventListener("abort", hear, { once: true });
-  try {
-    let next = start;
-    for (let sentAt = performance.now(); !signal.aborted && replica.progress().failure === undefined; ) {
-      if (next < results.first) {
-        yield form.failure(String(gone(results.first).content));
-        return;
-      }
-      const chunk = chunkFrom(replica, next, filter);
-      // A row without changes has missed nothing, however much is pruned later.
-      if (chunk === undefined) next = Math.max(next, results.last + 1);
-      let text = "";
-      if (chunk !== undefined) {
-        text = (await entries.write(chunk, next, filter)).map(form.event).join("");
-        next = lastIndexOf(chunk) + 1;
-        await nextTurn();
-      } else if (performance.now() - sentAt >= aliveMs) text = form.alive(results.last);
-      else
-        await new Promise<void>((resolve) => {
-          wake = resolve;
-        });
-      if (text === "") continue;
-      yield text;
-      sentAt = performance.now();
-    }
-  } finally {
-    stopHearing();
-    signal.removeEventListener("abort", hear);
-  }
+async function streamAnswer(parts: Parts, call: Call<Selection>): Promise<Answer> {
+  const { replica, entries } = parts;
+  const { headers, query, signal } = call;
+  const seen = headers["last-event-id"]?.toString();
+  if (seen !== undefined && !/^\d{1,15}$/.test(seen)) return problem("malformed", "Last-Event-ID must be an index");
+  const from = seen === undefined ? query.from : Number(seen) + 1;
+  const start = startOf(replica, from);
+  if (typeof start !== "number") return start;
+  const refusal = await beyondTheEnd(parts, start, signal);
+  if (refusal !== undefined) return refusal;
+  // A reader that comes from another gateway may know a table that is not published here yet.
+  if (query.table !== undefined && !findTable(parts.contracts, query.table).ok)
+    await waitForReplica(replica, () => replica.progress().applied >= start - 1, atLeastMs, signal);
+  const filter = filterOf(parts, call);
+  if ("status" in filter) return filter;
+  const form = headers.accept?.includes(jsonLines.type) === true ? jsonLines : serverSent;
+  const content = eventStream(replica, entries, { start, knowsStart: from >= 0, filter, form, signal });
+  return { status: 200, type: form.type, content };
 }
 
 async function proofAnswer(replica: Freshness, index: number, signal: AbortSignal): Promise<Answer> {
@@ -324,8 +266,4 @@ async function proofAnswer(replica: Freshness, index: number, signal: AbortSigna
   return progress().isReady && !isKnown
     ? problem("not-found", `entry ${index} is not committed yet`)
     : behind(progress());
-}
-
-function gone(first: LogIndex): Answer {
-  return problem("gone", `the first entry here is ${first}`, { first });
 }

@@ -1,0 +1,107 @@
+/**
+ * The stream of `/v1/events`, as server-sent events or JSON lines.
+ *
+ * Rule  a reader that continues from the last position that it has received gets each wanted entry once. A position is the index of an
+ *       entry, or a mark that says how far the log has no further wanted entry.
+ */
+import { setImmediate as nextTurn } from "node:timers/promises";
+import type { LogIndex } from "../../wire/types.ts";
+import { aliveMs, positionMs } from "../limits.ts";
+import { type Chunk, lastIndexOf } from "../replica/chunk.ts";
+import type { EntryWriter, Filter, WrittenEntry } from "../replica/entry-text.ts";
+import type { Freshness } from "../replica/fresh-reads.ts";
+import { problem } from "./problems.ts";
+import type { Answer } from "./route.ts";
+
+type Form = {
+  readonly type: string;
+  readonly event: (entry: WrittenEntry) => string;
+  /** Gives the reader its position, and shows that the connection works. `last` is the end of the log. */
+  readonly mark: (next: number, last: number) => string;
+  /** Ends the stream with a problem, given as a line of JSON. */
+  readonly failure: (line: string) => string;
+};
+
+export const serverSent: Form = {
+  type: "text/event-stream",
+  event: ({ index, json: data }) => `id: ${index}\ndata: ${data}\n\n`,
+  // An id without data sets an EventSource's Last-Event-ID, and is no event.
+  mark: (next, last) => `: ${last}\nid: ${next - 1}\n\n`,
+  failure: (line) => `event: problem\ndata: ${line}\n`,
+};
+
+export const jsonLines: Form = {
+  type: "application/x-ndjson",
+  event: ({ json: data }) => `${data}\n`,
+  mark: (next, last) => `{"last":${last},"next":${next}}\n`,
+  failure: (line) => line,
+};
+
+export type Reading = {
+  readonly start: number;
+  /** False if the reader has counted from the end of the log. */
+  readonly knowsStart: boolean;
+  readonly filter: Filter;
+  readonly form: Form;
+  readonly signal: AbortSignal;
+};
+
+export function gone(first: LogIndex): Answer {
+  return problem("gone", `the first entry here is ${first}`, { first });
+}
+
+/** An EventSource gives up forever at any status but 200. After a stream that ends, it connects again. */
+export function tryAgain({ content }: Answer): Answer {
+  return { status: 200, type: serverSent.type, content: `: ${String(content).trim()}\nretry: 1000\n\n` };
+}
+
+/** The next chunk that may have a wanted entry. */
+export function chunkFrom({ results }: Freshness, from: number, { row }: Filter): Chunk | undefined {
+  const index = Math.max(from, 1);
+  return results.chunkAt((row === undefined ? index : results.nextChangeOf(row, index)) as LogIndex);
+}
+
+/** Reads from disk at the caller's pace, so that a slow one costs the memory of one piece. */
+export async function* eventStream(
+  replica: Freshness,
+  entries: EntryWriter,
+  { start, knowsStart, filter, form, signal }: Reading,
+): AsyncGenerator<string, void, undefined> {
+  const { results } = replica;
+  let wake = (): void => undefined;
+  const hear = (): void => wake();
+  const stopHearing = replica.onNews(hear);
+  signal.addEventListener("abort", hear, { once: true });
+  try {
+    if (!knowsStart) yield form.mark(start, results.last);
+    // `known` is where the reader would continue now.
+    let [next, known, sentAt] = [start, start, performance.now()];
+    while (!signal.aborted && replica.progress().failure === undefined) {
+      if (next < results.first) {
+        yield form.failure(String(gone(results.first).content));
+        return;
+      }
+      const chunk = chunkFrom(replica, next, filter);
+      // A row without changes has missed nothing, however much is pruned later.
+      const after = chunk === undefined ? Math.max(next, results.last + 1) : lastIndexOf(chunk) + 1;
+      const found = chunk === undefined ? [] : await entries.write(chunk, next, filter);
+      next = after;
+      const dueMs = sentAt + (next > known ? positionMs : aliveMs) - performance.now();
+      const newest = found.at(-1);
+      if (newest !== undefined || dueMs <= 0) {
+        yield newest === undefined ? form.mark(next, results.last) : found.map(form.event).join("");
+        known = newest === undefined ? next : newest.index + 1;
+        sentAt = performance.now();
+      } else if (chunk === undefined) {
+        const news = Promise.withResolvers<void>();
+        wake = news.resolve;
+        using _timer = setTimeout(wake, dueMs);
+        await news.promise;
+      }
+      if (chunk !== undefined) await nextTurn();
+    }
+  } finally {
+    stopHearing();
+    signal.removeEventListener("abort", hear);
+  }
+}
