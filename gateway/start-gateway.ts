@@ -72,7 +72,7 @@ type Refused = {
   readonly configuration: boolean;
 };
 
-/** Does not wait for the cluster. Starts again by itself with a new key, or with the state of nodes that no longer have the whole log. */
+/** Does not wait for the cluster. Starts again by itself with a new key, after damage to its results, or with the state of nodes that no longer have the whole log. */
 export async function startGateway(
   config: GatewayConfig,
   surroundings: Surroundings,
@@ -195,7 +195,7 @@ function whenToRestart(
   opened: AsyncDisposableStack,
 ): Promise<string> {
   return new Promise((resolve) => {
-    void replica.hasState.then(() => resolve("the state of the nodes, which no longer have the whole log"));
+    void replica.restart.then(resolve);
     opened.defer(watchClientKey(client, identity, replica.newest, () => resolve("its new key")));
   });
 }

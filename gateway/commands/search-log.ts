@@ -66,7 +66,7 @@ export async function searchBeforeKey(
   const found = new Map<Sought, Found>();
   const searches = commands.map((one) => ({ ...one, resolve: (end: Found) => found.set(one, end) }));
   const reader = createCommandReader(clusterIdOf(sha256, state.genesis));
-  const isComplete = await searchBackwards(replica, reader, first.client, searches);
+  const isComplete = await searchBackwards(replica, reader, first.client, searches).catch(() => false);
   return commands.map((one) => found.get(one) ?? (isFinal && isComplete ? "never" : "unknown"));
 }
 

@@ -17,7 +17,7 @@ import type { Replica } from "./replica.ts";
 import type { Host, Job, ReplicaBoot, ReplicaService, Standing } from "./replica-thread.ts";
 
 /** `progress` and `newest` never wait: they are as the thread last sent them. */
-export type ReplicaLink = Pick<Replica, "progress" | "newest" | "hasState" | "onNews" | "close"> &
+export type ReplicaLink = Pick<Replica, "progress" | "newest" | "restart" | "onNews" | "close"> &
   Pick<Freshness, "written"> &
   Pick<Prover, "completeReceipt"> &
   Pick<ReplicaService, "waitForEntry" | "searchLog" | "searchBeforeKey"> & {
@@ -43,7 +43,7 @@ export async function startReplicaThread({ onNote, query, ...boot }: Options): P
   const endpoint = endpointOf(port1);
   const remote = wrap<ReplicaService>(endpoint);
   const listeners = new Set<() => void>();
-  const hasState = Promise.withResolvers<void>();
+  const restart = Promise.withResolvers<string>();
   let standing: Partial<Standing> = {};
   const host: Host = {
     onNote,
@@ -51,7 +51,7 @@ export async function startReplicaThread({ onNote, query, ...boot }: Options): P
       standing = { ...standing, ...news };
       for (const listener of listeners) listener();
     },
-    onState: hasState.resolve,
+    onRestart: restart.resolve,
     askValidators: (question, options) => query(question, { ...options, signal: AbortSignal.timeout(atLeastMs) }),
   };
   expose(host, endpoint);
@@ -62,7 +62,7 @@ export async function startReplicaThread({ onNote, query, ...boot }: Options): P
   const link: ReplicaLink = {
     progress: () => standing.progress ?? progress,
     newest: () => standing.newest ?? newest,
-    hasState: hasState.promise,
+    restart: restart.promise,
     onNews: (listener) => {
       listeners.add(listener);
       return () => listeners.delete(listener);

@@ -42,8 +42,8 @@ export type Standing = { readonly progress: Progress; readonly newest?: InForce 
 export type Host = {
   readonly onNote: (level: "info" | "warn", text: string) => void;
   readonly onStanding: (standing: Standing) => void;
-  /** See `hasState` of the replica. */
-  readonly onState: () => void;
+  /** See `restart` of the replica. */
+  readonly onRestart: (reason: string) => void;
   readonly askValidators: (question: string | Uint8Array, options: Omit<AskOptions, "signal">) => Promise<Agreed>;
 };
 
@@ -102,16 +102,18 @@ async function open(): ReturnType<ReplicaService["open"]> {
   current = { replica, routes, searchLog: logSearcher(replica, clusterIdOf(sha256, replica.state.genesis)) };
   replica.onNews(sendStanding);
   setInterval(sendStanding, standingMs);
-  void replica.hasState.then(() => host.onState());
+  void replica.restart.then((reason) => host.onRestart(reason));
   const heads = routes.map(({ method, path, isOpen }) => ({ method, path, ...(isOpen && { isOpen }) }));
   return { ok: true, value: { routes: heads, progress: replica.progress(), newest: replica.newest() } };
 }
 
 function sendStanding(): void {
   if (current === undefined) return;
-  const [progress, newest] = [current.replica.progress(), current.replica.newest()];
-  const now = { progress: JSON.stringify(progress), newest: newest.origin.index };
-  if (now.newest !== sent.newest) void host.onStanding({ progress, newest });
+  const progress = current.replica.progress();
+  // After a failure, the results may be unreadable.
+  const newest = progress.failure === undefined ? current.replica.newest() : undefined;
+  const now = { progress: JSON.stringify(progress), newest: newest?.origin.index ?? sent.newest };
+  if (newest !== undefined && now.newest !== sent.newest) void host.onStanding({ progress, newest });
   else if (now.progress !== sent.progress) void host.onStanding({ progress });
   sent = now;
 }

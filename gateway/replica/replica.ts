@@ -15,6 +15,7 @@ import { segmentOf } from "./chunk-segment.ts";
 import { startPruningResults } from "./prune-results.ts";
 import { Diverged, openReplicaState, type ReplicaState } from "./replica-state.ts";
 import { openResults, type Results } from "./results.ts";
+import { Damaged } from "./results-file.ts";
 
 export type Replica = {
   readonly results: Results;
@@ -22,8 +23,8 @@ export type Replica = {
   readonly progress: () => Progress;
   /** The newest configuration that is proven. */
   readonly newest: () => InForce;
-  /** Resolves if the next entries are gone and a later state is in the folder: the next start goes on from it. */
-  readonly hasState: Promise<void>;
+  /** Resolves with a reason if only a new start can go on: from a later state in the folder, or without a damaged part of the results. */
+  readonly restart: Promise<string>;
   /** Calls `listener` after new entries, and from time to time without any. Returns a function that ends the calls. */
   readonly onNews: (listener: () => void) => () => void;
   /** To be called by a request that waits for the next entries. */
@@ -59,7 +60,7 @@ type Work = {
   readonly renewed?: Chunk & { readonly outcomes: (Uint8Array | undefined)[] };
 };
 
-type Own = Omit<Replica, "close" | "progress" | "newest" | "hasState" | "onNews" | "hurry"> & {
+type Own = Omit<Replica, "close" | "progress" | "newest" | "restart" | "onNews" | "hurry"> & {
   readonly options: Options;
   readonly reader: CommandReader;
   readonly listeners: Set<() => void>;
@@ -67,7 +68,7 @@ type Own = Omit<Replica, "close" | "progress" | "newest" | "hasState" | "onNews"
   waiting: Work[];
   /** Applied entries that are not stored yet. */
   gathered: Chunk | undefined;
-  readonly installed: PromiseWithResolvers<void>;
+  readonly restart: PromiseWithResolvers<string>;
   /** The first commit index that was known: from there on, the state is recent enough for reads. */
   readyAt: number | undefined;
   /** The last missed checkpoint for which a transfer has ended. */
@@ -79,24 +80,26 @@ type Own = Omit<Replica, "close" | "progress" | "newest" | "hasState" | "onNews"
 
 /** Entries that are applied between two checks of the gathered chunk's size. */
 const pieceEntriesMax = 16;
+/** Of one start. Each removes a damaged chunk with all after it, or the whole file. */
+const repairsMax = 100;
+const repairNote = "that part is computed again. If this recurs, check the disk";
 
 /** Throws one line that says what to correct if a file or an address cannot be used. */
 export function openReplica(options: Options): Replica {
-  const { genesis, folder, onNote } = options;
+  const { genesis } = options;
   const cluster = clusterIdOf(sha256, genesis);
-  const results = openResults(join(folder, "results.sqlite"), cluster);
-  const warn = (text: string): void => onNote("warn", text);
+  const { results, state } = openFiles(options, (error) => fail(own, error));
   const own: Own = {
     options,
     reader: createCommandReader(cluster),
     results,
-    state: openReplicaState({ ...options, results, warn, onFailure: (error) => fail(own, error) }),
+    state,
     listeners: new Set(),
     follower: undefined,
     waiting: [],
     gathered: undefined,
     isWorking: false,
-    installed: Promise.withResolvers(),
+    restart: Promise.withResolvers(),
     readyAt: undefined,
     fetchedUpTo: 0,
     isClosed: false,
@@ -111,7 +114,7 @@ export function openReplica(options: Options): Replica {
     progress: () => progressOf(own),
     newest: () =>
       own.follower?.newest() ?? results.configurationAfter(results.last) ?? inForceAtFirst(genesis, cluster),
-    hasState: own.installed.promise,
+    restart: own.restart.promise,
     onNews: (listener) => {
       own.listeners.add(listener);
       return () => own.listeners.delete(listener);
@@ -129,6 +132,32 @@ export function openReplica(options: Options): Replica {
       results.close();
     },
   };
+}
+
+/** Removes the damage that it meets, and tries again. `onFailure` is only called later. */
+function openFiles(options: Options, onFailure: (error: unknown) => void): Pick<Replica, "results" | "state"> {
+  const warn = (text: string): void => options.onNote("warn", text);
+  const file = join(options.folder, "results.sqlite");
+  for (let triesLeft = repairsMax; ; triesLeft--) {
+    const found = new Set<Damaged>();
+    let onDamage = (damage: Damaged): void => void found.add(damage);
+    try {
+      using opened = new DisposableStack();
+      const results = openResults(file, clusterIdOf(sha256, options.genesis), (damage) => onDamage(damage));
+      opened.defer(results.close);
+      const state = openReplicaState({ ...options, results, warn, onFailure });
+      opened.defer(state.close);
+      // The search for a checkpoint goes on after errors.
+      for (const damage of found) throw damage;
+      opened.move();
+      onDamage = onFailure;
+      return { results, state };
+    } catch (error) {
+      if (!(error instanceof Damaged)) throw error;
+      if (triesLeft === 0) throw new Error(`${error.message}: check the disk, and delete ${file}`);
+      warn(`${error.message}; ${repairNote}`);
+    }
+  }
 }
 
 function progressOf(own: Own): Progress {
@@ -189,7 +218,10 @@ function fail(own: Own, error: unknown): void {
   own.waiting = [];
   void own.follower?.close();
   if (error instanceof Diverged) own.results.begin(undefined);
-  own.options.onNote("warn", `the ledger cannot be read here: ${own.failure}. Start the gateway again`);
+  if (error instanceof Damaged) {
+    own.options.onNote("warn", `${own.failure}; ${repairNote}`);
+    own.restart.resolve("the intact part of its results");
+  } else own.options.onNote("warn", `the ledger cannot be read here: ${own.failure}. Start the gateway again`);
   ring(own);
 }
 
@@ -300,7 +332,7 @@ function needOf(own: Own): Need | undefined {
 function onTransferEnded(own: Own, installed: Install | undefined): void {
   own.fetchedUpTo = installed?.manifest.index ?? own.state.missedCheckpoint();
   if (installed?.why === "missed") own.state.alignWith(installed.manifest);
-  else if (installed !== undefined) own.installed.resolve();
+  else if (installed !== undefined) own.restart.resolve("the state of the nodes, which no longer have the whole log");
 }
 
 /** Adds applied entries to those that are stored next. */

@@ -1,24 +1,26 @@
 /**
  * The committed log with the outcome of each entry, in `results.sqlite`. Everything in it can be read from the nodes again, so a damaged
- * file may be deleted.
+ * part is removed.
  */
 
-import { rmSync } from "node:fs";
-import {
-  bytesOf,
-  type Columns,
-  type Database,
-  integerOf,
-  openDatabase,
-  pragma,
-  type Statement,
-} from "../../ledger/sqlite.ts";
+import { bytesOf, type Columns, type Database, integerOf, type Statement } from "../../ledger/sqlite.ts";
 import { certificateOf } from "../../ledger/store/state-row.ts";
 import { encodeCertificate } from "../../wire/certificate.ts";
 import { decodeConfiguration, encodeConfiguration, type InForce } from "../../wire/configuration.ts";
 import type { Digest, LogIndex, Term } from "../../wire/types.ts";
 import { cachedBytesMax, chunkBytesMax, chunkEntriesMax, chunksCachedMax } from "../limits.ts";
 import { bytesOfChunk, type Chunk, lastIndexOf, packBody, unpackBody } from "./chunk.ts";
+import {
+  checked,
+  Damaged,
+  damageIn,
+  isIntact,
+  openResultsFile,
+  removeDamage,
+  removeResultsFile,
+  removeRowsAfter,
+  rowWriter,
+} from "./results-file.ts";
 import { openRowHistory, type RowHistory } from "./row-history.ts";
 
 /** Where a copy of the log begins that lacks the first entries. */
@@ -34,7 +36,7 @@ export type Results = {
   /** The first and the last entry; 0 if there is none. Without entries after the beginning, `first` is above `last`. */
   readonly first: LogIndex;
   readonly last: LogIndex;
-  /** Version 0.2 stored the entries up to here with shortened outcomes, and without a history; 0 if there are none. */
+  /** The entries up to here have no history, and may have shortened outcomes of version 0.2; 0 if there are none. */
   readonly cutUpTo: number;
   /** True until those have been computed again, which takes the log from its first entry on. */
   readonly isRenewing: boolean;
@@ -62,24 +64,11 @@ export type Results = {
   readonly close: () => void;
 };
 
-/** Increase it when the form of the rows changes: a file of an unknown version is made again. */
-const formatVersion = 2;
-const schema = `CREATE TABLE IF NOT EXISTS chunk (
-  first INTEGER PRIMARY KEY, last INTEGER NOT NULL, prev_hash BLOB NOT NULL, hash BLOB NOT NULL, certificate BLOB, body BLOB NOT NULL
-) STRICT;
-CREATE TABLE IF NOT EXISTS configuration (
-  origin INTEGER PRIMARY KEY, term INTEGER NOT NULL, hash BLOB NOT NULL, body BLOB NOT NULL
-) STRICT;
-CREATE TABLE IF NOT EXISTS cluster (id BLOB NOT NULL) STRICT`;
-/** Has one row, or none if the log is there from its first entry on. */
-const beginningTable = "CREATE TABLE IF NOT EXISTS beginning (origin INTEGER NOT NULL, hash BLOB NOT NULL) STRICT";
-/** Version 1 may have cut its outcomes. */
-const toVersion2 = `BEGIN; CREATE TABLE cut (last INTEGER NOT NULL) STRICT;
-INSERT INTO cut SELECT coalesce(max(last), 0) FROM chunk; PRAGMA user_version = 2; COMMIT`;
-
 type Store = {
   readonly db: Database;
-  readonly statements: Readonly<Record<"insert" | "remove" | "select" | "range", Statement>>;
+  readonly statements: Readonly<Record<"remove" | "select", Statement>>;
+  readonly insert: ReturnType<typeof rowWriter>;
+  readonly configurationAfter: Results["configurationAfter"];
   /** By first index: those that were written or read last. */
   readonly cache: Cache;
   readonly history: RowHistory;
@@ -92,24 +81,52 @@ type Store = {
 };
 type Cache = Map<number, { readonly chunk: Chunk; readonly bytes: number }>;
 
-/** Opens the file, or makes a new one if it belongs to another cluster or version. Throws SQLite's errors. */
-export function openResults(file: string, cluster: Digest): Results {
-  const db = openFor(file, cluster);
-  db.exec(beginningTable);
-  const columns = "first, last, prev_hash, hash, certificate, body";
-  const statements = {
-    insert: db.prepare(`INSERT OR REPLACE INTO chunk (${columns}) VALUES (?, ?, ?, ?, ?, ?)`),
-    remove: db.prepare("DELETE FROM chunk WHERE first > ?"),
-    select: db.prepare(`SELECT ${columns} FROM chunk WHERE first <= ? ORDER BY first DESC LIMIT 1`),
-    range: db.prepare("SELECT min(first) AS first, max(last) AS last FROM chunk"),
+/**
+ * Opens the file, or makes a new one if it belongs to another cluster or version. Throws SQLite's errors. Each function throws `Damaged`
+ * if it meets damage, and `onDamage` hears of the first. `close` then removes the damaged part.
+ */
+export function openResults(file: string, cluster: Digest, onDamage: (damage: Damaged) => void = () => {}): Results {
+  let db: Database | undefined;
+  let damage: Damaged | undefined;
+  const guard: Guard =
+    (work) =>
+    (...args) => {
+      try {
+        return work(...args);
+      } catch (error) {
+        const found = damageIn(error);
+        if (found !== undefined && damage === undefined) {
+          damage = found;
+          onDamage(found);
+        }
+        throw found ?? error;
+      }
+    };
+  const close = (): void => {
+    const isUsable = damage === undefined || (db !== undefined && removeDamage(db, damage));
+    db?.close();
+    if (!isUsable) removeResultsFile(file);
   };
-  const addConfiguration = ({ configuration, origin: { index, term, hash } }: InForce): void => {
-    const insert = db.prepare("INSERT OR REPLACE INTO configuration (origin, term, hash, body) VALUES (?, ?, ?, ?)");
-    insert.run(index, term, hash, encodeConfiguration(configuration));
-  };
+  try {
+    db = guard(openResultsFile)(file, cluster);
+    return resultsOf(guard(openStore)(db), guard, close);
+  } catch (error) {
+    close();
+    throw error;
+  }
+}
+
+type Guard = <Args extends unknown[], T>(work: (...args: Args) => T) => (...args: Args) => T;
+
+function openStore(db: Database): Store {
   const store: Store = {
     db,
-    statements,
+    statements: {
+      remove: db.prepare("DELETE FROM chunk WHERE first > ?"),
+      select: db.prepare("SELECT * FROM chunk WHERE first <= ? ORDER BY first DESC LIMIT 1"),
+    },
+    insert: rowWriter(db, "chunk"),
+    configurationAfter: configurationReader(db),
     cache: new Map(),
     history: openRowHistory(db),
     cutUpTo: 0,
@@ -119,6 +136,11 @@ export function openResults(file: string, cluster: Digest): Results {
     smallFrom: 0,
   };
   findRange(store);
+  return store;
+}
+
+function resultsOf(store: Store, guard: Guard, close: () => void): Results {
+  const { db, history } = store;
   return {
     get first(): LogIndex {
       return store.first;
@@ -132,46 +154,50 @@ export function openResults(file: string, cluster: Digest): Results {
     get isRenewing(): boolean {
       return store.cutUpTo > 0 && store.first === 1;
     },
-    renew: (chunk) => renew(store, chunk),
-    nextChangeOf: (names, from) => (from <= store.cutUpTo ? from : store.history.next(names, from)),
-    lastCommandBefore: (index) => store.history.lastCommandBefore(index) || Math.min(index - 1, store.cutUpTo),
-    write: (chunk) => write(store, chunk),
-    chunkAt: (index) => chunkAt(store, index),
-    begin: (beginning) => {
-      db.exec(
-        "BEGIN; DELETE FROM beginning; DELETE FROM chunk; DELETE FROM configuration; DELETE FROM history; DELETE FROM cut",
-      );
-      if (beginning !== undefined) {
-        db.prepare("INSERT INTO beginning VALUES (?, ?)").run(beginning.index, beginning.hash);
-        for (const one of beginning.configurations) addConfiguration(one);
-      }
-      db.exec("COMMIT");
-      store.cache.clear();
+    renew: guard((chunk) => renew(store, chunk)),
+    nextChangeOf: guard((names, from) => (from <= store.cutUpTo ? from : history.next(names, from))),
+    lastCommandBefore: guard((index) => history.lastCommandBefore(index) || Math.min(index - 1, store.cutUpTo)),
+    write: guard((chunk) => write(store, chunk)),
+    chunkAt: guard((index) => chunkAt(store, index)),
+    begin: guard((beginning) => begin(store, beginning)),
+    beginning: guard(() => beginningOf(db)),
+    addConfiguration: guard((inForce) => addConfiguration(db, inForce)),
+    configurationAfter: guard(store.configurationAfter),
+    removeAfter: guard((index) => {
+      removeRowsAfter(db, index);
       findRange(store);
-    },
-    beginning: () => beginningOf(db),
-    addConfiguration,
-    configurationAfter: configurationReader(db),
-    removeAfter: (index) => {
-      statements.remove.run(index);
-      db.prepare("UPDATE cut SET last = min(last, ?)").run(index);
-      db.prepare("DELETE FROM configuration WHERE origin > ?").run(index);
-      store.cache.clear();
-      findRange(store);
-    },
-    prune: (upTo) => prune(store, upTo),
-    close: () => db.close(),
+    }),
+    prune: guard((upTo) => prune(store, upTo)),
+    close,
   };
+}
+
+function begin(store: Store, beginning: Beginning | undefined): void {
+  const { db } = store;
+  db.exec(
+    "BEGIN; DELETE FROM beginning; DELETE FROM chunk; DELETE FROM configuration; DELETE FROM history; DELETE FROM cut",
+  );
+  if (beginning !== undefined) {
+    rowWriter(db, "beginning")(beginning.index, beginning.hash);
+    for (const one of beginning.configurations) addConfiguration(db, one);
+  }
+  db.exec("COMMIT");
+  findRange(store);
+}
+
+function addConfiguration(db: Database, { configuration, origin: { index, term, hash } }: InForce): void {
+  rowWriter(db, "configuration")(index, term, hash, encodeConfiguration(configuration));
 }
 
 /** Readers of the log ask for one configuration again and again, so the last one stays decoded. */
 function configurationReader(db: Database): Results["configurationAfter"] {
   const newest = db.prepare("SELECT max(origin) AS origin FROM configuration WHERE origin <= ?");
-  const select = db.prepare("SELECT origin, term, hash, body FROM configuration WHERE origin = ?");
+  const select = db.prepare("SELECT * FROM configuration WHERE origin = ?");
   let last: InForce | undefined;
   return (index) => {
     const origin = integerOf(newest.get(index)?.origin);
-    if (origin !== last?.origin.index) last = origin === undefined ? undefined : inForceOf(select.get(origin));
+    if (origin !== last?.origin.index)
+      last = origin === undefined ? undefined : inForceOf(checked("configuration", select.get(origin)));
     return last;
   };
 }
@@ -185,18 +211,23 @@ function inForceOf(row: Columns | undefined): InForce | undefined {
 }
 
 function beginningOf(db: Database): Pick<Beginning, "index" | "hash"> | undefined {
-  const row = db.prepare("SELECT origin, hash FROM beginning").get();
+  const row = checked("beginning", db.prepare("SELECT * FROM beginning").get());
   const [index, hash] = [integerOf(row?.origin), bytesOf(row?.hash)];
   return index === undefined || hash === undefined ? undefined : { index: index as LogIndex, hash: hash as Digest };
 }
 
 function findRange(store: Store): void {
-  const row = store.statements.range.get();
-  const before = beginningOf(store.db)?.index;
-  store.first = (integerOf(row?.first) ?? (before === undefined ? 0 : before + 1)) as LogIndex;
-  store.last = (integerOf(row?.last) ?? before ?? 0) as LogIndex;
+  const { db } = store;
+  const [oldest, newest] = ["ASC", "DESC"].map((order) => {
+    const row = db.prepare(`SELECT * FROM chunk ORDER BY first ${order} LIMIT 1`).get();
+    return row && chunkOf(row);
+  });
+  const before = beginningOf(db)?.index;
+  store.cache.clear();
+  store.first = (oldest?.first ?? (before === undefined ? 0 : before + 1)) as LogIndex;
+  store.last = (newest === undefined ? (before ?? 0) : lastIndexOf(newest)) as LogIndex;
   store.smallFrom = store.last + 1;
-  store.cutUpTo = integerOf(store.db.prepare("SELECT last FROM cut").get()?.last) ?? 0;
+  store.cutUpTo = integerOf(checked("cut", db.prepare("SELECT * FROM cut").get())?.last) ?? 0;
 }
 
 function renew(store: Store, chunk: Chunk): void {
@@ -211,7 +242,7 @@ function prune(store: Store, upTo: LogIndex): boolean {
   const chunk = upTo < store.first ? undefined : chunkAt(store, store.first);
   if (chunk === undefined || lastIndexOf(chunk) > upTo) return false;
   db.exec("BEGIN; DELETE FROM beginning");
-  db.prepare("INSERT INTO beginning VALUES (?, ?)").run(lastIndexOf(chunk), chunk.hash);
+  rowWriter(db, "beginning")(lastIndexOf(chunk), chunk.hash);
   db.prepare("DELETE FROM chunk WHERE first = ?").run(chunk.first);
   history.remove(chunk);
   db.exec("COMMIT");
@@ -242,10 +273,10 @@ function write(store: Store, chunk: Chunk): void {
   store.smallFrom = store.last + 1;
 }
 
-function put({ statements, cache }: Store, chunk: Chunk): void {
+function put({ insert, cache }: Store, chunk: Chunk): void {
   const { first, prevHash, hash, certificate } = chunk;
   const proof = certificate === undefined ? null : encodeCertificate(certificate);
-  statements.insert.run(first, lastIndexOf(chunk), prevHash, hash, proof, packBody(chunk));
+  insert(first, lastIndexOf(chunk), prevHash, hash, proof, packBody(chunk));
   remember(cache, chunk);
 }
 
@@ -276,32 +307,15 @@ function joinSmall(store: Store): void {
 }
 
 function chunkAt({ statements, cache, first, last }: Store, index: LogIndex): Chunk | undefined {
-  if (index < first || index > last) return undefined;
+  if (index < Math.max(first, 1) || index > last) return undefined;
   const known = [...cache.values()].findLast(({ chunk }) => chunk.first <= index && index <= lastIndexOf(chunk));
   if (known !== undefined) return known.chunk;
   const row = statements.select.get(index);
-  if (row === undefined) return undefined;
-  const chunk = chunkOf(row);
+  const chunk = row && chunkOf(row);
+  if (chunk === undefined || chunk.first > index) throw new Damaged(`entry ${index} is missing`);
+  if (lastIndexOf(chunk) < index) throw new Damaged(`entry ${index} is missing`, lastIndexOf(chunk) + 1);
   remember(cache, chunk);
   return chunk;
-}
-
-function openFor(file: string, cluster: Digest): Database {
-  const db = openDatabase(file, "write");
-  // No sync is needed: after a crash of the machine, lost rows are read from the nodes again.
-  db.exec("PRAGMA synchronous = NORMAL");
-  const version = pragma(db, "user_version");
-  if (version === 0) {
-    db.exec(schema);
-    db.prepare("INSERT INTO cluster VALUES (?)").run(cluster);
-  }
-  if (version === 0 || version === 1) db.exec(toVersion2);
-  const owner =
-    pragma(db, "user_version") === formatVersion ? bytesOf(db.prepare("SELECT id FROM cluster").get()?.id) : undefined;
-  if (owner !== undefined && Buffer.compare(owner, cluster) === 0) return db;
-  db.close();
-  for (const end of ["", "-wal", "-shm"]) rmSync(`${file}${end}`, { force: true });
-  return openFor(file, cluster);
 }
 
 /** Readers of the newest entries share them. */
@@ -319,14 +333,15 @@ function remember(cache: Cache, chunk: Chunk): void {
 function chunkOf(row: Columns): Chunk {
   const [first, last] = [integerOf(row.first), integerOf(row.last)];
   const [prevHash, hash, body] = [bytesOf(row.prev_hash), bytesOf(row.hash), bytesOf(row.body)];
-  if (first === undefined || last === undefined || prevHash === undefined || hash === undefined || body === undefined) {
-    throw new Error("results.sqlite is damaged: stop the gateway, delete the file and start again");
+  const damaged = (): Damaged => new Damaged(`at entry ${row.first}`, first);
+  if (first === undefined || last === undefined || prevHash === undefined || hash === undefined || body === undefined)
+    throw damaged();
+  if (!isIntact("chunk", row)) throw damaged();
+  const head = { first: first as LogIndex, prevHash: prevHash as Digest, hash: hash as Digest };
+  try {
+    return { ...head, certificate: certificateOf(row.certificate), ...unpackBody(body, last - first + 1) };
+  } catch {
+    // It was damaged before the migration gave it a checksum.
+    throw damaged();
   }
-  return {
-    first: first as LogIndex,
-    prevHash: prevHash as Digest,
-    hash: hash as Digest,
-    certificate: certificateOf(row.certificate),
-    ...unpackBody(body, last - first + 1),
-  };
 }

@@ -1,8 +1,9 @@
 /** An index in `results.sqlite` from each row of a contract to the entries that changed it. */
 import { crc32 } from "node:zlib";
 import { showOutcome } from "../../client/shown-outcome.ts";
-import { type Database, integerOf, type Statement } from "../../ledger/sqlite.ts";
+import { type Database, integerOf } from "../../ledger/sqlite.ts";
 import { type Chunk, lastIndexOf } from "./chunk.ts";
+import { checked, rowWriter } from "./results-file.ts";
 
 export type RowHistory = {
   readonly add: (chunk: Chunk) => void;
@@ -26,33 +27,42 @@ export function rowNameOf(key: string): string {
 
 /** Readers compare the names themselves, so equal checksums only cost them time. */
 export function openRowHistory(db: Database): RowHistory {
-  db.exec(
-    "CREATE TABLE IF NOT EXISTS history (row INTEGER, entry INTEGER, PRIMARY KEY (row, entry)) STRICT, WITHOUT ROWID",
-  );
-  const insert = db.prepare("INSERT OR IGNORE INTO history VALUES (?, ?)");
   const removeUpTo = db.prepare("DELETE FROM history WHERE row = ? AND entry <= ?");
-  const select = db.prepare("SELECT min(entry) AS entry FROM history WHERE row = ? AND entry >= ?");
-  const selectLast = db.prepare("SELECT max(entry) AS entry FROM history WHERE row = ? AND entry < ?");
+  const insert = rowWriter(db, "history");
+  // First in the condition, which would otherwise skip a damaged row.
+  db.function("checked", { useBigIntArguments: true }, (row, entry, sum) => {
+    checked("history", { row, entry, sum });
+    return 1;
+  });
+  const where = "SELECT row, entry FROM history WHERE checked(row, entry, sum) AND (row, entry)";
+  const below = db.prepare(`${where} < (?, ?) ORDER BY row DESC, entry DESC LIMIT 1`);
+  const from = db.prepare(`${where} >= (?, ?) ORDER BY row, entry LIMIT 1`);
+  // A binary search that a damaged key misleads ends next to that key, so both neighbours are checked.
+  const entriesAround = (row: number, entry: number): (number | undefined)[] =>
+    [below, from].map((select) => {
+      const found = select.get(row, entry);
+      return found?.row === BigInt(row) ? integerOf(found.entry) : undefined;
+    });
   return {
-    add: (chunk) => runForRows(insert, chunk),
+    add: (chunk) => forRows(insert, chunk),
     remove: (chunk) => {
       // By their keys: a search by entry would read the whole table.
-      runForRows(removeUpTo, chunk);
+      forRows((row, entry) => removeUpTo.run(row, entry), chunk);
       removeUpTo.run(anyCommand, lastIndexOf(chunk));
     },
-    lastCommandBefore: (index) => integerOf(selectLast.get(anyCommand, index)?.entry) ?? 0,
-    next: (names, from) => Math.min(...names.flatMap((name) => integerOf(select.get(crc32(name), from)?.entry) ?? [])),
+    lastCommandBefore: (index) => entriesAround(anyCommand, index)[0] ?? 0,
+    next: (names, index) => Math.min(...names.flatMap((name) => entriesAround(crc32(name), index)[1] ?? [])),
   };
 }
 
-/** Runs a statement with each changed row of a chunk and its entry. */
-function runForRows(statement: Statement, { first, outcomes }: Chunk): void {
+/** Calls `act` with each changed row of a chunk and its entry. */
+function forRows(act: (row: number, entry: number) => void, { first, outcomes }: Chunk): void {
   let hasCommands = false;
   for (const [i, outcome] of outcomes.entries()) {
     // The demo's transfers are not even decoded.
     const { text = "", diff = [] } = outcome?.includes(openingBracket) ? showOutcome(outcome) : {};
     hasCommands ||= text !== "Clock read" && text !== "State said";
-    for (const { key } of diff) if (/^[\w/]+\./.test(key)) statement.run(crc32(rowNameOf(key)), first + i);
+    for (const { key } of diff) if (/^[\w/]+\./.test(key)) act(crc32(rowNameOf(key)), first + i);
   }
-  if (hasCommands) statement.run(anyCommand, first);
+  if (hasCommands) act(anyCommand, first);
 }

@@ -1,0 +1,187 @@
+/**
+ * The tables of `results.sqlite`, their checksums, and the migration of older files.
+ *
+ * Rule  each row ends in `sum`, a checksum of its other columns, and nothing is read from a row before that is checked
+ */
+import { rmSync } from "node:fs";
+import { crc32 } from "node:zlib";
+import { because } from "../../cluster/files/because.ts";
+import {
+  bytesOf,
+  type Columns,
+  type Database,
+  integerOf,
+  openDatabase,
+  pragma,
+  resultCodeOf,
+  type Value,
+} from "../../ledger/sqlite.ts";
+import type { Digest } from "../../wire/types.ts";
+
+/** The file has changed on the disk. */
+export class Damaged extends Error {
+  /** The first entry of the damaged chunk, or the index of rows; undefined if nothing in the file can be trusted. */
+  readonly part: number | "history" | undefined;
+
+  constructor(where: string, part?: number | "history") {
+    super(`results.sqlite is damaged (${where})`);
+    this.part = part;
+  }
+}
+
+/** Increase it when the form of the rows changes: a file of an unknown version is made again. */
+const formatVersion = 3;
+
+/** The tables of format 2. `beginning` has a row if the log lacks its first entries, and `cut` if outcomes are to be computed again. */
+const schema = `CREATE TABLE IF NOT EXISTS chunk (
+  first INTEGER PRIMARY KEY, last INTEGER NOT NULL, prev_hash BLOB NOT NULL, hash BLOB NOT NULL, certificate BLOB, body BLOB NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS configuration (
+  origin INTEGER PRIMARY KEY, term INTEGER NOT NULL, hash BLOB NOT NULL, body BLOB NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS cluster (id BLOB NOT NULL) STRICT;
+CREATE TABLE IF NOT EXISTS beginning (origin INTEGER NOT NULL, hash BLOB NOT NULL) STRICT;
+CREATE TABLE IF NOT EXISTS cut (last INTEGER NOT NULL) STRICT;
+CREATE TABLE IF NOT EXISTS history (row INTEGER, entry INTEGER, PRIMARY KEY (row, entry)) STRICT, WITHOUT ROWID`;
+
+const summed = {
+  chunk: ["first", "last", "prev_hash", "hash", "certificate", "body"],
+  configuration: ["origin", "term", "hash", "body"],
+  beginning: ["origin", "hash"],
+  cut: ["last"],
+  history: ["row", "entry"],
+} as const;
+
+type TableName = keyof typeof summed;
+
+const smallTables = ["configuration", "beginning", "cut"] as const;
+
+/** SQLite's ERROR (of a changed schema), CORRUPT, TOOBIG, CONSTRAINT, MISMATCH and NOTADB. */
+const codesOfDamage: readonly (number | undefined)[] = [1, 11, 18, 19, 20, 26];
+
+/** The migration commits after this many entries, so that the write-ahead log stays small. */
+const sealedEntries = 65_536;
+
+function sumOf(...values: readonly Value[]): number {
+  const head = values.map((value) => (value instanceof Uint8Array ? `x${value.length}` : value)).join();
+  return values.reduce<number>((sum, value) => (value instanceof Uint8Array ? crc32(value, sum) : sum), crc32(head));
+}
+
+/** Returns a function that writes a row with its checksum. */
+export function rowWriter(db: Database, table: TableName): (...values: readonly Value[]) => void {
+  const columns = [...summed[table], "sum"];
+  const insert = db.prepare(`INSERT OR REPLACE INTO ${table} (${columns}) VALUES (${columns.map(() => "?")})`);
+  return (...values) => void insert.run(...values, sumOf(...values));
+}
+
+export function isIntact(table: TableName, row: Columns): boolean {
+  return integerOf(row.sum) === sumOf(...summed[table].map((column) => row[column] ?? null));
+}
+
+/** Throws `Damaged` if the row is. */
+export function checked(table: TableName, row: Columns | undefined): Columns | undefined {
+  if (row === undefined || isIntact(table, row)) return row;
+  throw new Damaged(`in its table ${table}`, table === "history" ? table : undefined);
+}
+
+/** Undefined if the error has another cause, such as a full disk. */
+export function damageIn(error: unknown): Damaged | undefined {
+  if (error instanceof Damaged) return error;
+  return codesOfDamage.includes(resultCodeOf(error)) ? new Damaged(because(error)) : undefined;
+}
+
+/** Makes a new file if this one belongs to another cluster or version. Throws SQLite's errors, and `Damaged`. */
+export function openResultsFile(file: string, cluster: Digest): Database {
+  const db = openDatabase(file, "write");
+  try {
+    if (prepare(db, cluster)) return db;
+  } catch (error) {
+    db.close();
+    throw error;
+  }
+  db.close();
+  removeResultsFile(file);
+  return openResultsFile(file, cluster);
+}
+
+function prepare(db: Database, cluster: Digest): boolean {
+  // No sync is needed: after a crash of the machine, lost rows are read from the nodes again.
+  db.exec("PRAGMA synchronous = NORMAL");
+  const version = integerOf(pragma(db, "user_version"));
+  if (version === undefined || version > formatVersion) return false;
+  if (version < formatVersion) db.exec(schema);
+  if (version === 0) db.prepare("INSERT INTO cluster VALUES (?)").run(cluster);
+  const owner = bytesOf(db.prepare("SELECT id FROM cluster").get()?.id);
+  if (owner === undefined || Buffer.compare(owner, cluster) !== 0) return false;
+  if (version < formatVersion) migrate(db, version);
+  // No checksum shows a row that a damaged page has lost. Only a lost chunk leaves a gap.
+  for (const table of [...smallTables, "history"])
+    if (pragma(db, `quick_check(${table})`) !== "ok") throw new Damaged(`in its table ${table}`);
+  for (const table of smallTables) for (const row of db.prepare(`SELECT * FROM ${table}`).all()) checked(table, row);
+  return true;
+}
+
+/**
+ * Format 1 may have shortened its outcomes, and format 2 cannot show that they are intact. So they are computed again if the log is
+ * there from its first entry on. An interrupted migration starts over.
+ */
+function migrate(db: Database, version: number): void {
+  db.function("sum_of", { varargs: true, useBigIntArguments: true }, (...values) => BigInt(sumOf(...values.map(own))));
+  const seal = (table: TableName): string => `UPDATE ${table} SET sum = sum_of(${summed[table]})`;
+  for (const table of Object.keys(summed)) {
+    const hasSum = db.prepare("SELECT 1 FROM pragma_table_info(?) WHERE name = 'sum'").get(table) !== undefined;
+    if (!hasSum) db.exec(`ALTER TABLE ${table} ADD COLUMN sum INTEGER`);
+  }
+  const nextFrom = db.prepare("SELECT min(first) AS first FROM chunk WHERE first >= ?");
+  const sealSome = db.prepare(`${seal("chunk")} WHERE first >= ? AND first < ?`);
+  const first = integerOf(nextFrom.get(0)?.first);
+  for (let from = first; from !== undefined; from = integerOf(nextFrom.get(from + sealedEntries)?.first))
+    sealSome.run(from, from + sealedEntries);
+  db.exec("BEGIN");
+  if (version < 2 || first === 1) markForRenewal(db);
+  for (const table of [...smallTables, "history"] as const) db.exec(seal(table));
+  db.exec(`PRAGMA user_version = ${formatVersion}; COMMIT`);
+}
+
+function own(value: unknown): Value {
+  return value instanceof Uint8Array || value === null ? value : String(value);
+}
+
+function markForRenewal(db: Database): void {
+  db.exec("DELETE FROM history; DELETE FROM cut");
+  const last = integerOf(db.prepare("SELECT last FROM chunk ORDER BY first DESC LIMIT 1").get()?.last);
+  if (last !== undefined) rowWriter(db, "cut")(last);
+}
+
+/** Removes all chunks that begin after this entry, and later configurations. Returns the number of those chunks. */
+export function removeRowsAfter(db: Database, index: number): number {
+  const cut = integerOf(checked("cut", db.prepare("SELECT * FROM cut").get())?.last) ?? 0;
+  db.exec("BEGIN");
+  const { changes } = db.prepare("DELETE FROM chunk WHERE first > ?").run(index);
+  db.prepare("DELETE FROM configuration WHERE origin > ?").run(index);
+  if (cut > index) {
+    db.exec("DELETE FROM cut");
+    rowWriter(db, "cut")(index);
+  }
+  db.exec("COMMIT");
+  return Number(changes);
+}
+
+/** Removes the damaged part and all that depends on it, so that the next start computes it again. False if the whole file has to go. */
+export function removeDamage(db: Database, { part }: Damaged): boolean {
+  try {
+    if (db.isTransaction) db.exec("ROLLBACK");
+    if (typeof part === "number") return removeRowsAfter(db, part - 1) > 0;
+    if (part === undefined || db.prepare("SELECT 1 FROM chunk WHERE first = 1").get() === undefined) return false;
+    db.exec("BEGIN");
+    markForRenewal(db);
+    db.exec("COMMIT");
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+export function removeResultsFile(file: string): void {
+  for (const end of ["-wal", "-shm", ""]) rmSync(`${file}${end}`, { force: true });
+}
