@@ -1,6 +1,8 @@
 /** The verbs for programs around contracts: an example, types, rows and the mirror. Each verb's code is loaded when it is called. */
+
 import { buildCommand, type Command } from "@stricli/core";
 import { isTable } from "../cluster/settings/layers.ts";
+import { parseExactJson } from "../hopper/json/exact-json.ts";
 import type { Context } from "./context.ts";
 import { dirFlag, oneArgument, outputFlag, pathOf, textOf, wholeNumberIn } from "./flags.ts";
 import { outputForms } from "./print-data.ts";
@@ -27,13 +29,13 @@ const gatewayFlags = {
 } as const;
 
 function keyOf(text: string): NonNullable<RowsFlags["key"]> {
-  const columns: unknown = JSON.parse(text);
+  const columns: unknown = parseExactJson(text);
   if (!Array.isArray(columns)) throw new Error('must be a JSON array, such as ["17"]');
   return { columns };
 }
 
 function whereOf(text: string): NonNullable<RowsFlags["where"]> {
-  const fields: unknown = JSON.parse(text);
+  const fields: unknown = parseExactJson(text);
   if (!isTable(fields)) throw new Error('must be a JSON object, such as {"state":"Open"}');
   return fields;
 }

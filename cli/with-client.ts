@@ -17,28 +17,43 @@ export async function withClient(
   flags: ClientFlags,
   act: (client: JunoClient, signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const { stderr, env } = context.process;
-  const opened = await openClient(flags, env);
+  const opened = await openClient(flags, context.process.env);
   if (!opened.ok) {
     fail(context, exitCodes.usage, opened.reason);
     return;
   }
-  const { client } = opened.value;
-  const timeout = new AbortController();
-  const timer =
-    flags.timeout > 0 ? setTimeout(() => timeout.abort(new Error("timed out")), flags.timeout * 1000) : undefined;
-  const interrupt = () => timeout.abort(new Error("interrupted"));
-  process.once("SIGINT", interrupt);
-  const quiet = noticeWhileWaiting(client, (line) => stderr.write(`${line}\n`));
+  await using client = opened.value.client;
   try {
-    await act(client, timeout.signal);
+    await withinTimeout(context, flags, client, (signal) => act(client, signal));
   } catch (error) {
     if (!(error instanceof ConflictingChanges)) throw error;
     fail(context, exitCodes.verification, error.message);
+  }
+}
+
+/** How long each verb has waited for the cluster. The time that a person takes to answer a question does not count. */
+const waitedMs = new WeakMap<Context, number>();
+
+/** The signal aborts at Ctrl-C, or when all waits of this verb together reach its timeout. */
+export async function withinTimeout<T>(
+  context: Context,
+  flags: ClientFlags,
+  client: JunoClient,
+  act: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const [startedAt, before] = [performance.now(), waitedMs.get(context) ?? 0];
+  const timeout = new AbortController();
+  const leftMs = Math.max(0, flags.timeout * 1000 - before);
+  const timer = flags.timeout > 0 ? setTimeout(() => timeout.abort(new Error("timed out")), leftMs) : undefined;
+  const interrupt = () => timeout.abort(new Error("interrupted"));
+  process.once("SIGINT", interrupt);
+  const quiet = noticeWhileWaiting(client, (line) => context.process.stderr.write(`${line}\n`));
+  try {
+    return await act(timeout.signal);
   } finally {
     quiet();
     clearTimeout(timer);
     process.removeListener("SIGINT", interrupt);
-    await client.close();
+    waitedMs.set(context, before + performance.now() - startedAt);
   }
 }

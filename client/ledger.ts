@@ -231,7 +231,8 @@ async function relayed(known: KnownModules, file: SignedFile): Promise<Checked<S
   if (!proposal.ok) return proposal;
   const command = signedCommandOf(proposal.value);
   if (command === undefined) return { ok: false, reason: "signatures: some of the keys have not signed yet" };
-  if (known.rules < 3) known.rules = (await known.ask(demoPath))?.rules ?? 1;
+  const published = known.rules < 3 ? await known.ask(demoPath) : undefined;
+  if (typeof published === "object") known.rules = published.rules;
   return known.rules < 3
     ? { ok: false, reason: "relaying a signed command needs rules 3" }
     : { ok: true, value: command };

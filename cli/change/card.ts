@@ -2,6 +2,7 @@
  * A card: what an admin needs to know of a new member, or of a member's new key. Its owner makes it on the machine that keeps the
  * private key, and sends it to an admin. JSON, with bytes in hex.
  */
+
 import { writeFileSync } from "node:fs";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { unreadable } from "../../cluster/files/because.ts";
@@ -10,6 +11,7 @@ import { readTextFile } from "../../cluster/files/text-file.ts";
 import { juno } from "../../cluster/juno-command.ts";
 import { isTable } from "../../cluster/settings/layers.ts";
 import { idMax } from "../../cluster/settings/node-keys.ts";
+import { parseExactJson } from "../../hopper/json/exact-json.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
 import type { KeyPair } from "../../pools/public-key.ts";
 import { consentInput, type Put, possessionInput, type Role } from "../../wire/change.ts";
@@ -62,7 +64,7 @@ export function writeCard(
 export function readCard(file: string, cluster: Digest): Checked<Put> {
   let card: ReturnType<typeof parseCard>;
   try {
-    card = parseCard(JSON.parse(readTextFile(file)));
+    card = parseCard(parseExactJson(readTextFile(file)));
   } catch (error) {
     return { ok: false, reason: unreadable(error, file, `correct the path, or make a card with ${juno} member card`) };
   }

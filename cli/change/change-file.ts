@@ -2,12 +2,14 @@
  * A change that several members approve, as a file that goes from one to the next. It holds the bytes that they sign; what the
  * change does is computed from these, so nobody signs words that somebody else wrote.
  */
+
 import { writeFileSync } from "node:fs";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { unreadable } from "../../cluster/files/because.ts";
 import { readTextFile } from "../../cluster/files/text-file.ts";
 import { juno } from "../../cluster/juno-command.ts";
 import { isTable } from "../../cluster/settings/layers.ts";
+import { parseExactJson } from "../../hopper/json/exact-json.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
 import { approvalInput, type Change, decodeChange, encodeChange } from "../../wire/change.ts";
 import { approversOf } from "../../wire/configuration.ts";
@@ -32,7 +34,7 @@ export function readChange(file: string, cluster: Digest): Checked<Change> {
   const refuse = (reason: string): Checked<never> => ({ ok: false, reason: `${file}: ${reason}` });
   let read: unknown;
   try {
-    read = JSON.parse(readTextFile(file));
+    read = parseExactJson(readTextFile(file));
   } catch (error) {
     return { ok: false, reason: unreadable(error, file, "correct the path") };
   }

@@ -54,7 +54,7 @@ const signersMax = 8;
 /** Calls `act` with the answers of the nodes, and closes the connections in any case. Returns a reason if nobody can be asked. */
 export async function withOperator<T>(
   context: Context,
-  { dir }: OperatorFlags,
+  { dir, timeout = 0 }: OperatorFlags & { readonly timeout?: number },
   act: (opened: Opened) => Promise<T>,
 ): Promise<Checked<T>> {
   const folders = readMemberFolders(dir, context.process.env);
@@ -67,6 +67,8 @@ export async function withOperator<T>(
   const tls = tlsOf(folders.value);
   if (!tls.ok) return tls;
   const addresses = addressesIn(folders.value);
+  // Each further key would wait for nodes that hang.
+  const endAt = timeout > 0 ? performance.now() + timeout * 1000 : Number.POSITIVE_INFINITY;
   let reason = "";
   try {
     // Members whose keys are here may have been removed since: the next one is tried then.
@@ -86,7 +88,7 @@ export async function withOperator<T>(
         if (nodes.some(({ report }) => report !== undefined))
           return { ok: true, value: await act({ folders: folders.value, addresses, operator, survey, connectReader }) };
         reason = whyNoAnswer(survey, dir, tls.value);
-        if (!nodes.some(({ reached }) => reached)) break;
+        if (!nodes.some(({ reached }) => reached) || performance.now() >= endAt) break;
       } finally {
         await operator.close();
       }
@@ -121,7 +123,7 @@ function whyNoAnswer({ nodes }: Survey, dir: string, tls: TlsOptions | undefined
   if (expiry !== undefined && expiry.value < Date.now()) return `no node answers: ${expiryWarning(expiry.value)}`;
   const isReached = [...nodes.values()].some(({ reached }) => reached);
   return isReached
-    ? "nodes are reached but do not answer: they run an older version of Juno, or know no key in this folder"
+    ? "nodes are reached but do not answer: they run an older version of Juno, or know no key in this folder, or hang"
     : `no node answers. Next: ${commandLine("status", "--dir", dir)}`;
 }
 

@@ -123,7 +123,7 @@ async function send(
 ): Promise<InForce | undefined> {
   const { operator, survey } = opened;
   const approvals = change.approvals.filter(({ node }) => node !== signer.id);
-  const signal = timeout > 0 ? AbortSignal.timeout(timeout * 1000) : new AbortController().signal;
+  const signal = timeout > 0 ? AbortSignal.timeout(Math.ceil(timeout * 1000)) : new AbortController().signal;
   try {
     const payload = encodeChange({ ...change, approvals });
     const next = await operator

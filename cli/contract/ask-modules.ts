@@ -1,22 +1,34 @@
-/** Asks the cluster for its published modules, for a verb that can go on without them. */
+/** Asks the cluster for its published modules, within the verb's `--timeout`. */
 
 import { type PublishedModules, publishedModules } from "../../client/contracts/published-modules.ts";
+import { ConflictingChanges } from "../../client/job.ts";
 import { openClient } from "../../client/open-client.ts";
+import { commandLine } from "../../cluster/juno-command.ts";
 import type { Context } from "../context.ts";
-import type { ClientFlags } from "../with-client.ts";
+import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { waitingFor } from "../waiting-notice.ts";
+import { type ClientFlags, withinTimeout } from "../with-client.ts";
 
-/** The verb's own work follows, and reports a cluster that is down. */
-const waitSecondsMax = 10;
+/** `value` is undefined if the nodes are older than version 0.3. */
+export type Listed = { readonly ok: true; readonly value: PublishedModules | undefined } | Unlisted;
 
-/** Undefined if there is no client here, if the nodes do not answer in time, or if they are older than version 0.3. */
-export async function askModules(
-  context: Context,
-  flags: ClientFlags,
-  path?: string,
-): Promise<PublishedModules | undefined> {
+/** There is no client here, or the nodes did not answer in time. */
+export type Unlisted = { readonly ok: false; readonly reason: string; readonly code: ExitCode };
+
+export async function askModules(context: Context, flags: ClientFlags, path?: string): Promise<Listed> {
   const opened = await openClient(flags, context.process.env);
-  if (!opened.ok) return undefined;
+  if (!opened.ok) return { ...opened, code: exitCodes.usage };
   await using client = opened.value.client;
-  const signal = AbortSignal.timeout(Math.ceil(1000 * Math.min(flags.timeout || waitSecondsMax, waitSecondsMax)));
-  return await publishedModules(client, { signal, ...(path === undefined ? {} : { path }) }).catch(() => undefined);
+  return await withinTimeout(context, flags, client, async (signal): Promise<Listed> => {
+    try {
+      return { ok: true, value: await publishedModules(client, { signal, ...(path === undefined ? {} : { path }) }) };
+    } catch (error) {
+      if (error instanceof ConflictingChanges)
+        return { ok: false, reason: error.message, code: exitCodes.verification };
+      if (!signal.aborted) return { ok: false, reason: String(error), code: exitCodes.failed };
+      const why = waitingFor(client.status());
+      const next = why.includes(" status") ? "" : `. Next: ${commandLine("status")}`;
+      return { ok: false, reason: `no answer in time, and nothing was sent: ${why}${next}`, code: exitCodes.pending };
+    }
+  });
 }

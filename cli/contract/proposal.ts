@@ -1,10 +1,15 @@
 /** Reads and writes the file of a command that several keys sign. */
+
 import { writeFileSync } from "node:fs";
 import { unreadable } from "../../cluster/files/because.ts";
 import { readTextFile } from "../../cluster/files/text-file.ts";
 import { juno } from "../../cluster/juno-command.ts";
+import { parseExactJson } from "../../hopper/json/exact-json.ts";
+import { checkCommand } from "../../sdk/check-options.ts";
 import { type Proposal, readSignedFile, signedFileOf } from "../../state-machine/proposal.ts";
 import type { Checked } from "../../wire/types.ts";
+import type { Context } from "../context.ts";
+import { visible } from "../print-data.ts";
 
 /** With the flag "wx" it refuses to overwrite a file. */
 export function writeProposal(file: string, proposal: Proposal, flag: "w" | "wx"): Checked<void> {
@@ -16,10 +21,13 @@ export function writeProposal(file: string, proposal: Proposal, flag: "w" | "wx"
   }
 }
 
-/** A reason is one line that names the file. */
-export function readProposal(file: string): Checked<Proposal> {
+/** A reason is one line that names the file. Fields that nobody signs get a warning. */
+export function readProposal({ process: { stderr } }: Context, file: string): Checked<Proposal> {
   try {
-    const proposal = readSignedFile(JSON.parse(readTextFile(file)));
+    const signed: unknown = parseExactJson(readTextFile(file));
+    const proposal = readSignedFile(signed);
+    for (const warning of proposal.ok ? checkCommand({ signed }).warnings : [])
+      stderr.write(`warning: ${file}: ${visible(warning)}\n`);
     if (proposal.ok) return proposal;
     return {
       ok: false,

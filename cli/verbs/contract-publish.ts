@@ -30,6 +30,8 @@ export async function contractPublish(this: Context, flags: PublishFlags, ...fil
   if (!read.ok) return fail(this, exitCodes.usage, read.reason);
   const modules = read.value;
   for (const { text } of modules) warnOfDeadKeys(this, flags, publishedPart(text));
+  if (flags.check && (flags.keys ?? flags.out ?? flags.until) !== undefined)
+    this.process.stderr.write("warning: --keys, --until and --out were ignored: --check writes no file\n");
   if (flags.check) return checkAgainstCluster(this, flags, modules);
   const commands = modules.map(({ path, text }): PlainCommand => ({ kind: "publish", path, source: text }));
   if (flags.keys !== undefined || flags.out !== undefined || flags.until !== undefined) {
@@ -56,12 +58,11 @@ function readModules(files: readonly string[]): Checked<readonly ModuleFile[]> {
 }
 
 async function checkAgainstCluster(context: Context, flags: SendFlags, modules: readonly ModuleFile[]): Promise<void> {
-  const published = await askModules(context, flags);
-  if (published === undefined) {
-    const why =
-      "the cluster does not list its modules: --check needs a client's folder, and running nodes of version 0.3";
-    return fail(context, exitCodes.failed, `${why}. Next: ${commandLine("status")}`);
-  }
+  const listed = await askModules(context, flags);
+  if (!listed.ok) return fail(context, listed.code, listed.reason);
+  const published = listed.value;
+  if (published === undefined)
+    return fail(context, exitCodes.failed, "the cluster does not list its modules: --check needs nodes of version 0.3");
   const known = startRecheck(rulesOf(published.rules), published.modules);
   for (const module of modules) {
     const verdict = checkNext(known, module);
@@ -90,7 +91,8 @@ function checkNext(known: Recheck, { file, path, text }: ModuleFile): Checked<st
 }
 
 async function reportOpenProcs(context: Context, flags: SendFlags, modules: readonly ModuleFile[]): Promise<void> {
-  const published = await askModules(context, flags);
+  const listed = await askModules(context, flags);
+  const published = listed.ok ? listed.value : undefined;
   const upgraded = modules.filter(({ path, text }) =>
     published?.modules.some((one) => one.path === path && one.source !== text),
   );
@@ -115,7 +117,9 @@ function openProcs({ versions, checked, stopped }: Recheck, { path, text }: Modu
 
 /** Says so if a module was refused only because of the cluster's rules. */
 async function reportOldRules(context: Context, flags: SendFlags, modules: readonly ModuleFile[]): Promise<void> {
-  const { rules = 1 } = (await askModules(context, flags, modules[0]?.path)) ?? {};
+  const listed = await askModules(context, flags, modules[0]?.path);
+  if (!listed.ok) return;
+  const { rules = 1 } = listed.value ?? {};
   const library = createLibrary(sourceFinder(modules));
   for (const source of modules) {
     const loaded = loadModule(library, source);

@@ -10,6 +10,7 @@ import { saveReceipt } from "../contract/save-receipt.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
 import { createProgress } from "../progress.ts";
+import { waitingFor } from "../waiting-notice.ts";
 import { type ClientFlags, withClient } from "../with-client.ts";
 import { ledgerToAudit, type TrustedGenesis } from "./audit.ts";
 
@@ -51,7 +52,7 @@ async function askCluster(context: Context, flags: QueryFlags, module: string, e
       fail(
         context,
         usage ? exitCodes.usage : exitCodes.pending,
-        usage ? answer.message : `no answer: ${answer.message}`,
+        usage ? answer.message : `no answer: ${answer.message}; ${waitingFor(client.status())}`,
       );
       return;
     }

@@ -35,7 +35,7 @@ export type SubmitFlags = SendFlags & ReceiptFlag & { readonly yes: boolean };
 
 export async function sendOrPropose(
   context: Context,
-  flags: SendFlags & ForSigning,
+  flags: SendFlags & ReceiptFlag & ForSigning,
   command: PlainCommand,
 ): Promise<void> {
   const { keys = [], until, out } = flags;
@@ -57,6 +57,10 @@ export async function sendOrPropose(
     );
     return;
   }
+  if (flags.receipt !== undefined)
+    context.process.stderr.write(
+      "warning: --receipt was ignored, since nothing is sent yet; give it to contract submit\n",
+    );
   const wrong = keys.find((key) => !/^[0-9a-f]{64}$/i.test(key));
   if (wrong !== undefined) {
     fail(
@@ -81,7 +85,7 @@ export async function sendOrPropose(
 
 /** Shows a command and signs it with one key, after a confirmation if there is a terminal. */
 export async function contractSign(this: Context, flags: SignFlags, file: string): Promise<void> {
-  const read = readProposal(file);
+  const read = readProposal(this, file);
   const identity = readSigner(this, flags);
   if (!read.ok || !identity.ok) {
     fail(this, exitCodes.usage, read.ok ? (identity.ok ? "" : identity.reason) : read.reason);
@@ -129,7 +133,7 @@ function readSigner(context: Context, flags: WhichKey): Checked<{ secretSeed: Ui
 
 /** Sends a command that all its keys have signed. */
 export async function contractSubmit(this: Context, flags: SubmitFlags, file: string): Promise<void> {
-  const read = readProposal(file);
+  const read = readProposal(this, file);
   const command = read.ok ? signedCommandOf(read.value) : undefined;
   if (command === undefined) {
     fail(
@@ -139,14 +143,15 @@ export async function contractSubmit(this: Context, flags: SubmitFlags, file: st
     );
     return;
   }
-  if (await maySubmit(this, flags, command.inner)) await sendPayloads(this, flags, [encodeContractCommand(command)]);
+  const listed = await askModules(this, flags, demoPath);
+  if (!listed.ok) return fail(this, listed.code, listed.reason);
+  if ((listed.value?.rules ?? 1) >= 3 || (await maySubmit(this, flags, command.inner)))
+    await sendPayloads(this, flags, [encodeContractCommand(command)]);
   else fail(this, exitCodes.failed, "not sent, as you answered");
 }
 
 /** Before rules 3 the submitting client counts as a signer, so it sees the command first, and is asked on a terminal. */
 async function maySubmit(context: Context, flags: SubmitFlags, command: PlainCommand): Promise<boolean> {
-  const { rules = 1 } = (await askModules(context, flags, demoPath)) ?? {};
-  if (rules >= 3) return true;
   const { stdin, stderr } = context.process;
   stderr.write(`${showCommand(command, sourceFinder())}\n`);
   stderr.write(

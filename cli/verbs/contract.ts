@@ -1,11 +1,12 @@
 /** `juno contract call` and `policy`. */
 
 import type { ContractCall } from "../../client/contracts/encode-call.ts";
-import { createKnownModules, resolveCall } from "../../client/contracts/known-modules.ts";
+import { createKnownModules, resolveCall, unasked } from "../../client/contracts/known-modules.ts";
 import { readSource } from "../../client/find-source.ts";
 import { unreadable } from "../../cluster/files/because.ts";
 import { readTextFile } from "../../cluster/files/text-file.ts";
 import { isTable } from "../../cluster/settings/layers.ts";
+import { LossyJson, parseExactJson } from "../../hopper/json/exact-json.ts";
 import type { Data } from "../../hopper/run/value.ts";
 import type { Source } from "../../hopper/tools/load-modules.ts";
 import { runLine } from "../../hopper/tools/run-line.ts";
@@ -13,7 +14,7 @@ import { emptySource, startSession } from "../../hopper/tools/session.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
-import { askModules } from "../contract/ask-modules.ts";
+import { askModules, type Unlisted } from "../contract/ask-modules.ts";
 import { warnOfDeadKeys } from "../contract/dead-keys.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { principalOf } from "../hopper/signers.ts";
@@ -39,7 +40,13 @@ export async function contractCall(this: Context, flags: CallFlags, file: string
   }
   const values = readArguments(flags.args);
   if (!values.ok) return fail(this, exitCodes.usage, values.reason);
-  const known = createKnownModules((path) => askModules(this, flags, path), given);
+  const failures: Unlisted[] = [];
+  const known = createKnownModules(async (path) => {
+    const listed = failures[0] ?? (await askModules(this, flags, path));
+    if (listed.ok) return listed.value;
+    failures.push(listed);
+    return "unasked";
+  }, given);
   const read = await resolveCall(known, {
     module: file,
     command: call,
@@ -47,6 +54,12 @@ export async function contractCall(this: Context, flags: CallFlags, file: string
     expect: flags.expect ?? [],
     ...values.value,
   });
+  const [failure] = failures;
+  if (!read.ok && failure !== undefined) {
+    // A mistake against a local module stands, unless the cluster has another version.
+    const code = read.reason.endsWith(unasked) ? failure.code : exitCodes.usage;
+    return fail(this, code, `${read.reason}\n${failure.reason}`);
+  }
   if (!read.ok) return fail(this, exitCodes.usage, read.reason);
   warnOfDeadKeys(this, flags, flags.args === undefined ? call : JSON.stringify(values.value));
   await sendOrPropose(this, flags, read.value);
@@ -56,7 +69,9 @@ export async function contractCall(this: Context, flags: CallFlags, file: string
 function readArguments(given: string | undefined): Checked<Pick<ContractCall, "args">> {
   if (given === undefined) return { ok: true, value: {} };
   try {
-    const args: unknown = JSON.parse(given.startsWith("{") ? given : readTextFile(given === "-" ? 0 : given));
+    const args: unknown = parseExactJson(
+      given.trimStart().startsWith("{") ? given : readTextFile(given === "-" ? 0 : given),
+    );
     if (isTable(args)) return { ok: true, value: { args } };
     return { ok: false, reason: "--args: expected a JSON object with a member for each parameter" };
   } catch (error) {
@@ -64,7 +79,7 @@ function readArguments(given: string | undefined): Checked<Pick<ContractCall, "a
       ok: false,
       reason:
         error instanceof SyntaxError
-          ? `--args: not JSON: ${error.message}`
+          ? `--args: ${error instanceof LossyJson ? "" : "not JSON: "}${error.message}`
           : unreadable(error, given, "correct the path"),
     };
   }

@@ -18,8 +18,8 @@ import { withImports } from "./written-call.ts";
 export type KnownModules = {
   /** Sources that take precedence where a path is looked for. */
   readonly given: readonly Source[];
-  /** Asks the cluster for a module and its imports. */
-  readonly ask: (path: string) => Promise<PublishedModules | undefined>;
+  /** Asks the cluster for a module and its imports. "unasked": it could not be asked, and the caller knows why. */
+  readonly ask: (path: string) => Promise<PublishedModules | undefined | "unasked">;
   /** The cluster has at least these rules. */
   rules: number;
   /** By the name in a call. `changedAt` is the time of its file, if it has one. */
@@ -30,6 +30,9 @@ export type KnownModules = {
 };
 
 const pathForm = /^\w+(\/\w+)*$/;
+
+/** Ends the reason for a module that only the cluster could have supplied. */
+export const unasked = "has to come from the cluster";
 
 export function createKnownModules(ask: KnownModules["ask"], given: readonly Source[] = []): KnownModules {
   return { given, ask, rules: 1, found: new Map() };
@@ -101,6 +104,7 @@ export function checkSource(source: Source, others: readonly Source[] = []): Che
 
 async function fromCluster({ ask }: KnownModules, path: string): Promise<Checked<CheckedModule>> {
   const published = await ask(path);
+  if (published === "unasked") return { ok: false, reason: `the module ${path} ${unasked}` };
   if (published === undefined)
     return {
       ok: false,

@@ -1,8 +1,10 @@
 /** A form for one command of a contract, with a control for each part of its arguments. The gateway's client signs. */
+
 import { type ComponentChild, h } from "preact";
 import { useContext, useState } from "preact/hooks";
 import type { Shape } from "../../hopper/ir/ir.ts";
 import { constructorsOf } from "../../hopper/json/columns.ts";
+import { parseExactJson } from "../../hopper/json/exact-json.ts";
 import {
   type CommandInterface,
   type Field,
@@ -78,7 +80,7 @@ function valuesOf(parts: readonly Part[], form: FormData, members: readonly Memb
     const text = written.trim();
     const member = shape.of === "Principal" ? members.find(({ name }) => name === text) : undefined;
     try {
-      return member?.principal ?? (shape.of === "Bool" || /^["[{]/.test(text) ? JSON.parse(text) : text);
+      return member?.principal ?? (shape.of === "Bool" || /^["[{]/.test(text) ? parseExactJson(text) : text);
     } catch {
       throw new Error(`Not sent: ${place} is not JSON`);
     }

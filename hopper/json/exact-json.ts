@@ -19,13 +19,15 @@ const numberForm = /-?(\d+)(?:\.(\d+))?(?:[eE]([-+]?\d+))?/y;
 /** Whole numbers of up to 15 digits are exact. */
 const shortNumber = /-?\d{1,15}(?![\d.eE])/y;
 
-/** Like `JSON.parse`, but a loss is a `SyntaxError` too. */
+export class LossyJson extends SyntaxError {}
+
+/** Like `JSON.parse`, but it throws `LossyJson` for a loss. */
 export function parseExactJson(text: string): ReturnType<typeof JSON.parse> {
   const value: unknown = JSON.parse(text);
   const loss = findLoss(text);
   if (loss === undefined) return value;
   const place = loss.path.map((part) => (typeof part === "number" ? `[${part}]` : `.${part}`)).join("");
-  throw new SyntaxError(`${cutAfter(shownMax, place.replace(/^\./, "")) || "the value"} ${loss.flaw}`);
+  throw new LossyJson(`${cutAfter(shownMax, place.replace(/^\./, "")) || "the value"} ${loss.flaw}`);
 }
 
 /** The first loss at a place that `matters`. The text has to be valid JSON. */

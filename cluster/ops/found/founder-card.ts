@@ -1,5 +1,7 @@
 /** A founder's card: the public keys and addresses that one organisation brings to a new cluster. JSON, with bytes in hex. */
+
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import { parseExactJson } from "../../../hopper/json/exact-json.ts";
 import { nobleEngine } from "../../../pools/noble.ts";
 import { opensslEngine } from "../../../pools/openssl.ts";
 import { checkPublicKey, type KeyPair } from "../../../pools/public-key.ts";
@@ -56,7 +58,7 @@ export function signFounderCard(founder: Founder, keys: ByRole<KeyPair>): Founde
 export function readFounderCard(file: string): Checked<FounderCard> {
   const advice = `ask its owner for the file that ${juno} found card wrote`;
   try {
-    const card: FounderCard = JSON.parse(readTextFile(file));
+    const card: FounderCard = parseExactJson(readTextFile(file));
     const flaw =
       flawOfFields("", cardFields, card) ??
       flawOfFields(
