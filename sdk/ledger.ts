@@ -10,7 +10,7 @@ import { type EntryFilter, type EventOptions, eventsOf, queryOf } from "./events
 import type { GenesisFile } from "./genesis.ts";
 import { changesOf, openGateway } from "./http.ts";
 import { toJson } from "./native-values.ts";
-import { batchNames, eventNames, filterNames, ledgerNames, rowNames, sendNames } from "./option-names.ts";
+import { batchNames, eventNames, filterNames, ledgerNames, resultNames, rowNames, sendNames } from "./option-names.ts";
 import { type RowOptions, rowsOf } from "./rows.ts";
 import { beginSending, refusedResult, type SendOptions, sendOnce } from "./send.ts";
 import type { Signer } from "./sign.ts";
@@ -34,6 +34,12 @@ export type Command = string | Call | { readonly signed: SignedFile };
 /** Its values may also be bigints, dates, bytes and maps. */
 export type Call = Omit<JsonCall, "expect"> & { readonly expect?: readonly (string | TypedExpectation)[] };
 
+export type ResultOptions = {
+  readonly wait?: number;
+  /** Adds `receipt`, as long as the gateway has stored it or the validators remember the result. */
+  readonly receipt?: boolean;
+};
+
 export type QueryOptions = {
   /** The answer is of this log index or a later one. It includes this gateway's own commands anyway. */
   readonly atLeast?: number;
@@ -51,8 +57,8 @@ export type HttpLedger = Warned & {
   readonly send: (command: Command, options?: SendOptions) => Promise<Result>;
   /** Sends up to 1,000 commands in one request. Results are in their order; a refused command has `ok: false`. */
   readonly batch: (commands: readonly Command[], options?: SendOptions) => Promise<Result[]>;
-  /** The result of an earlier request; rejects with `StillPending` if there is none after `wait` seconds. */
-  readonly result: (client: number, request: number, wait?: number) => Promise<Result>;
+  /** The result of an earlier request; rejects with `StillPending` if there is none after `wait` seconds. A number stands for `wait`. */
+  readonly result: (client: number, request: number, options?: number | ResultOptions) => Promise<Result>;
   /** Evaluates an expression over a contract's state. A number stands for `atLeast`. */
   readonly query: (module: string, expression: string, options?: number | QueryOptions) => Promise<QueryResult>;
   /** All rows of a table such as `std/money.purse`. Later ones may be of a later state. */
@@ -74,6 +80,8 @@ export type HttpLedger = Warned & {
 export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedger {
   const ownWarnings = checkOptions(settings, ledgerNames);
   const { token, signer, genesis: own, interface: trusted } = settings;
+  if (signer === undefined && (own ?? trusted) !== undefined)
+    ownWarnings.push("genesis and interface were ignored: without a signer, the gateway is believed");
   const gateway = openGateway(url, token);
   const { json } = gateway;
   const genesis = () => json<GenesisFile>("/v1/genesis");
@@ -100,11 +108,13 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
           : await sendSigned(sender, commands, sending, options?.interface ?? trusted);
       return results.map((result, i) => warned(result, [...(read[i]?.warnings ?? []), ...warnings]));
     },
-    result: async (client, request, wait = 0) => {
-      const path = `/v1/commands/${client}/${request}?wait=${wait}`;
+    result: async (client, request, options = 0) => {
+      const given = typeof options === "object" ? options : { wait: options };
+      const warnings = checkOptions(given, resultNames);
+      const path = `/v1/commands/${client}/${request}?wait=${given.wait ?? 0}${given.receipt ? "&receipt=1" : ""}`;
       const answer = await json<Result | Pending>(path).catch(refusedResult);
       if ("pending" in answer) throw new StillPending(undefined, client, request);
-      return answer;
+      return warned(answer, warnings);
     },
     query: async (module, expression, options) => {
       const given: QueryOptions = typeof options === "number" ? { atLeast: options } : (options ?? {});

@@ -1,7 +1,7 @@
 /** The options of `juno-bft/http`, for `checkOptions`. The compiler reports an option that is missing here. */
 import { commandGuards, kinds, noReceipts } from "./check-options.ts";
 import type { EntryFilter, EventOptions } from "./events.ts";
-import type { LedgerOptions } from "./ledger.ts";
+import type { LedgerOptions, ResultOptions } from "./ledger.ts";
 import type { RowOptions } from "./rows.ts";
 import type { SendOptions } from "./send.ts";
 import type { Fits, Names } from "./stray-names.ts";
@@ -26,6 +26,8 @@ export const sendNames: Names = {
 };
 
 export const batchNames: Names = { ...sendNames, known: ofBatch, elsewhere: { ...sendNames.elsewhere, ...noReceipts } };
+
+export const resultNames: Names = { known: { wait: number, receipt: kinds.switch } satisfies Known<ResultOptions> };
 
 const filter: Known<EntryFilter> = {
   client: number,

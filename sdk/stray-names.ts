@@ -12,6 +12,8 @@ export type Names = {
   readonly known: Readonly<Record<string, Fits>>;
   /** Wishes for which a warning would come too late, each with the advice for a place that does not know it. */
   readonly guarded?: Readonly<Partial<Record<Wish, string>>>;
+  /** The idempotency key in effect: a field that only repeats it is harmless. */
+  readonly key?: string | undefined;
   /** Known names whose every lookalike is refused if its value fits. */
   readonly strict?: readonly string[];
   /** Advice on names that are valid elsewhere, and harmless here. */
@@ -52,7 +54,7 @@ const spellings: Readonly<Record<Wish, { readonly always?: RegExp; readonly most
 const nameCharactersMax = 100;
 
 /** The work that depends on the name alone is done once: all items of a batch may have the same field. */
-export function judgeOf(name: string, { known, guarded = {}, strict = [], elsewhere = {} }: Names): Judge {
+export function judgeOf(name: string, { known, guarded = {}, key, strict = [], elsewhere = {} }: Names): Judge {
   const given = plain(name);
   const own = Object.keys(known);
   const whole = own.find((one) => name.startsWith(`${one}[`) || (name.startsWith(`${one}.`) && one in guarded));
@@ -60,14 +62,15 @@ export function judgeOf(name: string, { known, guarded = {}, strict = [], elsewh
   const suspects = wishes.flatMap((wish) => {
     const fits = guarded[wish] === undefined ? undefined : testFor(given, wish);
     const text = own.includes(wish) ? `is unknown; write ${wish}` : guarded[wish];
-    return fits === undefined || text === undefined ? [] : [{ fits, text }];
+    return fits === undefined || text === undefined ? [] : [{ wish, fits, text }];
   });
   const slipped = own.find((one) => isSlip(given, plain(one)));
   const similar = slipped ?? own.find((one) => isNear(given, plain(one), 1));
   const meant = slipped ?? strict.find((one) => one === similar);
   const advice = Object.hasOwn(elsewhere, name) ? `; ${elsewhere[name]}` : similar && `; did you mean ${similar}?`;
   return (value, has) => {
-    const suspect = suspects.find(({ fits }) => fits(value));
+    const repeatsKey = key !== undefined && isScalar(value) && String(value) === key;
+    const suspect = suspects.find(({ wish, fits }) => fits(value) && !(wish === "key" && repeatsKey));
     if (suspect !== undefined) return refused(suspect.text);
     if (meant !== undefined && !has(meant) && known[meant]?.(value)) return refused(`is unknown; write ${meant}`);
     return { isRefused: false, text: `was ignored${advice ?? ""}` };

@@ -36,15 +36,14 @@ export function jsonSchemaOf(schema: z.ZodType): JsonSchema {
 /** Makes the check of a path's or a query's parameters. */
 export function parameterChecker<S extends Shape>(
   shape: S | undefined,
-  advice: Advice = {},
-): (given: readonly Parameter[]) => Read<z.output<z.ZodObject<S>>> {
+): (given: readonly Parameter[], advice?: Advice) => Read<z.output<z.ZodObject<S>>> {
   const schema = z.object(shape);
   const forms = new Map(Object.entries(shape ?? {}).map(([name, one]) => [name, jsonSchemaOf(one)]));
   const fits = (name: string) => (value: unknown) =>
     shape?.[name]?.safeParse(forms.get(name)?.type === "string" ? String(value) : value).success === true;
-  const names = { ...advice, known: Object.fromEntries([...forms.keys()].map((name) => [name, fits(name)])) };
-  return (given) => {
-    const texts = sortParameters(given, names);
+  const known = Object.fromEntries([...forms.keys()].map((name) => [name, fits(name)]));
+  return (given, advice) => {
+    const texts = sortParameters(given, { ...advice, known });
     if (!texts.ok) return texts;
     const values: Record<string, unknown> = {};
     for (const [name, text] of texts.value) {

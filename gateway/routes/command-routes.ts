@@ -28,6 +28,7 @@ import { batchCommandsMax, keyCharactersMax, waitDefault } from "../limits.ts";
 import { beforeShowing } from "../replica/fresh-reads.ts";
 import { waitFor } from "../wait-for.ts";
 import type { Flaw } from "./check-request.ts";
+import { keyOf } from "./key-of.ts";
 import { type Answer, type Call, json, type RawCall, type Route, route } from "./route.ts";
 import { batchResultSchema, commandSchema, receiptParameter, waitParameter } from "./schemas.ts";
 import { withList } from "./with-list.ts";
@@ -101,12 +102,6 @@ export function commandRoutes(parts: Parts): readonly Route[] {
       },
     }),
   ];
-}
-
-/** The header's standard writes the key in quotes (RFC 9651, 3.3.3); most programs do not. */
-function keyOf(headers: IncomingHttpHeaders): string | undefined {
-  const given = headers["idempotency-key"]?.toString();
-  return /^"(.*)"$/.exec(given ?? "")?.[1]?.replace(/\\(["\\])/g, "$1") ?? given;
 }
 
 function malformed(commands: Commands, { reason, path = [] }: Flaw, { headers }: RawCall): Answer {

@@ -20,6 +20,7 @@ import { type Answer, plainText } from "../../cluster/http/server.ts";
 import type { Effect } from "../../sdk/types.ts";
 import { turnBytesMax } from "../limits.ts";
 import { type BodyForm, checkBody, type Flaw, parameterChecker, type Shape } from "./check-request.ts";
+import { keyOf } from "./key-of.ts";
 import { problem } from "./problems.ts";
 import { adviceOf, checkHeaders, withWarnings } from "./warnings.ts";
 
@@ -100,14 +101,16 @@ export function route<Query extends Shape, Body, Params extends Shape>({
   onMalformed = async ({ reason }) => problem("malformed", reason),
   ...description
 }: Description<Query, Body, Params> & Handlers<Call<Values<Query>, Body, Values<Params>>>): Route {
-  const advice = adviceOf(description);
+  const ownAdvice = adviceOf(description);
+  const takesKey = description.headers?.["Idempotency-Key"] !== undefined;
   const checkParams = parameterChecker(description.params);
-  const checkQuery = parameterChecker(description.query, advice);
+  const checkQuery = parameterChecker(description.query);
   const answer = async (call: RawCall, warnings: string[]): Promise<Answer> => {
     const { headers, bytes, signal } = call;
+    const advice = takesKey ? { ...ownAdvice, key: keyOf(headers) } : ownAdvice;
     const params = checkParams(Object.entries(call.params));
     if (!params.ok) return onMalformed(params, call);
-    const query = checkQuery([...call.search]);
+    const query = checkQuery([...call.search], advice);
     if (!query.ok) return onMalformed(query, call);
     const body = checkBody(description.body, advice, bytes, headers["content-type"]);
     warnings.push(...(query.warnings ?? []), ...(body.warnings ?? []));

@@ -9,7 +9,7 @@ import { bodyValuesMax, strayNamesMax } from "../limits.ts";
 export type Stray = { readonly path: JsonPath; readonly flaw: string };
 
 /** The advice of a route on names that stand in the wrong place. */
-export type Advice = Pick<Names, "guarded" | "elsewhere">;
+export type Advice = Pick<Names, "guarded" | "elsewhere" | "key">;
 
 type Walk = {
   readonly advice: Advice;
