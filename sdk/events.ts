@@ -84,7 +84,7 @@ export function queryOf(
   range: { readonly from: number; readonly limit?: number | undefined },
   { client, account, text, typed, module, event, table, key, reports }: EntryFilter,
 ): string {
-  const switches = { ...(text && { text: 1 }), ...(typed && { typed: 1 }), ...(reports === false && { reports: 0 }) };
+  const switches = { ...(text && { text: 1 }), ...(typed && { typed: 1 }), ...(!(reports ?? true) && { reports: 0 }) };
   return searchOf({ ...range, client, account, module, event, table, key, ...switches });
 }
 

@@ -3,18 +3,22 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import test from "ava";
+import test, { type ExecutionContext } from "ava";
 import type { Context } from "../../cli/context.ts";
 import { withClient } from "../../cli/with-client.ts";
 import { runJunoHere } from "./juno-here.ts";
 import { temporaryFolder } from "./juno-process.ts";
 
-async function stoppedCluster(t) {
+async function stoppedCluster(t: ExecutionContext) {
   const folder = temporaryFolder();
   t.teardown(folder.remove);
   const dir = join(folder.path, "data");
   await runJunoHere(["init", "--dir", dir, "--transport", "ipc"]);
-  return { dir, file: join(folder.path, "call.json"), juno: (...args) => runJunoHere([...args, "--dir", dir]) };
+  return {
+    dir,
+    file: join(folder.path, "call.json"),
+    juno: (...args: string[]) => runJunoHere([...args, "--dir", dir]),
+  };
 }
 
 test("a stopped cluster is reported as that, never as a missing file or as old rules", async (t) => {
@@ -44,7 +48,8 @@ test("a stopped cluster is reported as that, never as a missing file or as old r
 test("all waits of one verb share its timeout", async (t) => {
   const { dir } = await stoppedCluster(t);
   const context = { process } as Context;
-  const wait = (timeout: number, act) => withClient(context, { dir, timeout }, (_, signal) => act(signal));
+  const wait = (timeout: number, act: (signal: AbortSignal) => Promise<unknown>) =>
+    withClient(context, { dir, timeout }, async (_, signal) => void (await act(signal)));
   await wait(0.3, (signal) => once(signal, "abort"));
   // Timers fire in the order of their ends, however loaded the machine is.
   await wait(0.3, async (signal) => t.true(await sleep(100).then(() => signal.aborted)));

@@ -1,7 +1,7 @@
 /** Keys age by the gateway's running time, whatever the machine's clock says. The hook gives this file a process of its own. */
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
-import test from "ava";
+import test, { type ExecutionContext } from "ava";
 import { closeKeys, keysFileIn, openKeys, readNote, writeNote } from "../../gateway/commands/keys.ts";
 import { expireMs } from "../../gateway/limits.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
@@ -20,7 +20,7 @@ test.afterEach.always(() => {
   Date.now = now;
 });
 
-function folderOf(t): string {
+function folderOf(t: ExecutionContext): string {
   const folder = temporaryFolder();
   t.teardown(folder.remove);
   return folder.path;

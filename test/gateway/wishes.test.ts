@@ -9,6 +9,10 @@ import { accepted } from "../cluster/reason-of.ts";
 import { eventually, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 import { bankOf } from "./bank.ts";
 
+/** Requests and options here are wrong on purpose. */
+type Loose = ReturnType<typeof JSON.parse>;
+type Use = (more: Loose) => Loose;
+
 const cluster = await makeCluster(1, 2, 1, 3);
 const { dir } = cluster.layout;
 cluster.start(0, oneThread);
@@ -22,8 +26,8 @@ await eventually("the replica", async () => (await fetch(`${url}/readyz`)).ok ||
 const ledger = openLedger(url);
 const call = pay(principal(1), "shop");
 await ledger.send(call);
-const money = (await (await fetch(`${url}/v1/modules/std/money`)).json()).interface;
-const { paths } = await (await fetch(`${url}/openapi.json`)).json();
+const money = (await ask("GET", "/v1/modules/std/money")).json.interface;
+const { paths } = (await ask("GET", "/openapi.json")).json;
 
 test.after.always(async () => {
   await Promise.all([stop(), client.close()]);
@@ -31,7 +35,7 @@ test.after.always(async () => {
 });
 
 /** Of a stream, it reads the first piece. `said` is a refusal's text, or else the warnings. */
-function ask(method, path, given?, headers = {}): Promise<ReturnType<typeof JSON.parse>> {
+function ask(method: string, path: string, given?: Loose, headers = {}): Promise<Loose> {
   const body = typeof given === "object" ? JSON.stringify(given) : (given ?? "");
   return new Promise((resolve, reject) => {
     const options = { method, headers: { ...headers, "Content-Length": Buffer.byteLength(body) } };
@@ -51,9 +55,9 @@ function ask(method, path, given?, headers = {}): Promise<ReturnType<typeof JSON
 }
 
 const command = "ObserveAccounts";
-const payload = (fields) => ({ payload: fields, digest: { hash: "h", key: "k" } });
+const payload = (fields: object) => ({ payload: fields, digest: { hash: "h", key: "k" } });
 /** A valid body for each POST, with every kind of object that it may have. */
-const bodies = {
+const bodies: Loose = {
   sendCommand: { call },
   sendBatch: { commands: [{ command }, { call }] },
   sendSigned: { signed: "", greetings: [] },
@@ -66,13 +70,20 @@ const bodies = {
   oldBatch: payload({ cmds: [JSON.stringify({ code: command })] }),
   oldPoll: payload({ cmdids: [] }),
 };
-const parts = { table: "std/money.purse", path: "std/money", name: "Ann", client: "1", request: "1", index: "1" };
-const routes = Object.entries(paths).flatMap(([path, methods]) =>
-  Object.entries(methods).map(([method, { operationId: id, parameters }]) => ({
+const parts: Loose = {
+  table: "std/money.purse",
+  path: "std/money",
+  name: "Ann",
+  client: "1",
+  request: "1",
+  index: "1",
+};
+const routes = Object.entries<Loose>(paths).flatMap(([path, methods]) =>
+  Object.entries<Loose>(methods).map(([method, { operationId: id, parameters }]) => ({
     id,
     method: method.toUpperCase(),
     path: path.replace(/\{(\w+)\}/g, (_, name) => parts[name]),
-    query: parameters.filter((one) => one.in === "query").map(({ name }) => name),
+    query: (parameters as Loose[]).filter((one) => one.in === "query").map(({ name }): string => name),
     body: bodies[id],
     sends: method === "post" && id !== "query" && id !== "oldPoll",
   })),
@@ -81,7 +92,7 @@ const memberNames = ["module", "command", "call", "args", "gas", "expect", "sign
 const allNames = [...new Set([...routes.flatMap(({ query }) => query), ...memberNames, "memo"])];
 
 /** The objects in a body that the route reads. */
-function objectsIn(value): object[] {
+function objectsIn(value: Loose): object[] {
   if (typeof value !== "object") return [];
   const inner = Object.entries(value).flatMap(([name, one]) => (/^(args|digest)$/.test(name) ? [] : objectsIn(one)));
   return Array.isArray(value) ? inner : [value, ...inner];
@@ -118,9 +129,9 @@ test.serial(
 test.serial("every object of every body refuses or names each unknown field, and refuses a second value", async (t) => {
   for (const { id, method, path, body, sends } of routes) {
     for (const [i, { ...object }] of objectsIn(body).entries()) {
-      const changed = (more) => {
+      const changed = (more: object) => {
         const copy = structuredClone(body);
-        Object.assign(objectsIn(copy)[i], more);
+        Object.assign(objectsIn(copy)[i] ?? {}, more);
         return JSON.stringify(copy);
       };
       const strays = allNames.filter((name) => !(name in object));
@@ -197,17 +208,21 @@ test.serial("an old result has its own receipt, also in a batch with a key", asy
   for (const { client: id, request: number, index } of [...json.results, ...json.results]) {
     const { receipt } = (await ask("GET", `/v1/commands/${id}/${number}?receipt=1`)).json;
     t.is(accepted(checkReceipt(genesis, receipt)).index, index);
-    t.is(accepted(checkReceipt(genesis, (await ledger.result(id, number, { receipt: true })).receipt)).index, index);
+    t.is(
+      accepted(checkReceipt(genesis, Object(await ledger.result(id, number, { receipt: true })).receipt)).index,
+      index,
+    );
   }
 });
 
-async function firstOf(items) {
+async function firstOf(items: AsyncIterable<unknown>) {
   for await (const item of items) return item;
+  return undefined;
 }
 
-const contract = ledger.contract(money);
+const contract: Loose = ledger.contract(money);
 const own = pay(principal(0), "shop");
-const sending = [
+const sending: Use[] = [
   (more) => ledger.send(call, more),
   (more) => ledger.send({ ...call, ...more }),
   async (more) => (await ledger.batch([call], more))[0],
@@ -220,25 +235,28 @@ const sending = [
   (more) => client.call(own.module, own.command, { args: own.args, ...more }),
   (more) => signCall({ genesis, interface: money, call, keys: [user.pair], after: 0, ...more }),
 ];
-const queries = [ledger, client].map((one) => (more) => one.query("std/money", "1", more));
-const rows = [(more) => firstOf(ledger.rows("std/money.purse", more)), (more) => firstOf(contract.rows("purse", more))];
-const feeds = [
+const queries: Use[] = [ledger, client].map((one) => (more) => one.query("std/money", "1", more));
+const rows: Use[] = [
+  (more) => firstOf(ledger.rows("std/money.purse", more)),
+  (more) => firstOf(contract.rows("purse", more)),
+];
+const feeds: Use[] = [
   (more) => firstOf(ledger.events(more)),
   (more) => firstOf(contract.events("Moved", more)),
   async (more) => (await ledger.entries(1, 1, more))[0],
 ];
 
 test.serial("every options object of both clients names what it ignores", async (t) => {
-  for (const use of [...sending, ...queries, ...rows, ...feeds, (more) => openLedger(url, more)]) {
+  for (const use of [...sending, ...queries, ...rows, ...feeds, (more: Loose) => openLedger(url, more)]) {
     const { warnings } = await use({ memo: 1n, next: 1, cell: "B2", nothing: undefined });
     t.regex(`${warnings}`, /^memo was ignored,next was ignored[^,]*,cell was ignored[^,]*$/, `${use}`);
     t.is((await use({})).warnings, undefined);
   }
-  for (const [{ warnings }] of [
+  for (const [result] of [
     await ledger.batch([call], { receipt: true }),
     await client.sendAll([own], Object({ receipt: true })),
   ])
-    t.regex(`${warnings}`, /^receipt was ignored/);
+    t.regex(`${result?.warnings}`, /^receipt was ignored/);
 });
 
 test.serial("both clients refuse a wish whose loss would change the answer", async (t) => {
@@ -250,7 +268,7 @@ test.serial("both clients refuse a wish whose loss would change the answer", asy
     [feeds, [{ acount: "Ann" }, { accounts: "Ann" }, { Table: "a.b" }, { modul: "a" }, { where: {} }]],
     [[sending[0], sending[5], sending[4]], ["order 17"]],
     [[sending[1], sending[6]], [{ expect: [{ table: "purse", account: "a", least: 1, most: 2 }] }]],
-  ]) {
+  ] as [Use[], unknown[]][]) {
     for (const use of uses)
       for (const wish of wishes)
         await t.throwsAsync(async () => use(wish), { instanceOf: TypeError }, `${use} ${JSON.stringify(wish)}`);

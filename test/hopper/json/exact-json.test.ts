@@ -10,15 +10,17 @@ import { reasonOf } from "../../cluster/reason-of.ts";
 const seeded = { seed: 51, numRuns: 300 };
 
 test("a loss is found at its place, in any document, and nothing else is taken for one", (t) => {
-  const losses = fc.constantFrom(
+  const losses = fc.constantFrom<[string, string[]]>(
     ['{"a":1,"b":{"a":3},"\\u0061":2}', ["a"]],
     ['{"__proto__":[],"__proto__":{}}', ["__proto__"]],
-    ...["4503599627370497.5", "9007199254740993", "1.0000000000000000001", "-1e-400", "1e400"].map((one) => [one, []]),
+    ...["4503599627370497.5", "9007199254740993", "1.0000000000000000001", "-1e-400", "1e400"].map(
+      (one): [string, string[]] => [one, []],
+    ),
   );
   const steps = fc.array(fc.tuple(fc.option(fc.string()), fc.json({ maxDepth: 2 })), { maxLength: 4 });
   fc.assert(
     fc.property(steps, losses, (around, [loss, inner]) => {
-      const wrap = (text) =>
+      const wrap = (text: string) =>
         around.reduceRight(
           (value, [name, other]) =>
             name === null
