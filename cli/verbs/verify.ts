@@ -1,4 +1,5 @@
 /** `juno verify`: checks a receipt against the genesis, without a network. It prints only what it has read from signed bytes. */
+
 import { join } from "node:path";
 import { checkSource } from "../../client/contracts/known-modules.ts";
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
@@ -6,6 +7,7 @@ import { readSource, standardSource } from "../../client/find-source.ts";
 import { unreadable } from "../../cluster/files/because.ts";
 import { readGenesisFile, renderGenesis } from "../../cluster/files/genesis-file.ts";
 import { readTextFile } from "../../cluster/files/text-file.ts";
+import { parseExactJson } from "../../hopper/json/exact-json.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
 import { checkReceipt, type Receipt, type Verified } from "../../sdk/check-receipt.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
@@ -49,7 +51,7 @@ export function verify(this: Context, flags: VerifyFlags, file: string): void {
 /** Also accepts a gateway's whole answer, which has the receipt as a member. Reports why there is none. */
 function readReceipt(context: Context, file: string): Receipt | undefined {
   try {
-    const read = JSON.parse(readTextFile(file));
+    const read = parseExactJson(readTextFile(file));
     return read?.receipt ?? read;
   } catch (error) {
     if (error instanceof SyntaxError) fail(context, exitCodes.verification, `${file}: NOT VALID: not JSON`);

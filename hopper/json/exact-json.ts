@@ -16,8 +16,8 @@ type Fields = { readonly texts: Map<string, string>; start: number };
 
 const shownMax = 200;
 const numberForm = /-?(\d+)(?:\.(\d+))?(?:[eE]([-+]?\d+))?/y;
-/** Whole numbers of up to 15 digits are exact. */
-const shortNumber = /-?\d{1,15}(?![\d.eE])/y;
+/** A double keeps any 15 digits. */
+const shortNumber = /-?(?:\d{1,15}|(?=[\d.]{3,16}(?![\d.]))\d+\.\d+)(?:[eE][-+]?\d\d?)?(?![\d.eE])/y;
 
 export class LossyJson extends SyntaxError {}
 
