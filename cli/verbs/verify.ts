@@ -7,7 +7,7 @@ import { readSource, standardSource } from "../../client/find-source.ts";
 import { unreadable } from "../../cluster/files/because.ts";
 import { readGenesisFile, renderGenesis } from "../../cluster/files/genesis-file.ts";
 import { readTextFile } from "../../cluster/files/text-file.ts";
-import { parseExactJson } from "../../hopper/json/exact-json.ts";
+import { LossyJson, parseExactJson } from "../../hopper/json/exact-json.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
 import { checkReceipt, type Receipt, type Verified } from "../../sdk/check-receipt.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
@@ -54,7 +54,8 @@ function readReceipt(context: Context, file: string): Receipt | undefined {
     const read = parseExactJson(readTextFile(file));
     return read?.receipt ?? read;
   } catch (error) {
-    if (error instanceof SyntaxError) fail(context, exitCodes.verification, `${file}: NOT VALID: not JSON`);
+    if (error instanceof LossyJson) fail(context, exitCodes.verification, `${file}: NOT VALID: ${error.message}`);
+    else if (error instanceof SyntaxError) fail(context, exitCodes.verification, `${file}: NOT VALID: not JSON`);
     else fail(context, exitCodes.usage, unreadable(error, file, "correct the path"));
     return undefined;
   }
