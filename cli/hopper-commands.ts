@@ -185,10 +185,21 @@ const replCommand: Command<Context> = buildCommand<HopperReplFlags, [string?], C
   },
 });
 
-const lspCommand: Command<Context> = buildCommand<{ readonly stdio: boolean }, [], Context>({
+type LspFlags = { readonly stdio: boolean; readonly clientProcessId?: string };
+
+const lspCommand: Command<Context> = buildCommand<LspFlags, [], Context>({
   loader: async () => (await import("./verbs/hopper-lsp.ts")).hopperLsp,
   parameters: {
-    flags: { stdio: { kind: "boolean", brief: "Changes nothing; some editors always pass it", default: false } },
+    flags: {
+      stdio: { kind: "boolean", brief: "Changes nothing; some editors always pass it", default: false },
+      clientProcessId: {
+        kind: "parsed",
+        parse: String,
+        placeholder: "pid",
+        brief: "Written --clientProcessId, as editors do: end when that process has ended",
+        optional: true,
+      },
+    },
   },
   docs: {
     brief: "Serve an editor: errors, types, definitions and formatting",

@@ -1,4 +1,5 @@
 /** `juno hopper lsp`: a language server on stdin and stdout. */
+import { isUtf8 } from "node:buffer";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -71,11 +72,21 @@ export function hopperLsp(this: Context): void {
 
 /** A byte order mark becomes a blank, so that offsets stay the same. */
 function sourceOf(document: TextDocument): Source {
-  const { uri } = document;
-  return {
-    file: uri.startsWith("file:///") ? fileURLToPath(uri) : uri,
-    text: document.getText().replace(/^\ufeff/, " "),
-  };
+  return { file: fileOf(document.uri), text: document.getText().replace(/^\ufeff/, " ") };
+}
+
+/** Editors also send `file:/path`, and leave a `%` as it is. A URI that names no local file stands for itself. */
+function fileOf(uri: string): string {
+  if (!/^file:/i.test(uri)) return uri;
+  try {
+    return fileURLToPath(uri.replace(/(?:%[\da-f]{2})+|%/gi, (run) => (isUtf8Escape(run) ? run : encodeURI(run))));
+  } catch {
+    return uri;
+  }
+}
+
+function isUtf8Escape(run: string): boolean {
+  return run !== "%" && isUtf8(Buffer.from(run.replaceAll("%", ""), "hex"));
 }
 
 function openDocument(documents: Documents, { file }: Source): TextDocument | undefined {

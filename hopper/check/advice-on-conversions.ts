@@ -6,7 +6,7 @@ import type { BinaryOperator } from "../syntax/tree.ts";
 const toRat = "`rat(n)` makes a fraction of a whole number";
 const rounding = "round with `roundDown` or `roundUp`";
 const toDuration = "`days(n)`, `hours(n)` and `seconds(n)` are durations";
-const unwrap = "`… else Fault` takes the value out of a Maybe";
+const unwrap = "`… else Fault` or `… or default` takes the value out of a Maybe";
 
 /** By the type that is found, then the one that is expected. */
 const conversions: ReadonlyMap<string, string> = new Map([
@@ -14,7 +14,10 @@ const conversions: ReadonlyMap<string, string> = new Map([
   ["Int Rat", toRat],
   ["Rat Nat", rounding],
   ["Rat Int", "round with `floor` or `ceil`"],
-  ["Int Nat", "`divDown`, `remainder` and `roundDown` return a Nat; `nat(i) else Fault` converts any Int"],
+  [
+    "Int Nat",
+    "`divDown`, `remainder` and `roundDown` return a Nat; `nat(i) else Fault` converts any Int; `int(n)` makes the other side an Int",
+  ],
   ["Nat Time", "a time is written as 2026-01-31T00:00Z"],
   ["Nat Duration", toDuration],
   ["Duration Nat", "`roundDown(d / days(1))` counts the whole days of a duration"],

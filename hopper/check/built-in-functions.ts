@@ -11,10 +11,15 @@ let entries: readonly FunctionEntry[] | null = null;
 
 export function builtInFunctions(): readonly FunctionEntry[] {
   entries ??= readEntries();
-  return checkerRules() >= 3 ? entries : entries.filter((entry) => !isBuiltInSinceRules3(entry));
+  return checkerRules() >= 4 ? entries : entries.slice(0, checkerRules() >= 3 ? countBeforeRules4 : countBeforeRules3);
 }
 
-const countBeforeRules3 = builtInSource.split("\nfn ").findIndex((line) => line.startsWith("evidence ")) - 1;
+const countBeforeRules3 = countBefore("evidence");
+const countBeforeRules4 = countBefore("int");
+
+function countBefore(name: string): number {
+  return builtInSource.split("\nfn ").findIndex((line) => line.startsWith(`${name} `)) - 1;
+}
 
 export function isBuiltInSinceRules3(value: Value | undefined): boolean {
   return value?.kind === "function" && value.primitive !== null && value.ref.index >= countBeforeRules3;

@@ -1,6 +1,6 @@
 /**
  * Functions that every module can use without a `use`, and that the evaluators provide. Each line is a Hopper signature, with the name
- * of the primitive as its body. Those from `evidence` on need rules 3.
+ * of the primitive as its body. Those from `evidence` on need rules 3, and those from `int` on rules 4.
  */
 export const builtInSource = `module hopper
 fn div (a : Int, b : Int) -> Int = "intDiv"
@@ -64,4 +64,5 @@ fn textSlice (a : Text, from : Nat, to : Nat) -> Text = "textSlice"
 fn textSplit (a : Text, separator : Text) -> List(Text) = "textSplit"
 fn readInt (a : Text) -> Maybe(Int) = "readInt"
 fn bytesSlice (a : Bytes, from : Nat, to : Nat) -> Bytes = "bytesSlice"
+fn int (a : Nat) -> Int = "intFromNat"
 `;

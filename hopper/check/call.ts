@@ -1,6 +1,7 @@
 /** Checks calls, constructors and records. */
 
 import { extraItems } from "../core/budget.ts";
+import { checkerRules } from "../core/checker-rules.ts";
 import type { Named, Signature } from "../core/module.ts";
 import { primitive as primitiveCallee } from "../core/normal.ts";
 import type { Span, Term } from "../core/term.ts";
@@ -24,7 +25,7 @@ import { actElsewhere, type Body, findLocal, instantiate, type Typed } from "./b
 import { checkNamed, namesFrom, open } from "./named.ts";
 import { type FunctionEntry, findValue, nearest, qualifier } from "./names.ts";
 import { observer } from "./observer.ts";
-import { inferExtreme } from "./operator.ts";
+import { inferAbs, inferExtreme } from "./operator.ts";
 import { refusePrivate } from "./pattern.ts";
 import { inferUpdate } from "./record-update.ts";
 import { badMap } from "./types.ts";
@@ -98,6 +99,8 @@ function callFunction(
   const [left, right] = expr.args;
   if ((primitive === "min" || primitive === "max") && left && right && expr.args.length === 2)
     return inferExtreme(body, primitive, { left, right, span: expr.span }, want);
+  if (primitive === "intAbs" && left && expr.args.length === 1 && checkerRules() >= 4)
+    return inferAbs(body, left, expr.span);
   const types = instantiate(body, signature.typeParams, expr.span);
   const { types: params, given, holes } = open(body, signature.params, types, signature.result);
   const result = substitute(signature.result, given);

@@ -1,4 +1,4 @@
-/** Finds values that no case of a match covers. */
+/** Finds values that no case of a match covers, and cases that no value reaches. */
 import { extraItems, extraLetters, extraStep, OverBudget, step } from "../core/budget.ts";
 import type { Pattern } from "../core/term.ts";
 import { listData, resolve, substitute, type Type } from "../core/type.ts";
@@ -44,6 +44,37 @@ export function missingCase(
   if (missing === null) return null;
   const unused = heads?.find((h) => !used.has(h.key));
   return [unused === undefined ? "_" : unused.show(unused.parts.map(() => "_")), ...missing];
+}
+
+/** True if `row` matches a value that none of `rows` does (Maranget, "Warnings for pattern matching", 2007). */
+export function isReached(
+  rows: readonly (readonly Pattern[])[],
+  row: readonly Pattern[],
+  types: readonly Type[],
+  before = 0,
+): boolean {
+  const [[type, ...others], [first, ...after]] = [types, row];
+  if (rows.length === 0 || type === undefined || first === undefined) return rows.length === 0;
+  if (before >= partsMax) throw new OverBudget();
+  step(2 * types.length + rows.length);
+  const heads = headsOf(type);
+  for (const { parts } of heads ?? []) step(4 + parts.length);
+  const isReachedBy = (head: Head): boolean => {
+    const narrowed = narrow(rows, head);
+    step(narrowed.length * (types.length + head.parts.length));
+    return isReached(narrowed, narrow([row], head)[0] ?? [], [...head.parts, ...others], before + 1);
+  };
+  const key = split(first)?.key;
+  if (key !== undefined) return isReachedBy(heads?.find((h) => h.key === key) ?? { key, parts: [], show: () => key });
+  const keys = rows.map(([one]) => one && split(one)?.key);
+  const used = new Set(keys);
+  if (heads?.every((h) => used.has(h.key))) {
+    step(heads.length * rows.length);
+    return heads.some(isReachedBy);
+  }
+  const rest = rows.filter((_, i) => keys[i] === undefined).map((one) => one.slice(1));
+  step(rest.length * types.length);
+  return isReached(rest, after, others, before + 1);
 }
 
 /** The rows that match values with this head. The head's parts replace the first column. */

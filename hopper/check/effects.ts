@@ -47,7 +47,8 @@ function addUsed({ reads, writes }: Used, more: Used | undefined): void {
 function addDirectEffects({ reads, writes }: Used, body: Term, imported: (ref: Ref) => Effects): void {
   const called = new Set<string>();
   walk(body, (term) => {
-    if (term.kind === "get") addTables(reads, [{ hash: term.module ?? null, index: term.table }]);
+    if (term.kind === "get" || term.kind === "find" || term.kind === "scan")
+      addTables(reads, [{ hash: term.module ?? null, index: term.table }]);
     if (term.kind === "take" || term.kind === "put") addTables(writes, [{ hash: null, index: term.table }]);
     if (term.kind !== "call" || term.ref.hash === null || called.has(refKey(term.ref))) return;
     called.add(refKey(term.ref));

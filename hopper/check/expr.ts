@@ -1,6 +1,7 @@
 /** Checks expressions: names, fields, branches, loops and functions. One pass finds the type, the uses and the core term. */
 
 import { extraItems } from "../core/budget.ts";
+import { checkerRules } from "../core/checker-rules.ts";
 import type { Case, Span, Term } from "../core/term.ts";
 import {
   authData,
@@ -15,7 +16,8 @@ import {
   unit,
   wrong,
 } from "../core/type.ts";
-import type { Expr } from "../syntax/tree.ts";
+import type { Binder, Expr } from "../syntax/tree.ts";
+import { plainCasesOf } from "./alternatives.ts";
 import {
   actElsewhere,
   type Body,
@@ -30,16 +32,19 @@ import {
   type Typed,
 } from "./body.ts";
 import { inferCall, inferConstruct, inferRecord, nameFunction } from "./call.ts";
-import { inferField } from "./field.ts";
+import { inferField, inferFind } from "./field.ts";
 import { consume } from "./flow.ts";
 import { readLiteral } from "./literal.ts";
+import { inferOr } from "./maybe.ts";
 import { findValue, nearest, qualifier } from "./names.ts";
 import { observer } from "./observer.ts";
 import { inferBinary, inferUnary } from "./operator.ts";
-import { readPattern, refuseTwice, requireAll } from "./pattern.ts";
+import { readPattern, refuseTwice, requireAll, takeApart } from "./pattern.ts";
+import { inferScan } from "./scan.ts";
 import { inferBlock } from "./statement.ts";
 import { inferTable } from "./table.ts";
 import { unify } from "./unify.ts";
+import { refuseUnreached } from "./unreached.ts";
 import { assume, valueIn } from "./values.ts";
 
 const nothing: Typed = { term: { kind: "tuple", items: [] }, type: wrong };
@@ -105,24 +110,19 @@ function inferForm(body: Body, expr: Expr, want: Type | null): Typed {
       return inferBlock(body, expr, want);
     case "match":
       return inferMatch(body, expr, want);
-    case "if": {
-      const condition = check(body, expr.condition, base("Bool"));
-      const type = sharedType(want);
-      const parts = [expr.yes, expr.no].map((part) => ({
-        span: part.span,
-        run: () => {
-          if (part === expr.yes) assume(body, condition);
-          return type.branch(body, part);
-        },
-      }));
-      const [yes = nothing.term, no = nothing.term] = branches(body, parts);
-      return { term: { kind: "if", condition, yes, no }, type: type.found() };
-    }
+    case "if":
+      return inferIf(body, expr, want);
     case "for":
       return inferFor(body, expr, want);
     case "take":
     case "get":
       return inferTable(body, expr);
+    case "find":
+      return inferFind(body, expr, []);
+    case "scan":
+      return inferScan(body, expr);
+    case "or":
+      return inferOr(body, expr, want);
     case "fail":
       body.flow.aborted = true;
       return { term: { kind: "fail", fault: expr.fault.name, span: expr.span }, type: neverType(body, expr.span) };
@@ -266,18 +266,38 @@ function inferLambda(body: Body, expr: Extract<Expr, { kind: "lambda" }>, want: 
   return typed;
 }
 
+function inferIf(body: Body, expr: Extract<Expr, { kind: "if" }>, want: Type | null): Typed {
+  const condition = check(body, expr.condition, base("Bool"));
+  const { no: otherwise } = expr;
+  const type = sharedType(otherwise === null ? null : want);
+  const runYes = (): Term => {
+    assume(body, condition);
+    return type.branch(body, expr.yes);
+  };
+  const [yes = nothing.term, no = nothing.term] = branches(body, [
+    { span: expr.yes.span, run: runYes },
+    { span: (otherwise ?? expr).span, run: () => (otherwise === null ? nothing.term : type.branch(body, otherwise)) },
+  ]);
+  const term: Term = { kind: "if", condition, yes, no };
+  if (otherwise !== null || unify(type.found(), unit)) return { term, type: type.found() };
+  const message = `an \`if\` without \`else\` has no value, and this is ${showType(type.found())}`;
+  body.report.error("wrong-type", expr.yes.span, message, { expected: "()", hint: "add an `else`" });
+  return { term, type: wrong };
+}
+
 function inferMatch(body: Body, expr: Extract<Expr, { kind: "match" }>, want: Type | null): Typed {
   const on = expr.on.map((each) => inferExpr(body, each, null));
   const type = sharedType(want);
   const values = on.map((each) => valueIn(body, each.term, each.type));
   const level = body.locals.length;
-  const parts = expr.cases.map((each) => ({
-    span: each.body.span,
+  const sources = expr.cases.flatMap((node) => plainCasesOf(body, node));
+  const parts = sources.map(({ node, ...each }) => ({
+    span: node.body.span,
     run: (): Case => {
       if (each.patterns.length !== on.length) {
         body.report.error(
           "wrong-count",
-          each.span,
+          node.span,
           `${on.length} values are matched, and here are ${each.patterns.length} patterns`,
         );
       }
@@ -286,18 +306,20 @@ function inferMatch(body: Body, expr: Extract<Expr, { kind: "match" }>, want: Ty
         const pattern = each.patterns[i];
         return pattern === undefined ? ({ kind: "any" } as const) : readPattern(body, pattern, of, values[i] ?? wrong);
       });
-      const result = type.branch(body, each.body);
+      const result = type.branch(body, node.body);
       closeScope(body, level);
       return { patterns, body: result };
     },
   }));
   const cases = branches(body, parts);
+  const types = on.map((each) => each.type);
   requireAll(
     body,
     expr.span,
     cases.map((c) => c.patterns),
-    on.map((each) => each.type),
+    types,
   );
+  if (checkerRules() >= 4) refuseUnreached(body, sources, cases, types);
   return { term: { kind: "match", on: on.map((each) => each.term), cases, span: expr.span }, type: type.found() };
 }
 
@@ -313,11 +335,25 @@ function inferFor(body: Body, expr: Extract<Expr, { kind: "for" }>, want: Type |
   const start = accumulator === null ? { term: nothing.term, type: unit } : inferExact(body, accumulator.start, want);
   const level = body.locals.length;
   return fenced(body, { level, what: "loop" }, () => {
-    bindLocal(body, expr.item.name, item, expr.item.span);
-    bindLocal(body, accumulator?.name.name ?? "_", start.type, accumulator?.name.span ?? expr.item.span);
-    const inner = check(body, expr.body, start.type);
+    const { facts } = body;
+    const binders = [expr.item, accumulator?.binder ?? { name: "_", span: expr.item.span }];
+    const wraps = bindAll(body, binders, [item, start.type]);
+    const inner = wraps.reduceRight((rest, wrap) => wrap(rest), check(body, expr.body, start.type));
+    if (wraps.length > 0) body.facts = facts;
     closeScope(body, level);
     return { term: { kind: "for", level, list: list.term, start: start.term, body: inner }, type: start.type };
+  });
+}
+
+/** Each binder gets the next level. Patterns then take their values apart, which the returned functions put in front of a term. */
+function bindAll(body: Body, binders: readonly Binder[], types: readonly Type[]): readonly ((rest: Term) => Term)[] {
+  const locals = binders.map((one, i) => bindLocal(body, "kind" in one ? "_" : one.name, types[i] ?? wrong, one.span));
+  return locals.flatMap((local, i) => {
+    const pattern = binders[i];
+    if (pattern === undefined || !("kind" in pattern)) return [];
+    consume(body.report, body.flow, body.fences, local, pattern.span);
+    const whole: Typed = { term: { kind: "local", level: local.level }, type: local.type };
+    return takeApart(body, pattern, whole, local.value, pattern.span);
   });
 }
 

@@ -6,10 +6,11 @@ import { mayCopy } from "../core/kind.ts";
 import type { Span, Term } from "../core/term.ts";
 import { kindOf, resolve, showType, substitute, type Type, wrong } from "../core/type.ts";
 import { partOf } from "../core/value.ts";
-import type { Expr } from "../syntax/tree.ts";
+import type { Access, Expr } from "../syntax/tree.ts";
 import { type Body, branches, check, findLocal, type Typed } from "./body.ts";
 import { type Local, look } from "./flow.ts";
 import { isLiteral } from "./literal.ts";
+import { justTerm, matchMaybe, maybeOf, nothingTerm } from "./maybe.ts";
 import { namesFrom } from "./named.ts";
 import { nearest } from "./names.ts";
 import { observer } from "./observer.ts";
@@ -59,13 +60,14 @@ export function inferField(body: Body, expr: Extract<Expr, { kind: "field" }>): 
 
 /**
  * `get t[k].a.b or e`, where `e` stands for the field: no row of assets can be made up, and a literal is never a row with fields.
- * Null for all other expressions.
+ * Also `find t[k].a.b`. Null for all other expressions.
  */
 function inferRowField(body: Body, expr: Extract<Expr, { kind: "field" }>): Typed | null {
   const fields = [expr];
   let access = expr.of;
   for (; access.kind === "field"; access = access.of) fields.unshift(access);
   extraItems(fields.length);
+  if (access.kind === "find") return inferFind(body, access, fields);
   if (access.kind !== "get") return null;
   const instead = access.absent?.kind === "or" ? access.absent.value : null;
   if (!holdsAssets(body, access) && (instead === null || !isConstant(instead))) return null;
@@ -78,6 +80,20 @@ function inferRowField(body: Body, expr: Extract<Expr, { kind: "field" }>): Type
     { span: access.span, run: () => term },
   ]);
   return { term: withDefault(term, value), type };
+}
+
+/** `find t[k].a.b`: a Maybe of the field, or without fields of the row. */
+export function inferFind(body: Body, access: Access, fields: readonly Extract<Expr, { kind: "field" }>[]): Typed {
+  const row = inferTable(body, access, fields[0]?.name.name);
+  const { term, type } = fields.reduce((of, field) => project(body, of, field), row);
+  if (resolve(type).kind === "wrong") return { term, type };
+  const last = fields.at(-1);
+  if (last === undefined) return { term, type: maybeOf(type) };
+  requireCopy(body, type, last.span, last.name.name);
+  const ofValue = (path: Term, value: Term): Term =>
+    path.kind === "field" ? { ...path, of: ofValue(path.of, value) } : value;
+  const present = (value: Term): Term => justTerm(ofValue(term, value));
+  return { term: matchMaybe(body, row.term, present, nothingTerm, last.span), type: maybeOf(type) };
 }
 
 function isConstant(expr: Expr): boolean {

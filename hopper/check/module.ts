@@ -90,8 +90,14 @@ function* checkParsed(tree: Module, name: string, imports: Imports, isDependent:
     report.error("too-long", path.span, "this module takes too long to check", {
       hint: "its types or matches grow too large",
     });
-  const diagnostics = report.found.toSorted((a, b) => a.span.start - b.span.start || a.span.end - b.span.end);
+  const found = checkerRules() >= 4 ? withoutRepeats(report.found) : report.found;
+  const diagnostics = found.toSorted((a, b) => a.span.start - b.span.start || a.span.end - b.span.end);
   return module === null || diagnostics.length > 0 ? { ok: false, diagnostics } : { ok: true, module };
+}
+
+/** The body of a case is checked once for each of its alternatives. */
+function withoutRepeats(found: readonly Diagnostic[]): readonly Diagnostic[] {
+  return [...new Map(found.map((one) => [`${one.span.start} ${one.span.end} ${one.message}`, one])).values()];
 }
 
 /** A limit, since some checks take quadratic time. */

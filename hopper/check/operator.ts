@@ -2,7 +2,7 @@
 
 import { checkerRules } from "../core/checker-rules.ts";
 import { dataKind } from "../core/kind.ts";
-import type { Term } from "../core/term.ts";
+import type { Span, Term } from "../core/term.ts";
 import {
   type BaseName,
   base,
@@ -17,7 +17,7 @@ import {
 import type { BinaryOperator, Expr } from "../syntax/tree.ts";
 import { adviceOnNamesakes } from "./advice.ts";
 import { adviceOnOperands } from "./advice-on-conversions.ts";
-import { type Body, branches, check, type Typed } from "./body.ts";
+import { type Body, branches, check, expectType, type Typed } from "./body.ts";
 import { isLiteral, readLiteral } from "./literal.ts";
 import { observer } from "./observer.ts";
 import { unify } from "./unify.ts";
@@ -84,6 +84,18 @@ export function inferExtreme(
   const primitive = family === "int" ? name : { min: "ratMin", max: "ratMax" }[name];
   const args = [left.term, right.term];
   return { term: { kind: "primitive", name: primitive, args, span: pair.span }, type: base(common) };
+}
+
+/** `abs` of a Rat or a Duration has that type, and of a whole number it is a Nat. */
+export function inferAbs(body: Body, expr: Expr, span: Span): Typed {
+  const { term, type } = body.infer(body, expr, base("Int"));
+  const name = baseName(resolve(type));
+  const keepsType = name === "Rat" || name === "Duration";
+  if (!keepsType) expectType(body, expr.span, base("Int"), type);
+  return {
+    term: { kind: "primitive", name: name === "Rat" ? "ratAbs" : "intAbs", args: [term], span },
+    type: keepsType ? type : base("Nat"),
+  };
 }
 
 /** A literal adopts the type of the other operand. */

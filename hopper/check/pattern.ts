@@ -2,7 +2,7 @@
 import { extraItems, extraStep } from "../core/budget.ts";
 import { checkerRules } from "../core/checker-rules.ts";
 import { anyKind, mayCopy } from "../core/kind.ts";
-import type { Pattern as CorePattern, Literal, Span } from "../core/term.ts";
+import type { Pattern as CorePattern, Literal, Span, Term } from "../core/term.ts";
 import {
   type Constructor,
   isOpen,
@@ -15,8 +15,8 @@ import {
   type Type,
   wrong,
 } from "../core/type.ts";
-import type { Pattern } from "../syntax/tree.ts";
-import { type Body, bindLocal, expectType, instantiate } from "./body.ts";
+import type { Name, Pattern } from "../syntax/tree.ts";
+import { type Body, bindLocal, expectType, instantiate, type Typed } from "./body.ts";
 import { missingCase } from "./coverage.ts";
 import { readLiteral } from "./literal.ts";
 import { findValue } from "./names.ts";
@@ -34,7 +34,14 @@ export function readPattern(body: Body, pattern: Pattern, type: Type, value: Typ
         expectType(body, pattern.span, type, { kind: "base", name: "Bool" });
         return matchLiteral(body, value, { type: "Bool", value: pattern.name === "true" });
       }
+      if (checkerRules() >= 4 && body.names.values.get(pattern.name)?.kind === "constructor") {
+        const message = `\`${pattern.name}\` would be a new variable here, and not the constructor`;
+        body.report.error("constructor-name", pattern.span, message, { hint: `write \`${pattern.name}()\`` });
+      }
       return { kind: "bind", level: bindLocal(body, pattern.name, type, pattern.span, nameable(value)).level };
+    case "either":
+      body.report.error("wrong-pattern", pattern.span, "only the cases of a `match` have alternatives");
+      return readPattern(body, pattern.alternatives[0] ?? { kind: "any", span: pattern.span }, type, value);
     case "literal": {
       const literal = readLiteral(body, pattern.value, type);
       expectType(body, pattern.span, type, literal.type);
@@ -176,26 +183,44 @@ function wrongShape(body: Body, span: Span, type: Type, found: string): void {
   body.report.error("wrong-pattern", span, `this pattern matches ${found}`, details);
 }
 
-/** Reports a name that is bound twice within a list of patterns. */
-export function refuseTwice(body: Body, patterns: readonly Pattern[]): void {
-  const seen = new Map<string, Span>();
+/** The names that patterns bind, from left to right. */
+export function namesBoundBy(patterns: readonly Pattern[]): readonly Name[] {
+  const names: Name[] = [];
   const visit = (pattern: Pattern): void => {
-    if (pattern.kind === "name" && /^[a-z]/.test(pattern.name) && pattern.name !== "true" && pattern.name !== "false") {
-      note(pattern.name, pattern.span);
-    } else if (pattern.kind === "record") {
-      for (const { name, pattern: part } of pattern.fields) part === null ? note(name.name, name.span) : visit(part);
+    if (pattern.kind === "name" && isVariable(pattern.name)) names.push(pattern);
+    else if (pattern.kind === "record") {
+      for (const { name, pattern: part } of pattern.fields) part === null ? names.push(name) : visit(part);
     } else if (pattern.kind === "construct") pattern.args.forEach(visit);
     else if (pattern.kind === "tuple") pattern.items.forEach(visit);
     else if (pattern.kind === "list")
       [...pattern.items, ...(pattern.rest === null ? [] : [pattern.rest])].forEach(visit);
   };
-  const note = (name: string, span: Span): void => {
+  patterns.forEach(visit);
+  return names;
+}
+
+/** Names that start with `_` may be bound twice. */
+function isVariable(name: string): boolean {
+  return /^[a-z]/.test(name) && name !== "true" && name !== "false";
+}
+
+/** Reports a name that is bound twice within a list of patterns. */
+export function refuseTwice(body: Body, patterns: readonly Pattern[]): void {
+  const seen = new Map<string, Span>();
+  for (const { name, span } of namesBoundBy(patterns)) {
     const before = seen.get(name);
     const related = before === undefined ? [] : [{ span: before, message: "bound here before" }];
     if (before !== undefined) body.report.error("bound-twice", span, `\`${name}\` is bound twice`, { related });
     seen.set(name, span);
-  };
-  patterns.forEach(visit);
+  }
+}
+
+/** Checks a pattern that has to match every value, as in a `let`. Returns what puts the code after it into its scope. */
+export function takeApart(body: Body, pattern: Pattern, of: Typed, value: Type, span: Span): (rest: Term) => Term {
+  refuseTwice(body, [pattern]);
+  const read = readPattern(body, pattern, of.type, value);
+  requireAll(body, pattern.span, [[read]], [of.type]);
+  return (rest) => ({ kind: "match", on: [of.term], cases: [{ patterns: [read], body: rest }], span });
 }
 
 /** Reports values that no case matches. */

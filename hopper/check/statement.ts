@@ -2,12 +2,12 @@
 
 import { checkerRules } from "../core/checker-rules.ts";
 import { mayCopy } from "../core/kind.ts";
-import type { Pattern as CorePattern, Term } from "../core/term.ts";
+import type { Term } from "../core/term.ts";
 import { base, kindOf, resolve, showType, type Type, unit } from "../core/type.ts";
 import type { Expr, Statement } from "../syntax/tree.ts";
 import { type Body, bindLocal, check, closeScope, type Typed } from "./body.ts";
 import { observer } from "./observer.ts";
-import { readPattern, refuseTwice, requireAll } from "./pattern.ts";
+import { takeApart } from "./pattern.ts";
 import { checkEmit, checkMoves, checkPut, done } from "./table.ts";
 import { readType } from "./types.ts";
 import { accepts, unify } from "./unify.ts";
@@ -102,8 +102,5 @@ function checkLet(body: Body, statement: Extract<Statement, { kind: "let" }>): W
     const { level } = bindLocal(body, pattern.name, found.type, pattern.span, nameable(named));
     return (rest) => ({ kind: "let", level, value, body: rest });
   }
-  refuseTwice(body, [pattern]);
-  const read: CorePattern = readPattern(body, pattern, found.type, named);
-  requireAll(body, pattern.span, [[read]], [found.type]);
-  return (rest) => ({ kind: "match", on: [value], cases: [{ patterns: [read], body: rest }], span: statement.span });
+  return takeApart(body, pattern, found, named, statement.span);
 }

@@ -1,33 +1,43 @@
 /** Checks tables, events and `moves`: the effects of procs and commands. */
 import { extraItems, extraStep } from "../core/budget.ts";
+import { checkerRules } from "../core/checker-rules.ts";
 import { dataKind, mayCopy } from "../core/kind.ts";
 import type { Named, Table } from "../core/module.ts";
 import type { Ref, Span, Term } from "../core/term.ts";
 import { base, kindOf, resolve, showType, substitute, type Type, unit, wrong } from "../core/type.ts";
-import type { Expr, Name, Statement } from "../syntax/tree.ts";
-import { actElsewhere, type Body, branches, check, type Typed } from "./body.ts";
+import { partOf } from "../core/value.ts";
+import type { Access, Expr, Name, Statement } from "../syntax/tree.ts";
+import { actElsewhere, type Body, branches, check, expectType, type Typed } from "./body.ts";
 import { checkFields } from "./call.ts";
-import { checkNamed, open } from "./named.ts";
+import { nothingTerm } from "./maybe.ts";
+import { checkNamed, namesFrom, open } from "./named.ts";
 import { nearest } from "./names.ts";
+import { observer } from "./observer.ts";
 import { unify } from "./unify.ts";
+import { valueIn } from "./values.ts";
 
-/** `field` is set if only this field of the row is read. */
-export function inferTable(body: Body, expr: Extract<Expr, { kind: "take" | "get" }>, field?: string): Typed {
+/** `field` is set if only this field of the row is read. The type is that of the row, also for `find`. */
+export function inferTable(body: Body, expr: Access, field?: string): Typed {
   const row =
     expr.module === undefined
       ? findRow(body, expr.kind, expr.table, expr.key, expr.span)
       : findImportedRow(body, expr, expr.module, field);
   if (row === null) return { term: { kind: "tuple", items: [] }, type: wrong };
-  if (expr.kind === "get" && field === undefined && kindOf(row.value) !== dataKind) {
-    const hint = `take the row out, or read a field: get ${expr.table.name}[…].field`;
-    body.report.error("get-asset", expr.span, `\`get\` would copy ${showType(row.value)}, which cannot be copied`, {
-      hint,
-    });
+  if (expr.kind !== "take" && field === undefined && kindOf(row.value) !== dataKind) {
+    const hint = `take the row out, or read a field: ${expr.kind} ${expr.table.name}[…].field`;
+    body.report.error(
+      "get-asset",
+      expr.span,
+      `\`${expr.kind}\` would copy ${showType(row.value)}, which cannot be copied`,
+      {
+        hint,
+      },
+    );
   }
   const { absent } = expr;
   const span = expr.span;
   const missing = (fault: string): Term => ({ kind: "fail", fault, span });
-  let instead = missing(absent?.kind === "else" ? absent.fault.name : "Missing");
+  let instead = expr.kind === "find" ? nothingTerm : missing(absent?.kind === "else" ? absent.fault.name : "Missing");
   if (absent?.kind === "or") {
     const present = row.key;
     const [term] = branches(body, [
@@ -43,25 +53,38 @@ export function inferTable(body: Body, expr: Extract<Expr, { kind: "take" | "get
 type Row = { readonly module?: string; readonly index: number; readonly key: Term; readonly value: Type };
 
 function findRow(body: Body, what: string, table: Name, keys: readonly Expr[], span: Span): Row | null {
-  requireAct(body, span, what);
-  const found = body.names.tables.get(table.name);
-  if (found === undefined) {
-    const near = nearest(table.name, body.names.tables.keys());
-    const foreign = `a balance in an imported module's table is read as \`get MODULE.${table.name}[…].amount\``;
-    const hint = near === null ? `declare it with \`table\`; ${foreign}` : `did you mean ${near}?`;
-    body.report.error("unknown-table", table.span, `there is no table \`${table.name}\` in this module`, { hint });
-    for (const key of keys) body.infer(body, key, null);
-    return null;
-  }
-  return rowOf(body, found.table, found.index, keys, span);
+  const found = findTable(body, what, table, span);
+  if (found === null) for (const key of keys) body.infer(body, key, null);
+  return found && rowOf(body, found.table, found.index, keys, span);
 }
 
-function findImportedRow(
+/** `module` is the hash of the imported module that has the table. */
+export type FoundTable = { readonly module?: string; readonly index: number; readonly table: Table };
+
+/** `what` is the word that uses the table. */
+export function findTable(body: Body, what: string, table: Name, span: Span): FoundTable | null {
+  requireAct(body, span, what);
+  const found = body.names.tables.get(table.name);
+  if (found !== undefined) return found;
+  const near = nearest(table.name, body.names.tables.keys());
+  const foreign = `a balance in an imported module's table is read as \`get MODULE.${table.name}[…].amount\``;
+  const hint = near === null ? `declare it with \`table\`; ${foreign}` : `did you mean ${near}?`;
+  body.report.error("unknown-table", table.span, `there is no table \`${table.name}\` in this module`, { hint });
+  return null;
+}
+
+function findImportedRow(body: Body, expr: Access, alias: Name, field?: string): Row | null {
+  const found = findImportedTable(body, expr, alias, field);
+  const row = found && rowOf(body, found.table, found.index, expr.key, expr.span);
+  return row && { ...row, module: found.module };
+}
+
+export function findImportedTable(
   body: Body,
-  expr: Extract<Expr, { kind: "take" | "get" }>,
+  expr: { readonly kind: string; readonly table: Name; readonly span: Span },
   alias: Name,
   field?: string,
-): Row | null {
+): Required<FoundTable> | null {
   const module = body.names.modules.get(alias.name);
   const index = module?.core.tables.findIndex(({ name }) => name === expr.table.name) ?? -1;
   const table = module?.core.tables[index];
@@ -71,15 +94,14 @@ function findImportedRow(
   }
   // Any other part could be a value or a function that its module keeps to itself.
   const isBalance = field === "amount" && hasAmount(table);
-  if (expr.kind !== "get" || (body.form !== "look" && !isBalance)) {
+  if (expr.kind === "take" || (body.form !== "look" && !isBalance)) {
     const message =
       "outside of a test's `check`, only the `amount` of an asset can be read from another module's table";
     body.report.error("foreign-table", expr.span, message, { hint: `call a \`pub proc\` of ${module.path}` });
     return null;
   }
-  requireAct(body, expr.span, "get");
-  const row = rowOf(body, table, index, expr.key, expr.span);
-  return row === null ? null : { ...row, module: module.hash };
+  requireAct(body, expr.span, expr.kind);
+  return { module: module.hash, index, table };
 }
 
 function hasAmount({ value }: Table): boolean {
@@ -89,7 +111,7 @@ function hasAmount({ value }: Table): boolean {
 }
 
 /** False for an unknown table too. */
-export function holdsAssets({ names }: Body, { module, table }: Extract<Expr, { kind: "take" | "get" }>): boolean {
+export function holdsAssets({ names }: Body, { module, table }: Access): boolean {
   const home = module === undefined ? names : names.modules.get(module.name)?.names;
   return !mayCopy(kindOf(home?.tables.get(table.name)?.table.value ?? wrong));
 }
@@ -98,6 +120,9 @@ function rowOf(body: Body, table: Table, index: number, keys: readonly Expr[], s
   const { key, value } = table;
   const columns = columnsOf(table);
   if (keys.length !== columns.length) {
+    const [one, another] = keys;
+    const whole = one && !another && checkerRules() >= 4 ? rowOfWholeKey(body, table, index, one) : null;
+    if (whole !== null) return whole;
     const count = `${columns.length} key${columns.length === 1 ? "" : "s"}`;
     body.report.error("wrong-count", span, `\`${table.name}\` has ${count}, and here are ${keys.length}`, {
       expected: showType(key),
@@ -116,13 +141,27 @@ function rowOf(body: Body, table: Table, index: number, keys: readonly Expr[], s
   };
 }
 
+/** One tuple stands for all columns, as a scan lists them. Null if it is no tuple, or if the type of a column names another. */
+function rowOfWholeKey(body: Body, table: Table, index: number, expr: Expr): Row | null {
+  if (namesFrom(table.key, 0)) return null;
+  const { term, type } = body.infer(body, expr, table.key);
+  if (resolve(type).kind !== "tuple" && resolve(type).kind !== "wrong") return null;
+  expectType(body, expr.span, table.key, type);
+  observer()?.converted(body, term, type, table.key);
+  const whole = valueIn(body, term, type);
+  const columns = table.keyNames.map((_, i, all) => (whole === wrong ? wrong : partOf(whole, "tuple", i, all.length)));
+  return { index, key: term, value: substitute(table.value, columns) };
+}
+
 export function columnsOf({ key, keyNames }: Table): readonly Named[] {
   const types = keyNames.length > 1 && key.kind === "tuple" ? key.items : [key];
   return types.map((type, i) => ({ name: keyNames[i] ?? "_", type }));
 }
 
+const reading: ReadonlySet<string> = new Set(["get", "find", "scan"]);
+
 function requireAct(body: Body, span: Span, what: string): void {
-  if (body.form === "proc" || body.form === "command" || (body.form === "look" && what === "get")) return;
+  if (body.form === "proc" || body.form === "command" || (body.form === "look" && reading.has(what))) return;
   body.report.error("not-pure", span, `only a proc or a command may \`${what}\``, {
     hint: actElsewhere(body, "make this a proc"),
   });

@@ -31,7 +31,10 @@ export function childrenOf(term: Term): readonly Term[] {
       return [term.list, term.start, term.body];
     case "get":
     case "take":
+    case "find":
       return [term.key, term.absent];
+    case "scan":
+      return [...term.prefix, term.after, term.limit];
     case "put":
       return [term.key, term.value];
     case "emit":

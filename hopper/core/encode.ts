@@ -198,6 +198,10 @@ function termOf(self: Self, t: Term): Plain {
       return [19, t.event, terms(t.fields)];
     case "moves":
       return [20, t.tables.map(refOf), term(t.unit), t.changes.map((c) => [term(c.account), term(c.amount), c.gains])];
+    case "find":
+      return [21, t.table, term(t.key), term(t.absent), t.module ?? null];
+    case "scan":
+      return [22, t.table, terms(t.prefix), term(t.after), term(t.limit), t.order.isDown, t.module ?? null];
   }
 }
 

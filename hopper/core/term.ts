@@ -3,6 +3,7 @@
  * so renaming locals or formatting the text changes nothing. Spans point into the source and are not part of the hash. encode.ts lists the
  * numbers reserved for later versions.
  */
+import type { ScanOrder } from "../ir/ir.ts";
 import type { Constructor, DataType, Type } from "./type.ts";
 
 export type Span = { readonly start: number; readonly end: number };
@@ -42,14 +43,25 @@ export type Term =
   /** The item is at `level`, and the accumulator one above. */
   | { readonly kind: "for"; readonly level: number; readonly list: Term; readonly start: Term; readonly body: Term }
   | { readonly kind: "fail"; readonly fault: string; readonly span: Span }
-  /** `take` removes the row. */
+  /** `take` removes the row, and `find` puts it into a `Just`. */
   | {
-      readonly kind: "get" | "take";
+      readonly kind: "get" | "take" | "find";
       /** The hash of the imported module that has the table. */
       readonly module?: string;
       readonly table: number;
       readonly key: Term;
       readonly absent: Term;
+      readonly span: Span;
+    }
+  /** A list of keys. `after` is a Maybe of a key. Of `order`, only the direction is part of the hash: the rest follows from the table. */
+  | {
+      readonly kind: "scan";
+      readonly module?: string;
+      readonly table: number;
+      readonly prefix: readonly Term[];
+      readonly after: Term;
+      readonly limit: Term;
+      readonly order: ScanOrder;
       readonly span: Span;
     }
   /** `fault` is the error if the row exists; null overwrites it. */

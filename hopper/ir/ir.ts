@@ -42,12 +42,20 @@ export type Code =
   | { readonly op: "field"; readonly of: Code; readonly index: number }
   | { readonly op: "primitive"; readonly name: PrimitiveName; readonly args: readonly Code[]; readonly place: Place }
   | { readonly op: "fail"; readonly fault: string; readonly place: Place }
-  /** `take` removes the row. `absent` runs if there is none, and may fail. */
+  /** `take` removes the row, and `find` puts it into a `Just`. `absent` runs if there is none, and may fail. */
   | {
-      readonly op: "get" | "take";
+      readonly op: "get" | "take" | "find";
       readonly table: Ref;
       readonly key: Code;
       readonly absent: Code;
+      readonly place: Place;
+    }
+  /** A list of keys. `args` are the columns of the prefix, a Maybe of the key after which it starts, and the limit. */
+  | {
+      readonly op: "scan";
+      readonly table: Ref;
+      readonly args: readonly Code[];
+      readonly order: ScanOrder;
       readonly place: Place;
     }
   /** `fault` is the error if the row exists; null overwrites it. */
@@ -68,6 +76,15 @@ export type Code =
       readonly changes: readonly { readonly account: Code; readonly amount: Code; readonly gains: boolean }[];
       readonly place: Place;
     };
+
+/**
+ * A piece of a key's canonical bytes. Those of a "signed" number do not sort by its value. A number is the head of a tuple or a record
+ * with so many fields.
+ */
+export type KeyPart = "signed" | "other" | number;
+
+/** `parts` describe the key up to its last signed number. After that, keys are in the order of their bytes. */
+export type ScanOrder = { readonly isDown: boolean; readonly columns: number; readonly parts: readonly KeyPart[] };
 
 /** `usesUp`: the patterns take tracked assets apart. */
 export type Case = { readonly patterns: readonly Pattern[]; readonly body: Code; readonly usesUp?: boolean };

@@ -138,10 +138,16 @@ function code(frame: Frame, term: Term): Code {
     case "fail":
       return { op: "fail", fault: term.fault, place: term.span };
     case "get":
-    case "take": {
+    case "take":
+    case "find": {
+      if (term.kind === "find") spend(costs.construct + costs.constructField);
       const key = code(frame, term.key);
       const table = { module: term.module ?? null, index: term.table };
       return { op: term.kind, table, key, absent: block(frame, term.absent), place: term.span };
+    }
+    case "scan": {
+      const table = { module: term.module ?? null, index: term.table };
+      return { op: "scan", table, args: all(childrenOf(term)), order: term.order, place: term.span };
     }
     case "put": {
       const key = code(frame, term.key);

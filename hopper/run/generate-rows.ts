@@ -1,24 +1,32 @@
-/** Generates the code of `get`, `take` and `put`. Each function returns the name of the operation's value. */
+/** Generates the code of `get`, `take`, `find`, `scan` and `put`. Each function returns the name of the operation's value. */
 import type { Code } from "../ir/ir.ts";
 import { convertRow } from "./generate-guards.ts";
 import { aside, type Body, constant, doneAt, foundRow } from "./generated-text.ts";
+import { scanKeys } from "./scan.ts";
 import { tableOf } from "./steps.ts";
 
-type Read = Extract<Code, { readonly op: "get" | "take" }>;
+type Read = Extract<Code, { readonly op: "get" | "take" | "find" }>;
+type Scan = Extract<Code, { readonly op: "scan" }>;
 type Put = Extract<Code, { readonly op: "put" }>;
 
 export function readRowText(body: Body, code: Read, keyText: string, storeAbsent: (target: string) => void): string {
   const { lines } = body;
   const [row, key] = foundRow(body, code.place, seen(body, code), keyText);
-  const value = doneAt(body, code.place, code.op === "get" ? `readRow(x, ${row})` : `takeRow(x, ${row}, ${key})`);
+  const value = doneAt(body, code.place, code.op === "take" ? `takeRow(x, ${row}, ${key})` : `readRow(x, ${row})`);
   lines.push(`if (${value} === undefined) {`);
   aside(body, () => storeAbsent(value));
+  if (code.op === "find") lines.push("} else {", `${value} = [1, ${value}];`);
   if (code.op === "take" && isGuarded(body, code)) {
     lines.push("} else {");
     convertRow(body, code.table.index, "take", key, value);
   }
   lines.push("}");
   return value;
+}
+
+export function scanText(body: Body, code: Scan, args: readonly string[]): string {
+  const [scan, order] = [constant(body.module, scanKeys), constant(body.module, code.order)];
+  return doneAt(body, code.place, `${scan}(x, ${seen(body, code)}, ${order}, [${args.join(", ")}])`);
 }
 
 export function putRowText(body: Body, code: Put, keyText: string, valueText: string): string {
@@ -32,6 +40,6 @@ function isGuarded({ module }: Body, { table }: Read | Put): boolean {
   return module.linked.ir.tables[table.index]?.guard !== undefined;
 }
 
-function seen({ module }: Body, { table }: Read | Put): string {
+function seen({ module }: Body, { table }: Read | Scan | Put): string {
   return constant(module, tableOf(module.linked, table));
 }

@@ -13,7 +13,7 @@ import type { Code, IrFunction, Pattern, Place } from "../ir/ir.ts";
 import { weight } from "./compare.ts";
 import type { Linked } from "./execution.ts";
 import { guardEntry, heldAsset, useUpMatched } from "./generate-guards.ts";
-import { putRowText, readRowText } from "./generate-rows.ts";
+import { putRowText, readRowText, scanText } from "./generate-rows.ts";
 import {
   aside,
   type Body,
@@ -275,7 +275,10 @@ function expressionOf(body: Body, code: Code): string {
       return doneAt(body, code.place, `fault("Fail", ${constant(module, code.fault)})`);
     case "get":
     case "take":
+    case "find":
       return readRowText(body, code, inner(code.key), (target) => store(body, code.absent, target));
+    case "scan":
+      return scanText(body, code, code.args.map(inner));
     case "put":
       return putRowText(body, code, inner(code.key), inner(code.value));
     case "emit": {

@@ -19,3 +19,16 @@ export function lengthAt(bytes: Uint8Array, at: number): number {
   for (let i = at + 1; i < afterHead(bytes, at); i++) length = length * 256 + (bytes[i] ?? 0);
   return length;
 }
+
+/** The offset after the whole item that starts at `at`. Values have no CBOR maps. */
+export function afterItem(bytes: Uint8Array, at: number): number {
+  let next = at;
+  for (let left = 1; left > 0; left--) {
+    const [major, length] = [majorAt(bytes, next), lengthAt(bytes, next)];
+    next = afterHead(bytes, next);
+    if (major === 2 || major === 3) next += length;
+    else if (major === 4) left += length;
+    else if (major === 6) left++;
+  }
+  return next;
+}

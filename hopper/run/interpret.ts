@@ -7,6 +7,7 @@ import { Fault, fault } from "./fault.ts";
 import { applyGuard, guardArguments, guardRow } from "./guards.ts";
 import { nestingOf } from "./nesting.ts";
 import { primitives } from "./primitives.ts";
+import { scanKeys } from "./scan.ts";
 import {
   actorOf,
   emit,
@@ -20,7 +21,7 @@ import {
   takeRow,
   valuesFor,
 } from "./steps.ts";
-import { type Closure, type Data, type List, unit, type Value } from "./value.ts";
+import { type Closure, type Data, just, type List, unit, type Value } from "./value.ts";
 
 /** Runs a function on captured values and arguments. */
 export function interpret(module: Linked, index: number, values: readonly Value[], execution: Execution): Value {
@@ -146,7 +147,7 @@ function runCall(code: Of<"call">, scope: Scope, tail: boolean): Value {
 }
 
 /** Evaluates the parts first, and then the operation itself, whose faults report this place. */
-function runPlaced(code: Of<"apply" | "primitive" | "fail" | "get" | "take" | "put" | "emit">, scope: Scope): Value {
+function runPlaced(code: Of<"apply"> | Acting, scope: Scope): Value {
   const { module, execution } = scope;
   if (code.op === "apply") {
     const to = run(code.to, scope, false) as Closure;
@@ -164,14 +165,15 @@ function runPlaced(code: Of<"apply" | "primitive" | "fail" | "get" | "take" | "p
   } catch (error) {
     throw placed(error, code.place, scope.of.name);
   }
-  return value ?? (code.op === "get" || code.op === "take" ? run(code.absent, scope, false) : unit);
+  return value ?? ("absent" in code ? run(code.absent, scope, false) : unit);
 }
 
-type Acting = Of<"primitive" | "fail" | "get" | "take" | "put" | "emit">;
+type Acting = Of<"primitive" | "fail" | "get" | "take" | "find" | "scan" | "put" | "emit">;
 
 function partsFirst(code: Acting): readonly Code[] {
   switch (code.op) {
     case "primitive":
+    case "scan":
       return code.args;
     case "fail":
       return [];
@@ -199,6 +201,12 @@ function act(code: Acting, parts: readonly Value[], module: Linked, execution: E
       return fault("Fail", code.fault);
     case "get":
       return readRow(execution, placeOf(execution, tableOf(module, code.table), a));
+    case "find": {
+      const value = readRow(execution, placeOf(execution, tableOf(module, code.table), a));
+      return value === undefined ? undefined : just(value);
+    }
+    case "scan":
+      return scanKeys(execution, tableOf(module, code.table), code.order, parts);
     case "take": {
       const value = takeRow(execution, placeOf(execution, tableOf(module, code.table), a), a);
       return value === undefined ? undefined : converted(execution, module, code.table.index, "take", a, value);

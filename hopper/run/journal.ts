@@ -80,8 +80,10 @@ export class Journal {
       else touched.push(one);
       row.isTouched = true;
     }
+    const addsOrRemoves = row.value === undefined || value === undefined;
     row.value = value;
     row.weight = weight;
+    if (addsOrRemoves) row.table.reorder(row);
   }
 
   /** The number of changed rows, and the weight of what they held and hold: the cost of visiting them all. */
@@ -96,6 +98,7 @@ export class Journal {
     for (const { row, before, weightBefore } of this.#touched) {
       row.value = before;
       row.weight = weightBefore;
+      row.table.reorder(row);
     }
     this.settle();
   }

@@ -60,6 +60,7 @@ function partsOf(code: Code): readonly Code[] {
       return [code.list, code.start, code.body];
     case "call":
     case "primitive":
+    case "scan":
       return code.args;
     case "apply":
       return [code.to, ...code.args];
@@ -74,6 +75,7 @@ function partsOf(code: Code): readonly Code[] {
       return [code.of];
     case "get":
     case "take":
+    case "find":
       return [code.key, code.absent];
     case "put":
       return [code.key, code.value];

@@ -47,6 +47,26 @@ export function placeFrom(packed: Packed, key: string): number {
   return search(packed, copyOf(key).bytes, key.length);
 }
 
+/** The first place from `key` on whose row is not taken out, or with `isDown` the last one below `key`; -1 if there is none. */
+export function presentPlaceFrom(packed: Packed, key: string, isDown: boolean): number {
+  if (packed.left === 0) return -1;
+  let place = placeFrom(packed, key) - (isDown ? 1 : 0);
+  while (isTaken(packed, place)) place += isDown ? -1 : 1;
+  return place < placesIn(packed) ? place : -1;
+}
+
+/** Negative if the key in this place is below `key`, and 0 if they are equal. It reads only up to the first difference. */
+export function compareKeyAt(packed: Packed, place: number, key: string): number {
+  const { bytes } = packed;
+  const at = startOf(packed, place) + 1;
+  const [start, length] = [afterHead(bytes, at), lengthAt(bytes, at)];
+  for (let i = 0; i < length && i < key.length; i++) {
+    const difference = (bytes[start + i] ?? 0) - key.charCodeAt(i);
+    if (difference !== 0) return difference;
+  }
+  return length - key.length;
+}
+
 function search({ bytes, starts }: Packed, wanted: Uint8Array, length: number): number {
   let low = 0;
   let high = starts.length - 1;

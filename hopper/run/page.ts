@@ -23,6 +23,8 @@ export type Page = {
   open: Row[];
   /** The total length of their keys, since long keys take long to compare. */
   openKeyBytes: number;
+  /** Those that have a value, in ascending order. Undefined until a scan needs them (page-order.ts). */
+  ordered: Row[] | undefined;
   /** The other rows. */
   packed: Packed;
   /** The frozen values of rows that have changed since the freeze. Both halves of a split page share it. */
@@ -53,7 +55,7 @@ const pageKeyBytesMax: number = 1024 * 1024;
 const packedBytesMax: number = 128 * 1024;
 
 export function newPage(from: string, packed: Packed = noneLeft): Page {
-  const none = { saved: undefined, early: undefined, staged: undefined };
+  const none = { ordered: undefined, saved: undefined, early: undefined, staged: undefined };
   return { from, open: [], openKeyBytes: 0, packed, ...none };
 }
 
@@ -136,6 +138,7 @@ export function halve(page: Page): Page {
   page.packed = repack(packed, 0, place);
   second.open = page.open.filter(({ bytes }) => bytes >= from);
   page.open = page.open.filter(({ bytes }) => bytes < from);
+  page.ordered = undefined;
   for (const { bytes } of second.open) second.openKeyBytes += bytes.length;
   page.openKeyBytes -= second.openKeyBytes;
   second.saved = page.saved;

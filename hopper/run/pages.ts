@@ -30,6 +30,7 @@ import {
   sizeOf,
 } from "./page.ts";
 import { indexByMarks, marksOf, type PageMarks } from "./page-marks.ts";
+import { firstKeyOnPage, type KeyRange, updateOrder } from "./page-order.ts";
 import type { Row } from "./row.ts";
 import { RowIndex } from "./row-index.ts";
 import type { Value } from "./value.ts";
@@ -62,6 +63,8 @@ export class Pages {
   /** The page and the hash of the last key that had no row. */
   #missedPage: Page | undefined;
   #missedHash = 0;
+  /** False as long as no page has `ordered` rows. */
+  #isScanned = false;
   #size = 0;
   #keyBytes = 0;
   /** Rows from this key on are still to be read by the freeze; undefined if there is none. */
@@ -148,6 +151,7 @@ export class Pages {
   #addOpen(page: Page, row: Row, hash?: number): Row {
     this.#open.add(row, hash);
     page.open.push(row);
+    if (row.value !== undefined) updateOrder(page, row, true);
     page.openKeyBytes += row.bytes.length;
     this.#openRows.added(this, page, row);
     return row;
@@ -173,6 +177,7 @@ export class Pages {
     this.#open.delete(row);
     // Mostly the command has just looked it up in vain.
     page.open.splice(page.open.lastIndexOf(row), 1);
+    updateOrder(page, row, false);
     page.openKeyBytes -= bytes.length;
     this.#openRows.removed(page, [row]);
     this.#size--;
@@ -194,6 +199,26 @@ export class Pages {
         .filter(({ bytes }) => bytes >= start)
         .sort(byBytes);
     }
+  }
+
+  /** The lowest key in the range that has a row, or with `isDown` the highest. */
+  firstKeyIn(range: KeyRange, isDown: boolean): string | undefined {
+    this.#isScanned = true;
+    this.keepBorrowed();
+    const pages = this.#pages;
+    for (let at = indexIn(pages, isDown ? range.to : range.from); ; at += isDown ? -1 : 1) {
+      const page = this.#pageAt(at);
+      const key = firstKeyOnPage(page, range, isDown);
+      const isLast = isDown ? at === 0 || page.from <= range.from : (pages[at + 1]?.from ?? range.to) >= range.to;
+      if (key !== undefined || isLast) return key;
+    }
+  }
+
+  /** Has to be called after a row has got a value or lost it. */
+  reorder(row: Row): void {
+    if (!this.#isScanned) return;
+    this.keepBorrowed();
+    updateOrder(this.#pageOf(row.bytes), row, row.value !== undefined);
   }
 
   /** Adds rows above all others. */
@@ -241,6 +266,7 @@ export class Pages {
       page.openKeyBytes -= row.bytes.length;
     }
     page.open = page.open.slice(rows.length);
+    page.ordered = undefined;
     this.#openRows.removed(page, rows);
     if (isTooLarge(page, this.#openRows.pageRowsMax)) this.#split(page);
     return isWhole;

@@ -52,6 +52,7 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
   ],
   ["intNegate", onInts(add, (a) => integer.negate(a))],
   ["intAbs", onInts(add, (a) => (integer.isNegative(a) ? integer.negate(a) : a))],
+  ["intFromNat", (_, a) => a],
   ["intToNat", onInts(add, (a) => (integer.isNegative(a) ? nothing : just(a)))],
   // Printing digits takes quadratic time, like a product.
   [
@@ -71,6 +72,7 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
   ["ratMul", onRats("multiply", rational.multiplyRat)],
   ["ratDiv", onRats("divide", rational.divideRat)],
   ["ratNegate", onRat(rational.negateRat)],
+  ["ratAbs", onRat((a) => (integer.isNegative(a.n) ? rational.negateRat(a) : a))],
   ["ratFloor", onRat(rational.floorRat)],
   ["ratCeil", onRat(rational.ceilRat)],
   ["ratNumerator", onRat(({ n }) => n)],

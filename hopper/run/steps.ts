@@ -6,7 +6,7 @@ import { weight } from "./compare.ts";
 import type { Execution, Linked } from "./execution.ts";
 import { fault } from "./fault.ts";
 import type { Row } from "./row.ts";
-import type { Seen } from "./table.ts";
+import type { Seen, Table } from "./table.ts";
 import { type Closure, type Data, principal, unit, type Value } from "./value.ts";
 
 export function moduleOf(module: Linked, hash: string | null): Linked {
@@ -45,6 +45,11 @@ export function placeOf(execution: Execution, seen: Seen, key: Value): Row {
   // The row may have to be decoded. The price must not depend on whether it was.
   execution.visit(journal.usedBytes - before);
   return row;
+}
+
+/** Faults if the table is closed to this version. */
+export function openTable(seen: Seen): Table {
+  return isClosedTo(seen) ? refuse(seen) : seen.table;
 }
 
 /** True if an upgrade has changed the form of the rows, or is in progress. */

@@ -7,6 +7,7 @@ import { decodeBy, type Encoded, type Reader, readerOf } from "./decode.ts";
 import type { Home } from "./home.ts";
 import { isWellFormed, packedFrom, type Run, rowsIn } from "./packed.ts";
 import { type Held, type NewValue, pageRowsMax } from "./page.ts";
+import type { KeyRange } from "./page-order.ts";
 import { Pages } from "./pages.ts";
 import { Row } from "./row.ts";
 import type { Value } from "./value.ts";
@@ -118,6 +119,16 @@ export class Table {
     return this.#rows.ascending(bytes);
   }
 
+  /** The bytes of the lowest key in the range that has a row, or with `isDown` of the highest. */
+  firstKeyIn(range: KeyRange, isDown: boolean): string | undefined {
+    return this.#rows.firstKeyIn(range, isDown);
+  }
+
+  /** Has to be called after a row has got a value or lost it. */
+  reorder(row: Row): void {
+    this.#rows.reorder(row);
+  }
+
   /** Stores a row's value after an upgrade; `endUpgrade` applies all of them, or none. */
   stage(row: Row, staged: NewValue): void {
     this.#rows.stage(row, staged);
@@ -206,6 +217,7 @@ export class Table {
     this.save(row);
     row.value = value;
     row.weight = this.weigh(value);
+    this.reorder(row);
   }
 
   /** Removes a row outside of commands. */

@@ -149,17 +149,19 @@ export type Expr =
       readonly span: Span;
     }
   | { readonly kind: "match"; readonly on: readonly Expr[]; readonly cases: readonly CaseNode[]; readonly span: Span }
-  | { readonly kind: "if"; readonly condition: Expr; readonly yes: Expr; readonly no: Expr; readonly span: Span }
+  /** `no` is null without `else`. */
+  | { readonly kind: "if"; readonly condition: Expr; readonly yes: Expr; readonly no: Expr | null; readonly span: Span }
   | {
       readonly kind: "for";
-      readonly item: Name;
+      readonly item: Binder;
       readonly list: Expr;
-      readonly accumulator: { readonly name: Name; readonly start: Expr } | null;
+      readonly accumulator: { readonly binder: Binder; readonly start: Expr } | null;
       readonly body: Expr;
       readonly span: Span;
     }
   | {
-      readonly kind: "take" | "get";
+      /** `find` has no `absent`. */
+      readonly kind: "take" | "get" | "find";
       /** `coin` in `get coin.purse[…]`. */
       readonly module?: Name;
       readonly table: Name;
@@ -167,6 +169,19 @@ export type Expr =
       readonly absent: Absent | null;
       readonly span: Span;
     }
+  /** `scan orders[market] after last down limit 50`: a list of whole keys. */
+  | {
+      readonly kind: "scan";
+      readonly module?: Name;
+      readonly table: Name;
+      readonly prefix: readonly Expr[];
+      readonly after: Expr | null;
+      readonly isDown: boolean;
+      readonly limit: Expr;
+      readonly span: Span;
+    }
+  /** `e or d` on a Maybe. */
+  | { readonly kind: "or"; readonly of: Expr; readonly instead: Expr; readonly span: Span }
   | { readonly kind: "fail"; readonly fault: Name; readonly span: Span }
   /** `e else Fault` on a Maybe or a Result. */
   | { readonly kind: "else"; readonly of: Expr; readonly fault: Name; readonly span: Span }
@@ -175,7 +190,16 @@ export type Expr =
 
 export type Absent = { readonly kind: "else"; readonly fault: Name } | { readonly kind: "or"; readonly value: Expr };
 export type FieldNode = { readonly name: Name; readonly value: Expr | null; readonly span: Span };
-export type CaseNode = { readonly patterns: readonly Pattern[]; readonly body: Expr; readonly span: Span };
+/** `tokens` is the length of the whole case. */
+export type CaseNode = {
+  readonly patterns: readonly Pattern[];
+  readonly body: Expr;
+  readonly tokens: number;
+  readonly span: Span;
+};
+/** The item or the accumulator of a loop. */
+export type Binder = Name | Pattern;
+export type Access = Extract<Expr, { readonly kind: "take" | "get" | "find" }>;
 
 export type Statement =
   | {
@@ -205,6 +229,8 @@ export type Change = { readonly account: Expr; readonly gains: boolean; readonly
 export type Pattern =
   | { readonly kind: "any"; readonly span: Span }
   | { readonly kind: "name"; readonly name: string; readonly span: Span }
+  /** `A | B`. */
+  | { readonly kind: "either"; readonly alternatives: readonly Pattern[]; readonly span: Span }
   | { readonly kind: "literal"; readonly value: Expr; readonly span: Span }
   | { readonly kind: "tuple"; readonly items: readonly Pattern[]; readonly span: Span }
   /** `[a, b, ..rest]`. `rest` is null if the list ends after the items. */

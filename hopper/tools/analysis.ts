@@ -100,7 +100,11 @@ export function definitionAt(analysis: Analysis, offset: number): Definition | u
   }
   const keyword = before === "." ? tokens[at - 3]?.text : before;
   const space =
-    after === "[" || keyword === "table" ? "table" : keyword === "emit" || keyword === "event" ? "event" : null;
+    after === "[" || keyword === "table" || keyword === "scan"
+      ? "table"
+      : keyword === "emit" || keyword === "event"
+        ? "event"
+        : null;
   const homes =
     before === "."
       ? [sourceOf((use) => aliasOf(use) === tokens[at - 2]?.text)]

@@ -31,14 +31,18 @@ export function startCoverage({ text, module: { path, used, rules } }: LoadedMod
   const spanOf = (term: Term | undefined): Span | undefined =>
     term && (spans.get(term) ?? (term.kind === "tuple" ? spanOf(term.items.at(-1)) : undefined));
   const branches: Branch[] = [];
+  const byPlace = new Map<string, Branch>();
   const watch = (term: Term): (() => void) => {
     const fault = term.kind === "fail" ? term.fault : null;
     const span = term.kind === "fail" ? term.span : spanOf(term);
     // A `get` without `else` has no branch in the source.
     const isImplicit = fault === "Missing" && !text.slice(span?.start, span?.end).endsWith(fault);
     if (span === undefined || isImplicit || term === module.core.authority) return () => undefined;
-    const branch = { span, fault, isTaken: false };
-    branches.push(branch);
+    // A case has a copy of its body for each alternative.
+    const place = `${span.start} ${span.end} ${fault}`;
+    const branch = byPlace.get(place) ?? { span, fault, isTaken: false };
+    if (!byPlace.has(place)) branches.push(branch);
+    byPlace.set(place, branch);
     return () => {
       branch.isTaken = true;
     };

@@ -15,7 +15,21 @@ export const promptWords = {
   ":quit": "ends, as Ctrl-D does",
 } as const;
 
-const lineWords = ["let ", "use ", "as ", "call ", "get ", "put ", "data ", "table ", "fn ", "proc ", "command "];
+const lineWords = [
+  "let ",
+  "use ",
+  "as ",
+  "call ",
+  "get ",
+  "find ",
+  "scan ",
+  "put ",
+  "data ",
+  "table ",
+  "fn ",
+  "proc ",
+  "command ",
+];
 
 /** Candidates for the end of a line, and the part that they replace, in the form that readline expects. */
 export function completeLine(session: Session, line: string): [string[], string] {

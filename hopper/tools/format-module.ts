@@ -70,11 +70,56 @@ function linesOf(source: string, tokens: readonly Token[]): Line[] {
 }
 
 /** An open bracket, with the indentation of its line. */
-type Open = { readonly indent: number };
+type Open = { readonly indent: number; readonly branching: Branching };
+
+/** For the statement that is under way inside a bracket: where lines with its `then` and `else` belong. */
+type Branching = {
+  /** The indentation for each `if` or `require` that still lacks its `else`. */
+  readonly waiting: number[];
+  /** That for any other `else`; and that of the last `then` or `else`. */
+  other: number;
+  last: number;
+};
+
+function startBranching(): Branching {
+  return { waiting: [], other: 0, last: 0 };
+}
+
+const branchWords: ReadonlySet<string> = new Set(["then", "else"]);
+
+/** Undefined unless the line starts with `then` or `else`, or follows one. */
+function branchIndent(
+  { waiting, other, last }: Branching,
+  first: Token,
+  before: Token | undefined,
+): number | undefined {
+  if (isWord(first, branchWords)) return waiting.at(-1) ?? other;
+  return before !== undefined && isWord(before, branchWords) ? last + 1 : undefined;
+}
+
+/** Follows the brackets and branches of a line. What comes after a `=>` on it continues one level deeper. */
+function passLine(tokens: readonly Token[], indent: number, open: Open[], outside: Branching): void {
+  let arrowIn: Branching | undefined;
+  for (const [i, { kind, text }] of tokens.entries()) {
+    const branching = open.at(-1)?.branching ?? outside;
+    const here = indent + (arrowIn === branching ? 1 : 0);
+    if (kind === "symbol" && closerOf.has(text)) open.push({ indent, branching: startBranching() });
+    else if (kind === "symbol" && closers.has(text)) open.pop();
+    else if (text === "=>" && open.length > 0) {
+      arrowIn = branching;
+      branching.other = indent + 1;
+    } else if (text === "if" || text === "require") {
+      // `else if` goes on with the same chain.
+      branching.waiting.push(Math.max(1, tokens[i - 1]?.text === "else" ? branching.last : here));
+    } else if (text === "then") branching.last = branching.waiting.at(-1) ?? here;
+    else if (text === "else") branching.last = branching.waiting.pop() ?? branching.other;
+  }
+}
 
 function indentsOf(lines: readonly Line[]): number[] {
   const indents: number[] = [];
   const open: Open[] = [];
+  const outside = startBranching();
   let previous: readonly Token[] = [];
   for (const [i, { tokens }] of lines.entries()) {
     const [first] = tokens;
@@ -93,14 +138,17 @@ function indentsOf(lines: readonly Line[]): number[] {
       const isTail = isWord(first, goingOn) && tokens[1]?.text !== "event";
       const goesOn = goesOnFrom(before) || isTail || (first.text === "call" && waitsForCall(previous));
       const isBody = inside === undefined && before?.text === "=" && endsHeader(lines, i);
-      indent = goesOn && !isBody && !endsItem(before, inside) ? base + (base === 0 ? 0 : 1) : base;
+      const isDeeper = goesOn && !isBody && !endsItem(before, inside);
+      const branching = inside?.branching ?? outside;
+      const ofBranch = base === 0 ? undefined : branchIndent(branching, first, before);
+      indent = Math.max(base, ofBranch ?? (isDeeper && base > 0 ? base + 1 : base));
+      if (ofBranch === undefined && !isDeeper) {
+        branching.waiting.length = 0;
+        branching.other = indent;
+      }
     }
     indents.push(indent);
-    for (const token of tokens) {
-      if (token.kind !== "symbol") continue;
-      if (closerOf.has(token.text)) open.push({ indent });
-      else if (closers.has(token.text)) open.pop();
-    }
+    passLine(tokens, indent, open, outside);
     previous = tokens;
   }
   return indents;

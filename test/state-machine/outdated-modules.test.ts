@@ -27,6 +27,7 @@ for (const rules of [1, 3]) {
       t.like(send("eve", freeze), { ok: true });
       t.regex(send("eve", through).text, /^4 for/);
       t.regex(ask("status\nget states[3]"), /^frozen for/);
+      t.regex(ask("status\n(scan states limit 5, find states[4])"), /^\(\[3\], Nothing\) for/);
       t.regex(ask("status\nthrice(1)\nfn thrice (n : Nat) -> Nat = 3 * n"), /^3 for/);
       t.regex(ask("status\n1 + nobody"), /^Error: the query does not check at 1:5: there is no `nobody`/);
       t.regex(send("bank", publish(status("other", "frozen"))).text, /does not check at 2:22: a constructor starts/);
@@ -35,3 +36,14 @@ for (const rules of [1, 3]) {
     t.deepEqual(hashes[0], hashes[1]);
   });
 }
+
+test("queries of one form get the new forms exactly when rules 4 come into force", (t) => {
+  const { send, ask, machine } = keyedLedger(3);
+  send("bank", publish(status("status", "Frozen")));
+  send("eve", freeze);
+  const asked = (limit: number) => ask(`status\n(2027-01-01T00:00:0${limit}Z, scan states limit ${limit})`);
+  t.regex(asked(1), /^Error: the query does not check at 1:12: `T00` is not expected here/);
+  machine.changeRules(rules4);
+  t.regex(asked(1), /^\(1798761601000, \[3\]\) for/);
+  t.regex(asked(0), /^\(1798761600000, \[\]\) for/);
+});

@@ -1,6 +1,16 @@
-/** Parses expressions, statements and patterns. */
+/** Parses expressions and statements. */
 import { checkerRules } from "../../core/checker-rules.ts";
-import type { Absent, BinaryOperator, CaseNode, Expr, FieldNode, Pattern, Statement } from "../../syntax/tree.ts";
+import type {
+  Absent,
+  Access,
+  BinaryOperator,
+  Binder,
+  CaseNode,
+  Expr,
+  FieldNode,
+  Name,
+  Statement,
+} from "../../syntax/tree.ts";
 import {
   type Cursor,
   endOf,
@@ -17,6 +27,7 @@ import {
   Unreadable,
 } from "./cursor.ts";
 import { readNumber, readText, readTime } from "./literals.ts";
+import { isConstructor, readPattern } from "./patterns.ts";
 import { atEnd, declarationWords, isBehindCase, readOrSkip } from "./recover.ts";
 
 /** Reserved words that start statements or parts of expressions. */
@@ -55,12 +66,12 @@ function readLine(cursor: Cursor): Statement {
   return statement;
 }
 
-function readStatement(cursor: Cursor): Statement {
+function readStatement(cursor: Cursor, isBranch = false): Statement {
   return nested(cursor, () => {
     const { start } = peek(cursor).span;
     const spanned = <T>(node: T) => ({ ...node, span: { start, end: endOf(cursor) } });
     if (take(cursor, "let")) {
-      const pattern = readPattern(cursor);
+      const pattern = readPattern(cursor, readUnary);
       const type = take(cursor, ":") ? readExpr(cursor) : null;
       expect(cursor, "=");
       return spanned({ kind: "let", pattern, type, value: readExpr(cursor) });
@@ -77,7 +88,10 @@ function readStatement(cursor: Cursor): Statement {
       const key = readList(cursor, "]", () => readExpr(cursor));
       expect(cursor, "=");
       const value = readBinary(cursor, 0);
-      return spanned({ kind: "put", isNew, table, key, value, fault: take(cursor, "else") ? readName(cursor) : null });
+      // In a branch, an `else` without the name of a fault belongs to the `if`.
+      const mayFault = !isBranch || (isNew && /^[A-Z]/.test(peek(cursor, 1).text));
+      const fault = mayFault && take(cursor, "else") ? readName(cursor) : null;
+      return spanned({ kind: "put", isNew, table, key, value, fault });
     }
     if (take(cursor, "emit")) {
       const event = readName(cursor);
@@ -100,6 +114,13 @@ function readStatement(cursor: Cursor): Statement {
     }
     return spanned({ kind: "do", value: readExpr(cursor) });
   });
+}
+
+/** A branch of an `if` or a `match`. From rules 4 on it may be one `put`, `emit` or `require`, without braces. */
+function readBranch(cursor: Cursor, read: () => Expr): Expr {
+  if (checkerRules() < 4 || !["put", "emit", "require"].some((word) => is(cursor, word))) return read();
+  const statement = readStatement(cursor, true);
+  return { kind: "block", statements: [statement], result: null, span: statement.span };
 }
 
 export function readExpr(cursor: Cursor): Expr {
@@ -133,10 +154,17 @@ function nextOperator<Operator extends string>(cursor: Cursor, operators: readon
 function readUnary(cursor: Cursor): Expr {
   const { start } = peek(cursor).span;
   const operator = is(cursor, "-") ? "-" : is(cursor, "!") ? "!" : null;
-  if (operator === null) return readPostfix(cursor);
+  if (operator === null) return withDefault(cursor, readPostfix(cursor));
   next(cursor);
   const of = nested(cursor, () => readUnary(cursor));
   return { kind: "unary", operator, of, span: { start, end: of.span.end } };
+}
+
+/** As after a `get`, `or` takes the operand on its left, and as much as possible on its right. */
+function withDefault(cursor: Cursor, of: Expr): Expr {
+  if (checkerRules() < 4 || peek(cursor).starts || !take(cursor, "or")) return of;
+  const instead = nested(cursor, () => readBinary(cursor, 0));
+  return { kind: "or", of, instead, span: { start: of.span.start, end: instead.span.end } };
 }
 
 function readPostfix(cursor: Cursor): Expr {
@@ -184,11 +212,6 @@ function opensBody(cursor: Cursor): boolean {
   if (!is(cursor, "}", 2)) return !is(cursor, ",", 2) && !is(cursor, "=", 2);
   // `{ x }` may be either. It is a record if the head goes on.
   return !["{", ".", ",", ...levels.flat()].some((text) => is(cursor, text, 3));
-}
-
-function isConstructor(expr: Expr): boolean {
-  if (expr.kind === "field") return /^[A-Z]/.test(expr.name.name);
-  return expr.kind === "name" && /^[A-Z]/.test(expr.name);
 }
 
 /** The `..old` with which a record may start. */
@@ -247,42 +270,75 @@ function readSimple(cursor: Cursor): Expr {
     return body.kind === "block" ? body : { kind: "block", statements: [], result: body, span: here() };
   }
   if (take(cursor, "match")) return readMatch(cursor, start);
-  if (take(cursor, "if")) {
-    const condition = readBinary(cursor, 0);
-    expect(cursor, "then");
-    const yes = readBinary(cursor, 0);
-    expect(cursor, "else");
-    return { kind: "if", condition, yes, no: readExpr(cursor), span: here() };
-  }
-  if (take(cursor, "for")) {
-    const item = readName(cursor);
-    expect(cursor, "in");
-    const list = readBinary(cursor, 0);
-    let accumulator = null;
-    if (take(cursor, ",")) {
-      const name = readName(cursor);
-      expect(cursor, "=");
-      accumulator = { name, start: readHead(cursor, () => readBinary(cursor, 0)) };
-    }
-    expect(cursor, "{");
-    const body = readBody(cursor);
-    expect(cursor, "}");
-    return { kind: "for", item, list, accumulator, body, span: here() };
-  }
+  if (take(cursor, "if")) return readIf(cursor, start);
+  if (take(cursor, "for")) return readFor(cursor, start);
   if (take(cursor, "fail")) return { kind: "fail", fault: readName(cursor), span: here() };
   if (is(cursor, "take") || is(cursor, "get")) return readAccess(cursor, token.text === "take" ? "take" : "get");
+  if (is(cursor, "find") && isBeforeTable(cursor, ["[", "."])) return readAccess(cursor, "find");
+  if (is(cursor, "scan") && isBeforeTable(cursor, ["[", ".", ",", "{", "after", "down", "limit"]))
+    return readScan(cursor);
   if (token.kind !== "word" || declarationWords.has(token.text) || statementWords.has(token.text))
     refuse(cursor, "an expression");
   next(cursor);
   return { kind: "name", name: token.text, span };
 }
 
-/** `get t[k].f else F`: the fault is for a missing row, not for the field. */
-function readAccess(cursor: Cursor, kind: "take" | "get"): Expr {
-  const { start } = next(cursor).span;
+function readIf(cursor: Cursor, start: number): Expr {
+  const condition = readBinary(cursor, 0);
+  expect(cursor, "then");
+  const yes = readBranch(cursor, () => readBinary(cursor, 0));
+  const hasElse = checkerRules() < 4 || is(cursor, "else");
+  if (hasElse) expect(cursor, "else");
+  const no = hasElse ? readBranch(cursor, () => readExpr(cursor)) : null;
+  return { kind: "if", condition, yes, no, span: { start, end: endOf(cursor) } };
+}
+
+function readFor(cursor: Cursor, start: number): Expr {
+  const item = readBinder(cursor, "in");
+  const list = readBinary(cursor, 0);
+  const accumulator = take(cursor, ",")
+    ? { binder: readBinder(cursor, "="), start: readHead(cursor, () => readBinary(cursor, 0)) }
+    : null;
+  expect(cursor, "{");
+  const body = readBody(cursor);
+  expect(cursor, "}");
+  return { kind: "for", item, list, accumulator, body, span: { start, end: endOf(cursor) } };
+}
+
+function readBinder(cursor: Cursor, end: string): Binder {
+  const binder = checkerRules() < 4 || is(cursor, end, 1) ? readName(cursor) : readPattern(cursor, readUnary);
+  expect(cursor, end);
+  return binder;
+}
+
+/** `find` and `scan` are also ordinary names. They start a form only in front of a table's name and one of these tokens. */
+function isBeforeTable(cursor: Cursor, following: readonly string[]): boolean {
+  const { kind, text, starts } = peek(cursor, 1);
+  if (checkerRules() < 4 || kind !== "word" || starts || ["then", "else", "or"].includes(text)) return false;
+  return following.some((one) => is(cursor, one, 2));
+}
+
+function readTableName(cursor: Cursor): { readonly module?: Name; readonly table: Name } {
   const first = readName(cursor);
-  const names =
-    checkerRules() >= 3 && take(cursor, ".") ? { module: first, table: readName(cursor) } : { table: first };
+  return checkerRules() >= 3 && take(cursor, ".") ? { module: first, table: readName(cursor) } : { table: first };
+}
+
+function readScan(cursor: Cursor): Expr {
+  const { start } = next(cursor).span;
+  const names = readTableName(cursor);
+  const prefix = take(cursor, "[") ? readList(cursor, "]", () => readExpr(cursor)) : [];
+  const after = take(cursor, "after") ? readBinary(cursor, 0) : null;
+  const isDown = take(cursor, "down");
+  if (!take(cursor, "limit"))
+    refuse(cursor, "`limit`", "write `scan table[prefix] after key down limit 50`; only the limit is required");
+  const limit = readBinary(cursor, 0);
+  return { kind: "scan", ...names, prefix, after, isDown, limit, span: { start, end: endOf(cursor) } };
+}
+
+/** `get t[k].f else F`: the fault is for a missing row, not for the field. */
+function readAccess(cursor: Cursor, kind: Access["kind"]): Expr {
+  const { start } = next(cursor).span;
+  const names = readTableName(cursor);
   expect(cursor, "[");
   const key = readList(cursor, "]", () => readExpr(cursor));
   const end = endOf(cursor);
@@ -291,11 +347,14 @@ function readAccess(cursor: Cursor, kind: "take" | "get"): Expr {
     link(cursor, fields.length);
     fields.push(readName(cursor));
   }
-  let absent: Absent | null = null;
-  if (take(cursor, "else")) absent = { kind: "else", fault: readName(cursor) };
-  else if (take(cursor, "or")) absent = { kind: "or", value: readBinary(cursor, 0) };
+  const absent = kind === "find" ? null : readAbsent(cursor);
   const access: Expr = { kind, ...names, key, absent, span: { start, end: fields.length > 0 ? end : endOf(cursor) } };
   return fields.reduce<Expr>((of, name) => ({ kind: "field", of, name, span: { start, end: name.span.end } }), access);
+}
+
+function readAbsent(cursor: Cursor): Absent | null {
+  if (take(cursor, "else")) return { kind: "else", fault: readName(cursor) };
+  return take(cursor, "or") ? { kind: "or", value: readBinary(cursor, 0) } : null;
 }
 
 function readParentheses(cursor: Cursor): Expr {
@@ -335,58 +394,16 @@ function readMatch(cursor: Cursor, start: number): Expr {
 
 function readCase(cursor: Cursor): CaseNode {
   const { start } = peek(cursor).span;
-  const patterns = [readPattern(cursor)];
-  while (take(cursor, ",")) patterns.push(readPattern(cursor));
+  const { at } = cursor;
+  const patterns = [readPattern(cursor, readUnary)];
+  while (take(cursor, ",")) patterns.push(readPattern(cursor, readUnary));
   expect(cursor, "=>");
-  const body = readExpr(cursor);
+  const body = readBranch(cursor, () => readExpr(cursor));
   const span = { start, end: endOf(cursor) };
   if (!take(cursor, ",") && !is(cursor, "}") && !peek(cursor).starts) refuse(cursor, "`,`, a new line, or `}`");
-  return { patterns, body, span };
+  return { patterns, body, tokens: cursor.at - at, span };
 }
 
 function readBinaryOrAccess(cursor: Cursor): Expr {
   return readHead(cursor, () => readExpr(cursor));
-}
-
-function readPattern(cursor: Cursor): Pattern {
-  return nested(cursor, () => {
-    const token = peek(cursor);
-    const { start } = token.span;
-    const here = () => ({ start, end: endOf(cursor) });
-    if (take(cursor, "_")) return { kind: "any", span: token.span };
-    if (take(cursor, "("))
-      return { kind: "tuple", items: readList(cursor, ")", () => readPattern(cursor)), span: here() };
-    if (take(cursor, "[")) {
-      let rest: Pattern | null = null;
-      const items = readList(cursor, "]", () => {
-        if (!take(cursor, "..")) return readPattern(cursor);
-        rest = is(cursor, "]") ? { kind: "any", span: token.span } : readPattern(cursor);
-        return null;
-      });
-      return { kind: "list", items: items.filter((i) => i !== null), rest, span: here() };
-    }
-    if (token.kind !== "word") return { kind: "literal", value: readUnary(cursor), span: here() };
-    const name = readName(cursor);
-    let to: Expr = { kind: "name", name: name.name, span: name.span };
-    for (let links = 0; take(cursor, "."); links = link(cursor, links))
-      to = { kind: "field", of: to, name: readName(cursor), span: here() };
-    if (take(cursor, "("))
-      return { kind: "construct", to, args: readList(cursor, ")", () => readPattern(cursor)), span: here() };
-    if (is(cursor, "{") && isConstructor(to)) {
-      next(cursor);
-      let open = false;
-      const fields = readList(cursor, "}", () => {
-        if (take(cursor, "..")) {
-          open = true;
-          return null;
-        }
-        const field = readName(cursor);
-        return { name: field, pattern: take(cursor, "=") ? readPattern(cursor) : null };
-      });
-      return { kind: "record", to, fields: fields.filter((f) => f !== null), open, span: here() };
-    }
-    return to.kind === "name"
-      ? { kind: "name", name: name.name, span: name.span }
-      : { kind: "construct", to, args: [], span: here() };
-  });
 }

@@ -33,12 +33,15 @@ export function readNumber(cursor: Cursor, text: string): { numerator: bigint; d
   return { numerator: n / by, denominator: d / by, isExact: true };
 }
 
+const dayMs = 86_400_000;
+
 export function readTime(cursor: Cursor, text: string): bigint {
   const [year = 0, month = 1, day = 1, hour = 0, minute = 0] = text.split(/[-T:Z]/).map(Number);
-  if (checkerRules() >= 3 && (!isDate(year, month, day) || minute > 59 || hour * 60 + minute > 24 * 60)) {
+  const [, second = "0", fraction = ""] = /:\d\d:(\d\d)\.?(\d*)/.exec(text) ?? [];
+  const ofDayMs = ((hour * 60 + minute) * 60 + Number(second)) * 1000 + Number(fraction.padEnd(3, "0"));
+  if (checkerRules() >= 3 && (!isDate(year, month, day) || minute > 59 || Number(second) > 59 || ofDayMs > dayMs)) {
     cursor.at--;
     refuse(cursor, "a date and a time of day that exist");
   }
-  const days = daysSince1970(year, month, day);
-  return BigInt(((days * 24 + hour) * 60 + minute) * 60_000);
+  return BigInt(daysSince1970(year, month, day) * dayMs + ofDayMs);
 }

@@ -14,9 +14,11 @@ export type Token = {
   readonly column: number;
 };
 
-const shapes: readonly (readonly [Token["kind"] | "skip", RegExp])[] = [
+/** Each with the first rules that have it, unless all do. */
+const shapes: readonly (readonly [kind: Token["kind"] | "skip", shape: RegExp, since?: number])[] = [
   ["skip", /[ \t\r\n]+|--[^\n]*/y],
   ["time", /\d{4}-\d\d-\d\dT\d\d:\d\dZ/y],
+  ["time", /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,3})?Z/y, 4],
   ["bytes", /0x"(?:[0-9a-f]{2})*"/y],
   ["number", /\d[\d_]*(?:%\d[\d_]*|\.\d[\d_]*)?/y],
   ["word", /[A-Za-z_][A-Za-z0-9_]*/y],
@@ -113,7 +115,8 @@ export function readTokens(source: string): {
 }
 
 function match(source: string, at: number): readonly [Token["kind"] | "skip", string] | null {
-  for (const [kind, shape] of shapesByStart[source.charCodeAt(at)] ?? []) {
+  for (const [kind, shape, since = 1] of shapesByStart[source.charCodeAt(at)] ?? []) {
+    if (checkerRules() < since) continue;
     shape.lastIndex = at;
     if (shape.test(source)) return [kind, source.slice(at, shape.lastIndex)];
   }

@@ -137,9 +137,8 @@ const refused: readonly (readonly [string, RegExp])[] = [
   ["command f (a, b : Principal) signed by a, b = ()", /hint: .*`evidence\(p\) else NotSigned`/],
   ["fn f (a : Account) -> Account = { ..a, name = 1 }", /hint: name the constructor/],
   ["fn f (xs : List(Nat)) -> List(Nat) = [1, ..xs]", /hint: `\+\+` joins lists/],
-  ["fn f () -> () = for (a, b) in [] { () }", /hint: give the tuple one name/],
-  ["fn f () -> Time = 2026-01-01T00:00:00Z", /hint: a time has minutes/],
-  ["fn f () -> () = { if true then () }", /hint: .*`else \(\)`/],
+  ["fn f () -> Time = 2026-01-01T00:00:00+01:00", /hint: a time is written in UTC/],
+  ["fn f () -> () = { require true }", /hint: `require` needs `else Fault`/],
   ["proc f () -> Nat = f()", /hint: loop with a bound, which may use tables/],
   [
     "use std/coin\nfn f (u : List(coin.Unit)) -> List(Unit) = u",

@@ -100,6 +100,7 @@ function general(scope: Scope, type: Type, deep: number): string {
   const of = (inner: Type, where = scope): string => expression(where, inner, deep);
   const some = (): Type => dataType(tape, making.data, 1);
   const local = (one: Type): Named => ({ name: freshName(making), type: one });
+  if (making.hasRules4 && tape.below(3) === 2) return formOfRules4(scope, type, deep);
   switch (tape.below(14)) {
     case 0:
       return `(if ${of(bool)} then ${of(type)} else ${of(type)})`;
@@ -149,6 +150,47 @@ function general(scope: Scope, type: Type, deep: number): string {
   }
 }
 
+function formOfRules4(scope: Scope, type: Type, deep: number): string {
+  const { making } = scope;
+  const { tape } = making;
+  const of = (inner: Type, ...locals: Named[]): string => expression(withLocals(scope, ...locals), inner, deep);
+  const local = (one: Type): Named => ({ name: freshName(making), type: one });
+  const [first, acc] = [local(dataType(tape, making.data, 1)), local(type)];
+  const table = scope.form === "act" && making.tables.length > 0 ? tape.of(making.tables) : undefined;
+  const choice = tape.below(table === undefined ? 4 : 8);
+  if (choice === 0) return `(${typed(scope, maybeOf(type), deep)} or ${of(type)})`;
+  if (choice === 1) {
+    const on = typed(scope, { kind: "result", first: first.type, second: first.type }, deep);
+    return `(match ${on} { Ok(${first.name}) | Err(${first.name}) => ${of(type, first)} })`;
+  }
+  if (choice === 2) {
+    const on = `int(${of(base("Nat"))}), abs(${typed(scope, base("Rat"), deep)}) < 1`;
+    return `(match ${on} { 0 | 1 | -7, true | false => ${of(type)}, _, _ => ${of(type)} })`;
+  }
+  if (table === undefined || choice === 3) {
+    const pairs = typed(scope, listOf({ kind: "tuple", items: [first.type, bool] }), deep);
+    const start = `(${typed(scope, type, deep)}, 2027-01-04T12:00:30.5Z)`;
+    const body = `{ (${typed(withLocals(scope, first, acc), type, deep)}, 1970-01-01T00:00:01Z) }`;
+    return `(match (for (${first.name}, _) in ${pairs}, (${acc.name}, _) = ${start} ${body}) { (last, _) => last })`;
+  }
+  const row = local(table.value);
+  if (choice === 4)
+    return `(match find ${table.name}[${keyOf(scope, table, deep)}] { Just(${row.name}) => ${of(type, row)}, _ => ${of(type)} })`;
+  const least = table.keys.findLastIndex((key) => !isOrdered(key)) + 1;
+  const prefix = keyOf(scope, { ...table, keys: table.keys.slice(0, Math.max(least, tape.below(2))) }, deep);
+  const key = local(table.keys.length === 1 ? (table.keys[0] ?? bool) : { kind: "tuple", items: table.keys });
+  const after = tape.below(2) === 0 ? "" : `after ${typed(scope, key.type, deep)} `;
+  const rows = `scan ${table.name}[${prefix}] ${after}${tape.one("", "down ")}limit ${tape.one(5, 1, 0)}`;
+  const read = `let ${row.name} = ${tape.one("get", "take")} ${table.name}[${key.name}]`;
+  return `(for ${key.name} in ${rows}, ${acc.name} = ${typed(scope, type, deep)} {\n${read}\n${of(type, key, row, acc)}\n})`;
+}
+
+/** Whether a scan can certainly order a column. */
+function isOrdered(type: Type): boolean {
+  if (type.kind === "tuple") return type.items.every(isOrdered);
+  return type.kind === "base" ? type.name !== "Rat" : !/Int|Rat|Time|D/.test(textOf(type));
+}
+
 function matchList(scope: Scope, type: Type, deep: number): string {
   const { making } = scope;
   const { tape } = making;
@@ -158,7 +200,8 @@ function matchList(scope: Scope, type: Type, deep: number): string {
   const tail: Named = { name: rest, type: listOf(of) };
   const cases = [`[] => ${expression(scope, type, deep)}`];
   if (tape.below(2) === 1) cases.push(`[${first}] => ${expression(withLocals(scope, head), type, deep)}`);
-  if (tape.below(2) === 1) {
+  // Rules 4 refuse a last case that is never reached.
+  if (tape.below(2) === 1 && !(making.hasRules4 && cases.length === 2)) {
     const two = withLocals(scope, head, { name: second, type: of }, tail);
     cases.push(`[${first}, ${second}, ..${rest}] => ${expression(two, type, deep)}`);
   }

@@ -8,7 +8,7 @@ import type { CheckedModule } from "../../../hopper/check/checked-module.ts";
 import { checkModule } from "../../../hopper/check/module.ts";
 import { limits } from "../../../hopper/ir/cost-table.ts";
 import type { NamedShape, Shape } from "../../../hopper/ir/ir.ts";
-import { type Rules, rules1, rules3, rulesOf } from "../../../hopper/ir/rules.ts";
+import { type Rules, rules1, rules3, rules4, rulesOf } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { encode, textOfBytes } from "../../../hopper/run/canonical.ts";
 import { decode } from "../../../hopper/run/decode.ts";
@@ -113,12 +113,15 @@ function readBack(machine: Machine | undefined, value: Value, shape: Shape, shap
   if (encode(read.value, shape, shapes) !== bytes) throw new Error("what is read again has another form");
 }
 
+const formsOfRules4 = ["scan t", "scan vault", "find t", ") | Err(", "for ("];
+
 const gasLimits = [20_000, 20_000, 20_000, 400, 300_000] as const;
 
 function runProgram(numbers: readonly number[]): void {
   const tape = new Tape(numbers);
-  const { source, commands } = generateProgram(tape);
-  const rules = source.length % 2 === 0 ? rules1 : rules3;
+  const rules = tape.one(rules1, rules3, rules4, rules4);
+  const { source, commands } = generateProgram(tape, rules.number);
+  for (const form of formsOfRules4) if (source.includes(form)) note(form);
   const ir = lowerModule(checked(source, "a", rules), rules);
   const machines = evaluators.map((evaluator) => machineWith(evaluator, ir));
   const calls: string[] = [];
@@ -171,6 +174,7 @@ test("random programs are valid, never get stuck, and give the same in both eval
     "changed rows",
     "emitted events",
     "kept functions",
+    ...formsOfRules4,
   ])
     t.true(programs < 200 || (seen.get(what) ?? 0) > programs / 200, `${what}: ${seen.get(what)}`);
 });

@@ -47,8 +47,17 @@ const faults = ["Refused", "Absent", "Other"];
 
 export type Program = { readonly source: string; readonly commands: readonly string[] };
 
-export function generateProgram(tape: Tape): Program {
-  const making: Making = { tape, data: [], functions: [], tables: [], events: [], typed: new Map(), names: 0 };
+export function generateProgram(tape: Tape, rules = 1): Program {
+  const making: Making = {
+    tape,
+    data: [],
+    functions: [],
+    tables: [],
+    events: [],
+    typed: new Map(),
+    names: 0,
+    hasRules4: rules >= 4,
+  };
   const types = tape.times(0, 3, (i) => {
     const data = newData(tape, making.data, `D${i}`);
     making.data.push(data);
@@ -219,7 +228,8 @@ function statement(scope: Scope): Step {
       if (tables.length === 0) break;
       const table = tape.of(tables);
       const put = `put ${table.name}[${keyOf(scope, table, 2)}] = ${expression(scope, table.value, 3)}`;
-      return [`if ${expression(scope, bool, 3)} then {\n${put}\n} else ()`];
+      const rest = making.hasRules4 ? tape.one(`{\n${put}\n}`, put, `${put} else ${put}`) : `{\n${put}\n} else ()`;
+      return [`if ${expression(scope, bool, 3)} then ${rest}`];
     }
     case 7: {
       const parts = [some, dataType(tape, data, 1)].map((type): Named => ({ name: freshName(making), type }));
@@ -245,6 +255,13 @@ function gemStep(scope: Scope, gems: string[]): Step {
   const fresh = (): string => freshName(making, "g");
   const key = String(tape.below(3));
   const held = gems.pop();
+  if (making.hasRules4 && tape.below(3) === 2) {
+    const [name, row, sum] = [fresh(), fresh(), fresh()];
+    gems.push(name);
+    const rows = `scan vault ${tape.one("", `after ${key} `)}${tape.one("", "down ")}limit ${tape.below(4)}`;
+    const start = held ?? `Gem(find vault[${key}].n or 1)`;
+    return [`let ${name} = for ${row} in ${rows}, ${sum} = ${start} { join(${sum}, take vault[${row}]) }`];
+  }
   const name = fresh();
   if (held === undefined || tape.below(3) === 0) {
     if (held !== undefined) gems.push(held);

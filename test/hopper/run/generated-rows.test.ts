@@ -5,6 +5,7 @@
  */
 import test from "ava";
 import { checkModule } from "../../../hopper/check/module.ts";
+import { rules1, rules4 } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { createMachine, execute, type Machine } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
@@ -33,13 +34,14 @@ function outcomeOf(
 
 function failureOf(numbers: readonly number[]): Error | undefined {
   const tape = new Tape(numbers);
-  const source = generateRows(tape);
-  const checked = checkModule(source, "a", () => undefined);
+  const rules = tape.one(rules1, rules4);
+  const source = generateRows(tape, rules.number);
+  const checked = checkModule(source, "a", () => undefined, rules.number);
   if (!checked.ok) return new Error(`does not check: ${checked.diagnostics[0]?.message}\n${source}`);
-  const ir = lowerModule(checked.module);
+  const ir = lowerModule(checked.module, rules);
   const recompile = () => ({ ir, imports: [] });
-  const compiled = createMachine({ sha256, evaluator: "compiled" });
-  let other = createMachine({ sha256, evaluator: "reference" });
+  const compiled = createMachine({ sha256, rules, evaluator: "compiled" });
+  let other = createMachine({ sha256, rules, evaluator: "reference" });
   for (const machine of [compiled, other]) install(machine, ir, []);
   for (let i = 0; i < 4; i++) {
     const args = Array.from({ length: commandArguments }, () => tape.below(3));
@@ -55,7 +57,7 @@ function failureOf(numbers: readonly number[]): Error | undefined {
     }
     const state = exportState(compiled);
     const evaluator = i % 2 === 0 ? "compiled" : "reference";
-    const restored = importState(exportState(other), { sha256, evaluator, recompile });
+    const restored = importState(exportState(other), { sha256, rules, evaluator, recompile });
     if (!restored.ok) return new Error(`${restored.reason}\n${source}`);
     other = restored.machine;
     if (Buffer.compare(exportState(other), state) !== 0) return new Error(`the states differ\n${source}`);

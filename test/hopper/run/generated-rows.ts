@@ -16,14 +16,14 @@ rec fn deep (n : Nat) -> Nat = if n == 0 then 0 else 1 + deep(n - 1)
 fn swap (p : (Nat, Nat)) -> (Nat, Nat) = match p { (a, b) => (b, a) }
 `;
 
-type Making = { readonly tape: Tape; readonly procs: number[]; names: number };
+type Making = { readonly tape: Tape; readonly procs: number[]; readonly rules: number; names: number };
 /** A place in a body: the names that are known there, and how much deeper it may go. */
 type Where = { readonly making: Making; readonly names: readonly string[]; readonly deep: number };
 
 export const commandArguments = 3;
 
-export function generateRows(tape: Tape): string {
-  const making: Making = { tape, procs: [], names: 0 };
+export function generateRows(tape: Tape, rules = 1): string {
+  const making: Making = { tape, procs: [], rules, names: 0 };
   const procs = tape.times(1, 5, (i) => {
     const params = tape.times(1, 3, (p) => `p${p}`);
     const body = block({ making, names: params, deep: 2 });
@@ -64,6 +64,8 @@ function number(where: Where): string {
   const { tape } = making;
   if (deep <= 0) return atom(where);
   const part = (): string => number(inner(where));
+  if (making.rules >= 4 && tape.below(4) === 3)
+    return tape.below(3) === 0 ? `(find ${row(where)} or ${part()})` : scanned(where);
   switch (tape.below(13)) {
     case 1:
     case 12:
@@ -94,6 +96,16 @@ function number(where: Where): string {
     default:
       return atom(where);
   }
+}
+
+/** A loop over keys whose body may change the same table. */
+function scanned(where: Where): string {
+  const { making } = where;
+  const { tape } = making;
+  const [a, b, sum] = [fresh(making), fresh(making), fresh(making)];
+  const after = tape.one("", `after (${atom(where)}, ${atom(where)}) `);
+  const rows = `scan two[${tape.one("", atom(where))}] ${after}${tape.one("", "down ")}limit ${tape.one(3, 1)}`;
+  return `(for (${a}, ${b}) in ${rows}, ${sum} = ${number(inner(where))} ${braces(inner(where, a, b, sum))})`;
 }
 
 /** A match that binds, and has several cases. */

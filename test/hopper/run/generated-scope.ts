@@ -21,6 +21,8 @@ export type Making = {
   /** Functions that say the type of an expression: by the type's text. */
   readonly typed: Map<string, string>;
   names: number;
+  /** True if it may have the forms of rules 4. */
+  readonly hasRules4: boolean;
 };
 
 export type Scope = {

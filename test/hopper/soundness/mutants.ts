@@ -91,6 +91,16 @@ export const checkerMutants: readonly CheckerMutant[] = [
     family: "debts",
     flaw: /WronglyAccepted/,
   },
+  {
+    name: "whole-key",
+    breaks: "a whole key gives its last part to each column",
+    file: "hopper/check/table.ts",
+    find: 'partOf(whole, "tuple", i, all.length)',
+    replace: 'partOf(whole, "tuple", all.length - 1, all.length)',
+    family: "scans",
+    flaw: /WrongToken|Unsound/,
+    guarded: "WrongUnit",
+  },
 ];
 
 /** Switches off the checker's rules for types' values, uses and privacy. */

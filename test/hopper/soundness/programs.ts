@@ -17,8 +17,8 @@ import {
   written,
 } from "./values.ts";
 
-/** It has a command `go` with these parameters. */
-export type Program = { readonly source: string; readonly params: readonly Sort[] };
+/** It has a command `go` with these parameters. `rules` are those of its checker, by default 3. */
+export type Program = { readonly source: string; readonly params: readonly Sort[]; readonly rules?: number };
 
 /** A program with the verdict that follows from its construction. */
 export type Judged = { readonly source: string; readonly isRight: boolean };
@@ -249,6 +249,44 @@ burn(a, mint(b))${claimMark}
 ()
 `;
   return { source, params: [nat, nat] };
+}
+
+/** The forms of rules 4 around tokens in rows whose types name their keys. */
+export function scanProgram(tape: Tape): Program {
+  const number = (): string => tape.one("x", "y");
+  const either = (right: string, ...wrong: readonly string[]): string => (tape.below(3) < 2 ? right : tape.of(wrong));
+  const rows = (): string =>
+    `scan shelf[${tape.one("", number())}] ${tape.one("", "after (x, y) ")}${tape.one("", "down ")}limit ${tape.one(9, 1)}`;
+  const [a, b] = [number(), number()];
+  const forms = [
+    () => `for (k, other) in ${rows()} { burn(${either("k", "other", "x")}, take shelf[k, other]) }`,
+    () => `for key in ${rows()} { burn(${either("first(key)", "second(key)", "y")}, take shelf[key]) }`,
+    () => `for key in ${rows()} { match key { (k, j) => burn(${either("k", "j")}, take shelf[key]) } }`,
+    () => `for (k, j) in ${rows()} { if k == ${a} then burn(${either(a, b)}, take shelf[k, j]) }`,
+    () => `burn(${either(a, b)}, take shelf[(${a}, ${b})] or mint(${either(a, b)}))`,
+    () => `burn(${a}, some(${either(a, b)}, ${b}) or mint(${either(a, b)}))`,
+    () => `for t in [mint(${a})] { burn(${a}, some(${a}, ${b}) or t) }`,
+    () => `for t in [mint(${a})] { if ${b} == 0 then burn(${a}, t)${either(` else burn(${a}, t)`, "")} }`,
+    () => `for (${either("t", "_")}, k) in [(mint(${a}), ${b})] { ${either(`burn(${a}, t)`, "burn(k, t)", "()")} }`,
+    () => `match x, y { 0, 0 | ${either("0", "1")} => burn(x, mint(y)), _, _ => () }`,
+    () => `match x, y { 0 | 1, 0 => burn(${either("y", "x")}, mint(0)), _, _ => () }`,
+    () => `match (mint(x), mint(y), ${a}) { (s, t, 0) | ${either("(s, t, _)", "(t, s, _)")} => both(x, y, s, t) }`,
+    () => `match find shelf[${a}, ${b}]${either(".was", "")} { Just(${either("_", "t")}) => (), Nothing => () }`,
+    () => `match find shelf[${a}, ${b}] { Just(t) => burn(${a}, t), Nothing => () }`,
+  ];
+  const claims = tape.times(4, 6, () => tape.of(forms)() + claimMark);
+  const source = `${head}table shelf : (k : Nat, other : Nat) => Token(k)
+proc some (k, n : Nat) -> Maybe(Token(k)) = if n == 0 then Just(mint(k)) else Nothing
+proc both (a, b : Nat, s : Token(a), t : Token(b)) -> () =
+  burn(a, s)
+  burn(b, t)
+proc stock (k, other : Nat) -> () =
+  if find shelf[k, other].was == Nothing then put shelf[k, other] = mint(k)
+command go (x, y : Nat) =
+${claims.map((claim) => `stock(${number()}, ${number()})\n${claim}`).join("\n")}
+for (k, other) in scan shelf limit 9 { burn(k, take shelf[k, other]) }
+`;
+  return { source, params: [nat, nat], rules: 4 };
 }
 
 /** Writes a number in a roundabout way, in each place where a type can stand. */

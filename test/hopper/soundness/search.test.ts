@@ -18,6 +18,7 @@ for (const family of [
   "updates",
   "debts",
   "balances",
+  "scans",
 ] as const) {
   test.serial(`generated ${family} show no fault of the checker`, (t) => {
     let sound = 0;

@@ -24,6 +24,7 @@ import {
   equalityProgram,
   type Judged,
   type Program,
+  scanProgram,
   spellingProgram,
   updateProgram,
   versionPrograms,
@@ -46,7 +47,8 @@ export type Family =
   | "upgrades"
   | "updates"
   | "debts"
-  | "balances";
+  | "balances"
+  | "scans";
 
 const families: Readonly<Record<Family, (tape: Tape) => Tried>> = {
   equalities: (tape) => tryProgram(tape, equalityProgram(tape), 16),
@@ -57,6 +59,7 @@ const families: Readonly<Record<Family, (tape: Tape) => Tried>> = {
   updates: (tape) => tryProgram(tape, updateProgram(tape), 8),
   debts: (tape) => tryVerdict(debtProgram(tape)),
   balances: (tape) => tryProgram(tape, balanceProgram(tape), 8),
+  scans: (tape) => tryProgram(tape, scanProgram(tape), 8),
 };
 
 export function trySeed(family: Family, seed: number): Tried {
@@ -69,8 +72,8 @@ const lib = moduleOf(
 );
 const circumstances = { signers: new Set([keyOfName("owner", sha256).bytes]), now: 0, gasLimit: 1_000_000 };
 
-function check(source: string): Checked {
-  return recording(() => checkModule(source, "made", () => lib, 3));
+function check(source: string, rules = 3): Checked {
+  return recording(() => checkModule(source, "made", () => lib, rules));
 }
 
 function moduleOf(checked: Checked, source: string): CheckedModule {
@@ -85,8 +88,11 @@ function tryVerdict({ source, isRight }: Judged): Tried {
 }
 
 /** Leaves out the claims that the checker refuses. */
-function acceptedPart(source: string): { readonly source: string; readonly module: CheckedModule } | undefined {
-  const checked = check(source);
+function acceptedPart(
+  source: string,
+  rules?: number,
+): { readonly source: string; readonly module: CheckedModule } | undefined {
+  const checked = check(source, rules);
   if (checked.ok) return { source, module: checked.module };
   if (checked.diagnostics.some(({ code }) => code === "syntax")) throw new Error(`not in the grammar:\n${source}`);
   const refused = new Set(checked.diagnostics.map(({ span }) => source.slice(0, span.start).split("\n").length - 1));
@@ -94,7 +100,7 @@ function acceptedPart(source: string): { readonly source: string; readonly modul
     .split("\n")
     .filter((line, i) => !(refused.has(i) && line.endsWith(claimMark)))
     .join("\n");
-  return rest === source ? undefined : acceptedPart(rest);
+  return rest === source ? undefined : acceptedPart(rest, rules);
 }
 
 type Step = (machine: Machine) => Outcome;
@@ -127,7 +133,7 @@ function runSteps(source: string, steps: readonly Step[]): Tried {
 }
 
 function tryProgram(tape: Tape, program: Program, runs: number): Tried {
-  const accepted = acceptedPart(program.source);
+  const accepted = acceptedPart(program.source, program.rules);
   if (accepted === undefined) return "refused";
   const calls = tape.times(runs, runs, () => [
     calling(

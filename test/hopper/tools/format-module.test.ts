@@ -132,3 +132,46 @@ test("editors get every word that begins a declaration, and every operator", (t)
       word,
     );
 });
+
+test("`then` and `else` stay with their `if`, and new forms keep their layout", (t) => {
+  const text = `module layout
+
+fn sign (m : Maybe(Int)) -> Text =
+  let size =
+    if true
+    then 1
+    else 2
+  match m {
+    Nothing | Just(-1) => if size == 1 then "none"
+      else "nothing"
+    Just(0) =>
+      if size == 1 then
+        if true then "a"
+        else "b"
+      else
+        "c"
+    Just(n) =>
+      if n < 0 then "below"
+      else if n == 0 then "zero"
+      else "above"
+  }
+
+command go (after : Int) =
+  if after - 1 > 0 then put t[0] = find t[1] or -1
+  require after > 0
+  else TooSmall
+  for (a, b) in scan t[] after -1 down limit 5 { f(2027-01-01T00:00:01.5Z) }
+`;
+  t.is(formatModule(text), text);
+  t.is(formatModule(text.replace(/^ +/gm, "")), text);
+});
+
+test("editors colour the words of a scan, and not variables of the same names", (t) => {
+  const { scan, time } = JSON.parse(
+    readFileSync(new URL("../../../hopper/tools/hopper.tmLanguage.json", import.meta.url), "utf8"),
+  ).repository;
+  const wordsIn = (line: string): string[] => [...(line.match(new RegExp(scan.match, "g")) ?? [])];
+  t.deepEqual(wordsIn("scan t[find u[1]] after last down limit 5"), ["scan", "find", "after", "down", "limit"]);
+  t.deepEqual(wordsIn("if find then limit else after + down - scan"), []);
+  t.regex("2027-01-01T00:00:01.5Z", new RegExp(`^${time.match}$`));
+});

@@ -14,7 +14,7 @@ import { chains, damaged, damagedText, type Log, randomLog } from "./random-log.
 import { type Habits, type Replayed, replay } from "./replay.ts";
 
 const firstSeed = Number(process.env.JUNO_SEED ?? 1);
-const seeds = Array.from({ length: Number(process.env.JUNO_LOGS ?? 3) }, (_, i) => firstSeed + i);
+const seeds = Array.from({ length: Number(process.env.JUNO_LOGS ?? newestRules) }, (_, i) => firstSeed + i);
 const logOf = (seed: number): Log => randomLog(seed, 1 + (seed % newestRules), 30);
 
 function startThread(stackSizeMb: number): Worker {

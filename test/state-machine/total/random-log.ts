@@ -48,6 +48,17 @@ command mark (n : Nat) =\n  put marks[nested(2, n), n] = now`,
   );
 }
 
+/** Needs rules 4. Its scans meet rows that are open, packed, borrowed, and restored by a fault. */
+const queue = publish(
+  "queue",
+  `table jobs : (rank : Int, n : Nat) => Nat
+command add (n : Nat) = for i in range(min(n + 3, 60)) { put jobs[mod(7 * (i + n), 23) - 11, i] = n }
+command work (n : Nat) =
+  let sum = for key in scan jobs after (int(n) - 2, 0) down limit 9, sum = 0 { sum + take jobs[key] }
+  if n == 2 then fail Undone
+  (sum, find jobs[0, n], scan jobs limit 3)`,
+);
+
 type Writer = { readonly tape: Tape; readonly host: Host; readonly programs: string[]; rowType: RowType };
 
 /** Throws if an entry makes the state machine throw. */
@@ -61,6 +72,7 @@ export function randomLog(seed: number, rules: number, length: number): Log {
     store(writer.rowType, 0),
     program(writer),
     clock(0, 500),
+    queue,
   ];
   const steps = Array.from({ length }, (_, i): Step => {
     const entry = first[i] ?? tape.of(entryMakers)(writer);
@@ -79,6 +91,9 @@ const entryMakers: readonly ((writer: Writer) => Entry)[] = [
   callStore,
   callProgram,
   callProgram,
+  callQueue,
+  callQueue,
+  callQueue,
   program,
   upgrade,
   change,
@@ -92,10 +107,15 @@ function callStore({ tape }: Writer): Sent {
   return call("store", tape.one("write", "write", "fill", "drop", "mark"), size(tape));
 }
 
-function program({ tape, programs }: Writer): Sent {
+function callQueue({ tape, host }: Writer): Sent {
+  if (moduleNamed(host.machine.contracts.machine, "queue") === undefined) return queue;
+  return call("queue", tape.one("add", "work"), size(tape));
+}
+
+function program({ tape, programs, host }: Writer): Sent {
   const path = `p${programs.length}`;
   programs.push(path);
-  return publish(path, generateProgram(tape).source.replace("module a\n", ""));
+  return publish(path, generateProgram(tape, host.setup.rules).source.replace("module a\n", ""));
 }
 
 function callProgram(writer: Writer): Sent {
@@ -127,6 +147,7 @@ function question(tape: Tape): Step["question"] {
     `made(${n})`,
     `(now, get marks[nested(2, ${n}), ${n}])`,
     `take rows[${n}]`,
+    `(scan rows after ${n} down limit 3, find marks[End, ${n}])`,
     `longer(End, ${100 * n})`,
     `range(${1024 * n})`,
   );
