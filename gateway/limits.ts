@@ -102,6 +102,12 @@ export const entriesPerPageMax = 1_000;
 /** Rows in one answer of /v1/tables, and rows that it looks at. */
 export const rowsPerPageMax = 1_000;
 export const rowsLookedMax = 10_000;
+/** Estimated bytes of the old values that are kept for `at`: some 100,000 changes of `std/money.purse`. */
+export const pastBytesMax: number = 48 * 1024 * 1024;
+/** Readers that go through the pages of an earlier state: their number, the old values of all of them, and their longest pause. */
+export const viewsMax = 32;
+export const viewBytesMax: number = 256 * 1024 * 1024;
+export const viewIdleMs = 600_000;
 /** A page of entries or rows ends with the item that exceeds this. */
 export const pageBytesMax: number = 4 * 1024 * 1024;
 /** A stream without new entries sends a sign of life this often. */

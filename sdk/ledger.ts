@@ -61,7 +61,7 @@ export type HttpLedger = Warned & {
   readonly result: (client: number, request: number, options?: number | ResultOptions) => Promise<Result>;
   /** Evaluates an expression over a contract's state. A number stands for `atLeast`. */
   readonly query: (module: string, expression: string, options?: number | QueryOptions) => Promise<QueryResult>;
-  /** All rows of a table such as `std/money.purse`. Later ones may be of a later state. */
+  /** All rows of a table such as `std/money.purse`. Without `at`, later ones may be of a later state. */
   readonly rows: (table: string, options?: RowOptions) => AsyncGenerator<JsonRow & Warned, void, undefined>;
   /** Typed calls, rows and events of a module, from the output of `juno hopper types`. */
   readonly contract: <Types extends ContractTypes>(module: Contract<Types>) => TypedContract<Types>;

@@ -59,7 +59,14 @@ const { event: _event, typed: _typed, ...ofTypedEvents } = eventNames.known;
 export const typedEventNames: Names = { ...eventNames, known: ofTypedEvents };
 
 export const rowNames: Names = {
-  known: { key: object, where: object, limit: number, after: text, atLeast: number } satisfies Known<RowOptions>,
+  known: {
+    key: object,
+    where: object,
+    limit: number,
+    after: text,
+    atLeast: number,
+    at: (value) => value === "now" || number(value),
+  } satisfies Known<RowOptions>,
   strict: ["key", "where", "after"],
-  guarded: { where: "", atLeast: "", at: "cannot be done: rows are of the newest state" },
+  guarded: { where: "", atLeast: "", at: "" },
 };

@@ -18,6 +18,7 @@ import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { lastOf, payloadAt, type Segment, sliceSegment } from "../../wire/entries.ts";
 import type { ClientId, Genesis, LogIndex, RequestId, SnapshotManifest } from "../../wire/types.ts";
 import { checkpointEntries } from "../limits.ts";
+import { createPastRows, type PastRows, watchEntry } from "./past-rows.ts";
 import { logOfResults } from "./replica-log.ts";
 import type { Results } from "./results.ts";
 
@@ -25,6 +26,7 @@ export type ReplicaState = {
   readonly genesis: Genesis;
   readonly machine: StateMachine;
   readonly appliedIndex: () => LogIndex;
+  readonly past: PastRows;
   /** The highest request of this client that has taken effect; 0 if none has. */
   readonly highestRequest: (client: ClientId) => number;
   /**
@@ -80,7 +82,9 @@ export function openReplicaState(options: Options): ReplicaState {
     machine: {
       ...machine,
       apply: (payload, client, index) => {
-        const outcome = machine.apply(payload, client, index);
+        const outcome = watchEntry(past, machine.contracts.machine.home, index, () =>
+          machine.apply(payload, client, index),
+        );
         outcomes.set(index, outcome.slice());
         return outcome;
       },
@@ -100,9 +104,11 @@ export function openReplicaState(options: Options): ReplicaState {
   });
   const config = { checkpointEvery: checkpointEntries };
   const { state, machine } = openWithResults(options, { folders: [{ path: folder }], config, spill, ioOf, warn });
+  const past = createPastRows(state.appliedIndex);
   return {
     genesis,
     machine,
+    past,
     appliedIndex: () => state.appliedIndex,
     highestRequest: (client) => state.clients.get(client)?.window.highest ?? 0,
     apply: (segment, until) => {

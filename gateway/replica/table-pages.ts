@@ -18,7 +18,6 @@ import { readColumns, readValue } from "../../hopper/json/read-value.ts";
 import { bytesOfText, head } from "../../hopper/run/canonical.ts";
 import { decode } from "../../hopper/run/decode.ts";
 import type { Machine } from "../../hopper/run/machine.ts";
-import type { Row } from "../../hopper/run/row.ts";
 import { showKeyUpTo, showUpTo } from "../../hopper/run/show.ts";
 import type { Table } from "../../hopper/run/table.ts";
 import type { Contracts } from "../../state-machine/contracts.ts";
@@ -26,6 +25,7 @@ import { jsonOfBytes, splitTable } from "../../state-machine/typed-call.ts";
 import type { Checked } from "../../wire/types.ts";
 import { runInSlices } from "../in-slices.ts";
 import { applyMs, pageBytesMax, rowsLookedMax, turnBytesMax } from "../limits.ts";
+import { catchUp, type KeyedValue, type PastRows, rowsAt, type View, viewOf } from "./past-rows.ts";
 
 export type FoundTable = {
   readonly machine: Machine;
@@ -45,6 +45,15 @@ export type PageRequest = {
 };
 
 export type Page = { readonly index: number; readonly rows: readonly JsonRow[]; readonly next: string | null };
+
+/** An index that has been applied. */
+export type Moment = { readonly past: PastRows; readonly at: number };
+
+/** The table's state at the index of a `Moment` is no longer known. */
+export class Forgotten extends Error {}
+
+/** The rows from a key on, to be read in one turn. */
+type RowsFrom = (from: string) => Iterable<KeyedValue>;
 
 type Condition = (row: JsonRow) => boolean;
 
@@ -133,11 +142,15 @@ function conditionOf({ declared, module }: FoundTable, name: string, wanted: unk
   return refusal;
 }
 
-/** A page shows one state: other work has its turns during a long search, and the page ends early if an entry takes effect. */
+/**
+ * A page shows one state: other work has its turns during a long search, and the page ends early if an entry takes effect. With a
+ * `moment`, it shows that state however many do, or rejects with `Forgotten`.
+ */
 export async function readPage(
   found: FoundTable,
   request: PageRequest,
   appliedIndex: () => number,
+  moment?: Moment,
 ): Promise<Checked<Page>> {
   const { key = [], where = {}, after = "", limit } = request;
   const prefix = prefixOf(found, key);
@@ -148,12 +161,16 @@ export async function readPage(
     if (!condition.ok) return condition;
     conditions.push(condition.value);
   }
-  const start = await runInSlices(startOf(found.table, after));
+  const { table } = found;
+  if (moment !== undefined) await runInSlices(catchUp(moment.past, viewAt(moment, table)));
+  const rowsFrom: RowsFrom = (from) =>
+    moment === undefined ? table.rowsFrom(from) : rowsAt(moment.past, viewAt(moment, table), from);
+  const start = await runInSlices(startOf(rowsFrom, after));
   const from = start > prefix.value ? start : prefix.value;
   const scan: Scan = { prefix: prefix.value, conditions, limit, rows: [], from, looked: 0, letters: 0 };
-  const index = appliedIndex();
+  const index = moment?.at ?? appliedIndex();
   do {
-    scanSlice(found, scan);
+    scanSlice(table, rowsFrom, scan);
     found.machine.home.openRows.trim();
     if (scan.large !== undefined) {
       await nextTurn();
@@ -161,20 +178,34 @@ export async function readPage(
       scan.large = undefined;
       await nextTurn();
     } else if (!isFull(scan)) await nextTurn();
-  } while (!isFull(scan) && appliedIndex() === index);
+  } while (!isFull(scan) && (moment !== undefined || appliedIndex() === index));
+  if (moment !== undefined) keepOrDrop(moment, table, scan.from !== undefined);
   return { ok: true, value: { index, rows: scan.rows, next: scan.from === undefined ? null : cursorOf(scan.from) } };
+}
+
+function viewAt({ past, at }: Moment, table: Table): View {
+  const view = viewOf(past, table, at);
+  if (view === undefined) throw new Forgotten();
+  return view;
+}
+
+/** Reads of a single page must not push out the views of long exports. */
+function keepOrDrop(moment: Moment, table: Table, hasMore: boolean): void {
+  const view = viewAt(moment, table);
+  view.isNeeded ||= hasMore;
+  if (!view.isNeeded) moment.past.views.delete(view);
 }
 
 function isFull({ from, rows, limit, looked, letters }: Scan): boolean {
   return from === undefined || rows.length >= limit || looked >= rowsLookedMax || letters >= pageBytesMax;
 }
 
-function scanSlice({ table }: FoundTable, scan: Scan): void {
+function scanSlice(table: Table, rowsFrom: RowsFrom, scan: Scan): void {
   const until = performance.now() + applyMs;
-  for (const row of table.rowsFrom(scan.from ?? "")) {
+  for (const row of rowsFrom(scan.from ?? "")) {
     if (!row.bytes.startsWith(scan.prefix)) break;
     if (isFull(scan) || scan.large !== undefined) return;
-    const printed = printRow(row);
+    const printed = printRow(table, row);
     const letters = printed === undefined ? 0 : printed.columns.length + printed.text.length;
     scan.letters += letters;
     scan.looked++;
@@ -187,8 +218,10 @@ function scanSlice({ table }: FoundTable, scan: Scan): void {
   scan.from = undefined;
 }
 
-function printRow({ table: { shape, shapes }, key, value }: Row): Printed | undefined {
+function printRow(table: Table, { bytes, value }: KeyedValue): Printed | undefined {
   if (value === undefined) return undefined;
+  const { shape, shapes } = table;
+  const key = table.keyOf(bytes);
   const columns = `[${showKeyUpTo(pageBytesMax, key, shape.key, shapes).text}]`;
   const { text } = showUpTo(2 * pageBytesMax, value, shape.value, shapes);
   return { columns, text };
@@ -208,13 +241,13 @@ function cursorOf(from: string): string {
 }
 
 /** If the row of a long cursor is gone, the rows that begin like it come again. */
-function* startOf(table: Table, cursor: string): Stages<string> {
+function* startOf(rowsFrom: RowsFrom, cursor: string): Stages<string> {
   const [start = "", whole] = cursor.split(".");
   const from = Buffer.from(start, "base64url").toString("latin1");
   if (whole === undefined) return from;
   for (let next = from; ; yield) {
     // A new search for each row, since the table may change during a pause.
-    const [row] = table.rowsFrom(next);
+    const [row] = rowsFrom(next);
     if (!row?.bytes.startsWith(from)) return from;
     next = `${row.bytes}\0`;
     if (hash("sha256", next) === whole) return next;

@@ -2,11 +2,12 @@
 import { z } from "zod";
 import { rowsLookedMax, rowsPerPageMax } from "../limits.ts";
 import { type Freshness, whenFresh } from "../replica/fresh-reads.ts";
+import { firstIndexOf } from "../replica/past-rows.ts";
 import type { Replica } from "../replica/replica.ts";
-import { findTable, readPage } from "../replica/table-pages.ts";
+import { Forgotten, findTable, type PageRequest, readPage } from "../replica/table-pages.ts";
 import { problem } from "./problems.ts";
-import { json, type Route, route } from "./route.ts";
-import { anyObject, jsonValueSchema } from "./schemas.ts";
+import { type Answer, json, type Route, route } from "./route.ts";
+import { anyObject, jsonValueSchema, problemAnswer } from "./schemas.ts";
 import { withList } from "./with-list.ts";
 
 const pageSchema = z.object({
@@ -16,7 +17,6 @@ const pageSchema = z.object({
 });
 
 export function tableRoutes(replica: Replica & Freshness): readonly Route[] {
-  const { machine, appliedIndex } = replica.state;
   return [
     route({
       id: "listRows",
@@ -35,17 +35,43 @@ export function tableRoutes(replica: Replica & Freshness): readonly Route[] {
           .optional()
           .describe("The `next` of the page before."),
         atLeast: z.int().min(0).default(0).describe("Waits until this entry has taken effect."),
+        at: z
+          .string()
+          .regex(/^(now|\d{1,15})$/, "expected an index, or now")
+          .optional()
+          .describe("The rows as of this recent index. Give `now` for a first page, and its `index` for the others."),
       },
-      answers: { 200: { about: "`rows`, as of `index`.", schema: pageSchema } },
-      handle: ({ params, query, signal }) =>
-        whenFresh(replica, { signal, atLeast: query.atLeast }, async () => {
-          const found = findTable(machine.contracts, params.table);
-          if (!found.ok) return problem("not-found", found.reason);
-          const page = await readPage(found.value, query, appliedIndex);
-          if (!page.ok) return problem("malformed", page.reason);
-          const { rows, ...rest } = page.value;
-          return withList(json(rest), "rows", rows, JSON.stringify);
-        }),
+      answers: {
+        200: { about: "`rows`, as of `index`.", schema: pageSchema },
+        410: problemAnswer("The state at `at` is no longer known; the earliest one is `first`."),
+      },
+      handle: ({ params, query, signal }) => {
+        const atLeast = Math.max(query.atLeast, query.at === "now" ? 0 : Number(query.at ?? 0));
+        return whenFresh(replica, { signal, atLeast }, () => pageAnswer(replica, params.table, query));
+      },
     }),
   ];
+}
+
+async function pageAnswer(
+  { state: { machine, appliedIndex, past } }: Replica,
+  table: string,
+  query: PageRequest & { readonly at?: string | undefined },
+): Promise<Answer> {
+  const found = findTable(machine.contracts, table);
+  if (!found.ok) return problem("not-found", found.reason);
+  const moment =
+    query.at === undefined ? undefined : { past, at: query.at === "now" ? appliedIndex() : Number(query.at) };
+  try {
+    const page = await readPage(found.value, query, appliedIndex, moment);
+    if (!page.ok) return problem("malformed", page.reason);
+    const { rows, ...rest } = page.value;
+    return withList(json(rest), "rows", rows, JSON.stringify);
+  } catch (error) {
+    if (!(error instanceof Forgotten)) throw error;
+    const first = firstIndexOf(past, found.value.table);
+    const why = first > past.first ? "its module was published or upgraded there" : "it keeps only recent changes";
+    const detail = `this gateway knows ${table} from index ${first} on, since ${why}; ask for a later index`;
+    return problem("gone", detail, { first });
+  }
 }

@@ -85,6 +85,7 @@ export class Table {
 
   /** Adopts the declaration of a new version. The key's type never changes. */
   reshape(shape: IrTable, shapes: readonly NamedShape[]): void {
+    this.#home.watcher?.onReshape(this);
     this.#shape = shape;
     this.#shapes = shapes;
     this.#writeKey = undefined;
@@ -203,7 +204,8 @@ export class Table {
   }
 
   /** Has to be called before a row is changed or removed, since a freeze may still need its value. */
-  save(row: Row): void {
+  save(row: Row, isRemoval = false): void {
+    this.#home.watcher?.beforeChange(row, isRemoval);
     this.#rows.save(row);
   }
 
@@ -224,7 +226,7 @@ export class Table {
   remove({ bytes }: Pick<Row, "bytes">): void {
     const row = this.#rows.find(bytes);
     if (row === undefined) return;
-    this.save(row);
+    this.save(row, true);
     this.#rows.remove(row);
   }
 
