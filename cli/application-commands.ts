@@ -66,6 +66,13 @@ export const rowsCommand: Command<Context> = buildCommand<RowsFlags, [string], C
         placeholder: "index",
         optional: true,
       },
+      at: {
+        kind: "parsed",
+        parse: wholeNumberIn(0, Number.MAX_SAFE_INTEGER),
+        brief: "The rows as of this recent entry; default: the newest one",
+        placeholder: "index",
+        optional: true,
+      },
       bom: { kind: "boolean", brief: "Begin CSV with a byte-order mark, by which Excel knows UTF-8", default: false },
       output: {
         ...outputFlag,
@@ -77,7 +84,7 @@ export const rowsCommand: Command<Context> = buildCommand<RowsFlags, [string], C
     positional: oneArgument("A table, such as std/money.purse", "table"),
   },
   docs: {
-    brief: "List the rows of a table, from a gateway",
+    brief: "List the rows of a table as of one index, from a gateway",
     customUsage: [{ input: `shop.orders --where '{"state":"Paid"}' -o csv`, brief: "for a spreadsheet" }],
   },
 });

@@ -2,35 +2,47 @@
  * Keeps the tables and events of all contracts in an SQLite file, as an ordinary reader of a gateway.
  *
  * Rule  every committed transaction leaves the file equal to the ledger's state at its position. The pages of a table show different
- *       states, so the entries from the first page's index to the last one's are applied before the commit.
+ *       states, so the entries from the first page's index to the last one's are part of the same round.
+ * Rule  each answer may come from another gateway, which may be late: every read of the state names the index that it needs
+ * Rule  a round fetches everything before it locks the file
  */
-import { type Column, columnsOf, type JsonRow } from "../../hopper/json/columns.ts";
-import type { ModuleInterface } from "../../hopper/json/interface.ts";
+import { setTimeout } from "node:timers/promises";
+import { columnsOf, type JsonRow } from "../../hopper/json/columns.ts";
+import { type Field, type JsonFields, type ModuleInterface, memberOf } from "../../hopper/json/interface.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import type { Gateway } from "../../sdk/http.ts";
 import { pagesOf } from "../../sdk/rows.ts";
-import type { Entry } from "../../sdk/types.ts";
+import type { ContractEvent, Entry } from "../../sdk/types.ts";
 import { demoPath } from "../../state-machine/demo/front.ts";
-import { cellOf } from "./cell.ts";
-import { ensureTable, putRow, removeRow, resetTable, type SqlFile } from "./sql-tables.ts";
+import { applySteps, type Step } from "./apply-steps.ts";
+import { type CellColumn, cellColumns } from "./cell.ts";
+import { fractionForm, hasFractions } from "./fractions.ts";
+import { openSpool, type Spool } from "./spool.ts";
+import { readStanding, type SqlFile } from "./sql-file.ts";
 
 export type Mirror = {
   readonly file: SqlFile;
   readonly gateway: Gateway;
   readonly cluster: string;
   readonly warn: (text: string) => void;
-  /** By path, as of `index`. */
+  /** By path, as of their `index`. */
   readonly modules: Map<string, Described>;
+  /** The position up to which `modules` has seen all publications. */
+  seenUpTo: number;
 };
 
 type Described = {
   readonly index: number;
   readonly module: ModuleInterface;
-  readonly columns: ReadonlyMap<string, readonly Column[]>;
+  readonly columns: ReadonlyMap<string, readonly CellColumn<JsonRow>[]>;
 };
 
 /** One transaction. */
 type Round = Mirror & {
+  readonly spool: Spool<readonly Step[]>;
+  /** Not yet in the spool. */
+  readonly steps: Step[];
+  readonly isMigration: boolean;
   position: number;
   /** The newest state that a page has shown. */
   until: number;
@@ -41,123 +53,180 @@ type Round = Mirror & {
 };
 
 const pageSize = 1000;
+/** The pause after an answer of a gateway that is late. */
+const lateMs = 100;
 
 /** Applies the next entries in one transaction. Returns the new position, and the gateway's last index. After an error, nothing has changed. */
 export async function advance(mirror: Mirror): Promise<{ readonly position: number; readonly last: number }> {
-  const { db, statements } = mirror.file;
-  db.exec("BEGIN IMMEDIATE");
-  try {
-    const stored = db.prepare("SELECT cluster, position FROM juno_mirror").get();
-    if (stored !== undefined && stored.cluster !== mirror.cluster)
-      throw new Error("it mirrors another cluster; choose another file");
-    const round: Round = {
-      ...mirror,
-      position: Number(stored?.position ?? 0),
-      until: 0,
-      readAt: new Map(),
-      allReadAt: 0,
-    };
-    if (stored === undefined) await readAllTables(round);
-    let last = await applyPage(round);
-    while (round.position < round.until) last = await applyPage(round);
-    if (round.position !== stored?.position)
-      db.prepare("INSERT OR REPLACE INTO juno_mirror (rowid, cluster, position) VALUES (1, ?, ?)").run(
-        mirror.cluster,
-        round.position,
-      );
-    db.exec("COMMIT");
-    return { position: round.position, last };
-  } catch (error) {
-    if (db.isTransaction) db.exec("ROLLBACK");
-    statements.clear();
-    throw error;
+  const { file, cluster } = mirror;
+  const before = readStanding(file);
+  if (before !== undefined && before.cluster !== cluster)
+    throw new Error("it mirrors another cluster; choose another file");
+  const position = before?.position ?? 0;
+  // Another process has written the file.
+  if (position !== mirror.seenUpTo) mirror.modules.clear();
+  using spool = openSpool<readonly Step[]>();
+  const isMigration = before?.isOld === true;
+  const round: Round = {
+    ...mirror,
+    spool,
+    steps: [],
+    isMigration,
+    position,
+    until: 0,
+    readAt: new Map(),
+    allReadAt: 0,
+  };
+  if (before === undefined || isMigration) await readAllTables(round, position);
+  let last = await readEntries(round);
+  while (round.position < round.until) {
+    if (last <= round.position) await setTimeout(lateMs);
+    last = await readEntries(round);
   }
+  mirror.seenUpTo = round.position;
+  const isSame = round.position === before?.position && !isMigration;
+  const isWritten = isSame || applySteps(file, spool.values(), before, round);
+  return { position: isWritten ? round.position : position, last };
 }
 
-/** Returns the gateway's last index. */
-async function applyPage(round: Round): Promise<number> {
-  try {
-    const path = `/v1/entries?typed=1&limit=${pageSize}&from=${round.position + 1}`;
-    const { entries, last } = await round.gateway.json<{ entries: Entry[]; last: number }>(path);
-    for (const entry of entries) await applyEntry(round, entry);
-    return last;
-  } catch (error) {
-    if (!(error instanceof GatewayError) || error.code !== "gone") throw error;
-    const lost = Number(error.problem.first) - 1;
-    round.warn(`the gateway no longer has entries ${round.position + 1} to ${lost}: their events are missing here`);
-    round.position = lost;
-    if (round.allReadAt < lost) await readAllTables(round);
+function flush({ spool, steps }: Round, tag?: string): void {
+  if (steps.length > 0) spool.add(steps.splice(0), tag);
+}
+
+/** Reads one page. Returns the gateway's last index. */
+async function readEntries(round: Round): Promise<number> {
+  const path = `/v1/entries?typed=1&limit=${pageSize}&from=${round.position + 1}`;
+  const page = await round.gateway.json<{ entries: Entry[]; last: number }>(path).catch((error: unknown) => {
+    if (error instanceof GatewayError && error.code === "gone" && Number(error.problem.first) > round.position + 1)
+      return { lost: Number(error.problem.first) - 1 };
+    throw error;
+  });
+  if ("lost" in page) {
+    round.warn(
+      `the gateway no longer has entries ${round.position + 1} to ${page.lost}: their events are missing here`,
+    );
+    round.position = page.lost;
+    if (round.allReadAt < page.lost) await readAllTables(round, page.lost);
     return round.until;
   }
+  for (const entry of page.entries) await readEntry(round, entry);
+  flush(round);
+  return page.last;
 }
 
-async function applyEntry(round: Round, { index, published, cut, events = [], rows = [] }: Entry): Promise<void> {
+async function readEntry(round: Round, { index, published, cut, events = [], rows = [] }: Entry): Promise<void> {
   const isNews = (path: string): boolean => path !== demoPath && index > (round.readAt.get(path) ?? 0);
   if (published !== undefined) {
-    if (isNews(published)) await readTables(round, published);
+    if (isNews(published)) await readTables(round, published, index);
   } else if (cut) {
     round.warn(`the outcome of entry ${index} is shortened: some of its events may be missing here`);
-    if (index > round.allReadAt) await readAllTables(round);
+    if (index > round.allReadAt) await readAllTables(round, index);
   }
   for (const { module, table, key, after } of rows) {
     if (!isNews(module)) continue;
-    const described = await describe(round, module);
+    const described = await describe(round, module, index);
     // Its types may be those of a later version, whose publication has to be part of this round.
     round.until = Math.max(round.until, described.index);
-    if (after === null) removeRow(round.file, `${module}.${table}`, JSON.stringify(key));
-    else writeRow(round, described, table, index, { key, value: after });
-  }
-  for (const [position, { module, name, fields }] of events.entries()) {
-    const declared = (await describe(round, module)).module.events.find((one) => one.name === name)?.fields;
-    const cells = Object.entries(fields).map(
-      ([field, value]) => [field, cellOf(value, declared?.find((one) => one.name === field)?.shape)] as const,
+    round.steps.push(
+      after === null
+        ? { do: "remove", table: { kind: "table", name: `${module}.${table}` }, id: JSON.stringify(key) }
+        : rowStep(described, table, index, { key, value: after }),
     );
-    putRow(round.file, { kind: "event", name: `${module}.${name}` }, index, position, new Map(cells));
   }
+  for (const [position, event] of events.entries())
+    round.steps.push(eventStep((await describe(round, event.module, index)).module, event, index, position));
   round.position = index;
 }
 
-async function describe({ gateway, modules }: Mirror, path: string): Promise<Described> {
+/** Gateways of version 0.3 ignore `atLeast` for modules. */
+async function readAtLeast<T extends { readonly index: number }>(
+  gateway: Gateway,
+  path: string,
+  index: number,
+): Promise<T> {
+  for (;;) {
+    const answer = await gateway.json<T>(`${path}?atLeast=${index}`);
+    if (answer.index >= index) return answer;
+    await setTimeout(lateMs);
+  }
+}
+
+async function describe({ gateway, modules }: Mirror, path: string, atLeast: number): Promise<Described> {
   const known = modules.get(path);
   if (known !== undefined) return known;
-  const { index, interface: module } = await gateway.json<{ index: number; interface?: ModuleInterface }>(
-    `/v1/modules/${path}`,
-  );
+  type Answer = { index: number; interface?: ModuleInterface };
+  const { index, interface: module } = await readAtLeast<Answer>(gateway, `/v1/modules/${path}`, atLeast);
   if (module === undefined) throw new Error("a mirror needs a gateway of version 0.3");
-  const columns = new Map(module.tables.map((table) => [table.name, columnsOf(table, module.shapes)]));
+  const { tables, shapes } = module;
+  const columns = new Map(tables.map((table) => [table.name, cellColumns(columnsOf(table, shapes), shapes)]));
   const described = { index, module, columns };
   modules.set(path, described);
   return described;
 }
 
 /** The outcomes of the demo's commands list no rows of its module, so that is left out. */
-async function readAllTables(round: Round): Promise<void> {
-  const { index, modules } = await round.gateway.json<{ index: number; modules: { path: string }[] }>("/v1/modules");
-  for (const { path } of modules) if (path !== demoPath) await readTables(round, path);
+async function readAllTables(round: Round, atLeast: number): Promise<void> {
+  type Answer = { index: number; modules: { path: string }[] };
+  const { index, modules } = await readAtLeast<Answer>(round.gateway, "/v1/modules", atLeast);
+  for (const { path } of modules) if (path !== demoPath) await readTables(round, path, index);
   round.allReadAt = index;
   round.until = Math.max(round.until, index);
 }
 
-async function readTables(round: Round, path: string): Promise<void> {
+async function readTables(round: Round, path: string, atLeast: number): Promise<void> {
+  const { gateway, steps } = round;
+  flush(round);
+  if (round.readAt.has(path)) round.spool.drop(path);
   round.modules.delete(path);
-  const described = await describe(round, path);
+  const described = await describe(round, path, atLeast);
   const namesOf = (fields: readonly { readonly name: string }[]): string[] => fields.map(({ name }) => name);
   round.readAt.set(path, described.index);
   for (const [table, columns] of described.columns) {
-    resetTable(round.file, `${path}.${table}`, namesOf(columns));
-    for await (const { index, rows } of pagesOf(round.gateway, `${path}.${table}`, {
-      limit: pageSize,
-      atLeast: described.index,
-    })) {
-      for (const row of rows) writeRow(round, described, table, index, row);
+    const name = `${path}.${table}`;
+    steps.push({ do: "reset", table: { kind: "table", name }, fields: namesOf(columns) });
+    for await (const { index, rows } of pagesOf(gateway, name, { limit: pageSize, atLeast: described.index })) {
+      steps.push(...rows.map((row) => rowStep(described, table, index, row)));
+      flush(round, path);
       round.until = Math.max(round.until, index);
     }
   }
-  for (const { name, fields } of described.module.events)
-    ensureTable(round.file, { kind: "event", name: `${path}.${name}` }, namesOf(fields));
+  const { events, shapes } = described.module;
+  for (const { name, fields } of events) {
+    const table = { kind: "event", name: `${path}.${name}` } as const;
+    steps.push({ do: "ensure", table, fields: namesOf(cellColumns(fields.map(columnOfEvent), shapes)) });
+    for (const field of fields)
+      if (round.isMigration && hasFractions(field.shape, shapes))
+        steps.push({ do: "addNumbers", table, field, shapes });
+  }
+  flush(round);
 }
 
-function writeRow({ file }: Mirror, { module, columns }: Described, table: string, index: number, row: JsonRow): void {
-  const cells = columns.get(table)?.map(({ name, shape, read }) => [name, cellOf(read(row), shape)] as const);
-  putRow(file, { kind: "table", name: `${module.path}.${table}` }, index, JSON.stringify(row.key), new Map(cells));
+function rowStep({ module, columns }: Described, table: string, index: number, row: JsonRow): Step {
+  const cells = new Map(columns.get(table)?.map(({ name, read }) => [name, read(row)]));
+  return {
+    do: "put",
+    table: { kind: "table", name: `${module.path}.${table}` },
+    index,
+    id: JSON.stringify(row.key),
+    cells,
+  };
+}
+
+function columnOfEvent(field: Field): Field & { readonly read: (fields: JsonFields) => ReturnType<typeof memberOf> } {
+  return { ...field, read: (fields) => memberOf(fields, field.name) };
+}
+
+function eventStep({ events, shapes }: ModuleInterface, event: ContractEvent, index: number, position: number): Step {
+  const declared = events.find(({ name }) => name === event.name)?.fields;
+  // The newest version may lack a field of an earlier event.
+  const fields = Object.entries(event.fields).map(
+    ([name, value]): Field =>
+      declared?.find((one) => one.name === name) ?? {
+        name,
+        shape: { of: typeof value === "string" && fractionForm.test(value) ? "Rat" : "Text" },
+      },
+  );
+  const columns = cellColumns(fields.map(columnOfEvent), shapes);
+  const cells = new Map(columns.map(({ name, read }) => [name, read(event.fields)]));
+  return { do: "put", table: { kind: "event", name: `${event.module}.${event.name}` }, index, id: position, cells };
 }

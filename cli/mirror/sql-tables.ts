@@ -2,23 +2,12 @@
  * The tables of a mirror's file: one for each table and each event of a contract, with a column for each field. Tables are never made
  * again, so people's own indexes and views stay.
  */
-import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
-import type { Cell } from "./cell.ts";
-
-export type SqlFile = {
-  readonly db: DatabaseSync;
-  /** By table and columns. */
-  readonly statements: Map<string, StatementSync>;
-};
+import type { SQLInputValue, StatementSync } from "node:sqlite";
+import { type Cell, titleOf } from "./cell.ts";
+import type { SqlFile } from "./sql-file.ts";
 
 export type Kind = "table" | "event";
 export type SqlTable = { readonly kind: Kind; readonly name: string };
-
-/** SQL ignores the case of names and Hopper does not, so `juno_names` has the name that each table and column got. */
-const schema = `CREATE TABLE IF NOT EXISTS juno_mirror (cluster TEXT NOT NULL, position INTEGER NOT NULL) STRICT;
-CREATE TABLE IF NOT EXISTS juno_names (
-  scope TEXT, name TEXT, sql_name TEXT COLLATE NOCASE, PRIMARY KEY (scope, name), UNIQUE (scope, sql_name)
-) STRICT`;
 
 /** The two columns before the fields. */
 const ownColumns: Readonly<Record<Kind, { readonly names: string; readonly declared: string }>> = {
@@ -28,15 +17,6 @@ const ownColumns: Readonly<Record<Kind, { readonly names: string; readonly decla
 const reserved = /^(sqlite_|_index$|_key$|_position$)/i;
 /** SQLite allows 2,000. Further fields are left out, so that no module can stop a mirror. */
 const columnsMax = 1000;
-const busyMs = 30_000;
-
-/** Throws SQLite's errors. */
-export function openSqlFile(file: string): SqlFile {
-  const db = new DatabaseSync(file, { timeout: busyMs });
-  db.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL");
-  db.exec(schema);
-  return { db, statements: new Map() };
-}
 
 function quoted(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
@@ -67,7 +47,7 @@ export function ensureTable(
   const columns = namesIn(file, table);
   for (const field of fields) {
     if (columns.has(field) || columns.size >= columnsMax) continue;
-    columns.set(field, addName(file, table, field, field));
+    columns.set(field, addName(file, table, field, titleOf(field)));
     file.db.exec(`ALTER TABLE ${table} ADD COLUMN ${columns.get(field)} ANY`);
   }
   return { table, columns };

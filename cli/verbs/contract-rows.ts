@@ -1,22 +1,25 @@
-/** `juno contract rows`: prints all rows of a table, page by page. */
+/** `juno contract rows`: prints all rows of a table as of one index. */
 import { once } from "node:events";
 import { stringify } from "csv-stringify/sync";
-import { type Column, columnsOf, type JsonRow } from "../../hopper/json/columns.ts";
+import { columnsOf, type JsonRow } from "../../hopper/json/columns.ts";
+import type { ModuleInterface } from "../../hopper/json/interface.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import type { Gateway } from "../../sdk/http.ts";
-import { pagesOf, type RowOptions } from "../../sdk/rows.ts";
+import { pageOf, pagesOf, type RowOptions } from "../../sdk/rows.ts";
 import type { PublishedModule } from "../../sdk/types.ts";
 import { splitTable } from "../../state-machine/typed-call.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { type Cell, cellOf } from "../mirror/cell.ts";
+import { type Cell, type CellColumn, cellColumns, cellOf, titleOf } from "../mirror/cell.ts";
 import { type GatewayFlags, gatewayOf, Unavailable } from "../mirror/gateway-flags.ts";
+import { NoRoom, openSpool } from "../mirror/spool.ts";
 import { type OutputForm, visible } from "../print-data.ts";
 
 export type RowsFlags = GatewayFlags & {
   readonly key?: { readonly columns: readonly unknown[] };
   readonly where?: NonNullable<RowOptions["where"]>;
   readonly atLeast?: number;
+  readonly at?: number;
   readonly bom: boolean;
   readonly output: OutputForm | "csv";
 };
@@ -24,57 +27,84 @@ export type RowsFlags = GatewayFlags & {
 const pageSize = 1000;
 /** A longer value pushes the rest of its own line aside, and no other. */
 const widthMax = 120;
+/** An upgrade of the module ends an attempt. */
+const attemptsMax = 5;
 
+/** Prints nothing before it has all rows: a slow reader must not outlast the gateway's memory of that index, nor get half a table. */
 export async function contractRows(this: Context, flags: RowsFlags, table: string): Promise<void> {
   const { stdout } = this.process;
   const gateway = gatewayOf(flags);
   if (!gateway.ok) return fail(this, exitCodes.usage, gateway.reason);
-  try {
-    for await (const text of piecesOf(gateway.value, flags, table)) {
+  for (let attempt = 1; ; attempt++) {
+    using spool = openSpool<string>();
+    try {
+      for await (const text of piecesOf(gateway.value, flags, table)) spool.add(text);
+    } catch (error) {
+      if (!(error instanceof GatewayError || error instanceof Unavailable || error instanceof NoRoom)) throw error;
+      const isGone = error instanceof GatewayError && error.code === "gone";
+      if (isGone && flags.at === undefined && attempt < attemptsMax) continue;
+      return fail(this, error instanceof GatewayError && !isGone ? exitCodes.usage : exitCodes.failed, error.message);
+    }
+    for (const text of spool.values()) {
       stdout.write(text);
       if (stdout.writableNeedDrain) await once(stdout, "drain");
     }
-  } catch (error) {
-    if (!(error instanceof GatewayError || error instanceof Unavailable)) throw error;
-    fail(this, error instanceof Unavailable ? exitCodes.failed : exitCodes.usage, error.message);
+    return;
   }
 }
 
 async function* piecesOf(
   gateway: Gateway,
-  { key, where, atLeast, output, bom }: RowsFlags,
+  { key, where, atLeast, at, output, bom }: RowsFlags,
   table: string,
 ): AsyncGenerator<string> {
-  let columns: readonly Column[] | undefined;
-  let count = 0;
-  for await (const { rows } of pagesOf(gateway, table, { key: key?.columns, where, atLeast, limit: pageSize })) {
+  // This refuses a wrong table or index.
+  const { index: seen } = await pageOf(gateway, table, { atLeast, at, limit: 1 });
+  const { path, name } = splitTable("", table);
+  const { index, interface: module } = await gateway.json<PublishedModule>(`/v1/modules/${path}?atLeast=${seen}`);
+  const columns = columnsFor(module, name, output);
+  // A gateway that has reached `index` refuses rows of another version than the one of these columns.
+  const options = { key: key?.columns, where, atLeast: index, at: at ?? Math.max(index, seen), limit: pageSize };
+  let [count, isFirst] = [0, true];
+  for await (const { rows } of pagesOf(gateway, table, options)) {
     if (output === "ndjson") yield rows.map((row) => `${JSON.stringify(row)}\n`).join("");
     else if (output === "json")
       yield rows.map((row) => `${count++ === 0 ? "[" : ","}\n${JSON.stringify(row)}`).join("");
     else {
-      const isFirst = columns === undefined;
-      columns ??= await columnsAt(gateway, table);
-      const lines = linesOf(columns, rows, isFirst);
+      const lines = rows.map((row) => columns.map(({ read }) => read(row)));
+      if (isFirst) lines.unshift(titlesOf(columns));
       yield output === "csv" ? csvOf(lines, bom && isFirst) : aligned(lines);
     }
+    isFirst = false;
   }
   if (output === "json") yield count === 0 ? "[]\n" : "\n]\n";
 }
 
-async function columnsAt(gateway: Gateway, table: string): Promise<readonly Column[]> {
-  const { path, name } = splitTable("", table);
-  const { tables, shapes } = (await gateway.json<PublishedModule>(`/v1/modules/${path}`)).interface;
-  return tables.flatMap((one) => (one.name === name ? columnsOf(one, shapes) : []));
+/** People get fractions only in their exact form. */
+function columnsFor(
+  { tables, shapes }: ModuleInterface,
+  table: string,
+  output: RowsFlags["output"],
+): CellColumn<JsonRow>[] {
+  const columns = tables.flatMap((one) => (one.name === table ? columnsOf(one, shapes) : []));
+  if (output === "csv") return cellColumns(columns, shapes);
+  return columns.map(({ name, shape, read }) => ({ name, read: (row) => cellOf(read(row), shape) }));
 }
 
-function linesOf(columns: readonly Column[], rows: readonly JsonRow[], withTitles: boolean): Cell[][] {
-  const lines = rows.map((row) => columns.map(({ read, shape }) => cellOf(read(row), shape)));
-  return withTitles ? [columns.map(({ name }) => name), ...lines] : lines;
+function titlesOf(columns: readonly CellColumn<JsonRow>[]): string[] {
+  const titles = new Set<string>();
+  for (const { name } of columns) {
+    let title = titleOf(name);
+    for (let number = 2; titles.has(title); number++) title = `${titleOf(name)}_${number}`;
+    titles.add(title);
+  }
+  return [...titles];
 }
 
 /** A text that a spreadsheet would run gets a leading `'`. Some spreadsheets also split at semicolons and tabs, unless these are in quotes. */
 function csvOf(lines: Cell[][], bom: boolean): string {
-  const cast = { bigint: (value: bigint) => ({ value: String(value), escape_formulas: false }), boolean: String };
+  const asItIs = (value: bigint | number) => ({ value: String(value), escape_formulas: false });
+  const cast = { bigint: asItIs, number: asItIs, boolean: String };
   return stringify(lines, { bom, cast, escape_formulas: true, quoted_match: /[;\t\r\n]|^\s/ });
 }
 

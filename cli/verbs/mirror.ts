@@ -1,12 +1,13 @@
 /** `juno mirror`: keeps the tables and events of all contracts in an SQLite file. */
 import { setTimeout } from "node:timers/promises";
 import { because } from "../../cluster/files/because.ts";
+import { busy, resultCodeOf } from "../../ledger/sqlite.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type GatewayFlags, gatewayOf, Unavailable } from "../mirror/gateway-flags.ts";
 import { advance, type Mirror } from "../mirror/mirror.ts";
-import { openSqlFile } from "../mirror/sql-tables.ts";
+import { openSqlFile } from "../mirror/sql-file.ts";
 
 export type MirrorFlags = GatewayFlags & { readonly once: boolean };
 
@@ -43,7 +44,7 @@ type Parts = Pick<Mirror, "file" | "gateway" | "warn">;
 async function catchUp(parts: Parts): Promise<{ readonly mirrored: Mirror; readonly position: number }> {
   const { clusterId } = await parts.gateway.json<GenesisFile>("/v1/genesis");
   const { index } = await parts.gateway.json<{ index: number }>("/v1/modules");
-  const mirrored: Mirror = { ...parts, cluster: clusterId, modules: new Map() };
+  const mirrored: Mirror = { ...parts, cluster: clusterId, modules: new Map(), seenUpTo: 0 };
   for (;;) {
     const { position } = await advance(mirrored);
     if (position >= index) return { mirrored, position };
@@ -61,9 +62,10 @@ async function follow(parts: Parts, report: (position: number) => void, stop: Ab
         if (position >= last) await setTimeout(idleMs);
       }
     } catch (error) {
-      if (!(error instanceof Unavailable)) throw error;
+      // Another program may hold the file's write lock for a long time.
+      if (!(error instanceof Unavailable) && resultCodeOf(error) !== busy) throw error;
       if (stop.aborted) return;
-      if (!hasWarned) parts.warn(`${error.message}; trying again`);
+      if (!hasWarned) parts.warn(`${because(error)}; trying again`);
       hasWarned = true;
       await setTimeout(retryMs);
     }

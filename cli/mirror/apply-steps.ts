@@ -1,0 +1,68 @@
+/** Writes what a round of the mirror has fetched, in one transaction that never waits for the network. */
+import type { Field, JsonValue, NamedShapes } from "../../hopper/json/interface.ts";
+import { type Cell, exactNameOf, numericCellOf } from "./cell.ts";
+import { readStanding, type SqlFile, type Standing, writeStanding } from "./sql-file.ts";
+import { ensureTable, putRow, removeRow, resetTable, type SqlTable } from "./sql-tables.ts";
+
+/** `id` is a row's key in JSON, or an event's position in its entry. */
+export type Step = { readonly table: SqlTable } & (
+  | { readonly do: "put"; readonly index: number; readonly id: string | number; readonly cells: Map<string, Cell> }
+  | { readonly do: "remove"; readonly id: string }
+  | { readonly do: "reset" | "ensure"; readonly fields: readonly string[] }
+  | { readonly do: "addNumbers"; readonly field: Field; readonly shapes: NamedShapes }
+);
+
+/** False if another process has moved the file from `before` meanwhile. Then, and after an error, nothing has changed. */
+export function applySteps(
+  file: SqlFile,
+  batches: Iterable<readonly Step[]>,
+  before: Standing | undefined,
+  after: Pick<Standing, "cluster" | "position">,
+): boolean {
+  const { db, statements } = file;
+  db.exec("BEGIN IMMEDIATE");
+  try {
+    const now = readStanding(file);
+    if (now?.position !== before?.position || now?.isOld !== before?.isOld) return false;
+    for (const steps of batches) for (const step of steps) applyStep(file, step);
+    writeStanding(file, before, after);
+    db.exec("COMMIT");
+    return true;
+  } finally {
+    if (db.isTransaction) db.exec("ROLLBACK");
+    statements.clear();
+  }
+}
+
+function applyStep(file: SqlFile, step: Step): void {
+  if (step.do === "put") putRow(file, step.table, step.index, step.id, step.cells);
+  else if (step.do === "remove") removeRow(file, step.table.name, step.id);
+  else if (step.do === "addNumbers") addNumbers(file, step.table, step.field, step.shapes);
+  else if (step.do === "reset") resetTable(file, step.table.name, step.fields);
+  else ensureTable(file, step.table, step.fields);
+}
+
+/** Migrates a column of events that version 0.3 wrote. They cannot be read again, since the log may be pruned. */
+function addNumbers(file: SqlFile, events: SqlTable, { name, shape }: Field, shapes: NamedShapes): void {
+  const { table, columns } = ensureTable(file, events, [name, exactNameOf(name)]);
+  const [column, exact] = [columns.get(name), columns.get(exactNameOf(name))];
+  if (column === undefined || exact === undefined) return;
+  file.db.function("juno_numbers", (cell) => {
+    const text = String(cell);
+    const numeric = numericCellOf(valueIn(text), shape, shapes);
+    return typeof numeric === "number" || typeof numeric === "string" ? numeric : text;
+  });
+  file.db.exec(
+    `UPDATE ${table} SET ${exact} = ${column}, ${column} = juno_numbers(${column}) WHERE ${exact} IS NULL AND typeof(${column}) = 'text'`,
+  );
+}
+
+/** A cell has JSON, a fraction, or the name of a constructor. */
+function valueIn(cell: string): JsonValue {
+  try {
+    return /^[[{]/.test(cell) ? JSON.parse(cell) : cell;
+  } catch {
+    // The field was a text in an earlier version of its module.
+    return cell;
+  }
+}
