@@ -59,7 +59,7 @@ export function loadFiles(
 export function loadVersion(user: Source, file: string): readonly LoadedModule[] | string {
   const read = readSource(isAbsolute(file) ? file : join(dirname(user.file), file));
   if (!read.ok) return read.reason;
-  const loaded = loadModule(createLibrary(sourceFinder()), read.value);
+  const loaded = loadModule(createLibrary(sourceFinder()), read.value, true);
   return loaded.ok ? [...loaded.imports, loaded.module] : `${read.value.file} has mistakes: check it first`;
 }
 

@@ -31,7 +31,7 @@ export function analyse(source: Source, find: FindSource): Analysis {
   // Imports are checked first, so that only this source is observed.
   const ofImports = tree.uses.flatMap(({ path, span }): readonly Diagnostic[] => {
     const found = find(path.name, source);
-    const loaded = found && loadModule(library, found);
+    const loaded = found && loadModule(library, found, true);
     if (loaded === undefined || loaded.ok) return [];
     const [first] = loaded.broken;
     return [

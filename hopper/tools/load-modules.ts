@@ -1,6 +1,6 @@
 /** Loads and checks a module and all its imports. The caller provides a function that finds sources. */
 import type { CheckedModule } from "../check/checked-module.ts";
-import { checkModule } from "../check/module.ts";
+import { type Checked, checkModule } from "../check/module.ts";
 import { parseModule } from "../check/reader/parse.ts";
 import type { Diagnostic } from "../check/report.ts";
 import { newestRules } from "../ir/rules.ts";
@@ -20,7 +20,11 @@ export type LoadedModule = Source & {
   readonly uses: readonly LoadedModule[];
 };
 
-export type BrokenModule = Source & { readonly diagnostics: readonly Diagnostic[] };
+export type BrokenModule = Source & {
+  readonly diagnostics: readonly Diagnostic[];
+  /** Set if rules 3 accept it. Such a module may be published, and then goes on running. */
+  readonly outdated?: LoadedModule;
+};
 
 export type Loaded =
   | {
@@ -49,10 +53,13 @@ export function pathOf(text: string): string | undefined {
   return /^(?:\s|--[^\n]*\n)*module\s+([\p{L}\p{N}_/]+)/u.exec(text)?.[1];
 }
 
-/** Total: for any texts the result has a module or a diagnostic. */
-export function loadModule(library: Library, source: Source): Loaded {
+/**
+ * Total: for any texts the result has a module or a diagnostic. Imports need only pass the checker of rules 3, and with `mayBeOutdated`
+ * so does the module itself.
+ */
+export function loadModule(library: Library, source: Source, mayBeOutdated = false): Loaded {
   const broken = new Set<BrokenModule>();
-  const module = load(library, source, broken);
+  const module = load(library, source, broken, mayBeOutdated);
   if (module === undefined) return { ok: false, broken: [...broken] };
   const imports = new Set<LoadedModule>();
   const gather = ({ uses }: LoadedModule): void => {
@@ -66,15 +73,23 @@ export function loadModule(library: Library, source: Source): Loaded {
   return { ok: true, module, imports: [...imports] };
 }
 
-function load(library: Library, source: Source, broken: Set<BrokenModule>): LoadedModule | undefined {
+function load(
+  library: Library,
+  source: Source,
+  broken: Set<BrokenModule>,
+  mayBeOutdated: boolean,
+): LoadedModule | undefined {
   const before = library.known.get(source.file);
   const known = before === undefined || before === "loading" ? readModule(library, source, broken) : before;
   if (known === undefined) return undefined;
   library.known.set(source.file, known);
   if ("module" in known) return known;
+  if (mayBeOutdated && known.outdated !== undefined) return known.outdated;
   broken.add(known);
   return undefined;
 }
+
+const refusedSinceRules4: ReadonlySet<string> = new Set(["constructor-name", "never-reached", "too-long"]);
 
 /** Undefined if only the imports have errors. */
 function readModule(
@@ -93,7 +108,7 @@ function readModule(
       inRing.add(path.name);
       continue;
     }
-    const one = load(library, found, broken);
+    const one = load(library, found, broken, true);
     if (one === undefined) isWhole = false;
     else uses.set(path.name, one);
   }
@@ -101,13 +116,21 @@ function readModule(
     library.known.delete(source.file);
     return undefined;
   }
-  const checked = checkModule(source.text, pathOf(source.text) ?? "", (path) => uses.get(path)?.module, newestRules);
-  if (checked.ok) return { ...source, module: checked.module, uses: [...uses.values()] };
+  const checkUnder = (rules: number): Checked =>
+    checkModule(source.text, pathOf(source.text) ?? "", (path) => uses.get(path)?.module, rules);
+  const loadedAs = (module: CheckedModule): LoadedModule => ({ ...source, module, uses: [...uses.values()] });
+  const checked = checkUnder(newestRules);
+  if (checked.ok) return loadedAs(checked.module);
+  const older = checked.diagnostics.every(({ code }) => refusedSinceRules4.has(code)) ? checkUnder(3) : checked;
   const hintOf = (found: Diagnostic): Diagnostic => {
     if (found.code !== "unknown-module" || found.hint !== undefined) return found;
     const isRing = [...inRing].some((path) => found.message.includes(path));
     const elsewhere = "a module is looked for next to this file, by its path, and among the standard ones";
     return { ...found, hint: isRing ? "modules cannot use each other in a ring" : elsewhere };
   };
-  return { ...source, diagnostics: checked.diagnostics.map(hintOf) };
+  return {
+    ...source,
+    diagnostics: checked.diagnostics.map(hintOf),
+    ...(older.ok && { outdated: loadedAs(older.module) }),
+  };
 }

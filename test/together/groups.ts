@@ -26,8 +26,8 @@ const quick = "test/{actors,consensus,hopper,ledger,pages,pools,sdk,state-machin
 const notQuick = [
   "test/actors/message-costs.test.ts",
   "test/hopper/check/{conservation,forgery,speed}.test.ts",
-  "test/hopper/{docs/pages,finance/state,tools/verbs}.test.ts",
-  "test/hopper/run/{cbor-vectors,costs,flags,generated-*,hazards,hostile,laws,quorum,rows,straight}.test.ts",
+  "test/hopper/{docs/pages,finance/state,finance/open-items,tools/verbs}.test.ts",
+  "test/hopper/run/{cbor-vectors,costs,flags,generated-*,hazards,hostile,laws,quorum,rows,scans,straight}.test.ts",
   "test/hopper/soundness/**",
   "test/hopper/std/{deletion,payments,records}.test.ts",
   "test/hopper/values/{bounds,changed,random,singletons}.test.ts",

@@ -1,5 +1,7 @@
 /** The forms that rules 4 add, and the misleading code that they refuse. */
 import test from "ava";
+import { sourceFinder } from "../../../client/find-source.ts";
+import { createLibrary, loadModule } from "../../../hopper/tools/load-modules.ts";
 import { errorsIn, failures, tested } from "../finance/try-module.ts";
 import { accepted, check } from "./modules.ts";
 
@@ -150,4 +152,18 @@ test "depth" {
   call go(195) expect fault DepthExceeded
 }`;
   t.deepEqual(failures(tested(source)), []);
+});
+
+test("the tools refuse a module of rules 3 with misleading code, but accept it as an import", (t) => {
+  const old = { file: "old.hop", text: "module old\ndata S = open | frozen\n" };
+  const library = createLibrary(sourceFinder([old]));
+  const firstError = (pattern: string): string | undefined => {
+    const text = `module user\nuse old (S, open)\nfn f (s : S) -> Bool = match s { old.frozen => false, ${pattern} => true }`;
+    const loaded = loadModule(library, { file: `${pattern}.hop`, text });
+    return loaded.ok ? undefined : loaded.broken[0]?.diagnostics[0]?.message;
+  };
+  t.is(firstError("open()"), undefined);
+  t.is(firstError("open"), "`open` would be a new variable here, and not the constructor");
+  t.false(loadModule(library, old).ok);
+  t.true(loadModule(library, old, true).ok);
 });

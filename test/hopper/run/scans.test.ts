@@ -106,12 +106,13 @@ for (let seed = searchSeed; seed < searchSeed + cases(12); seed++) {
     let listed = 0;
     for (let round = 0; round < 40; round++) {
       const some = (): Key[] => tape.times(0, 6, () => tape.of(pool));
-      const [added, taken, sought] = [round === 0 ? pool.slice(pool.length / 4) : some(), some(), some()];
+      // Most keys come after the first scans, which makes scanned pages split.
+      const [added, taken, sought] = [round === 4 ? pool.slice(pool.length / 4) : some(), some(), some()];
       const [like, last] = [tape.of(pool), tape.below(3) === 0 ? undefined : tape.of(pool)];
       const [isDown, limit, fails] = [
         tape.below(2) === 0,
         tape.one(5000, 0, 1, 3, 20),
-        round > 0 && tape.below(5) === 0,
+        round !== 4 && tape.below(5) === 0,
       ];
       const next = new Map([...rows, ...added.map((key) => [key.bytes, key] as const)]);
       for (const { bytes } of taken) next.delete(bytes);
@@ -150,6 +151,7 @@ const queue = lowerModule(
     `module a
 table t : (due : Int, n : Nat) => Nat
 command fill (from, count : Nat) = for i in range(count) { put t[-(100_000 + from + i), 0] = 1 }
+command scatter (count : Nat) = for i in range(count) { put t[mod(i * 7919, count), 0] = 1 }
 command first (n : Nat) = size(scan t down limit n)
 command drain (n : Nat) =
   for _ in range(n), sum = 0 { for key in scan t down limit 1, sum = sum { sum + take t[key] } }`,
@@ -170,4 +172,14 @@ test("gas grows with the keys that a scan lists, and not with the table or the l
   t.is(gas(small, 2n ** 70n), gas(small, 100));
   t.is(call(large, "drain", 3000).value, 3000);
   t.is(call(large, "first", 20_000).value, 9000);
+});
+
+test("a page that splits after a scan loses no key", (t) => {
+  const machine = start(queue, "compiled");
+  for (const count of [10, 4000]) {
+    call(machine, "scatter", count);
+    t.is(call(machine, "first", 5000).value, count);
+  }
+  t.is(call(machine, "drain", 4000).value, 4000);
+  t.is(call(machine, "first", 5000).value, 0);
 });
