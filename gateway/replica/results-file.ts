@@ -4,7 +4,6 @@
  * Rule  each row ends in `sum`, a checksum of its other columns, and nothing is read from a row before that is checked
  */
 import { rmSync } from "node:fs";
-import { crc32 } from "node:zlib";
 import { because } from "../../cluster/files/because.ts";
 import {
   bytesOf,
@@ -17,6 +16,7 @@ import {
   type Value,
 } from "../../ledger/sqlite.ts";
 import type { Digest } from "../../wire/types.ts";
+import { rowChecksum } from "../row-checksum.ts";
 
 /** The file has changed on the disk. */
 export class Damaged extends Error {
@@ -62,20 +62,15 @@ const codesOfDamage: readonly (number | undefined)[] = [1, 11, 18, 19, 20, 26];
 /** The migration commits after this many entries, so that the write-ahead log stays small. */
 const sealedEntries = 65_536;
 
-function sumOf(...values: readonly Value[]): number {
-  const head = values.map((value) => (value instanceof Uint8Array ? `x${value.length}` : value)).join();
-  return values.reduce<number>((sum, value) => (value instanceof Uint8Array ? crc32(value, sum) : sum), crc32(head));
-}
-
 /** Returns a function that writes a row with its checksum. */
 export function rowWriter(db: Database, table: TableName): (...values: readonly Value[]) => void {
   const columns = [...summed[table], "sum"];
   const insert = db.prepare(`INSERT OR REPLACE INTO ${table} (${columns}) VALUES (${columns.map(() => "?")})`);
-  return (...values) => void insert.run(...values, sumOf(...values));
+  return (...values) => void insert.run(...values, rowChecksum(...values));
 }
 
 export function isIntact(table: TableName, row: Columns): boolean {
-  return integerOf(row.sum) === sumOf(...summed[table].map((column) => row[column] ?? null));
+  return integerOf(row.sum) === rowChecksum(...summed[table].map((column) => row[column] ?? null));
 }
 
 /** Throws `Damaged` if the row is. */
@@ -126,7 +121,9 @@ function prepare(db: Database, cluster: Digest): boolean {
  * there from its first entry on. An interrupted migration starts over.
  */
 function migrate(db: Database, version: number): void {
-  db.function("sum_of", { varargs: true, useBigIntArguments: true }, (...values) => BigInt(sumOf(...values.map(own))));
+  db.function("sum_of", { varargs: true, useBigIntArguments: true }, (...values) =>
+    BigInt(rowChecksum(...values.map(own))),
+  );
   const seal = (table: TableName): string => `UPDATE ${table} SET sum = sum_of(${summed[table]})`;
   for (const table of Object.keys(summed)) {
     const hasSum = db.prepare("SELECT 1 FROM pragma_table_info(?) WHERE name = 'sum'").get(table) !== undefined;
