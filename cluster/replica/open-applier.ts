@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import { decodeSnapshot, type ReadSnapshot } from "../../actors/applier/snapshot.ts";
 import { type Config, type Io, receive, type State, start } from "../../actors/applier.ts";
+import { withoutRepeatedRows } from "../../hopper/run/repeated-rows.ts";
 import { snapshotFile, snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
 import { inForceAt } from "../../ledger/store/configuration-rows.ts";
 import { sha256 } from "../../pools/sha256.ts";
@@ -31,19 +32,29 @@ export type OpenApplier = {
   readonly state: State;
   readonly machine: NodeStateMachine;
   /** The checkpoint that it starts from; undefined for the empty state. */
-  readonly from: (CertifiedState & { readonly file: string }) | undefined;
+  readonly from: (CertifiedState & { readonly file: string; readonly isRepaired: boolean }) | undefined;
 };
+
+const repairedText =
+  "has some rows twice, by a fault of Juno 0.2 and 0.3; each is read once, and the state is right. " +
+  "Before you add a node or a gateway, see docs/operating/upgrading.md, Wrong checkpoints";
 
 /** Undefined if the log lacks its first entries, and no certified state takes their place. */
 export function openApplier(options: ApplierOptions): OpenApplier | undefined {
   const { log, folders, warn } = options;
   for (const folder of folders) {
-    // A complete log needs no earlier snapshot, and a node whose state has differed must replay all of it.
-    const earlier = log.base === 0 ? [] : snapshotsIn(folder.path).filter((index) => index >= log.base);
-    for (const file of [join(folder.path, "checkpoint"), ...earlier.map((index) => snapshotFile(folder.path, index))]) {
-      const opened = startFrom(file, options);
-      if (typeof opened === "string") warn(`${inWordsOf(folder, opened)}; it is not used`);
-      else if (opened !== undefined) return opened;
+    const checkpoint = join(folder.path, "checkpoint");
+    const earlier = snapshotsIn(folder.path).filter((index) => index >= log.base);
+    for (const file of [checkpoint, ...earlier.map((index) => snapshotFile(folder.path, index))]) {
+      // A complete log needs no earlier snapshot, and a node whose state has differed must replay all of it. But no
+      // replay gets past a checkpoint that was certified with repeated rows.
+      const onlyIfRepaired = file !== checkpoint && log.base === 0;
+      const opened = startFrom(file, options, onlyIfRepaired);
+      if (typeof opened === "object") {
+        if (opened.from?.isRepaired) warn(inWordsOf(folder, `${file} ${repairedText}`));
+        return opened;
+      }
+      if (opened !== undefined && !onlyIfRepaired) warn(`${inWordsOf(folder, opened)}; it is not used`);
     }
   }
   return log.base === 0 ? startEmpty(options) : undefined;
@@ -60,15 +71,19 @@ export function inWordsOf({ path, backup }: StateFolder, reason: string): string
 }
 
 /** Returns the reason for a refusal; undefined if the file is missing or the log does not continue from it. */
-function startFrom(file: string, options: ApplierOptions): OpenApplier | string | undefined {
+function startFrom(file: string, options: ApplierOptions, onlyIfRepaired: boolean): OpenApplier | string | undefined {
   const { log, upTo, spill } = options;
   try {
     const opened = openState(file, log, (state, bytes) => {
       const { index } = state.point;
       const indexMax = upTo ?? (state.proofs === undefined ? log.last : index);
       if (index < log.base || index > indexMax) return undefined;
-      const restored = decodeSnapshot(bytes, createResultsMemory(spill));
-      return startApplier(options, { ...state, file }, restored);
+      const read = decodeSnapshot(bytes, createResultsMemory(spill));
+      const repaired = withoutRepeatedRows(read.machine);
+      if (onlyIfRepaired && repaired === undefined) return undefined;
+      // The size stays that of the file, from which its validators computed the index of the next checkpoint.
+      const restored = { ...read, machine: repaired ?? read.machine };
+      return startApplier(options, { ...state, file, isRepaired: repaired !== undefined }, restored);
     });
     return opened.ok ? opened.value : opened.reason;
   } catch (error) {

@@ -1,5 +1,5 @@
 /** Runs the applier; its state machine holds the demo's accounts and the contracts. */
-import { existsSync } from "node:fs";
+import { copyFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Hashes } from "../../actors/applier/checkpoints.ts";
 import { describe, type Io, receive } from "../../actors/applier.ts";
@@ -179,6 +179,8 @@ async function open(own: HostState): Promise<OpenApplier | undefined> {
     // New nodes of a recovered cluster get its first state here.
     if (from?.originHead !== undefined && !existsSync(snapshotFile(setup.dataFolder, from.point.index)))
       await keepSnapshot(from.file, from.point.index, from.originHead);
+    // Backups copy the checkpoint, and a node that is restored without this one could not replay past it.
+    if (from?.isRepaired && !existsSync(own.checkpointFile)) copyFileSync(from.file, own.checkpointFile);
     return applier;
   } finally {
     db.close();

@@ -1,6 +1,5 @@
 /** The files and programs of version 0.2 keep working, and its cluster goes on under rules 3 (0.2/README.md). */
-import { spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
+import { spawnSync } from "node:child_process";
 import { globSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import test, { type ExecutionContext } from "ava";
@@ -11,8 +10,8 @@ import { createNodeStateMachine } from "../../cluster/replica/node-state-machine
 import { audit } from "../../ledger/audit/audit.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { configurationOf } from "../../wire/configuration.ts";
-import { runJunoHere } from "../cli/juno-here.ts";
-import { clusterOf, eventually, junoEntry } from "../e2e/cluster-processes.ts";
+import { clusterOf } from "../e2e/cluster-processes.ts";
+import { junoIn, printed, startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -33,27 +32,7 @@ test.after.always(async () => {
   rmSync(dirname(dir), { recursive: true, force: true });
 });
 
-async function juno(t: ExecutionContext, code: number, ...args: string[]): Promise<string> {
-  const ended = await runJunoHere([...args, "--dir", dir]);
-  t.is(ended.code, code, `${args.join(" ")}: ${ended.stdout}${ended.stderr}`);
-  return ended.stdout + ended.stderr;
-}
-
-/** Starts a program, which ends with the test, and waits for output that matches. */
-async function printed(t: ExecutionContext, program: string, args: string[], wanted: RegExp): Promise<string> {
-  const child = spawn(program, args, { cwd: dirname(dir) });
-  const closed = once(child, "close");
-  t.teardown(() => child.kill() && closed);
-  let output = "";
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.on("data", (data) => {
-      output += data;
-    });
-  }
-  await eventually(`${wanted}`, async () => wanted.test(output) || child.stdout.closed || undefined);
-  t.regex(output, wanted);
-  return wanted.exec(output)?.[0] ?? "";
-}
+const juno = junoIn.bind(undefined, dir);
 
 /** Runs a program of that version's pages, with today's modules in place of the package. */
 async function runProgram(t: ExecutionContext, name: string, wanted: RegExp, gateway = ""): Promise<void> {
@@ -64,7 +43,7 @@ async function runProgram(t: ExecutionContext, name: string, wanted: RegExp, gat
     .replace('"juno-bft/http"', '"./sdk/index.ts"')
     .replaceAll("http://localhost:10300", gateway);
   writeFileSync(join(dirname(dir), name), name.endsWith(".py") ? text : `${text}console.log("the end");`);
-  await printed(t, program, [name], wanted);
+  await printed(dir, t, [program, name], wanted);
 }
 
 test.serial("the log replays to the outcomes and hashes that version 0.2 gave it", async (t) => {
@@ -104,13 +83,7 @@ test.serial("nodes and gateway continue from its folders, and serve the programs
     symlinkSync(join(root, folder), join(dirname(dir), folder));
   await runProgram(t, "readme-client.mjs", /^at index \d+, say validators \d and \d: Success.*the end/s);
   await runProgram(t, "guide-client.mjs", /^the end/);
-  const config = at("gateway/config.toml");
-  const url = await printed(
-    t,
-    process.execPath,
-    [junoEntry, "gateway", "--config", config],
-    /http:\/\/127\.0\.0\.1:\d+/,
-  );
+  const url = await startGateway(dir, t);
   await runProgram(t, "api-send.py", /^Created Account: "Python"/, url);
   await runProgram(t, "api-client.mjs", /CreateAccount JavaScript/, url);
   await runProgram(t, "api-follow.py", /^1 CreateAccount Acct1\n.*CreateAccount JavaScript/s, url);

@@ -29,5 +29,5 @@ function contentOf(file: string, bytes: Buffer, outside: string): Buffer | strin
     .toString()
     .replaceAll(/ipc:\/\/[^"\n]*\/(node\d)\/(\w+)\.sock/g, `ipc://${outside}/$1-$2`)
     .replaceAll(/^(http|listen) = "http:.*"/gm, '$1 = "http://127.0.0.1:0"')
-    .replaceAll(/tcp:\/\/127\.0\.0\.1:(\d+)/g, `ipc://${outside}/$1`);
+    .replaceAll(/(?<!tls\+)tcp:\/\/127\.0\.0\.1:(\d+)/g, `ipc://${outside}/$1`);
 }

@@ -7,8 +7,10 @@ import { once } from "node:events";
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { brotliCompressSync } from "node:zlib";
 import { runJuno } from "../../../cli/application.ts";
+import { connect } from "../../../client/index.ts";
 import { readGenesisFile } from "../../../cluster/files/genesis-file.ts";
 import { stateAt } from "../../../cluster/replica/state-at.ts";
 import { audit } from "../../../ledger/audit/audit.ts";
@@ -128,7 +130,7 @@ async function hashes(node) {
   const { genesis } = readGenesisFile(at("genesis.json")).value;
   const file = at(`${node}/data/ledger.sqlite`);
   const { commitIndex, head } = audit({ file, genesis, verify });
-  const { stateMachine } = stateAt({ files: [file], genesis, verify }, undefined).value;
+  const { stateMachine } = stateAt({ files: globSync(at(`${node}/data/*.sqlite`)), genesis, verify }, undefined).value;
   return { commitIndex, logHash: head, stateHash: Buffer.from(stateMachine.stateHash()).toString("hex") };
 }
 
@@ -205,8 +207,53 @@ async function tls() {
   await juno("keys", "certify", ...globSync(at("*/tls/cert.pem")), "--days", "7000");
 }
 
+/**
+ * A sole validator certifies a checkpoint at index 100 that has rows twice. It makes the checkpoint while it replays its log: how far a
+ * running node gets with encoding between two commands depends on the machine.
+ */
+async function wrongCheckpoint(env) {
+  await juno("init", "-n", "1", "--clients", "1", "--base-port", "0", "--transport", "ipc");
+  start("node0", { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100000" });
+  await juno("send", "CreateAccount Acct1", "--timeout", "300");
+  await contract("publish", fileURLToPath(new URL("modules/grid.hop", import.meta.url)));
+  const ledger = await connect(at("client0/config.toml"));
+  const fill = (first, step, count, stays) => ({
+    module: "grid",
+    command: "fill",
+    args: { first, step, count, stays },
+    gas: 1_000_000,
+  });
+  const times = (length, make) => Array.from({ length }, (_, i) => make(i));
+  const { index } = (await ledger.sendAll(times(32, (i) => fill(16_000 * i, 16, 1000, true)))).at(-1);
+  // These open so many other rows that all pages at the table's end are packed.
+  const packs = times(6, (i) => fill(72_000 * i, 16, 4500, false));
+  const splits = times(5, (i) => fill(472_000 + 8000 * i, 2, 4000, false));
+  await ledger.sendAll(times(100 - index - packs.length, () => "AdjustAccount Acct1 1%1"));
+  await ledger.sendAll([...packs, ...splits, ...packs]);
+  await ledger.close();
+  await stopAll();
+  start("node0", env);
+  await eventually("a checkpoint", async () => globSync(at("node0/data/snapshot-100.head"))[0]);
+  if (env !== undefined)
+    await eventually("an archive", async () => globSync(at("node0/data/ledger-1-*.sqlite"))[0], 15_000);
+  await juno("send", "AdjustAccount Acct1 1%1");
+  await stopAll();
+  writeJson("expected.json", await hashes("node0"));
+}
+
+async function sole() {
+  await wrongCheckpoint();
+}
+
+/** The log has lost its beginning, so that the node no longer starts. */
+async function pruned() {
+  await wrongCheckpoint({ JUNO_LOG_KEEP_ENTRIES: "10" });
+  start("node0");
+  await eventually("the node's end", async () => running.get("node0").exitCode ?? undefined, 20_000);
+}
+
 try {
-  for (const make of [cluster, founded, tls]) {
+  for (const make of [cluster, founded, tls, sole, pruned]) {
     if (only.length > 0 && !only.includes(make.name)) continue;
     dir = join(work, make.name);
     mkdirSync(dir);

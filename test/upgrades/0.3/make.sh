@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Writes the folders `cluster`, `founded` and `tls` again with the program of commit 54c0e1fe. Keys, times and hashes are others each time.
+# Writes the folders of the clusters again with the program of commit 54c0e1fe. Keys, times and hashes are others each time.
 set -euo pipefail
 here="$(cd "$(dirname "$0")" && pwd)"
 root="$(cd "$here/../../.." && pwd)"
