@@ -95,6 +95,18 @@ export const verifyCommand: Command<Context> = buildCommand<VerifyFlags, [string
     flags: {
       dir: dirFlag,
       genesis: genesisFlag,
+      configuration: {
+        kind: "parsed",
+        parse: pathOf,
+        brief: "A configuration.json that you trust; a newer one next to the genesis or in --dir counts too",
+        placeholder: "file",
+        optional: true,
+      },
+      strict: {
+        kind: "boolean",
+        brief: "Refuse a receipt of Juno 0.3 that one of 2 or 3 validators signed",
+        optional: true,
+      },
       with: {
         kind: "parsed",
         parse: pathOf,
@@ -108,7 +120,7 @@ export const verifyCommand: Command<Context> = buildCommand<VerifyFlags, [string
     positional: oneArgument("A receipt", "file"),
   },
   docs: {
-    brief: "Check a receipt against the genesis alone, without a network",
+    brief: "Check a receipt against the genesis and your configuration, without a network",
     customUsage: [{ input: "paid.json --genesis genesis.json", brief: "prints the command or query, and its result" }],
     fullDescription: "Exits with 0 if the receipt is valid, also if it shows a refusal, and with 5 if it is not.",
   },

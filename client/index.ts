@@ -13,8 +13,11 @@
 
 export type { JsonValue } from "../hopper/json/interface.ts";
 export { checkReceipt, type Receipt, type Verified } from "../sdk/check-receipt.ts";
+export { withConfiguration } from "../sdk/members.ts";
+export type { Trust } from "../sdk/trust.ts";
 export type { Change } from "../state-machine/outcome.ts";
 export type { ChangedRow, ContractEvent } from "../state-machine/typed-outcome.ts";
+export type { ConfigurationFile } from "../wire/configuration-json.ts";
 export type { ConnectOptions, SendOptions } from "./client.ts";
 export type { ClientStatus } from "./client-status.ts";
 export type { ContractCall } from "./contracts/encode-call.ts";

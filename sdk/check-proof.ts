@@ -24,6 +24,7 @@ import { encodeVote } from "../wire/vote-codec.ts";
 import { bytesOfBase64 } from "./base64.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { inForceAt, keysOf, type Members, membersOf } from "./members.ts";
+import { type Trust, trustOf, underText } from "./trust.ts";
 import { isSigned } from "./verify.ts";
 
 /** The answer of `/v1/entries/INDEX/proof`; hashes are in hex. */
@@ -61,13 +62,24 @@ export type Proven = {
   readonly signedBy?: readonly string[];
   /** The validators that signed the certificate. */
   readonly signers: readonly number[];
+  readonly trust: Trust;
 };
 
 /**
- * Checks a proof against the genesis, which has to be yours: one from the same gateway proves nothing. With the `called` module's
- * interface, a call's arguments have names and values. Never throws.
+ * Checks a proof against the genesis, which has to be yours: one from the same gateway proves nothing. Add your newest
+ * configuration by `withConfiguration`. With the `called` module's interface, a call's arguments have names and values. Never throws.
  */
 export function checkProof(genesis: GenesisFile, proof: Proof, called?: ModuleInterface): Checked<Proven> {
+  try {
+    const members = membersOf(genesis, proof.changes);
+    return members.ok ? checkProofUnder(members.value, proof, called) : members;
+  } catch {
+    return refuse("malformed proof");
+  }
+}
+
+/** The same for members that are known already. */
+export function checkProofUnder(members: Members, proof: Proof, called?: ModuleInterface): Checked<Proven> {
   try {
     const { index, terms, certificate } = proof;
     // Hashes and votes would cut 40.5 to 40, and read "4" as a number.
@@ -76,8 +88,7 @@ export function checkProof(genesis: GenesisFile, proof: Proof, called?: ModuleIn
       return refuse("an index or term is no whole number");
     if (![proof.prevHash, ...proof.leaves].every(({ length }) => length === 64))
       return refuse("a hash has not 64 digits");
-    const members = membersOf(genesis, proof.changes);
-    return members.ok ? check(members.value, proof, called) : members;
+    return check(members, proof, called);
   } catch {
     return refuse("malformed proof");
   }
@@ -106,10 +117,11 @@ function check(
   const inForce = inForceAt(members, certificate.index);
   if (inForce === undefined) return refuse("the entry is before the cluster's beginning");
   const signers = signersOf(inForce, certificate);
-  if (!signers.ok) return signers;
+  if (!signers.ok) return refuse(`${signers.reason}${underText(members, inForce)}`);
   const { client, request, payloadStart, payloadEnd } = command;
   const content = contentOf(members.cluster, envelope.subarray(payloadStart, payloadEnd), called);
-  return { ok: true, value: { index, client, request, ...content, signers: signers.value } };
+  const trust = trustOf(members, inForce, signers.value);
+  return { ok: true, value: { index, client, request, ...content, signers: signers.value, trust } };
 }
 
 function contentOf(

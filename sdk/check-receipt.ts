@@ -1,5 +1,5 @@
 /**
- * Checks a receipt: f+1 validators' signed answers that show a command's result, or the answer to a query. It needs the genesis, and no
+ * Checks a receipt: validators' signed answers that show a command's result, or the answer to a query. It needs the genesis, and no
  * network.
  *
  *     const checked = checkReceipt(genesis, JSON.parse(await readFile("paid.json", "utf8")), invoice);
@@ -10,6 +10,7 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import type { ModuleInterface } from "../hopper/json/interface.ts";
 import { type TypedOutcome, typedAnswer, typedOutcome } from "../state-machine/typed-outcome.ts";
+import type { InForce } from "../wire/configuration.ts";
 import { decode, open } from "../wire/envelope.ts";
 import * as proto from "../wire/gen/juno.ts";
 import { validatorsMax } from "../wire/limits.ts";
@@ -18,10 +19,11 @@ import { innerOutcomeOf, readResultQuestion } from "../wire/receipt-question.ts"
 import { signatureInput } from "../wire/signature-input.ts";
 import { type Checked, sameBytes } from "../wire/types.ts";
 import { bytesOfBase64 } from "./base64.ts";
-import { checkProof, type Proof, type Proven } from "./check-proof.ts";
+import { checkProofUnder, type Proof, type Proven } from "./check-proof.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { inForceAt, keysOf, type Members, membersOf } from "./members.ts";
 import { type Outcome, readOutcome } from "./outcome.ts";
+import { type Trust, trustOf, underText } from "./trust.ts";
 import { isSigned } from "./verify.ts";
 
 /** Bytes are in base64. */
@@ -40,22 +42,27 @@ export type Receipt = {
 /** All of it is read from signed bytes. A receipt can also show a refusal: look at `ok`. */
 export type Verified = Outcome &
   TypedOutcome &
-  Partial<Omit<Proven, "index" | "signers">> & {
+  Partial<Omit<Proven, "index" | "signers" | "trust">> & {
     /** The command's log index, or the last entry that had taken effect when the query was answered. */
     readonly index: number;
     readonly query?: { readonly module: string; readonly expression: string };
     /** The validators that signed the answer. */
     readonly nodes: readonly number[];
+    readonly trust: Trust;
   };
 
-type Agreed = { readonly index: number; readonly outcome: Uint8Array; readonly nodes: readonly number[] };
+type Agreed = Pick<Verified, "index" | "nodes" | "trust"> & { readonly outcome: Uint8Array };
 
-/** The genesis has to be yours. With the `called` module's interface, a call's arguments have names and values. Never throws. */
+/**
+ * The genesis has to be yours; add your newest configuration by `withConfiguration`. With the `called` module's interface, a call's
+ * arguments have names and values. Never throws.
+ */
 export function checkReceipt(genesis: GenesisFile, receipt: Receipt, called?: ModuleInterface): Checked<Verified> {
   try {
     if (receipt.version !== 1) return refuse("not a receipt of version 1");
     const members = membersOf(genesis, receipt.changes);
-    const agreed = members.ok ? agreementOf(members.value, receipt.answers) : members;
+    if (!members.ok) return members;
+    const agreed = agreementOf(members.value, receipt.answers);
     if (!agreed.ok) return agreed;
     const question = bytesOfBase64(receipt.question);
     const outcome = innerOutcomeOf(question, agreed.value.outcome);
@@ -63,7 +70,7 @@ export function checkReceipt(genesis: GenesisFile, receipt: Receipt, called?: Mo
     const asked = readResultQuestion(question);
     if (asked === undefined) return answerOf(question, { ...agreed.value, outcome });
     if (receipt.proof === undefined) return refuse("the proof of the command's entry is missing");
-    const entry = checkProof(genesis, { ...receipt.proof, changes: [] }, called);
+    const entry = checkProofUnder(members.value, receipt.proof, called);
     return entry.ok ? resultOf(asked, entry.value, { ...agreed.value, outcome }) : entry;
   } catch {
     return refuse("malformed receipt");
@@ -74,7 +81,15 @@ function refuse(reason: string): Checked<never> {
   return { ok: false, reason };
 }
 
-/** Answers count by the validators in force at their index. At the index of a change, those before it or those after it may answer. */
+/**
+ * At the index of a change, the validators before it or those after it may answer. The reader's own configuration is the exception:
+ * its index may be the present one, for which former validators must not speak.
+ */
+function answeringAt(members: Members, index: number): ReadonlySet<InForce | undefined> {
+  const after = inForceAt(members, index + 1);
+  return new Set(after === members.trusted ? [after] : [after, inForceAt(members, index)]);
+}
+
 function agreementOf(members: Members, frames: readonly string[]): Checked<Agreed> {
   if (frames.length > validatorsMax) return refuse("more answers than a cluster has validators");
   const answers = frames.flatMap((frame) => {
@@ -90,41 +105,47 @@ function agreementOf(members: Members, frames: readonly string[]): Checked<Agree
     return refuse("the answers differ");
   const nodes = [...new Set(answers.map(({ node }) => node))].sort((a, b) => a - b);
   let reason = "";
-  for (const inForce of new Set([inForceAt(members, index), inForceAt(members, index + 1)])) {
+  for (const inForce of answeringAt(members, index)) {
     const validators = keysOf(inForce);
     const wrong = answers.find(({ node, signature, input }) => {
       const key = validators.get(node);
       return key === undefined || !isSigned(signature, input, key);
     });
     const needed = faultyMax(Math.max(1, validators.size)) + 1;
-    if (wrong !== undefined) reason = `the answer of node ${wrong.node} is not signed by a validator of index ${index}`;
-    else if (nodes.length < needed) reason = `${nodes.length} of ${needed} validators have answered`;
-    else return { ok: true, value: { index, outcome, nodes } };
+    if (inForce !== undefined && wrong === undefined && nodes.length >= needed)
+      return { ok: true, value: { index, outcome, nodes, trust: trustOf(members, inForce, nodes) } };
+    reason =
+      wrong === undefined
+        ? `${nodes.length} of ${needed} validators have answered`
+        : `the answer of node ${wrong.node} is not signed by a validator of index ${index}`;
+    reason += underText(members, inForce);
   }
   return refuse(reason);
 }
 
-function answerOf(question: Uint8Array, { index, outcome, nodes }: Agreed): Checked<Verified> {
+function answerOf(question: Uint8Array, { outcome, ...agreed }: Agreed): Checked<Verified> {
   const [module = "", ...lines] = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
     .decode(question)
     .split("\n");
   const answer = readOutcome(outcome);
   return {
     ok: true,
-    value: { index, nodes, query: { module, expression: lines.join("\n") }, ...answer, ...typedAnswer(answer) },
+    value: { ...agreed, query: { module, expression: lines.join("\n") }, ...answer, ...typedAnswer(answer) },
   };
 }
 
 function resultOf(
   asked: Pick<Proven, "client" | "request">,
   proven: Proven,
-  { outcome, nodes }: Agreed,
+  { index, outcome, nodes, trust }: Agreed,
 ): Checked<Verified> {
   const { signers: _, ...entry } = proven;
   const result = decode(proto.CommandResponse, outcome)?.results[0];
   if (result === undefined) return refuse("the validators did not have the result");
   if (result.index !== entry.index || asked.client !== entry.client || asked.request !== entry.request)
     return refuse("the proof is of another command");
+  // Otherwise former validators could sign any result of a later command.
+  if (index < entry.index) return refuse(`the answers are of index ${index}, before the command`);
   const read = readOutcome(result.outcome);
-  return { ok: true, value: { ...entry, nodes, ...read, ...typedOutcome(read) } };
+  return { ok: true, value: { ...entry, nodes, trust, ...read, ...typedOutcome(read) } };
 }

@@ -9,6 +9,7 @@
  */
 
 export type { SignedFile } from "../state-machine/proposal.ts";
+export type { ConfigurationFile } from "../wire/configuration-json.ts";
 export { checkAnswers } from "./check-answers.ts";
 export { checkProof, nameOfClient, type Proof, type Proven } from "./check-proof.ts";
 export { checkReceipt, type Receipt, type Verified } from "./check-receipt.ts";
@@ -23,8 +24,10 @@ export {
   type LedgerOptions,
   openLedger,
 } from "./ledger.ts";
+export { withConfiguration } from "./members.ts";
 export type { RowOptions, RowPage } from "./rows.ts";
 export type { SendOptions } from "./send.ts";
 export { type Signer, signerOf } from "./sign.ts";
 export { addSignature, principalOf, readSignedCall, signCall } from "./sign-call.ts";
+export type { Trust } from "./trust.ts";
 export type { Account, Change, Entry, QueryResult, Result } from "./types.ts";

@@ -1,11 +1,13 @@
 /**
  * The members of a cluster, also after its configuration has changed. Nodes sign answers that prove each change since the genesis, and a
- * gateway passes these on at `/v1/changes`. It can withhold changes, but neither invent nor alter any.
+ * gateway passes these on at `/v1/changes`. It can withhold changes, but neither invent nor alter any. Former validators can do both,
+ * up to the newest configuration that the reader knows.
  *
  * Source: docs/clients/other-languages.md, Following the members.
  */
 import { sha256 } from "@noble/hashes/sha2.js";
-import { type InForce, inForceAtFirst } from "../wire/configuration.ts";
+import { encodeConfiguration, type InForce, inForceAtFirst } from "../wire/configuration.ts";
+import { type ConfigurationFile, inForceOfFile } from "../wire/configuration-json.ts";
 import {
   conflictText,
   createProvenChanges,
@@ -14,16 +16,44 @@ import {
   receiveProofs,
   wayTo,
 } from "../wire/proven-changes.ts";
-import type { Checked, Digest } from "../wire/types.ts";
+import { type Checked, type Digest, sameBytes } from "../wire/types.ts";
 import { bytesOfBase64 } from "./base64.ts";
-import { type GenesisFile, readGenesis } from "./genesis.ts";
+import { type Founding, type GenesisFile, readGenesis } from "./genesis.ts";
 import { isSigned } from "./verify.ts";
 
 export type Members = {
   readonly cluster: Digest;
-  /** The configurations that f+1 of their validators confirm, from the genesis on. */
+  /** The configurations that f+1 of their validators confirm, from the genesis on. Those just before `trusted` may be missing. */
   readonly configurations: readonly InForce[];
+  /** The one of them that the reader has given to `withConfiguration`. */
+  readonly trusted: InForce | undefined;
 };
+
+/** A symbol, so that no JSON from a stranger can have it. */
+const trustedKey = Symbol("configuration");
+
+type Trusting = GenesisFile & { readonly [trustedKey]?: InForce };
+
+/**
+ * Your genesis with the newest `configuration.json` that you have, for all that takes a genesis. Later indexes then need the signatures
+ * of that configuration or of its successors. Throws if the configuration is damaged, or another cluster's.
+ */
+export function withConfiguration(genesis: GenesisFile, configuration: ConfigurationFile): GenesisFile {
+  const founding = readGenesis(genesis);
+  if (!founding.ok) throw new TypeError(founding.reason);
+  const given = inForceOfFile(configuration, founding.value.cluster);
+  if (given === undefined) throw new TypeError("not a configuration.json of this cluster");
+  const earlier = trustedIn(genesis);
+  const trusting: Trusting = {
+    ...genesis,
+    [trustedKey]: earlier !== undefined && earlier.origin.index > given.origin.index ? earlier : given,
+  };
+  return trusting;
+}
+
+function trustedIn(file: Trusting): InForce | undefined {
+  return file[trustedKey];
+}
 
 /** What is known of each genesis already, so that no signature is checked twice. */
 const known = new WeakMap<GenesisFile, ProvenChanges>();
@@ -32,15 +62,50 @@ const known = new WeakMap<GenesisFile, ProvenChanges>();
 export function membersOf(file: GenesisFile, changes: readonly string[] = []): Checked<Members> {
   const founding = readGenesis(file);
   if (!founding.ok) return founding;
-  const { genesis, cluster } = founding.value;
+  const { cluster } = founding.value;
+  const proven = follow(known.get(file) ?? noChanges(founding.value), changes);
+  known.set(file, proven);
+  const trusted = trustedIn(file);
+  if (trusted === undefined) return membersBy(cluster, proven, undefined);
+  const isSettled = proven.conflict?.every(({ origin }) => origin.index > trusted.origin.index) ?? true;
+  if (isSettled && wayOf(proven).some((one) => isSame(one, trusted))) return membersBy(cluster, proven, trusted);
+  // Changes that former validators have forged in an earlier call must not count against these.
+  return membersBy(cluster, follow(noChanges(founding.value), changes), trusted);
+}
+
+function noChanges({ genesis, cluster }: Founding): ProvenChanges {
   // A quorum that committed a change has checked the new members' keys.
   const checks = { cluster, verify: isSigned, flawOfKey: () => undefined };
-  const proven = known.get(file) ?? createProvenChanges(sha256, checks, inForceAtFirst(genesis, cluster));
-  known.set(file, proven);
+  return createProvenChanges(sha256, checks, inForceAtFirst(genesis, cluster));
+}
+
+function follow(proven: ProvenChanges, changes: readonly string[]): ProvenChanges {
   for (const frame of changes) receiveProofs(proven, undefined, bytesOfBase64(frame));
+  return proven;
+}
+
+function wayOf(proven: ProvenChanges): readonly InForce[] {
+  return [proven.trusted, ...wayTo(newestConfirmed(proven))].map(({ inForce }) => inForce);
+}
+
+/** The hash alone is not enough: the same change of a forged configuration gives other members. */
+function isSame(one: InForce, other: InForce): boolean {
+  return (
+    sameBytes(one.origin.hash, other.origin.hash) &&
+    sameBytes(encodeConfiguration(one.configuration), encodeConfiguration(other.configuration))
+  );
+}
+
+function membersBy(cluster: Digest, proven: ProvenChanges, trusted: InForce | undefined): Checked<Members> {
   if (proven.conflict !== undefined) return { ok: false, reason: conflictText(proven.conflict) };
-  const way = [proven.trusted, ...wayTo(newestConfirmed(proven))];
-  return { ok: true, value: { cluster, configurations: way.map(({ inForce }) => inForce) } };
+  const way = wayOf(proven);
+  const reached = trusted && way.find((one) => isSame(one, trusted));
+  if (trusted === undefined || reached !== undefined)
+    return { ok: true, value: { cluster, configurations: way, trusted: reached } };
+  const { index } = trusted.origin;
+  if (way.some(({ origin }) => origin.index >= index))
+    return { ok: false, reason: `its changes of the members contradict your configuration of entry ${index}` };
+  return { ok: true, value: { cluster, configurations: [...way, trusted], trusted } };
 }
 
 /** The configuration whose validators signed the certificate for an entry. */

@@ -12,3 +12,21 @@ export function faultyMax(validators: number): number {
 export function quorumOf(validators: number): number {
   return Math.ceil((validators + faultyMax(validators) + 1) / 2);
 }
+
+/** Signatures in a receipt: f+1, of which one is honest. Where f is 0 it is a quorum, so that a stranger need not believe one validator. */
+export function receiptSignersOf(validators: number): number {
+  return faultyMax(validators) === 0 ? quorumOf(validators) : faultyMax(validators) + 1;
+}
+
+/** The faults that these validators survive, in the same words everywhere: `one may crash, none may lie`. A liar counts as crashed too. */
+export function toleranceText(validators: number): string {
+  const inWords = (count: number): string =>
+    ["none", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten"][count] ?? `${count}`;
+  const [crash, lie] = [validators - quorumOf(validators), faultyMax(validators)];
+  return `${inWords(crash)} may crash, ${inWords(lie)} may lie`;
+}
+
+/** `3 validators: one may crash, none may lie`. */
+export function validatorsText(validators: number): string {
+  return `${validators} validator${validators === 1 ? "" : "s"}: ${toleranceText(validators)}`;
+}

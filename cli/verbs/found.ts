@@ -8,7 +8,7 @@ import { type FounderOptions, newFounder } from "../../cluster/ops/found/new-fou
 import { sha256 } from "../../pools/sha256.ts";
 import { configurationOf, thresholdOf } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
-import { faultyMax } from "../../wire/quorum.ts";
+import { validatorsText } from "../../wire/quorum.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 
@@ -33,7 +33,7 @@ export async function foundJoin(this: Context, flags: JoinOptions, ...files: str
   this.process.stdout.write(`${bytesToHex(clusterIdOf(sha256, genesis))}\n`);
   const lines = [
     `Cluster ${genesis.name} under rules ${genesis.rules}: ${genesis.validators.map(({ name }) => name).join(", ")}.`,
-    `${faultyMax(cards.length)} of ${cards.length} nodes may fail; a change needs ${thresholdOf(configurationOf(genesis))} of the admins.`,
+    `${validatorsText(cards.length)}; a change needs ${thresholdOf(configurationOf(genesis))} of the admins.`,
     "Compare this cluster id with every founder, by another channel than the cards took.",
     `If all are equal: ${commandLine("start", "--config", join(flags.dir, own, "config.toml"))}`,
   ];

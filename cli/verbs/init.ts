@@ -4,6 +4,7 @@ import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
 import { commandLine, shellWord } from "../../cluster/juno-command.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import type { EngineName } from "../../pools/engine.ts";
+import { validatorsText } from "../../wire/quorum.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 
@@ -48,7 +49,7 @@ export async function init(this: Context, flags: InitFlags): Promise<void> {
   const configs = [...nodes, ...clients, ...admins].map(({ config }) => config);
   this.process.stdout.write(`${[genesis, ...configs, gateway].join("\n")}\n`);
   const next = hosts === undefined ? `Next: ${commandLine("up", "--dir", dir)}` : copyCommands(made.value, dir, hosts);
-  this.process.stderr.write(`${next}\n`);
+  this.process.stderr.write(`${validatorsText(nodes.length)}.\n${next}\n`);
 }
 
 /** The commands that copy each node to its machine; `scp -p` keeps a key readable by its owner only. */

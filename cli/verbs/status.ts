@@ -3,7 +3,7 @@
 import { findCluster } from "../../cluster/files/cluster-layout.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
-import { missingQuorum } from "../../cluster/status/quorum-line.ts";
+import { missingQuorum, toleranceLine } from "../../cluster/status/quorum-line.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { renderStatusTable, type StatusRow } from "../../cluster/status/status-table.ts";
 import { type Context, fail } from "../context.ts";
@@ -40,6 +40,8 @@ export async function status(this: Context, flags: StatusFlags): Promise<void> {
   stdout.write(renderItems<object>(flags.output, items, () => renderStatusTable(answers, { colour, ...width })));
   for (const { name, reason } of answers) if (reason !== undefined) stderr.write(`${name}: ${reason}\n`);
   const known = answers.flatMap(({ status }) => status ?? []);
+  const tolerance = flags.output === "table" ? toleranceLine(known) : undefined;
+  if (tolerance !== undefined) stdout.write(`${tolerance}\n`);
   if (known.length > 0) {
     if (headline !== undefined) this.process.exitCode = exitCodes.failed;
     return;

@@ -1,41 +1,43 @@
-/** `juno verify`: checks a receipt against the genesis, without a network. It prints only what it has read from signed bytes. */
+/** `juno verify`: checks a receipt against the genesis and the newest configuration here, without a network. It prints only what it has read from signed bytes. */
 
-import { join } from "node:path";
 import { checkSource } from "../../client/contracts/known-modules.ts";
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
 import { readSource, standardSource } from "../../client/find-source.ts";
 import { unreadable } from "../../cluster/files/because.ts";
-import { readGenesisFile, renderGenesis } from "../../cluster/files/genesis-file.ts";
 import { readTextFile } from "../../cluster/files/text-file.ts";
 import { LossyJson, parseExactJson } from "../../hopper/json/exact-json.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
 import { checkReceipt, type Receipt, type Verified } from "../../sdk/check-receipt.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
 import type { Checked } from "../../wire/types.ts";
-import { listOf } from "../change/describe.ts";
 import { type Context, fail } from "../context.ts";
+import { readTrusted, type TrustFlags } from "../contract/read-trusted.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems, visible } from "../print-data.ts";
 
-export type VerifyFlags = {
-  readonly dir: string;
-  readonly genesis?: string;
+export type VerifyFlags = TrustFlags & {
+  readonly strict?: boolean;
   readonly with?: string;
   readonly output: OutputForm;
 };
 
 export function verify(this: Context, flags: VerifyFlags, file: string): void {
-  const founding = readGenesisFile(flags.genesis ?? join(flags.dir, "genesis.json"));
-  if (!founding.ok) {
-    fail(this, exitCodes.usage, `${founding.reason}; --genesis names your own copy`);
+  const trusted = readTrusted(flags);
+  if (!trusted.ok) {
+    fail(this, exitCodes.usage, trusted.reason);
     return;
   }
-  const genesis: GenesisFile = JSON.parse(renderGenesis(founding.value.genesis));
+  const { genesis, configurationFile } = trusted.value;
   const receipt = readReceipt(this, file);
   if (receipt === undefined) return;
   const checked = checkReceipt(genesis, receipt);
   if (!checked.ok) {
     fail(this, exitCodes.verification, `${file}: NOT VALID: ${checked.reason}`);
+    return;
+  }
+  const { hasEnoughSigners, signedText } = checked.value.trust;
+  if (flags.strict === true && !hasEnoughSigners) {
+    fail(this, exitCodes.verification, `${file}: NOT VALID: signed by ${signedText}, and --strict wants a quorum`);
     return;
   }
   const called = interfaceFor(flags.with, checked.value.call?.module);
@@ -45,7 +47,9 @@ export function verify(this: Context, flags: VerifyFlags, file: string): void {
   }
   const named = called === undefined ? checked : checkReceipt(genesis, receipt, called.value);
   const verified = named.ok ? named.value : checked.value;
-  this.process.stdout.write(renderItems(flags.output, [verified], () => describe(genesis, verified)));
+  this.process.stdout.write(
+    renderItems(flags.output, [verified], () => describe(genesis, configurationFile, verified)),
+  );
 }
 
 /** Also accepts a gateway's whole answer, which has the receipt as a member. Reports why there is none. */
@@ -70,12 +74,16 @@ function interfaceFor(file: string | undefined, path = ""): Checked<ModuleInterf
   return module?.ok ? { ok: true, value: interfaceOfModule(module.value) } : module;
 }
 
-function describe({ name, clusterId }: GenesisFile, verified: Verified): string {
-  const { index, nodes, query, call, command, client, signedBy = [], ok, text, changes } = verified;
+function describe({ name, clusterId }: GenesisFile, configurationFile: string | undefined, verified: Verified): string {
+  const { index, trust, query, call, command, client, signedBy = [], ok, text, changes } = verified;
   const sent = call === undefined ? command : `${call.module}.${call.command} ${JSON.stringify(call.args)}`;
   const [result, ...events] = ok ? text.split("\n") : [text];
   const lines = [
-    `Valid: cluster ${name} (${clusterId.slice(0, 16)}) at index ${index}, say validators ${listOf(nodes.map(String))}`,
+    `Valid: cluster ${name} (${clusterId.slice(0, 16)}) at index ${index}, signed by ${trust.signedText}`,
+    `${trust.hasEnoughSigners ? "trust  " : "WARNING"}  ${trust.restsOnText}`,
+    configurationFile === undefined
+      ? "         A member's configuration.json shows later validators: put it next to the genesis, or name it by --configuration."
+      : `         Your configuration is ${configurationFile}.`,
     query === undefined ? `command  ${sent}` : `query    ${query.module}: ${query.expression}`,
     ...(client === undefined ? [] : [`sent by  client ${client}`]),
     ...signedBy.map((key) => `signer   ${key}`),

@@ -4,10 +4,9 @@
  */
 import { renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
-import { decodeConfiguration, encodeConfiguration, type InForce } from "../../wire/configuration.ts";
-import type { Digest, LogIndex, Term } from "../../wire/types.ts";
-import { isTable } from "../settings/layers.ts";
+import type { InForce } from "../../wire/configuration.ts";
+import { configurationFileOf, inForceOfFile } from "../../wire/configuration-json.ts";
+import type { Digest } from "../../wire/types.ts";
 import { readTextFile } from "./text-file.ts";
 
 /** Where it is: in the folder of a member, next to its key, or of a cluster. */
@@ -27,33 +26,15 @@ export function newestKnown(
 /** Undefined if the file is missing, damaged, or another cluster's. */
 export function readKnownConfiguration(file: string, cluster: Digest): InForce | undefined {
   try {
-    const stored: unknown = JSON.parse(readTextFile(file));
-    if (!isTable(stored) || stored.clusterId !== bytesToHex(cluster)) return undefined;
-    const { term, index, hash, configuration } = stored;
-    if (
-      typeof term !== "number" ||
-      typeof index !== "number" ||
-      typeof hash !== "string" ||
-      typeof configuration !== "string"
-    )
-      return undefined;
-    const decoded = decodeConfiguration(hexToBytes(configuration));
-    const origin = { term: term as Term, index: index as LogIndex, hash: hexToBytes(hash) as Uint8Array as Digest };
-    return decoded.index === index && hash.length === 64 ? { configuration: decoded, origin } : undefined;
+    return inForceOfFile(JSON.parse(readTextFile(file)), cluster);
   } catch {
     return undefined;
   }
 }
 
 /** Replaces the file whole. Its loss does no harm, so a failure is not reported. */
-export function writeKnownConfiguration(file: string, cluster: Digest, { configuration, origin }: InForce): void {
-  const stored = {
-    clusterId: bytesToHex(cluster),
-    term: origin.term,
-    index: origin.index,
-    hash: bytesToHex(origin.hash),
-    configuration: bytesToHex(encodeConfiguration(configuration)),
-  };
+export function writeKnownConfiguration(file: string, cluster: Digest, inForce: InForce): void {
+  const stored = configurationFileOf(cluster, inForce);
   const next = `${file}.${process.pid}`;
   try {
     writeFileSync(next, `${JSON.stringify(stored, undefined, 2)}\n`);

@@ -1,11 +1,25 @@
 /** Finds out from nodes' statuses whether a quorum runs. */
-import { quorumOf } from "../../wire/quorum.ts";
+import { quorumOf, validatorsText } from "../../wire/quorum.ts";
 import type { NodeStatus } from "./node-status.ts";
+
+function validatorsIn(all: readonly NodeStatus[]): readonly NodeStatus[] {
+  return all.filter(({ membership = "validator" }) => membership === "validator");
+}
+
+function countOf(answers: readonly NodeStatus[]): number {
+  return Math.max(0, ...answers.map(({ peers }) => peers.length + 1));
+}
+
+/** How many validators there are, and how many of them may crash or lie; undefined if none has started. */
+export function toleranceLine(all: readonly NodeStatus[]): string | undefined {
+  const validators = countOf(validatorsIn(all).filter(({ starting }) => starting === undefined));
+  return validators === 0 ? undefined : validatorsText(validators);
+}
 
 /** A warning if no quorum runs; undefined if one does, or if no node answered. `down`: ids of nodes that do not run. */
 export function missingQuorum(all: readonly NodeStatus[], down: readonly number[]): string | undefined {
-  const answers = all.filter(({ membership = "validator" }) => membership === "validator");
-  const validators = Math.max(0, ...answers.map(({ peers }) => peers.length + 1));
+  const answers = validatorsIn(all);
+  const validators = countOf(answers);
   if (validators === 0) return undefined;
   const running = new Set<number>();
   for (const { id, starting, peers } of answers) {

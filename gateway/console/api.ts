@@ -1,6 +1,6 @@
 /** The gateway that this page comes from. */
 
-import { openGateway } from "../../sdk/http.ts";
+import { changesOf, openGateway } from "../../sdk/http.ts";
 import {
   type Command,
   GatewayError,
@@ -30,6 +30,8 @@ export type Api = {
   readonly modules: () => Promise<readonly ModuleSummary[]>;
   readonly module: (path: string) => Promise<PublishedModule>;
   readonly members: () => Promise<readonly Member[]>;
+  /** Signed proofs of the changes of the members. */
+  readonly changes: () => Promise<readonly string[]>;
   readonly page: (table: string, options: RowOptions) => Promise<RowPage>;
   /** Begins with the gateway's first entry if it no longer has `from`. */
   readonly entriesFrom: HttpLedger["entries"];
@@ -49,6 +51,7 @@ export function openApi(token: string | undefined): Api {
     ledger,
     send: (command) => sendOnce(ledger, openKeys, command),
     members: async () => (await gateway.json<{ members: Member[] }>("/v1/members")).members,
+    changes: () => changesOf(gateway),
     page: (table, options) => pageOf(gateway, table, options),
     entriesFrom: (from, ...rest) =>
       ledger.entries(from, ...rest).catch((error: unknown) => {

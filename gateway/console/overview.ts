@@ -1,5 +1,6 @@
 /** The first things to see: whether the cluster works, how much it may still lose, who leads, and how far the log is. */
 import { type ComponentChild, h } from "preact";
+import { toleranceText } from "../../sdk/trust.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import { count, plural } from "./format.ts";
 
@@ -15,7 +16,7 @@ export function healthOf({ nodes, up, faultsLeft, leader }: ClusterView): Health
     const missing = plural(nodes.length - up, "node is", "nodes are");
     return {
       level: "warning",
-      text: `${missing} missing; ${faultsLeft === 0 ? "no other" : `${count(faultsLeft)} more`} may fail`,
+      text: `${missing} missing; ${faultsLeft === 0 ? "no other" : `${count(faultsLeft)} more`} may crash`,
     };
   }
   return { level: "good", text: "All nodes work" };
@@ -30,9 +31,10 @@ export function Overview({ view, rate }: { readonly view: ClusterView; readonly 
     figure("Commit index", count(commitIndex)),
     figure("Nodes up", `${up} of ${nodes.length}`, up < nodes.length ? "figure-bad" : ""),
     figure(
-      "May still fail",
+      "May still crash",
       count(Math.max(0, faultsLeft)),
       faultsLeft < 0 ? "figure-bad" : faultsLeft === 0 ? "figure-warning" : "",
+      nodes.length === 0 ? undefined : `of ${nodes.length}, ${toleranceText(nodes.length)}`,
     ),
     figure("Leader", leader?.name ?? "none", leader === undefined ? "figure-warning" : "", `term ${count(term)}`),
   );

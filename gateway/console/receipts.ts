@@ -2,6 +2,7 @@
 import { type ComponentChild, h } from "preact";
 import { useContext, useState } from "preact/hooks";
 import { checkReceipt, type GenesisFile, type Verified } from "../../sdk/index.ts";
+import { membersOf } from "../../sdk/members.ts";
 import type { Api } from "./api.ts";
 import { count, readable } from "./format.ts";
 import { briefly, callText, Difference, Members, nameOfKey } from "./values.ts";
@@ -15,6 +16,9 @@ async function verdictOn(api: Api, genesis: GenesisFile, file: File): Promise<Ve
     .catch(() => undefined);
   if (read === undefined) return { ok: false, reason: "the file is not JSON in UTF-8" };
   const receipt = read?.receipt ?? read;
+  // The checks remember the changes of this genesis, so the receipt cannot leave out those that the gateway knows.
+  const members = membersOf(genesis, await api.changes().catch(() => []));
+  if (!members.ok) return members;
   const checked = checkReceipt(genesis, receipt);
   const path = checked.ok ? checked.value.call?.module : undefined;
   const called = path === undefined ? undefined : await api.module(path).catch(() => undefined);
@@ -45,7 +49,7 @@ export function Receipts({ api, genesis }: { readonly api: Api; readonly genesis
 
 function Facts({ verified }: { readonly verified: Verified }): ComponentChild {
   const members = useContext(Members);
-  const { ok, index, nodes, query, call, command, text, signedBy = [], events = [], rows = [] } = verified;
+  const { ok, index, trust, query, call, command, text, signedBy = [], events = [], rows = [] } = verified;
   const sent = call === undefined ? command : callText(`${call.module}.${call.command}`, call.args, members);
   const facts: readonly (readonly [string, ComponentChild])[] = [
     query === undefined ? ["Command", sent] : ["Query", `${query.module}: ${query.expression}`],
@@ -56,6 +60,7 @@ function Facts({ verified }: { readonly verified: Verified }): ComponentChild {
       ({ module, table, key, before, after }) =>
         ["Row", [`${module}.${table}${briefly(key, members)} `, h(Difference, { before, after })]] as const,
     ),
+    ["Trust", trust.restsOnText],
   ];
   return h(
     "div",
@@ -63,7 +68,7 @@ function Facts({ verified }: { readonly verified: Verified }): ComponentChild {
     h(
       "p",
       { class: "verdict", role: "status" },
-      `Valid${ok ? "" : ", and it shows a refusal"}: validators ${nodes.join(" and ")} signed this for index ${count(index)}.`,
+      `Valid${ok ? "" : ", and it shows a refusal"}: at entry ${count(index)}, signed by ${trust.signedText}.`,
     ),
     h(
       "dl",

@@ -41,8 +41,10 @@ export type ClusterView = {
   readonly quorum: number;
   /** Nodes that answer. */
   readonly up: number;
-  /** How many more nodes may fail before the cluster stops; below 0 it has stopped. */
+  /** How many more nodes may crash before the cluster stops; below 0 it has stopped. */
   readonly faultsLeft: number;
+  /** Validators that may lie. */
+  readonly liarsMax: number;
   /** The next three values are reported by at least one honest node; null if too few nodes give a status. */
   readonly leader: number | null;
   readonly term: number | null;
@@ -56,7 +58,8 @@ const clusterSchema = z.object({
   validators: z.int(),
   quorum: z.int().describe("Validators that must agree."),
   up: z.int().describe("Nodes that answer."),
-  faultsLeft: z.int().describe("Nodes that may still fail; below 0 the cluster has stopped."),
+  faultsLeft: z.int().describe("Nodes that may still crash; below 0 the cluster has stopped."),
+  liarsMax: z.int().describe("Validators that may lie: none, below four validators."),
   leader: z.int().nullable(),
   term: z.int().nullable(),
   commitIndex: z.int().nullable(),
@@ -87,7 +90,7 @@ export function clusterRoutes(parts: Parts): readonly Route[] {
       id: "getCluster",
       method: "GET",
       path: "/v1/cluster",
-      summary: "Every node's status, the leader, and how many more nodes may fail",
+      summary: "Every node's status, the leader, and how many more nodes may crash",
       answers: {
         200: {
           about: "`leader`, `term` and `commitIndex` are confirmed by more nodes than may lie; null without so many.",
@@ -134,6 +137,7 @@ export function clusterView(
     quorum,
     up,
     faultsLeft: up - left - quorum,
+    liarsMax: faulty,
     leader: leaderOf(known, faulty),
     term: confirmed(
       known.map(({ term }) => term),

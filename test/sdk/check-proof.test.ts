@@ -3,6 +3,7 @@ import test from "ava";
 import { renderGenesis } from "../../cluster/files/genesis-file.ts";
 import { checkProof, type Proof } from "../../sdk/check-proof.ts";
 import { commandAt, digestAt } from "../../wire/entries.ts";
+import { accepted } from "../cluster/reason-of.ts";
 import { certificate, chained, cluster, command, entriesOf, genesis, headOf } from "../ledger/signed-cluster.ts";
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
@@ -36,7 +37,10 @@ function sampleProof(signers?: readonly number[]): Proof {
 
 test("a proof gives the command and who signed", (t) => {
   const value = { index: 2, client: 1, request: 2, command: "\ufefftwo", signers: [0, 1, 3] };
-  t.deepEqual(checkProof(file, sampleProof()), { ok: true, value });
+  const { trust, ...proven } = accepted(checkProof(file, sampleProof()));
+  t.deepEqual(proven, value);
+  t.like(trust, { validators: 4, configuration: 0, restsOn: "genesis", weakest: { keys: 3, validators: 4 } });
+  t.regex(trust.signedText, /^\w+, \w+ and \w+, 3 of 4 validators$/);
 });
 
 test("a changed proof says what is wrong", (t) => {
