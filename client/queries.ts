@@ -9,7 +9,7 @@
 
 import { open } from "../wire/envelope.ts";
 import { queryWindow } from "../wire/limits.ts";
-import { faultyMax } from "../wire/quorum.ts";
+import { faultyMax, receiptSignersOf } from "../wire/quorum.ts";
 import { signatureInput } from "../wire/signature-input.ts";
 import { beginsWith, signedPrefix } from "../wire/signed-prefix.ts";
 import { type LogIndex, type NodeId, type RequestId, sameBytes } from "../wire/types.ts";
@@ -259,7 +259,8 @@ function settleRound(queries: Queries, round: Round, newest: Said): void {
   const equal = [...round.said].filter(
     ([, one]) => one.index === newest.index && sameBytes(one.outcome, newest.outcome),
   );
-  if (equal.length > faulty && newest.index >= round.atLeast) {
+  const needed = round.withFrames ? receiptSignersOf(validators) : faulty + 1;
+  if (equal.length >= needed && newest.index >= round.atLeast) {
     endRound(queries, round);
     const frames = round.withFrames ? { frames: equal.flatMap(([, { frame }]) => frame ?? []) } : {};
     const nodes = equal.map(([node]) => node);
@@ -272,7 +273,8 @@ function settleRound(queries: Queries, round: Round, newest: Said): void {
     if (round.said.size > faulty) widenRound(queries, round);
     return;
   }
-  if (round.said.size < validators - faulty) return;
+  // Where none may lie, one may still have crashed.
+  if (round.said.size < (needed > faulty + 1 ? needed : validators - faulty)) return;
   clearTimeout(round.timer);
   round.timer = setTimeout(beginNextRound, round.said.size < validators ? stragglerMs : 0, queries, round);
 }
