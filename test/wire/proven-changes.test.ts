@@ -3,13 +3,16 @@ import test from "ava";
 import { signCard } from "../../cli/change/card.ts";
 import { approve } from "../../cli/change/change-file.ts";
 import { changeOf, stepsToAdd } from "../../cli/change/steps.ts";
+import { renderGenesis } from "../../cluster/files/genesis-file.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { generateKeyPair } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { membersOf, withConfiguration } from "../../sdk/members.ts";
 import { encodeChange, type Step } from "../../wire/change.ts";
 import { commandWriter } from "../../wire/command-writer.ts";
 import { changerIdOf, inForceAtFirst } from "../../wire/configuration.ts";
+import { configurationFileOf } from "../../wire/configuration-json.ts";
 import { encodeSigned } from "../../wire/envelope.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import {
@@ -174,4 +177,25 @@ test("stolen keys cannot fill the reader's memory, nor hide the confirmed succes
   }
   t.deepEqual(newest(), log.newest());
   t.true(changes.all.size <= 6);
+});
+
+test("a reader with a configuration of its own refuses other changes, and follows true ones afterwards", (t) => {
+  const [log, stolen] = [0, 1].map((history) => createChangeLog(genesis, keys, engine, history));
+  if (log === undefined || stolen === undefined) return t.fail();
+  submit(log, signed(log, [readOnly("why")]));
+  const own = log.newest();
+  replaceThree(log);
+  for (const reason of ["forged", ""]) submit(stolen, signed(stolen, [readOnly(reason)]));
+  const file = withConfiguration(JSON.parse(renderGenesis(genesis)), configurationFileOf(cluster, own));
+  const newestBy = (from: ChangeLog, ids: number[]) => {
+    const members = membersOf(
+      file,
+      ids.map((id) => Buffer.from(answer(from, id, 0)).toString("base64")),
+    );
+    return members.ok ? members.value.configurations.at(-1)?.origin : members.reason;
+  };
+  t.deepEqual(newestBy(log, []), own.origin);
+  t.regex(String(newestBy(stolen, [0, 1, 2])), /contradict your configuration of entry/);
+  t.deepEqual(newestBy(log, [4, 5]), log.newest().origin);
+  t.deepEqual(newestBy(log, [4, 5]), log.newest().origin);
 });
