@@ -33,7 +33,7 @@ const keys = new Map([0, 1, 2, 3, 4, 5, 6].map((id) => [id as NodeId, generateKe
 const keyOf = (id: number) => keys.get(id as NodeId) ?? generateKeyPair();
 const admin = generateKeyPair();
 const genesis: Genesis = {
-  name: "two logs",
+  name: "two-logs",
   validators: [0, 1, 2, 3].map((id) => ({ id, name: `node${id}`, publicKey: keyOf(id).publicKey })),
   clients: [],
   admins: [{ id: 0, name: "ada", publicKey: admin.publicKey }],
