@@ -2,7 +2,7 @@
  * Manifests that run a cluster on Kubernetes. Each node has a StatefulSet with one pod, since its key and its ledger are its own: a Secret
  * for all would show every pod all keys.
  */
-import { faultyMax } from "../../../wire/quorum.ts";
+import { quorumOf } from "../../../wire/quorum.ts";
 import { type Files, gatewayHost, type NodeFiles, type PodFiles, permitFile, ports } from "./pod-files.ts";
 import { podSpec, volumeName } from "./pod-spec.ts";
 
@@ -97,9 +97,9 @@ function headlessService(): Resource {
   return resource("v1", "Service", "juno", { spec });
 }
 
-/** Lets Kubernetes evict only as many validators at a time as may fail. A cluster that tolerates none could never be moved. */
+/** Lets Kubernetes evict only as many validators at a time as may crash. A cluster that tolerates none could never be moved. */
 function disruptionBudget(validators: number): Resource[] {
-  const maxUnavailable = faultyMax(validators);
+  const maxUnavailable = validators - quorumOf(validators);
   if (maxUnavailable === 0) return [];
   const spec = { maxUnavailable, selector: { matchLabels: validator } };
   return [resource("policy/v1", "PodDisruptionBudget", "juno", { spec })];
