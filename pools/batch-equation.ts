@@ -3,9 +3,9 @@
  * wasm/batch.ts).
  */
 import { randomFillSync } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { KeySlots } from "./key-slots.ts";
 import { numbersPerCheck } from "./signature-batch.ts";
+import { wasmBytes } from "./wasm-bytes.ts";
 
 /** The exports of wasm/batch.ts that are used here; addresses and sizes in bytes. */
 type Exports = {
@@ -132,7 +132,7 @@ export function createBatchEquation(): BatchEquation {
 let compiled: WebAssembly.Module | undefined;
 
 function instance(): WebAssembly.Instance {
-  compiled ??= new WebAssembly.Module(readFileSync(new URL("./ed25519-batch.wasm", import.meta.url)));
+  compiled ??= new WebAssembly.Module(wasmBytes("ed25519-batch"));
   return new WebAssembly.Instance(compiled, {
     env: {
       abort: () => {

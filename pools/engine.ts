@@ -60,6 +60,8 @@ async function loadSimd(reference: Engine): Promise<Engine> {
   try {
     return createSimdEngine(native, reference);
   } catch (error) {
+    // A file that cannot be read is not the processor's fault.
+    if (error instanceof Error && "syscall" in error) throw error;
     throw new Error(
       `this machine does not support WebAssembly's relaxed SIMD (${firstLine(error)}); choose engine = "sodium"`,
     );

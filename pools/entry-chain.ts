@@ -2,8 +2,8 @@
  * The log's hash chain in WebAssembly: one call for a batch of entries. With a call of OpenSSL for each entry, most of the
  * time would go into the calls and their garbage.
  */
-import { readFileSync } from "node:fs";
 import type { ChainRows } from "../wire/chain.ts";
+import { wasmBytes } from "./wasm-bytes.ts";
 
 type Exports = {
   readonly memory: WebAssembly.Memory;
@@ -18,8 +18,7 @@ type Exports = {
 
 /** Creates a function with its own memory; each thread needs one. It computes the same as `rowChainer` of wire/chain.ts. */
 export function createEntryChain(): ChainRows {
-  const file = new URL("./entry-chain.wasm", import.meta.url);
-  const instance = new WebAssembly.Instance(new WebAssembly.Module(readFileSync(file)), {});
+  const instance = new WebAssembly.Instance(new WebAssembly.Module(wasmBytes("entry-chain")), {});
   const wasm = instance.exports as unknown as Exports;
   const countMax = wasm.countMax();
   // These views stay valid because the memory never grows.

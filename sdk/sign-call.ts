@@ -22,10 +22,11 @@ import type { Checked } from "../wire/types.ts";
 import { checkCommand, checkOptions, commandGuards, kinds, type Warned } from "./check-options.ts";
 import { type GenesisFile, readGenesis } from "./genesis.ts";
 import { toJson } from "./native-values.ts";
+import type { WebKey } from "./sign.ts";
 
 /** An Ed25519 public key: one of WebCrypto, its 32 bytes, or these in hex. */
-export type PublicKey = CryptoKey | Uint8Array | string;
-export type KeyPair = { readonly publicKey: CryptoKey; readonly privateKey: CryptoKey };
+export type PublicKey = WebKey | Uint8Array | string;
+export type KeyPair = { readonly publicKey: WebKey; readonly privateKey: WebKey };
 
 export type SignCallOptions = {
   readonly genesis: GenesisFile;
@@ -50,7 +51,7 @@ const validEntries = 1_000_000;
 
 /** The principal that a key is in contracts: `"key:HASH"`. */
 export function principalOf(publicKey: Uint8Array | string): string;
-export function principalOf(publicKey: CryptoKey): Promise<string>;
+export function principalOf(publicKey: WebKey): Promise<string>;
 export function principalOf(publicKey: PublicKey): string | Promise<string> {
   const name = (bytes: Uint8Array): string => `key:${bytesToHex(sha256(bytes))}`;
   return isRaw(publicKey) ? name(rawBytes(publicKey)) : bytesOf(publicKey).then(name);

@@ -9,6 +9,9 @@ import type { ClientId, Digest, RequestId } from "../wire/types.ts";
 const helloTag = 0x62;
 const nodeTag = 0x10;
 
+/** WebCrypto's `CryptoKey`. That name is global only with the DOM library or the newest types of Node. */
+export type WebKey = Parameters<typeof crypto.subtle.sign>[1];
+
 export type Signer = {
   /** The client's id in the genesis. */
   readonly client: number;
@@ -19,7 +22,7 @@ export type Signer = {
  * Signs with an Ed25519 key of WebCrypto, which may be one that cannot be extracted. Browsers have it on https and on
  * localhost only.
  */
-export function signerOf(privateKey: CryptoKey, client: number): Signer {
+export function signerOf(privateKey: WebKey, client: number): Signer {
   return {
     client,
     sign: async (message) => new Uint8Array(await crypto.subtle.sign("Ed25519", privateKey, Uint8Array.from(message))),

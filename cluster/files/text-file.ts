@@ -1,9 +1,26 @@
 /** Reads text files in UTF-8, with or without a byte-order mark, and in UTF-16, which Windows writes. */
-import { readFileSync } from "node:fs";
+import { closeSync, openSync, readSync } from "node:fs";
 
-/** Reads a file. Throws the file system's error, or one line that names the encoding as the cause. */
+/** Many times the largest receipt, command or source that a cluster accepts. */
+export const textBytesMax: number = 64 * 1024 * 1024;
+
+/** Reads a file. Throws the file system's error, or one line that names the size or the encoding as the cause. */
 export function readTextFile(path: string | number): string {
-  return decodeText(readFileSync(path));
+  const file = typeof path === "number" ? path : openSync(path, "r");
+  try {
+    // Read in pieces, since a pipe or a device reports no size.
+    const pieces: Uint8Array[] = [];
+    const piece = Buffer.allocUnsafe(64 * 1024);
+    for (let bytes = 0; bytes <= textBytesMax; ) {
+      const count = readSync(file, piece);
+      if (count === 0) return decodeText(Buffer.concat(pieces));
+      pieces.push(Buffer.copyBytesFrom(piece, 0, count));
+      bytes += count;
+    }
+    throw new Error(`is larger than ${textBytesMax / 2 ** 20} MiB, the limit of a text file; correct the path`);
+  } finally {
+    if (file !== path) closeSync(file);
+  }
 }
 
 /** The text without its byte-order mark; throws one line if the bytes are in neither encoding. */

@@ -34,7 +34,7 @@ test("the image needs no cluster; the others name the folder that has none", asy
   const folder = temporaryFolder(t);
   const { code } = await runJunoHere(["export", "container", "--out", folder]);
   t.is(code, 0);
-  t.true(existsSync(join(folder, "Dockerfile")));
+  t.regex(readFileSync(join(folder, "Dockerfile"), "utf8"), /^COPY juno-bft-[\d.]+\.tgz /m);
   const refused = await runJunoHere(["export", "k8s", "--dir", folder, "--out", folder]);
   t.is(refused.code, 2);
   t.regex(refused.stderr, /there is no cluster/);

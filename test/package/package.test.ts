@@ -4,10 +4,11 @@
  */
 import { execFile } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import test from "ava";
+import { build } from "esbuild";
 import type { Browser } from "playwright-core";
 import { tooOldNode } from "../../client/node-version.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
@@ -84,6 +85,30 @@ test.serial("is small, and has the pages, the wire's schema and the grammar", (t
     t.true(existsSync(join(own, file)), file);
 });
 
+test.serial("has no dead link, no script, and the licences of what it bundles", (t) => {
+  const read = (file: string) => readFileSync(join(own, file), "utf8");
+  const links = readdirSync(own, { recursive: true, encoding: "utf8" })
+    .filter((file) => file.endsWith(".md"))
+    .flatMap((page) =>
+      [
+        ...read(page)
+          .replaceAll(/^```[\s\S]*?^```|`[^`\n]*`/gm, "")
+          .matchAll(/\]\(([^)#:\s]+)[)#]/g),
+      ].map(([, path = ""]) => join(dirname(page), path)),
+    );
+  t.true(links.includes("dist/actors/mailbox.js"));
+  t.deepEqual(
+    links.filter((path) => !existsSync(join(own, path))),
+    [],
+  );
+  t.is(JSON.parse(read("package.json")).scripts, undefined);
+  for (const name of ["@bufbuild/protobuf", "preact", "uplot"])
+    t.regex(read("dist/browser/console.js"), new RegExp(`/\\*! ${name} [^*]*Copyright`));
+  t.regex(read("dist/browser/sdk.js"), /Copyright 2008 Google/);
+  for (const file of readdirSync(join(own, "dist/sdk")).filter((name) => name.endsWith(".d.ts")))
+    t.notRegex(read(`dist/sdk/${file}`), /[^`]\bCryptoKey/, "not global without the DOM library");
+});
+
 test.serial("starts a shop from an empty folder", async (t) => {
   await follow(t, reader, section("The contract"), clusterIsUp);
   await follow(t, reader, section("The service"), () => answers(shop));
@@ -110,6 +135,17 @@ await ledger.close();
     at: 1,
     all: [true, false],
   });
+});
+
+test.serial("runs a program that esbuild has bundled", async (t) => {
+  const contents = `import { connect } from "juno-bft";
+const ledger = await connect("juno-data/client1/config.toml");
+console.log((await ledger.send("CreateAccount Bundled")).text);
+await ledger.close();`;
+  const outfile = join(folder, "bundled/program.mjs");
+  await build({ stdin: { contents, resolveDir: folder }, bundle: true, platform: "node", format: "esm", outfile });
+  const { stdout } = await execute(process.execPath, [outfile], { cwd: reader.folder, env, timeout: 120_000 });
+  t.is(stdout, 'Created Account: "Bundled"\n');
 });
 
 test.serial(

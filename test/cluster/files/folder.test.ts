@@ -1,12 +1,22 @@
 /** Files of a node's folder. */
 import { execFileSync } from "node:child_process";
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { endFirstStart, mayStartEmpty, permitFirstStart, permitOf } from "../../../cluster/files/first-start.ts";
 import { readPrivateFile, writePrivateFile } from "../../../cluster/files/private-file.ts";
 import { flawOfOldStore, noteReached, reachedFile } from "../../../cluster/files/reached.ts";
-import { decodeText } from "../../../cluster/files/text-file.ts";
+import { decodeText, readTextFile, textBytesMax } from "../../../cluster/files/text-file.ts";
 import { setUpNode } from "../../../cluster/node/node-setup.ts";
 import { readNodeConfig } from "../../../cluster/node-config.ts";
 import { initCluster } from "../../../cluster/ops/init/init-cluster.ts";
@@ -182,4 +192,13 @@ test("64 KiB are read, a byte more is no key file", (t) => {
     accepted(writePrivateFile(path, "x".repeat(bytes)));
     t.is(readPrivateFile(path).ok, taken, `${bytes}`);
   }
+});
+
+test("a text file above the limit is refused, and so is one without an end", (t) => {
+  const file = join(temporaryFolder(t), "large");
+  writeFileSync(file, "ab");
+  truncateSync(file, textBytesMax);
+  t.is(readTextFile(file).length, textBytesMax);
+  truncateSync(file, textBytesMax + 1);
+  for (const path of [file, "/dev/zero"]) t.throws(() => readTextFile(path), { message: /larger than 64 MiB/ });
 });

@@ -1,0 +1,6 @@
+/** The WebAssembly modules. In the package, scripts/build-package.mjs puts their bytes into this file, so that bundlers keep them. */
+import { readFileSync } from "node:fs";
+
+export function wasmBytes(name: "ed25519-batch" | "entry-chain"): Uint8Array<ArrayBuffer> {
+  return readFileSync(new URL(`./${name}.wasm`, import.meta.url));
+}
