@@ -123,7 +123,7 @@ function answer(state: State): Post[] {
 }
 
 /** Summary for `juno status`. It is read twice a second, so its cost must not depend on the size of the state. */
-export function describe({ appliedIndex, checkpoints, results }: State): object {
+export function describe({ appliedIndex, checkpoints, results, io }: State): object {
   const { sameAt: checkpointIndex, own } = checkpoints;
   const agreed = own.find(({ index }) => index === checkpointIndex);
   const checkpointHash = agreed === undefined ? "" : Buffer.from(agreed.hash, "latin1").toString("hex");
@@ -132,5 +132,5 @@ export function describe({ appliedIndex, checkpoints, results }: State): object 
     checkpointBytes: checkpoints.shared.size,
     nextCheckpointIndex: checkpoints.next,
   };
-  return { appliedIndex, checkpointIndex, checkpointHash, storage };
+  return { appliedIndex, checkpointIndex, checkpointHash, storage, quotas: io.machine.fullestClients?.() ?? [] };
 }

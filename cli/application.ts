@@ -35,7 +35,7 @@ import { foundRoutes } from "./found-commands.ts";
 import { hopperRoutes } from "./hopper-commands.ts";
 import { auditCommand, replCommand, sendCommand, verifyCommand } from "./ledger-commands.ts";
 import { clientRoutes, memberRoutes, restoreCommand } from "./member-commands.ts";
-import { demoRoutes, publishersCommand } from "./role-commands.ts";
+import { demoRoutes, publishersCommand, quotaCommand } from "./role-commands.ts";
 import { bench } from "./verbs/bench.ts";
 
 /** Only listed here: `runJuno` passes its arguments on unread, since bench/ has its own verbs. */
@@ -72,6 +72,7 @@ const routes = buildRouteMap<
   | "readonly"
   | "rules"
   | "publishers"
+  | "quota"
   | "demo"
   | "change"
   | "config"
@@ -106,6 +107,7 @@ const routes = buildRouteMap<
     readonly: readonlyRoutes,
     rules: rulesCommand,
     publishers: publishersCommand,
+    quota: quotaCommand,
     demo: demoRoutes,
     change: changeRoutes,
     config: configRoutes,

@@ -17,7 +17,7 @@ import {
   textOf,
   wholeNumberIn,
 } from "./flags.ts";
-import { reclaimCommand } from "./role-commands.ts";
+import { reclaimCommand, revokeCommand } from "./role-commands.ts";
 import type { ConfigFlags } from "./verbs/config.ts";
 import type { GatewayFlags } from "./verbs/gateway.ts";
 import type { InitFlags } from "./verbs/init.ts";
@@ -297,7 +297,10 @@ export const configRoutes: RouteMap<Context> = buildRouteMap<"check" | "print", 
   docs: { brief: "Check or print a configuration" },
 });
 
-export const keysRoutes: RouteMap<Context> = buildRouteMap<"new" | "show" | "rotate" | "reclaim" | "certify", Context>({
+export const keysRoutes: RouteMap<Context> = buildRouteMap<
+  "new" | "show" | "rotate" | "reclaim" | "revoke" | "certify",
+  Context
+>({
   routes: {
     new: buildCommand<KeysNewFlags, [string], Context>({
       loader: async () => (await import("./verbs/keys.ts")).keysNew,
@@ -328,6 +331,7 @@ export const keysRoutes: RouteMap<Context> = buildRouteMap<"new" | "show" | "rot
     }),
     rotate: rotateCommand,
     reclaim: reclaimCommand,
+    revoke: revokeCommand,
     certify: certifyCommand,
   },
   docs: { brief: "Make, show and replace keys" },

@@ -1,4 +1,5 @@
-/** Explains those results of the demo's accounts that look like the error values of the original Juno. */
+/** Explains those results of the demo's accounts that look like the error values of the original Juno, and a full quota. */
+import { commandLine } from "../cluster/juno-command.ts";
 
 const reasons: readonly (readonly [RegExp, string])[] = [
   [/"source balance is less than amount to be transfered"/, "an account that pays holds less than the amount"],
@@ -7,6 +8,8 @@ const reasons: readonly (readonly [RegExp, string])[] = [
 
 /** Undefined if the text needs no explanation. */
 export function plainReason(text: string): string | undefined {
+  if (/^Fault QuotaExceeded(,|$)/.test(text))
+    return `Nothing has changed: this client may add no more bytes to the state. See: ${commandLine("quota")}`;
   if (!text.startsWith("Execution issue ")) return undefined;
   const reason = reasons.find(([pattern]) => pattern.test(text))?.[1];
   return reason === undefined ? undefined : `Nothing was transferred: ${reason}.`;

@@ -18,7 +18,21 @@ export function renderItems<Item>(
   }
 }
 
-/** A stranger's text must not add lines, or control the terminal. */
+/** Controls, marks of format, fillers, and the blank of Braille. Some of them count as letters or symbols. */
+const unseen = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\u2800]/gu;
+
+/** A stranger's text must not add lines, control the terminal, or pass for another text. */
 export function visible(line: string): string {
-  return line.replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (letter) => `\\u{${letter.codePointAt(0)?.toString(16)}}`);
+  return line.replaceAll(unseen, (letter) => `\\u{${letter.codePointAt(0)?.toString(16)}}`);
+}
+
+/** The same for a text whose lines and tabs stay. */
+export function visibleLines(text: string): string {
+  return text.replaceAll("\r\n", "\n").replaceAll(/[^\n\t]+/g, visible);
+}
+
+/** The same for a line with values in Hopper's notation, with the escapes that nodes use. */
+export function visibleNotation(text: string): string {
+  const escaped = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return text.replaceAll(unseen, (letter) => letter.split("").map(escaped).join(""));
 }

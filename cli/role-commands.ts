@@ -1,4 +1,4 @@
-/** The verbs by which admins say who may publish contracts and use the demo. Each verb's code is loaded when it is called. */
+/** The verbs by which admins say who may publish contracts, use the demo and add to the state. Each verb's code is loaded when it is called. */
 import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
 import { aliases, changeFlags, optionalText } from "./change-flags.ts";
 import type { Context } from "./context.ts";
@@ -72,5 +72,37 @@ export const reclaimCommand: Command<Context> = buildCommand<RoleFlags, [string]
     brief: "Let a member's present key sign for its former keys in contracts",
     customUsage: [{ input: "client0", brief: "after keys rotate client0 --stolen" }],
     fullDescription,
+  },
+});
+
+export const revokeCommand: Command<Context> = buildCommand<RoleFlags, [string], Context>({
+  loader: async () => (await import("./verbs/cluster-roles.ts")).keysRevoke,
+  parameters: { flags, aliases, positional: oneArgument("The client or admin, or a key of a removed one", "name|key") },
+  docs: {
+    brief: "End the policies and roles that a member's former keys have granted",
+    customUsage: [{ input: "client0", brief: "after keys reclaim has listed them" }],
+    fullDescription: `${fullDescription} Ending roles needs rules 4.`,
+  },
+});
+
+export const quotaCommand: Command<Context> = buildCommand<RoleFlags, string[], Context>({
+  loader: async () => (await import("./verbs/quota.ts")).quota,
+  parameters: {
+    flags,
+    aliases,
+    positional: {
+      kind: "array",
+      parameter: { brief: "A size or `default`, and then clients", placeholder: "size|name", parse: textOf },
+    },
+  },
+  docs: {
+    brief: "Show or set how many bytes each client may add to the state",
+    customUsage: [
+      { input: "", brief: "what each client uses, and may use" },
+      { input: "2GiB gateway", brief: "for this client" },
+      { input: "50MB", brief: "for all clients without a quota of their own" },
+      { input: "default gateway", brief: "as for all others again" },
+    ],
+    fullDescription: fullDescription.replace("rules 3", "rules 4"),
   },
 });

@@ -8,9 +8,10 @@ import { textOfBytes } from "../hopper/run/canonical.ts";
 import { consortium } from "../hopper/run/consortium.ts";
 import type { Machine } from "../hopper/run/machine.ts";
 import type { OwnTables } from "../hopper/run/own-tables.ts";
+import { policyOf } from "../hopper/run/policies.ts";
 import { setPolicy } from "../hopper/run/set-policy.ts";
 import type { Table } from "../hopper/run/table.ts";
-import { type Data, principal } from "../hopper/run/value.ts";
+import { type Bytes, type Data, principal } from "../hopper/run/value.ts";
 import { keepReachedTime } from "./agreed-time.ts";
 
 export type Members = {
@@ -32,11 +33,21 @@ const policyGas = 1_000_000;
 
 /**
  * The new key signs for the principal of the old one from now on. If the old key no longer signs for itself, because its owner gave
- * it another policy, that policy stays.
+ * it another policy, that policy stays. From rules 4 on, the `retired` keys that led to the old key lead straight to the new one, so the
+ * gas of a signature does not grow with the rotations.
  */
-export function replaceKey(machine: Machine, { from, to }: KeyChange, now: number): void {
+export function replaceKey(machine: Machine, { from, to }: KeyChange, now: number, retired: ReadonlySet<string>): void {
   const circumstances = { signers: new Set([from]), now, gasLimit: policyGas };
-  setPolicy(machine, keyPrincipal(from), keyPrincipal(to), circumstances);
+  const { failure } = setPolicy(machine, keyPrincipal(from), keyPrincipal(to), circumstances);
+  if (failure !== undefined || machine.rules.number < 4) return;
+  const { policies } = machine.own;
+  const bySuccessor = Map.groupBy(retired, (key) => {
+    const policy = policyOf(policies, keyPrincipal(key));
+    return policy?.[0] === principal.key ? (policy[1] as Bytes).bytes : undefined;
+  });
+  const former = new Set([from]);
+  for (const key of former) for (const earlier of bySuccessor.get(key) ?? []) former.add(earlier);
+  for (const key of former) policies.set(keyPrincipal(key), keyPrincipal(to));
 }
 
 /** From rules 3 on, those who approve changes sign for `key("consortium")`. */

@@ -25,7 +25,6 @@ import { hexOf } from "../hopper/run/show.ts";
 import { exportState, importState, type Recompile } from "../hopper/run/state-bytes.ts";
 import { partsOfKey } from "../hopper/run/table.ts";
 import { giveUp } from "../hopper/run/upgrade.ts";
-import { type Bytes, principal } from "../hopper/run/value.ts";
 import { type ReportedState, reportState } from "./agreed-state.ts";
 import { reportClock } from "./agreed-time.ts";
 import {
@@ -178,8 +177,7 @@ function applyPolicy(
   { who, policy }: Extract<PlainCommand, { kind: "policy" }>,
   { signers, now, retired }: CommandContext,
 ): Outcome {
-  const isRetired = who[0] === principal.key && retired?.has((who[1] as Bytes).bytes) === true;
-  const ran = setPolicy(contracts.machine, who, policy, { signers, now, gasLimit: policyGas }, isRetired);
+  const ran = setPolicy(contracts.machine, who, policy, { signers, now, gasLimit: policyGas }, retired);
   if (ran.failure !== undefined) return failed(faultText(ran));
   return { ok: true, text: `Policy set for ${ran.gasUsed} gas`, diff: shownChanges(contracts.machine, ran.changes) };
 }

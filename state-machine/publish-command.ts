@@ -1,19 +1,25 @@
 /** Commands that publish modules: every node checks and compiles the source itself. */
+import type { CheckedModule } from "../hopper/check/checked-module.ts";
 import { type Checked, checkInStages, checkModule, type Imports } from "../hopper/check/module.ts";
+import { isSameModule } from "../hopper/check/module-hash.ts";
+import { parseModule } from "../hopper/check/reader/parse.ts";
 import { checkUpgrade } from "../hopper/check/upgrade.ts";
+import type { Meter } from "../hopper/core/budget.ts";
 import type { Stages } from "../hopper/core/stages.ts";
 import type { IrModule } from "../hopper/ir/ir.ts";
 import { lowerWithinBudget } from "../hopper/lower/lower-module.ts";
+import type { Circumstances } from "../hopper/run/execution.ts";
 import type { Machine } from "../hopper/run/machine.ts";
-import { continueUpgrade, type Publishing, publish } from "../hopper/run/publish.ts";
+import { continueUpgrade, gasOfSource, type Publishing, publish, tryPermission } from "../hopper/run/publish.ts";
 import { decodeContractCommand, mayPublish, type PlainCommand } from "./contract-command.ts";
 import type { CommandContext, Contracts } from "./contracts.ts";
 import { givenUpText, rowsLeftText } from "./long-upgrade.ts";
 import { failed, type Outcome } from "./outcome.ts";
+import { publishedAlreadyText } from "./published-already.ts";
 import { byKey, faultText, placeOf, shownChanges } from "./show-outcome.ts";
-import { mayRun } from "./signed-command.ts";
+import { mayRun, signersOf } from "./signed-command.ts";
 
-/** The gas of a publication is bounded by the length of its source, and so by that of a command. */
+/** For the source, the authority and the first migrations. From rules 4 on, each step of the checker costs a gas more, which its budget bounds. */
 const publishGas = 1_000_000;
 
 type Publish = Extract<PlainCommand, { kind: "publish" }>;
@@ -23,6 +29,7 @@ type Ahead = Publish & {
   readonly rules: number;
   readonly modules: number;
   readonly stages: Stages<Checked>;
+  readonly meter: Meter;
   result: Checked | undefined;
 };
 
@@ -31,12 +38,14 @@ const checkedAhead = new WeakMap<Contracts, Ahead>();
 /**
  * Checks the source of a publication that is applied next, at `index`, until `mustPause`. The next call goes on from there, so the caller
  * can do other work meanwhile. It changes no outcome. Returns false if the payload needs no check, or is checked already.
+ * With `sender`, the client of the entry, it also skips what will be refused for lack of permission.
  */
 export function checkAhead(
   contracts: Contracts,
   payload: Uint8Array,
   index: number,
   mustPause: () => boolean,
+  sender?: Pick<CommandContext, "signers" | "now">,
 ): boolean {
   const whole = mayPublish(payload) ? decodeContractCommand(payload) : undefined;
   const command = whole?.kind === "signed" ? whole.inner : whole;
@@ -46,11 +55,19 @@ export function checkAhead(
   const begun = aheadOf(contracts, command);
   // Validators refuse such commands quickly, so a flood of them would leave the caller behind.
   if (begun === undefined && whole?.kind === "signed" && !mayRun(contracts, whole, index)) return false;
+  if (begun === undefined && sender !== undefined) {
+    const signers =
+      whole?.kind === "signed" ? new Set(signersOf(whole.keys, contracts.machine.sha256)) : sender.signers;
+    if (outcomeUnchecked(contracts, command, { signers, now: sender.now, gasLimit: publishGas }) !== undefined)
+      return false;
+  }
+  const meter = { steps: 0 };
   const ahead = begun ?? {
     ...command,
     rules: rules.number,
     modules: modules.size,
-    stages: checkInStages(command.source, command.path, importsOf(contracts), rules.number),
+    stages: checkInStages(command.source, command.path, importsOf(contracts), rules.number, meter),
+    meter,
     result: undefined,
   };
   if (ahead.result !== undefined) return false;
@@ -73,17 +90,21 @@ export function applyPublish(contracts: Contracts, command: Publish, { signers, 
   const { path, source } = command;
   const { machine, checked } = contracts;
   const circumstances = { signers, now, gasLimit: publishGas };
-  const ahead = aheadOf(contracts, command)?.result;
+  const ahead = aheadOf(contracts, command);
   checkedAhead.delete(contracts);
   const underWay = machine.upgrades.get(path);
   // Do not compile it again: the modules that it imports may have newer versions by now.
   if (underWay?.source === source) {
     const { ir } = underWay.linked;
-    const ran = continueUpgrade(machine, underWay, circumstances);
-    if (ran.failure !== undefined) checked.delete(ir.hash);
+    const ran = continueUpgrade(machine, underWay, circumstances, quotaBytesOf(source, checked.get(ir.hash)));
+    if (ran.failure !== undefined && ran.upgrade !== undefined) checked.delete(ir.hash);
     return outcomeOf(machine, ir, ran);
   }
-  const result = ahead ?? checkModule(source, path, importsOf(contracts), machine.rules.number);
+  const early = outcomeUnchecked(contracts, command, circumstances);
+  if (early !== undefined) return early;
+  const meter = ahead?.result === undefined ? { steps: 0 } : ahead.meter;
+  const result = ahead?.result ?? checkModule(source, path, importsOf(contracts), machine.rules.number, meter);
+  const checkGas = machine.rules.number >= 4 ? meter.steps : 0;
   if (!result.ok) {
     const [first] = result.diagnostics;
     const more = result.diagnostics.length - 1;
@@ -91,6 +112,8 @@ export function applyPublish(contracts: Contracts, command: Publish, { signers, 
     return failed(`Error: module ${path} does not check${where}${more > 0 ? `, and ${more} more` : ""}`);
   }
   const { module } = result;
+  const same = machine.rules.number >= 4 ? publishedAs(contracts, module) : undefined;
+  if (same !== undefined) return publishedAlready(machine, command, same, checkGas);
   const current = machine.names.get(path)?.current;
   const before = current === undefined ? undefined : checked.get(current);
   const [flaw] = before === undefined ? [] : checkUpgrade(before, module);
@@ -101,11 +124,48 @@ export function applyPublish(contracts: Contracts, command: Publish, { signers, 
   }
   const ir = lowerWithinBudget(module, machine.rules);
   if (ir === null) return failed(`Error: module ${path} takes too long to compile: its types grow too large`);
-  const publication = { ir, source, imports: module.core.imports };
-  const ran = publish(machine, publication, circumstances);
+  const publication = { ir, source, imports: module.core.imports, bytes: quotaBytesOf(source, module), checkGas };
+  const ran = publish(machine, publication, { ...circumstances, gasLimit: publishGas + checkGas });
   // An upgrade that has only started is included; no module can import it before it is complete.
   if (ran.failure === undefined) checked.set(module.hash, module);
   return outcomeOf(machine, ir, ran);
+}
+
+/** From rules 4 on: the outcome if it needs no check, since the text is that of the current version, or the signers may not publish it. */
+function outcomeUnchecked(contracts: Contracts, command: Publish, circumstances: Circumstances): Outcome | undefined {
+  const { machine } = contracts;
+  if (machine.rules.number < 4) return undefined;
+  const { path, source } = command;
+  const current = machine.modules.get(machine.names.get(path)?.current ?? "");
+  if (current?.source === source) {
+    const { ir, modules } = current.linked;
+    const { uses } = parseModule(source).tree;
+    // With a newer version of an import, the same text is another module.
+    const isSame = uses.every(
+      (use) => use.hash !== null || modules.has(machine.names.get(use.path.name)?.current ?? ""),
+    );
+    if (isSame) return publishedAlready(machine, command, ir.hash);
+  }
+  const tried = tryPermission(machine, path, circumstances);
+  return tried.failure === undefined ? undefined : failed(faultText(tried));
+}
+
+/** The hash under which a module is published; undefined if it is not. */
+function publishedAs(contracts: Contracts, module: CheckedModule): string | undefined {
+  return [module.hash, module.codeHash].find((hash) => {
+    const published = importsOf(contracts)(module.path, hash);
+    return published !== undefined && isSameModule(published, module);
+  });
+}
+
+function publishedAlready({ names }: Machine, { path, source }: Publish, hash: string, checkGas = 0): Outcome {
+  const text = publishedAlreadyText(path, hash, names.get(path)?.current ?? hash);
+  return { ok: true, text: `${text}, for ${gasOfSource(source) + checkGas} gas`, diff: [] };
+}
+
+/** Nodes keep a module checked and compiled, which takes many times the bytes of its source and its core. */
+function quotaBytesOf(source: string, module: CheckedModule | undefined): number {
+  return 8192 + 16 * (source.length + (module?.bytes.length ?? 0));
 }
 
 function outcomeOf(machine: Machine, { path, hash }: IrModule, ran: Publishing): Outcome {

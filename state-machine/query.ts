@@ -182,10 +182,10 @@ function compileAlone(parts: Parts, { check, constants }: Learning): CompiledQue
   return ir === null || command === undefined || command.withFunctions ? undefined : { ir, command };
 }
 
-function askedOf({ lineage, tables, eventWeighers, modules }: Linked, query: CompiledQuery): Asked {
+function askedOf({ lineage, tables, eventWeighers, modules, findModule }: Linked, query: CompiledQuery): Asked {
   if ("refused" in query) return query;
   const { ir, command } = query;
-  return { linked: { ir, lineage, tables, eventWeighers, modules, compiled: [] }, command };
+  return { linked: { ir, lineage, tables, eventWeighers, modules, findModule, compiled: [] }, command };
 }
 
 /** False if the text has further declarations in the place of an expression: their tables would not exist. */

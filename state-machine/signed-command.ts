@@ -3,10 +3,13 @@
  *
  * Rules 1 and 2  the submitting client counts as a signer; a command is spent when it succeeds; its mark stays forever
  * Rules 3        only the listed keys count; a command with valid signatures is spent whatever its outcome; expired marks go
+ * Rules 4        the mark counts against the quota of the submitting client; if there is no room for it, the command is not spent
  */
 import { bytesOfText, textOfBytes } from "../hopper/run/canonical.ts";
 import type { Signers } from "../hopper/run/execution.ts";
+import { chargeAhead, exceedsQuota, quotaExceeded } from "../hopper/run/quota.ts";
 import { recentKey } from "../hopper/run/recent-keys.ts";
+import { quotaBytesOf } from "../hopper/run/row.ts";
 import type { Table } from "../hopper/run/table.ts";
 import type { Bytes } from "../hopper/run/value.ts";
 import {
@@ -128,7 +131,7 @@ export function applyVerified(contracts: Contracts, given: CommandContext, run: 
   return runOnce(contracts, { inner, until, mark, listed, isInvalid }, given, run);
 }
 
-function signersOf(keys: readonly string[], sha256: (bytes: Uint8Array) => Uint8Array): string[] {
+export function signersOf(keys: readonly string[], sha256: (bytes: Uint8Array) => Uint8Array): string[] {
   return keys.map((key) => textOfBytes(sha256(bytesOfText(key))));
 }
 
@@ -162,9 +165,18 @@ function runOnce(contracts: Contracts, signed: Signed, given: CommandContext, ru
   }
   spent.write(row, given.index);
   if (until < (firstExpiry.get(spent) ?? 0)) firstExpiry.set(spent, until);
-  removeExpired(spent, given.index);
-  return withMark(run(contracts, inner, { ...given, signers }), { key: mark, value: given.index });
+  const bytes = quotaBytesOf(row);
+  chargeAhead(machine.usage, spent.id, bytes - removeExpired(spent, given.index));
+  // Other commands may free the room for their marks.
+  const isRefused = inner.kind === "publish" && exceedsQuota(machine);
+  const applied = isRefused ? noRoom : run(contracts, inner, { ...given, signers });
+  if (applied.ok || !exceedsQuota(machine)) return withMark(applied, { key: mark, value: given.index });
+  spent.remove(row);
+  chargeAhead(machine.usage, spent.id, -bytes);
+  return noRoom;
 }
+
+const noRoom = failed(`Fault ${quotaExceeded}, for 0 gas`);
 
 /** Most commands have one key. A `Set` would have to hash it. */
 function setOf(keys: readonly string[]): Signers {
@@ -211,12 +223,16 @@ function untilAt(bytes: string, start: number): number {
   return until;
 }
 
-function removeExpired(spent: Table, index: number): void {
-  if (index <= (firstExpiry.get(spent) ?? 0)) return;
+/** Returns the bytes that it frees. */
+function removeExpired(spent: Table, index: number): number {
+  if (index <= (firstExpiry.get(spent) ?? 0)) return 0;
+  let freed = 0;
   for (const row of Iterator.from(spent.rowsFrom(markHead)).take(marksRemovedMax).toArray()) {
     const until = untilAt(row.bytes, markHead.length);
     firstExpiry.set(spent, until);
-    if (until >= index) return;
+    if (until >= index) break;
+    freed += quotaBytesOf(row);
     spent.remove(row);
   }
+  return freed;
 }

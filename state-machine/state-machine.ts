@@ -10,9 +10,11 @@ import type { Rules } from "../hopper/ir/rules.ts";
 import { bytesOfText, textOfBytes } from "../hopper/run/canonical.ts";
 import type { FrozenState } from "../hopper/run/freeze.ts";
 import type { Evaluator } from "../hopper/run/machine.ts";
+import { type ClientUse, fullestClients, setPayer } from "../hopper/run/quota.ts";
 import { freezeMachine } from "../hopper/run/state-bytes.ts";
 import { agreedState, lastReport, type ReportedState } from "./agreed-state.ts";
 import { agreedTime, asksTime, keepReachedTime, lastReportedTime } from "./agreed-time.ts";
+import { answerAuthority } from "./authority-listing.ts";
 import { appointConsortium, forgetValidators, type KeyChange, type Members, replaceKey } from "./change-members.ts";
 import { isContractCommand } from "./contract-command.ts";
 import {
@@ -61,6 +63,10 @@ export type StateMachine = {
   readonly query: (question: Uint8Array) => Uint8Array;
   /** Read only. */
   readonly contracts: Contracts;
+  /** Who signs a client's plain commands, in the form of `CommandContext`. */
+  readonly signersOf: (client: number) => ReadonlySet<string>;
+  /** The clients that are closest to their quotas, the closest first. */
+  readonly fullestClients: () => readonly ClientUse[];
   /** The time that contracts see now, in milliseconds since 1970. */
   readonly now: () => number;
   /** 32 bytes. Takes time in proportion to the state, once after each change. */
@@ -94,6 +100,9 @@ function inForce(members: Members, sha256: StateMachineOptions["sha256"]): InFor
   const retired = new Set([...(members.retired ?? [])].map((key) => textOfBytes(sha256(bytesOfText(key)))));
   return { members, retired, signersOf, honest: validators.size - faulty, demoRefusals: new Map() };
 }
+
+/** Each becomes two series of metrics. */
+const clientsReportedMax = 20;
 
 const nobody: ReadonlySet<string> = new Set();
 
@@ -148,10 +157,13 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
 
   return {
     contracts,
+    signersOf: (client) => present.signersOf.get(client) ?? nobody,
+    fullestClients: () => fullestClients(contracts.machine, clientsReportedMax),
     now: () => now,
     apply: (payload, client, index, verified) => {
       hash = undefined;
       home.openRows.trim();
+      setPayer(contracts.machine, client);
       if (isContractCommand(payload)) return bytesOf(contracts, applyContract(payload, client, index, verified));
       const refusal = refusalOfDemo(contracts, present, client);
       return refusal === null ? runDemo(payload) : encodeOutcomeInPlace(refusal);
@@ -165,7 +177,8 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
     },
     changeMembers: (next, replaced) => {
       hash = undefined;
-      for (const keys of replaced) replaceKey(contracts.machine, keys, now);
+      setPayer(contracts.machine, undefined);
+      for (const keys of replaced) replaceKey(contracts.machine, keys, now, present.retired);
       forgetValidators(own, present.members, next, now);
       // Under rules 1 and 2 the time stays as it is until a validator's next command, and may then go back.
       if (contracts.machine.rules.number >= 3) {
@@ -201,7 +214,9 @@ function answerBytes(contracts: Contracts, bytes: Uint8Array, now: number): Uint
   const question = decodeQuestion(bytes);
   if (question === undefined)
     return encodeOutcomeInPlace(
-      answerListing(contracts.machine, bytes) ?? failed("Error: not a question for contracts"),
+      answerListing(contracts, bytes) ??
+        answerAuthority(contracts.machine, bytes) ??
+        failed("Error: not a question for contracts"),
     );
   try {
     return encodeOutcomeInPlace(answerQuestion(contracts, question, now));

@@ -14,6 +14,8 @@ import type { TimeSpent } from "./time-spent.ts";
 
 /** A deterministic state machine: equal commands in equal order give equal outcomes and hashes on every node. */
 export type StateMachine = {
+  /** For the status: the clients that are closest to their quotas. */
+  readonly fullestClients?: () => readonly object[];
   /**
    * Applies a client's command at log index `index`, and returns the canonical bytes of its outcome, valid until the
    * next call. A command that fails changes nothing. Never throws. `verified` comes from `Io.verifiedIn`.

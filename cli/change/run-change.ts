@@ -10,6 +10,7 @@ import { changerIdOf, type InForce } from "../../wire/configuration.ts";
 import { approvalsNeeded } from "../../wire/next-configuration.ts";
 import type { Checked, Configuration } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
+import { holderOf, reportOpenGrants } from "../contract/open-grants.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
 import { type Approver, approve, approvedBy, writeChange } from "./change-file.ts";
@@ -114,6 +115,30 @@ export async function approveAndSend(
   return undefined;
 }
 
+/** The policies that a removed member has set go on, since it may have handed its rights to a successor. */
+async function reportRemoved(
+  context: Context,
+  opened: Opened,
+  next: Configuration,
+  { steps }: Change,
+  seconds: number,
+): Promise<void> {
+  const removed = steps.flatMap(({ step }) => (step?.$case === "remove" ? step.value : []));
+  const holders = removed.flatMap(({ role, id }) =>
+    role === "client" || role === "admin" ? holderOf(next, role, id) : [],
+  );
+  if (holders.length === 0) return;
+  // The key that has asked the nodes so far may be the removed one.
+  const reported = await withOperator(context, { dir: opened.folders.dir, timeout: seconds }, (cluster) =>
+    reportOpenGrants(context, cluster, next, holders, seconds),
+  );
+  if (reported.ok) return;
+  for (const { argument } of holders)
+    context.process.stderr.write(
+      `warning: policies that it has set may still hold. Next: ${commandLine("keys", "revoke", argument)}\n`,
+    );
+}
+
 async function send(
   context: Context,
   { timeout, output }: ChangeFlags,
@@ -140,6 +165,7 @@ async function send(
     const steps = describeChange(survey.inForce.configuration, change);
     const item = { index: next.configuration.index, steps };
     context.process.stdout.write(renderItems(output, [item], () => `in force from ${showIndex(item.index)} on`));
+    await reportRemoved(context, opened, next.configuration, change, timeout);
     return next;
   } catch (error) {
     if (error instanceof Overtaken) fail(context, exitCodes.failed, `${error.message}: run the command again`);

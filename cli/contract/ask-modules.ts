@@ -1,5 +1,6 @@
 /** Asks the cluster for its published modules, within the verb's `--timeout`. */
 
+import type { JunoClient } from "../../client/client.ts";
 import { type PublishedModules, publishedModules } from "../../client/contracts/published-modules.ts";
 import { ConflictingChanges } from "../../client/job.ts";
 import { openClient } from "../../client/open-client.ts";
@@ -19,16 +20,23 @@ export async function askModules(context: Context, flags: ClientFlags, path?: st
   const opened = await openClient(flags, context.process.env);
   if (!opened.ok) return { ...opened, code: exitCodes.usage };
   await using client = opened.value.client;
-  return await withinTimeout(context, flags, client, async (signal): Promise<Listed> => {
-    try {
-      return { ok: true, value: await publishedModules(client, { signal, ...(path === undefined ? {} : { path }) }) };
-    } catch (error) {
-      if (error instanceof ConflictingChanges)
-        return { ok: false, reason: error.message, code: exitCodes.verification };
-      if (!signal.aborted) return { ok: false, reason: String(error), code: exitCodes.failed };
-      const why = waitingFor(client.status());
-      const next = why.includes(" status") ? "" : `. Next: ${commandLine("status")}`;
-      return { ok: false, reason: `no answer in time, and nothing was sent: ${why}${next}`, code: exitCodes.pending };
-    }
-  });
+  return await withinTimeout(context, flags, client, (signal) =>
+    listModules(client, { signal, ...(path === undefined ? {} : { path }) }),
+  );
+}
+
+/** The same with a client that is open. */
+export async function listModules(
+  client: JunoClient,
+  options: Parameters<typeof publishedModules>[1] & { readonly signal: AbortSignal },
+): Promise<Listed> {
+  try {
+    return { ok: true, value: await publishedModules(client, options) };
+  } catch (error) {
+    if (error instanceof ConflictingChanges) return { ok: false, reason: error.message, code: exitCodes.verification };
+    if (!options.signal.aborted) return { ok: false, reason: String(error), code: exitCodes.failed };
+    const why = waitingFor(client.status());
+    const next = why.includes(" status") ? "" : `. Next: ${commandLine("status")}`;
+    return { ok: false, reason: `no answer in time, and nothing was sent: ${why}${next}`, code: exitCodes.pending };
+  }
 }

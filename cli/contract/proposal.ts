@@ -34,6 +34,6 @@ export function readProposal({ process: { stderr } }: Context, file: string): Ch
       reason: `${file} is not a command for several keys (${proposal.reason}); make one with ${juno} contract call --keys`,
     };
   } catch (error) {
-    return { ok: false, reason: unreadable(error, file, "correct the path") };
+    return { ok: false, reason: visible(unreadable(error, file, "correct the path")) };
   }
 }

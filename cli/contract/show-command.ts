@@ -4,39 +4,57 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import type { IrModule, Shape } from "../../hopper/ir/ir.ts";
 import { lowerModule } from "../../hopper/lower/lower-module.ts";
 import { bytesOfText } from "../../hopper/run/canonical.ts";
+import { equal } from "../../hopper/run/compare.ts";
 import { consortium } from "../../hopper/run/consortium.ts";
 import { decode } from "../../hopper/run/decode.ts";
+import { bytesOfQuota } from "../../hopper/run/quota.ts";
 import { showUpTo } from "../../hopper/run/show.ts";
 import { partsOfKey } from "../../hopper/run/table.ts";
-import type { Data } from "../../hopper/run/value.ts";
+import { type Data, principal as tags } from "../../hopper/run/value.ts";
 import { createLibrary, type FindSource, loadModule } from "../../hopper/tools/load-modules.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { ContractExpectation, PlainCommand } from "../../state-machine/contract-command.ts";
+import { visible, visibleLines, visibleNotation } from "../print-data.ts";
 
-const shownMax = 10_000;
+/** More than any value in a command takes, unless names of constructors are very long: a signer has to see all that it signs. */
+const shownMax = 4_000_000;
 const principal = { of: "Principal" } as const;
 
-/** Arguments of a module whose source is not found are shown as bytes. */
+/** Arguments of a module whose source is not found are shown as bytes. Every text in the command may be a stranger's. */
 export function showCommand(command: PlainCommand, find: FindSource): string {
   switch (command.kind) {
     case "publish":
-      return `publish ${command.path}:\n${command.source}`;
+      return `publish ${visible(command.path)}:\n${visibleLines(command.source)}`;
     case "policy": {
       const [who, policy] = [command.who, command.policy].map(showPrincipal);
+      const bytes = isQuotaRole(command.who) ? bytesOfQuota(command.policy) : undefined;
+      if (bytes !== undefined) return `${who} becomes ${bytes} bytes`;
       if (who === policy) return `${who} has no policy any more`;
       return `${policy} speaks for ${who}`;
     }
     case "call": {
       const { module, command: name, gasLimit, expect } = command;
       const limits = expect.map((one) => `, expecting ${expectationOf(one, find)}`);
-      return `${module}.${name}(${argumentsOf(command, find).join(", ")}) for at most ${gasLimit} gas${limits.join("")}`;
+      const args = argumentsOf(command, find).join(", ");
+      return visibleNotation(
+        `${nameOf(module)}.${nameOf(name)}(${args}) for at most ${gasLimit} gas${limits.join("")}`,
+      );
     }
   }
 }
 
-function showPrincipal(who: Data): string {
+/** A name with other characters is quoted, since it could imitate the rest of the line. */
+function nameOf(name: string): string {
+  return /^[\w/.']+$/.test(name) ? name : JSON.stringify(name);
+}
+
+function isQuotaRole([tag, organisation, name]: Data): boolean {
+  return tag === tags.role && equal(organisation as Data, consortium(sha256)) && /^quota( \d+)?$/.test(String(name));
+}
+
+export function showPrincipal(who: Data): string {
   const show = (one: Data): string => showUpTo(shownMax, one, principal, []).text;
-  return show(who).replaceAll(show(consortium(sha256)), 'key("consortium")');
+  return visibleNotation(show(who).replaceAll(show(consortium(sha256)), 'key("consortium")'));
 }
 
 function argumentsOf({ module, command, args }: Extract<PlainCommand, { kind: "call" }>, find: FindSource): string[] {
@@ -55,7 +73,7 @@ function expectationOf({ table, account, unit, least }: ContractExpectation, fin
   const found = ir?.tables.find(({ name }) => name === table.slice(dot + 1));
   const [unitShape, accountShape] = found === undefined ? [] : partsOfKey(found);
   const inside = `${unit === "" ? "" : `${shown(unit, unitShape, ir)}, `}${shown(account, accountShape, ir)}`;
-  return `${table}[${inside}] >= ${least}`;
+  return `${nameOf(table)}[${inside}] >= ${least}`;
 }
 
 function moduleOf(path: string, find: FindSource): IrModule | undefined {

@@ -1,4 +1,4 @@
-/** `juno publishers`, `demo` and `keys reclaim`: short forms of `contract policy` that the admins sign. */
+/** `juno publishers`, `demo`, `keys reclaim` and `keys revoke`: short forms of `contract policy` that the admins sign. */
 import { randomInt } from "node:crypto";
 import { readIdentity } from "../../client/open-client.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
@@ -16,6 +16,7 @@ import type { Checked, Configuration, Member } from "../../wire/types.ts";
 import { listOf } from "../change/describe.ts";
 import { approversIn, type Opened, withOperator } from "../change/open-operator.ts";
 import { type Context, fail } from "../context.ts";
+import { askPolicies, findHolder, mayRevoke, openGrants, reportOpenGrants } from "../contract/open-grants.ts";
 import { writeProposal } from "../contract/proposal.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type SendFlags, sendPayloads } from "./send.ts";
@@ -63,6 +64,41 @@ export async function keysReclaim(this: Context, flags: RoleFlags, name: string)
     const policy = principalOf(member);
     return { ok: true, value: former.map((key, i) => ({ who: principalOf(key), policy, name: `reclaim-${i + 1}` })) };
   });
+  await reportWhatStays(this, flags, name);
+}
+
+/** Ends the policies that a member's former keys may have set for themselves and for their roles. The member may have been removed. */
+export async function keysRevoke(this: Context, flags: RoleFlags, given: string): Promise<void> {
+  await setPolicies(this, flags, async (configuration, cluster) => {
+    const holder = findHolder(configuration, given);
+    if (!holder.ok) return holder;
+    const policies = await askPolicies(cluster, flags.timeout);
+    if (!policies.ok) return policies;
+    const open = openGrants(policies.value, holder.value).filter((one) => mayRevoke(configuration, holder.value, one));
+    if (open.length === 0) this.process.stderr.write("no policy of its retired keys is left for the admins to end\n");
+    const { present } = holder.value;
+    const grants = open.map(({ who }, i): Grant => {
+      const isReclaimed = who[0] === principal.key && present !== undefined;
+      return { who, policy: isReclaimed ? [principal.key, { bytes: present }] : who, name: `revoke-${i + 1}` };
+    });
+    return { ok: true, value: grants };
+  });
+  await reportWhatStays(this, flags, given);
+}
+
+/** Also while the commands wait for further signatures, since nobody would list the policies afterwards. */
+async function reportWhatStays(context: Context, flags: RoleFlags, given: string): Promise<void> {
+  if (context.process.exitCode && context.process.exitCode !== exitCodes.pending) return;
+  const reported = await withOperator(context, flags, async (cluster) => {
+    const { configuration } = cluster.survey.inForce;
+    const holder = findHolder(configuration, given);
+    await reportOpenGrants(context, cluster, configuration, holder.ok ? [holder.value] : [], flags.timeout);
+  });
+  if (!reported.ok)
+    context.process.stderr.write(`warning: the policies that still hold are not known: ${reported.reason}\n`);
+  context.process.stderr.write(
+    `A thief may also have upgraded modules, or given away keys that it signed for: ${commandLine("audit")} lists what each key has signed\n`,
+  );
 }
 
 function principalOf({ publicKey }: Pick<Member, "publicKey">): Data {
@@ -77,13 +113,16 @@ async function grantRole(context: Context, flags: RoleFlags, role: ClusterRole, 
   });
 }
 
-async function setPolicies(
+export async function setPolicies(
   context: Context,
   flags: RoleFlags,
-  grantsOf: (configuration: Configuration) => Checked<readonly Grant[]>,
+  grantsOf: (
+    configuration: Configuration,
+    cluster: Opened,
+  ) => Checked<readonly Grant[]> | Promise<Checked<readonly Grant[]>>,
 ): Promise<void> {
   const opened = await withOperator(context, flags, async (cluster): Promise<Checked<Prepared>[]> => {
-    const grants = grantsOf(cluster.survey.inForce.configuration);
+    const grants = await grantsOf(cluster.survey.inForce.configuration, cluster);
     return grants.ok ? grants.value.map((grant) => prepare(cluster, flags, grant)) : [grants];
   });
   if (!opened.ok) return fail(context, exitCodes.failed, opened.reason);
@@ -148,7 +187,7 @@ function chooseSigners(configuration: Configuration, preferred: readonly string[
   return { ok: true, value: [...new Set([...first.value, ...approvers])].slice(0, thresholdOf(configuration)) };
 }
 
-function membersNamed(members: readonly Member[], names: readonly string[]): Checked<readonly Member[]> {
+export function membersNamed(members: readonly Member[], names: readonly string[]): Checked<readonly Member[]> {
   const known = members.map(({ name }) => name);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) return { ok: false, reason: `nobody is called "${unknown}"; known are ${listOf(known)}` };

@@ -1,29 +1,41 @@
 /** `juno contract publish`: sends modules, writes one for several keys to sign, or only checks them against the cluster's versions. */
 
+import type { JunoClient } from "../../client/client.ts";
 import { withImports } from "../../client/contracts/written-call.ts";
-import { readSource, sourceFinder } from "../../client/find-source.ts";
+import { readSource, sourceFinder, standardSource } from "../../client/find-source.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
 import type { CheckedModule } from "../../hopper/check/checked-module.ts";
 import { checkModule } from "../../hopper/check/module.ts";
 import { checkUpgrade } from "../../hopper/check/upgrade.ts";
-import { newestRules, rulesOf } from "../../hopper/ir/rules.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { renewsStandard } from "../../hopper/ir/standard-versions.ts";
-import { createLibrary, loadModule, pathOf, type Source } from "../../hopper/tools/load-modules.ts";
+import { createLibrary, loadModule, pathOf } from "../../hopper/tools/load-modules.ts";
 import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
-import { encodeContractCommand, type PlainCommand } from "../../state-machine/contract-command.ts";
-import { importsAmong, type Recheck, recheck, startRecheck } from "../../state-machine/recheck.ts";
+import { standardForRules } from "../../hopper/tools/standard-for-rules.ts";
+import { encodeContractCommand } from "../../state-machine/contract-command.ts";
+import { publishedAlreadyText } from "../../state-machine/published-already.ts";
+import { importsAmong, type Recheck } from "../../state-machine/recheck.ts";
 import type { Checked } from "../../wire/types.ts";
 import { listOf } from "../change/describe.ts";
 import { type Context, fail } from "../context.ts";
-import { askModules } from "../contract/ask-modules.ts";
+import { askModules, listModules } from "../contract/ask-modules.ts";
+import {
+  type Binder,
+  bindImports,
+  createBinder,
+  loadPaths,
+  type ModuleFile,
+  publishedVersion,
+  usesOf,
+  withPins,
+} from "../contract/bind-imports.ts";
 import { publishedPart, warnOfDeadKeys } from "../contract/dead-keys.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { withClient } from "../with-client.ts";
 import { type ForSigning, sendOrPropose } from "./contract-sign.ts";
-import { type SendFlags, sendPayloads } from "./send.ts";
+import { printSent, type SendFlags, type Sent, sendInOrder } from "./send.ts";
 
 export type PublishFlags = SendFlags & ForSigning & { readonly check: boolean };
-
-type ModuleFile = Source & { readonly path: string };
 
 export async function contractPublish(this: Context, flags: PublishFlags, ...files: readonly string[]): Promise<void> {
   const read = readModules(files);
@@ -33,15 +45,122 @@ export async function contractPublish(this: Context, flags: PublishFlags, ...fil
   if (flags.check && (flags.keys ?? flags.out ?? flags.until) !== undefined)
     this.process.stderr.write("warning: --keys, --until and --out were ignored: --check writes no file\n");
   if (flags.check) return checkAgainstCluster(this, flags, modules);
-  const commands = modules.map(({ path, text }): PlainCommand => ({ kind: "publish", path, source: text }));
-  if (flags.keys !== undefined || flags.out !== undefined || flags.until !== undefined) {
-    const [command, ...more] = commands;
-    if (command !== undefined && more.length === 0) return sendOrPropose(this, flags, command);
-    return fail(this, exitCodes.usage, "several keys sign one module at a time: give one file");
+  if (flags.keys === undefined && flags.out === undefined && flags.until === undefined)
+    return withClient(this, flags, (client, signal) =>
+      publishInOrder({ context: this, client, signal }, flags, modules),
+    );
+  const [module, ...more] = modules;
+  if (module !== undefined && more.length === 0) return propose(this, flags, module);
+  return fail(this, exitCodes.usage, "several keys sign one module at a time: give one file");
+}
+
+type Sender = { readonly context: Context; readonly client: JunoClient; readonly signal: AbortSignal };
+
+/** Stops at the first refusal, since later modules may import the refused one. */
+async function publishInOrder(sender: Sender, flags: SendFlags, modules: readonly ModuleFile[]): Promise<void> {
+  const { context, client, signal } = sender;
+  const listed = await listModules(client, { signal });
+  if (!listed.ok) return fail(context, listed.code, listed.reason);
+  // Nodes that list no modules know rules 1 and 2 only.
+  const binder = createBinder(sourceFinder(modules), listed.value?.rules ?? 2, listed.value?.modules);
+  const items: Sent[] = [];
+  let refusal: string | undefined;
+  for (const module of modules) {
+    refusal = await publishOne(sender, binder, forRules(context, binder, module), items);
+    if (refusal !== undefined || !isSuccess(items.at(-1))) break;
   }
-  await sendPayloads(this, flags, commands.map(encodeContractCommand));
-  if (!this.process.exitCode) await reportOpenProcs(this, flags, modules);
-  else if (this.process.exitCode === exitCodes.failed) await reportOldRules(this, flags, modules);
+  printSent(context, flags, items, modules.length);
+  if (refusal !== undefined) fail(context, exitCodes.failed, refusal);
+  const left = modules.length - items.length;
+  if (context.process.exitCode === exitCodes.failed && left > 0)
+    context.process.stderr.write(`not sent: ${listOf(modules.slice(-left).map(({ file }) => file))}\n`);
+}
+
+function isSuccess(item: Sent | undefined): boolean {
+  return item !== undefined && "ok" in item && item.ok;
+}
+
+/** Adds the result to `items`, if there is one. Returns a reason that the result does not give. */
+async function publishOne(
+  sender: Sender,
+  binder: Binder,
+  module: ModuleFile,
+  items: Sent[],
+): Promise<string | undefined> {
+  const { context, client, signal } = sender;
+  const { path, file } = module;
+  const already = alreadyPublished(binder, module);
+  if (already !== undefined) {
+    items.push(already);
+    return undefined;
+  }
+  const source = (await upgradeUnderWay(sender, module)) ?? boundSource(context, binder, module);
+  if (!source.ok) return source.reason;
+  const payload = encodeContractCommand({ kind: "publish", path, source: source.value });
+  const [sent] = await sendInOrder(context, client, [payload], signal);
+  if (sent === undefined) throw new Error("assert: a command has a result, or is pending");
+  const listed = await listModules(client, { signal, start: binder.sources.length });
+  const added = (listed.ok ? listed.value?.modules : undefined) ?? [];
+  binder.sources.push(...added);
+  // Somebody else may have published the same module meanwhile.
+  const same = "ok" in sent && !sent.ok ? alreadyPublished(binder, module) : undefined;
+  items.push(same ?? sent);
+  if (same !== undefined || !("ok" in sent)) return undefined;
+  if (!sent.ok) return whyRulesRefuse(binder, module);
+  loadPaths(binder, [path]);
+  context.process.stderr.write(openProcs(binder, path));
+  const versions = added.filter((one) => one.path === path);
+  if (versions.findIndex((one) => one.source === source.value) <= 0) return undefined;
+  return `${file} follows a version of ${path} that somebody else has published a moment before, and has its rows: use another path`;
+}
+
+function alreadyPublished(binder: Binder, module: ModuleFile): Sent | undefined {
+  const hash = publishedVersion(binder, module)?.hash;
+  const current = binder.known.versions.get(module.path)?.at(-1)?.hash;
+  if (hash === undefined || current === undefined) return undefined;
+  return { ok: true, text: publishedAlreadyText(module.path, hash, current), diff: [] };
+}
+
+/** The source of an upgrade in progress, if it is this file. Only that text continues it, with the pins that it had at its start. */
+async function upgradeUnderWay(
+  { client, signal }: Sender,
+  { path, text }: ModuleFile,
+): Promise<Checked<string> | undefined> {
+  if (!text.includes("migrate") || usesOf(text).length === 0) return undefined;
+  const listed = await listModules(client, { signal, path });
+  const value = listed.ok ? listed.value?.underWay : undefined;
+  return value !== undefined && withPins(value, () => "") === withPins(text, () => "")
+    ? { ok: true, value }
+    : undefined;
+}
+
+function boundSource({ process: { stderr } }: Context, binder: Binder, module: ModuleFile): Checked<string> {
+  const bound = bindImports(binder, module);
+  if (!bound.ok) return bound;
+  for (const note of bound.value.notes) stderr.write(`warning: ${note}\n`);
+  return { ok: true, value: bound.value.source };
+}
+
+function forRules({ process: { stderr } }: Context, { known }: Binder, module: ModuleFile): ModuleFile {
+  if (standardSource(module.path)?.text !== module.text) return module;
+  const text = standardForRules(module.text, known.rules.number);
+  if (text !== module.text)
+    stderr.write(
+      `warning: rules 3 accept only the ${module.path} of version 0.3, which has a known fault (SECURITY.md)\n`,
+    );
+  return { ...module, text };
+}
+
+/** A file for signers can be written without a cluster. Its imports are then pinned to the files here. */
+async function propose(context: Context, flags: PublishFlags, module: ModuleFile): Promise<void> {
+  const listed = usesOf(module.text).length === 0 ? undefined : await askModules(context, flags);
+  if (listed?.ok === false)
+    context.process.stderr.write(`warning: the imports were not compared with the cluster's: ${listed.reason}\n`);
+  const published = listed?.ok === true ? (listed.value ?? { rules: 2, modules: undefined }) : undefined;
+  const binder = createBinder(sourceFinder([module]), published?.rules ?? newestRules, published?.modules);
+  const source = boundSource(context, binder, module);
+  if (!source.ok) return fail(context, exitCodes.failed, source.reason);
+  return sendOrPropose(context, flags, { kind: "publish", path: module.path, source: source.value });
 }
 
 function readModules(files: readonly string[]): Checked<readonly ModuleFile[]> {
@@ -63,50 +182,54 @@ async function checkAgainstCluster(context: Context, flags: SendFlags, modules: 
   const published = listed.value;
   if (published === undefined)
     return fail(context, exitCodes.failed, "the cluster does not list its modules: --check needs nodes of version 0.3");
-  const known = startRecheck(rulesOf(published.rules), published.modules);
+  const binder = createBinder(sourceFinder(modules), published.rules, published.modules);
   for (const module of modules) {
-    const verdict = checkNext(known, module);
+    const verdict = checkNext(context, binder, forRules(context, binder, module));
     if (!verdict.ok) return fail(context, exitCodes.failed, verdict.reason);
     context.process.stdout.write(`${module.file}: ${verdict.value}; nothing was sent\n`);
-    context.process.stderr.write(openProcs(known, module));
+    context.process.stderr.write(openProcs(binder, module.path));
   }
 }
 
 /** Checks a module as nodes would, and adds it to the known ones. It runs no migration, and does not ask who signs. */
-function checkNext(known: Recheck, { file, path, text }: ModuleFile): Checked<string> {
+function checkNext(context: Context, binder: Binder, module: ModuleFile): Checked<string> {
+  const { file, path } = module;
+  const { known } = binder;
+  if (publishedVersion(binder, module) !== undefined)
+    return { ok: true, value: `this version of ${path} is published already` };
+  const source = boundSource(context, binder, module);
+  if (!source.ok) return source;
+  const text = source.value;
   const imports = importsAmong(known);
   const result = checkModule(text, path, imports, known.rules.number);
   if (!result.ok) return { ok: false, reason: showDiagnostics(file, text, result.diagnostics) };
   const { hash } = result.module;
-  if (known.checked.has(hash)) return { ok: true, value: `this version of ${path} is published already` };
+  if (known.checked.has(hash))
+    return { ok: false, reason: `${file}: the published ${path} has the same hash, but other names of key columns` };
   const before = imports(path, null);
   if (before?.core.authority === null && !mayAdminsReplace(known, before, result.module))
     return { ok: false, reason: `${file}: the published ${path} has no \`upgrade by\`, so nothing can follow it` };
   const flaws = before === undefined ? [] : checkUpgrade(before, result.module);
   if (flaws.length > 0) return { ok: false, reason: showDiagnostics(file, text, flaws) };
-  const position = known.sources.length;
-  recheck(known, { hash, path, source: text, position, among: position });
+  const position = binder.sources.length;
+  binder.sources.push({ hash, path, source: text, position, among: position });
+  loadPaths(binder, [path]);
   const place = before === undefined ? "be the first version" : `follow version ${before.hash.slice(0, 16)}`;
   return { ok: true, value: `can ${place} of ${path}` };
 }
 
-async function reportOpenProcs(context: Context, flags: SendFlags, modules: readonly ModuleFile[]): Promise<void> {
-  const listed = await askModules(context, flags);
-  const published = listed.ok ? listed.value : undefined;
-  const upgraded = modules.filter(({ path, text }) =>
-    published?.modules.some((one) => one.path === path && one.source !== text),
-  );
-  if (published === undefined || upgraded.length === 0 || published.rules > newestRules) return;
-  const known = startRecheck(rulesOf(published.rules), published.modules);
-  for (const module of upgraded) context.process.stderr.write(openProcs(known, module));
-}
-
 /** A line about the public procs of older versions, which an upgrade does not end; "" if there are none. */
-function openProcs({ versions, checked, stopped }: Recheck, { path, text }: ModuleFile): string {
-  const older = (versions.get(path) ?? []).filter(({ source, hash }) => source !== text && !stopped.has(hash));
+function openProcs(binder: Binder, path: string): string {
+  const { versions, checked, stopped } = binder.known;
+  const older = (versions.get(path) ?? []).slice(0, -1).filter(({ hash }) => !stopped.has(hash));
   const functions = older.flatMap(({ hash }) => checked.get(hash)?.core.functions ?? []);
   const procs = new Set(functions.filter(({ isPublic, form }) => isPublic && form === "proc").map(({ name }) => name));
   if (procs.size === 0) return "";
+  const mayImport = binder.sources.filter(({ source }) => source.includes(path));
+  loadPaths(
+    binder,
+    mayImport.map((one) => one.path),
+  );
   const importers = [...checked.values()].filter(({ core }) => older.some(({ hash }) => core.imports.includes(hash)));
   const users = importers.length === 0 ? "" : ` (now ${listOf([...new Set(importers.map((one) => one.path))])})`;
   return (
@@ -115,24 +238,18 @@ function openProcs({ versions, checked, stopped }: Recheck, { path, text }: Modu
   );
 }
 
-/** Says so if a module was refused only because of the cluster's rules. */
-async function reportOldRules(context: Context, flags: SendFlags, modules: readonly ModuleFile[]): Promise<void> {
-  const listed = await askModules(context, flags, modules[0]?.path);
-  if (!listed.ok) return;
-  const { rules = 1 } = listed.value ?? {};
-  const library = createLibrary(sourceFinder(modules));
-  for (const source of modules) {
-    const loaded = loadModule(library, source);
-    if (!loaded.ok) continue;
-    const { used } = loaded.module.module;
-    if (checkModule(source.text, source.path, (path) => used.find((one) => one.path === path), rules).ok) continue;
-    context.process.stderr.write(
-      `${source.path} needs newer rules than rules ${rules}. See: ${commandLine("rules")}\n`,
-    );
-  }
+/** Undefined unless a module was refused only because of the cluster's rules. */
+function whyRulesRefuse({ known, find, isListed }: Binder, source: ModuleFile): string | undefined {
+  const rules = isListed ? known.rules.number : 1;
+  const loaded = loadModule(createLibrary(find), source);
+  if (!loaded.ok) return undefined;
+  const { used } = loaded.module.module;
+  if (checkModule(source.text, source.path, (path) => used.find((one) => one.path === path), rules).ok)
+    return undefined;
+  return `${source.path} needs newer rules than rules ${rules}. See: ${commandLine("rules")}`;
 }
 
 function mayAdminsReplace(known: Recheck, before: CheckedModule, next: CheckedModule): boolean {
-  if (known.rules.number >= 3 && renewsStandard(before, next)) return true;
+  if (renewsStandard(before, next, known.rules.number)) return true;
   return [...withImports(before)].some((one) => known.stopped.has(one.hash));
 }

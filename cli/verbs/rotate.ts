@@ -11,7 +11,7 @@ import { adoptNextKey, nextKeyFile } from "../../cluster/files/next-key.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
 import type { KeyPair } from "../../pools/public-key.ts";
 import type { Put, Role } from "../../wire/change.ts";
-import { type Checked, sameBytes } from "../../wire/types.ts";
+import { type Checked, type Configuration, sameBytes } from "../../wire/types.ts";
 import { readCard, signCard, writeCard } from "../change/card.ts";
 import { approversIn, type FoundKey, keysIn, type Opened } from "../change/open-operator.ts";
 import { type ChangeFlags, runChange } from "../change/run-change.ts";
@@ -60,6 +60,7 @@ async function rotateHere(
   writeKnownConfiguration(configurationIn(dirname(found.key)), folders.clusterId, next);
   context.process.stderr.write(`${found.key} has the new key; the old one is gone\n`);
   if (flags.stolen && found.role !== "node") sayReclaim(context, found.name);
+  warnOfChain(context, next.configuration, found.role, found.id, found.name);
   if (found.role === "node") context.process.stderr.write(`${found.name} starts again with it by itself, if it runs\n`);
   return undefined;
 }
@@ -95,6 +96,27 @@ async function rotateByCard(context: Context, flags: RotateFlags, file: string):
   const { role, member, consent } = put;
   context.process.stderr.write(`On the machine of ${member.name}, its key.next.pem now takes the place of key.pem\n`);
   if (consent.length === 0 && (role === "client" || role === "admin")) sayReclaim(context, member.name);
+  warnOfChain(context, next.configuration, role, member.id, member.name);
+}
+
+/** Half of the 16 policies in a row that older rules follow: roles and quorums in front of the first key count too. */
+const formerKeysWarned = 8;
+
+/** Before rules 4, each rotation makes the chain of policies from the member's first key longer. */
+function warnOfChain(
+  context: Context,
+  { rules, retired }: Configuration,
+  role: string,
+  id: number,
+  name: string,
+): void {
+  const count = retired.filter((one) => one.role === role && one.id === id).length;
+  if (rules >= 4 || role === "node" || count < formerKeysWarned) return;
+  const repair = rules === 3 ? `, or ${commandLine("keys", "reclaim", name)}, after which the count starts again` : "";
+  context.process.stderr.write(
+    `warning: ${name} has ${count} former keys. Under rules ${rules}, more than 16 rotations lock it out of what its first key owns ` +
+      `in contracts. To prevent or repair that: ${commandLine("rules", "4")}${repair}\n`,
+  );
 }
 
 function sayReclaim({ process: { stderr } }: Context, name: string): void {

@@ -12,14 +12,18 @@ import { saveReceipt } from "../contract/save-receipt.ts";
 import { sendWhole } from "../contract/send-whole.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { plainReason } from "../plain-reason.ts";
-import { type OutputForm, renderItems, visible } from "../print-data.ts";
+import { type OutputForm, renderItems, visible, visibleNotation } from "../print-data.ts";
 import { type ClientFlags, withClient } from "../with-client.ts";
 
 export type SendFlags = ClientFlags & { readonly output: OutputForm };
 /** The file for the receipt of the last command. */
 export type ReceiptFlag = { readonly receipt?: string };
 
-type Sent = ShownOutcome | { readonly request: number | null; readonly pending: true; readonly readOnly?: string };
+/** A result, an answer that needed no command, or a command without a result. */
+export type Sent =
+  | ShownOutcome
+  | Pick<ShownOutcome, "ok" | "text" | "diff">
+  | { readonly request: number | null; readonly pending: true; readonly readOnly?: string };
 
 export async function send(this: Context, flags: SendFlags, ...commands: readonly string[]): Promise<void> {
   for (const command of commands) {
@@ -43,15 +47,21 @@ export async function sendPayloads(
 ): Promise<void> {
   await withClient(context, flags, async (client, signal) => {
     const items = await sendInOrder(context, client, commands, signal);
-    context.process.stdout.write(renderItems(flags.output, items.filter(shown(flags.output)), asText));
-    report(context, items, commands.length);
+    printSent(context, flags, items, commands.length);
     const last = items.at(-1);
-    if (flags.receipt === undefined || last === undefined || "pending" in last) return;
+    if (flags.receipt === undefined || last === undefined || !("index" in last)) return;
     saveReceipt(context, flags.receipt, await receiptOfResult(client, { ...last, client: client.id }, signal));
   });
 }
 
-async function sendInOrder(
+/** Prints the results of the first of `count` commands, and sets the exit code. */
+export function printSent(context: Context, { output }: SendFlags, items: readonly Sent[], count: number): void {
+  context.process.stdout.write(renderItems(output, items.filter(shown(output)), asText));
+  report(context, items, count);
+}
+
+/** It ends after a command without a result. */
+export async function sendInOrder(
   context: Context,
   client: JunoClient,
   commands: readonly (string | Uint8Array)[],
@@ -79,8 +89,15 @@ function shown(form: OutputForm): (item: Sent) => boolean {
 
 function asText(items: readonly Sent[]): string {
   return items
-    .flatMap((item) => ("pending" in item ? "" : [item.text, plainReason(item.text) ?? []].flat()))
+    .flatMap((item) => ("pending" in item ? "" : [shownText(item.text), plainReason(item.text) ?? []].flat()))
     .join("\n");
+}
+
+/** Nodes repeat the names in a refused command, which may come from a stranger's file. */
+function shownText(text: string): string {
+  return /^Error: (module|no account of) /.test(text)
+    ? visible(text)
+    : text.split("\n").map(visibleNotation).join("\n");
 }
 
 function report(context: Context, items: readonly Sent[], count: number): void {

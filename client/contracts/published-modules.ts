@@ -5,24 +5,26 @@ import type { JunoClient } from "../client.ts";
 import type { AskOptions } from "../queries.ts";
 import { showOutcome } from "../shown-outcome.ts";
 
-export type PublishedModules = Omit<ModuleListing, "next">;
+export type PublishedModules = Omit<ModuleListing, "next" | "modules"> & {
+  readonly modules: readonly PublishedSource[];
+};
 
 /**
- * All versions of all modules in the order of their publication, or the newest one of `path` after all that it imports. Undefined if the
- * nodes are older than version 0.3. Rejects with the signal's reason.
+ * All versions of all modules in the order of their publication, from the position `start` on, or the newest one of `path` after all that
+ * it imports. Undefined if the nodes are older than version 0.3. Rejects with the signal's reason.
  */
 export async function publishedModules(
   client: Pick<JunoClient, "query">,
-  { path, ...options }: AskOptions & { readonly path?: string },
+  { path, start = 0, ...options }: AskOptions & { readonly path?: string; readonly start?: number },
 ): Promise<PublishedModules | undefined> {
   const modules: PublishedSource[] = [];
-  for (let from = 0; ; ) {
+  for (let from = start; ; ) {
     const answer = await client.query(`juno/modules ${from}${path === undefined ? "" : ` ${path}`}`, options);
     const { ok, text } = showOutcome(answer.outcome);
     if (!ok) return undefined;
     const page: ModuleListing = JSON.parse(text);
-    modules.push(...page.modules);
-    if (page.next === null) return { rules: page.rules, modules };
+    modules.push(...page.modules.map(({ exact, ...module }) => ({ ...module, ...exact })));
+    if (page.next === null) return { rules: page.rules, modules, ...(page.underWay && { underWay: page.underWay }) };
     from = page.next;
   }
 }

@@ -73,7 +73,7 @@ export function readWrittenCall(
   const compiled = compileCall(module, "call", text, module.core.commands);
   if (!compiled.ok) return compiled;
   const { linked } = prepare(module);
-  const { ir } = linked.modules.get(compiled.value.command.hash ?? "") ?? linked;
+  const { ir } = linked.findModule(compiled.value.command.hash ?? "") ?? linked;
   const command = ir.commands[compiled.value.command.index];
   if (command === undefined) throw new Error("assert: a checked call names a command");
   return evaluate(module, compiled.value, gas, (values) => {

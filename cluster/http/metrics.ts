@@ -37,6 +37,7 @@ export function metricsText(status: NodeStatus, facts: NodeFacts): string {
     metric("juno_is_leader", "gauge", "1 while this node leads.", one(status.role === "leader" ? 1 : 0)),
     ...quorumMetrics(status),
     ...diskMetrics(status),
+    ...quotaMetrics(status),
     metric("juno_commit_index", "gauge", "The last committed log entry.", one(status.commitIndex)),
     metric("juno_applied_index", "gauge", "The last log entry that took effect.", one(status.appliedIndex)),
     metric("juno_last_index", "gauge", "The last log entry.", one(status.lastIndex)),
@@ -156,6 +157,15 @@ function diskMetrics({ counters: { store = {} } }: NodeStatus): string[] {
     ),
     gauge("juno_checkpoint_bytes", "Size of the last agreed checkpoint.", store.checkpointBytes ?? 0),
     gauge("juno_next_checkpoint_index", "The log entry of the next checkpoint.", store.nextCheckpointIndex ?? 0),
+  ];
+}
+
+function quotaMetrics({ quotas = [] }: NodeStatus): string[] {
+  const samples = (key: "usedBytes" | "quotaBytes"): Sample[] =>
+    quotas.map((use) => [{ client: use.client }, use[key]]);
+  return [
+    metric("juno_quota_used_bytes", "gauge", "Bytes that a client has added to the state.", samples("usedBytes")),
+    metric("juno_quota_bytes", "gauge", "Bytes that a client may add to the state.", samples("quotaBytes")),
   ];
 }
 

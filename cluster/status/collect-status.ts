@@ -68,6 +68,7 @@ function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy }
     version,
     ...(expiry?.ok ? { tlsExpiresMs: expiry.value } : {}),
     ...configurationIn(facts),
+    ...(Array.isArray(facts.quotas) && facts.quotas.length > 0 ? { quotas: facts.quotas } : {}),
     ...(catchUp === undefined ? {} : { catchUp }),
     ...(isTable(durable) ? { durable: reachedIn(durable) } : {}),
     durations: durationsIn({ ...actors.log.facts, ...actors.consensus.facts }),

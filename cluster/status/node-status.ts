@@ -1,6 +1,7 @@
 /** The status that a node reports on its control socket and over HTTP, as one JSON document. */
 
 import type { Standing } from "../../consensus/catch-up/catch-up.ts";
+import type { ClientUse } from "../../hopper/run/quota.ts";
 import type { Difference } from "../files/left-file.ts";
 import type { Reached } from "../files/reached.ts";
 import type { Layout } from "../threads/layout.ts";
@@ -45,6 +46,8 @@ export type NodeStatus = {
   readonly readOnly?: string;
   /** The rules of contracts that are in force. */
   readonly rules?: number;
+  /** From rules 4 on: the bytes that clients have added to the state, for those that are closest to their quotas, the closest first. */
+  readonly quotas?: readonly ClientUse[];
   /** How it gets the entries that it lacks; absent during the start, and before version 0.3. */
   readonly catchUp?: Standing;
   /** When its TLS certificate or the authority's expires, since 1970; absent without TLS. */

@@ -6,6 +6,7 @@ import { newestRules } from "../../hopper/ir/rules.ts";
 import { juno } from "../juno-command.ts";
 import { expiryWarning } from "../tls/expiry.ts";
 import type { NodeStatus } from "./node-status.ts";
+import { showBytes } from "./show-bytes.ts";
 
 export type StatusRow = {
   readonly name: string;
@@ -99,6 +100,7 @@ export function renderStatusTable(rows: readonly StatusRow[], options: TableOpti
   const further = [
     ...configurations(rows),
     ...keptResults(rows),
+    ...quotas(rows).map((text) => (text.startsWith("WARNING") ? paint(text, "yellow") : text)),
     ...certificates(rows).map((text) => paint(text, "yellow")),
     ...[...silences(rows), ...prunings(rows)].map((text) => paint(text, "yellow")),
     ...[...contradictions(rows), ...departures(rows), ...laggards(rows)].map((text) => paint(text, "red")),
@@ -220,6 +222,20 @@ function keptResults(rows: readonly StatusRow[]): string[] {
   return [
     `results kept for repeats take ${Math.round(bytes / 2 ** 20)} MiB; the next checkpoint is at index ${most("nextCheckpointIndex")}`,
   ];
+}
+
+/** The same share as in the alert JunoQuotaNearlyUsed. */
+const quotaWarned = 0.8;
+const quotaShown = 0.01;
+
+/** A warning for each client near its quota, or else the client that is closest to it, unless it is far away. */
+function quotas(rows: readonly StatusRow[]): string[] {
+  const [newest] = rows.flatMap(({ status }) => status ?? []).sort((a, b) => b.appliedIndex - a.appliedIndex);
+  return (newest?.quotas ?? []).flatMap(({ client, usedBytes, quotaBytes }, place) => {
+    const use = printable(`client ${client} uses ${showBytes(usedBytes)} of its quota of ${showBytes(quotaBytes)}`);
+    if (usedBytes > quotaWarned * quotaBytes) return `WARNING: ${use}. See: ${juno} quota`;
+    return place === 0 && usedBytes >= quotaShown * quotaBytes ? use : [];
+  });
 }
 
 /** Nodes that lack entries which were committed seconds ago. */

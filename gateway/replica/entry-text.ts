@@ -1,4 +1,5 @@
 /** Log entries with their results as JSON, and callers' filters. Each entry is read once, however many callers want it. */
+
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import type { Stages } from "../../hopper/core/stages.ts";
@@ -12,6 +13,7 @@ import {
 } from "../../state-machine/contract-command.ts";
 import type { Contracts } from "../../state-machine/contracts.ts";
 import type { Outcome } from "../../state-machine/outcome.ts";
+import { isPublishedAlready } from "../../state-machine/published-already.ts";
 import { type ShownCall, showTypedCall } from "../../state-machine/typed-call.ts";
 import { lacksEvents, type TypedOutcome } from "../../state-machine/typed-outcome.ts";
 import type { CommandReader } from "../../wire/command-reader.ts";
@@ -161,7 +163,8 @@ function* readTyped(sources: EntrySources, entry: Read): Stages<Typed> {
     ...(yield* typedInSteps({ ...outcome, changes: outcome.diff })),
     ...(outcome.ok && head.index <= sources.cutUpTo() && { cut: true }),
   };
-  if (inner.kind === "publish" && outcome.text.startsWith("Published ")) return { published: inner.path, ...typed };
+  if (inner.kind === "publish" && outcome.text.startsWith("Published ") && !isPublishedAlready(outcome.text))
+    return { published: inner.path, ...typed };
   if (inner.kind !== "call") return typed;
   const { machine, checked } = sources.contracts;
   const module = checked.get(moduleNamed(machine, inner.module)?.ir.hash ?? "");

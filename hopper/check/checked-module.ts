@@ -1,12 +1,14 @@
 /** A module without errors, and what other modules see of it. */
 import type { CoreLaw, CoreModule, CoreTest, Effects, Migration } from "../core/module.ts";
-import type { DataType, Type } from "../core/type.ts";
+import type { DataType } from "../core/type.ts";
 import type { Names, Value } from "./names.ts";
 
 export type CheckedModule = {
   readonly path: string;
   /** SHA-256 of `bytes` in lower-case hex. */
   readonly hash: string;
+  /** The hash without the names of key columns, as before rules 4. */
+  readonly codeHash: string;
   readonly bytes: Uint8Array;
   readonly core: CoreModule;
   readonly types: ReadonlyMap<string, DataType>;
@@ -23,8 +25,6 @@ export type CheckedModule = {
   readonly used: readonly CheckedModule[];
   /** True if types of this module or of one that it uses name values, which needs rules 2. */
   readonly isDependent: boolean;
-  /** What its check and those of the modules that it uses know about depths of values (see `Dependent`). */
-  readonly depths: readonly WeakMap<Type, number>[];
   /** The number of the rules under which it was checked. */
   readonly rules: number;
 };

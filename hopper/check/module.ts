@@ -1,10 +1,7 @@
 /** Checks the source of a module. The result is a checked module, or all its errors. */
 
-import { sha256 } from "@noble/hashes/sha2.js";
-import { bytesToHex } from "@noble/hashes/utils.js";
-import { budgetOf, stagesWithinBudget } from "../core/budget.ts";
+import { budgetOf, type Meter, stagesWithinBudget } from "../core/budget.ts";
 import { checkerRules, underRules } from "../core/checker-rules.ts";
-import { encodeModule } from "../core/encode.ts";
 import { readKind } from "../core/kind.ts";
 import type { CoreFunction, CoreModule, Effects } from "../core/module.ts";
 import { mapInStages, runToEnd, type Stages } from "../core/stages.ts";
@@ -17,6 +14,7 @@ import { calleesIn } from "./callees.ts";
 import type { CheckedModule } from "./checked-module.ts";
 import { declareTypes, readEvent, readSignature, readTable } from "./declare.ts";
 import { inferEffects, noEffects } from "./effects.ts";
+import { hashModule } from "./module-hash.ts";
 import { type Dependent, declareName, type FunctionEntry, type Names, startNames, type Value } from "./names.ts";
 import { readValue } from "./read-value.ts";
 import { parseModule } from "./reader/parse.ts";
@@ -32,15 +30,27 @@ export type Checked =
 /**
  * Total: any text gives a module or at least one diagnostic, the same on every node. `name` is the expected path, which the source has to
  * declare. `imports` finds the modules it uses by path and, if the source pins one, by hash. From rules 2 on, types may name values. A
- * module that checks without that is the same under all rules, and so is its hash.
+ * module that checks without that is the same under all rules, and so is its `codeHash`.
  */
-export function checkModule(source: string, name: string, imports: Imports, rules = 1): Checked {
-  return runToEnd(checkInStages(source, name, imports, rules));
+export function checkModule(
+  source: string,
+  name: string,
+  imports: Imports,
+  rules = 1,
+  meter: Meter = { steps: 0 },
+): Checked {
+  return runToEnd(checkInStages(source, name, imports, rules, meter));
 }
 
 /** The same with a pause after each declaration's body. `imports` must not change meanwhile. */
-export function* checkInStages(source: string, name: string, imports: Imports, rules: number): Stages<Checked> {
-  const stages = checkSource(source, name, imports);
+export function* checkInStages(
+  source: string,
+  name: string,
+  imports: Imports,
+  rules: number,
+  meter: Meter = { steps: 0 },
+): Stages<Checked> {
+  const stages = checkSource(source, name, imports, meter);
   for (;;) {
     const next = underRules(rules, () => stages.next());
     if (next.done === true) return next.value;
@@ -48,11 +58,11 @@ export function* checkInStages(source: string, name: string, imports: Imports, r
   }
 }
 
-function* checkSource(source: string, name: string, imports: Imports): Stages<Checked> {
+function* checkSource(source: string, name: string, imports: Imports, meter: Meter): Stages<Checked> {
   const parsed = parseModule(source);
   if (parsed.diagnostics.length > 0) return { ok: false, diagnostics: parsed.diagnostics };
   yield;
-  const check = (isDependent: boolean): Stages<Checked> => checkParsed(parsed.tree, name, imports, isDependent);
+  const check = (isDependent: boolean): Stages<Checked> => checkParsed(parsed.tree, name, imports, isDependent, meter);
   if (checkerRules() < 2) return yield* check(false);
   const { declarations, uses } = parsed.tree;
   const isDependent = uses.some(({ path, hash }) => imports(path.name, hash?.name ?? null)?.isDependent === true);
@@ -70,7 +80,13 @@ function takesValues(node: Declaration): boolean {
   return params.some(({ type }) => type.kind !== "name" || readKind(type.name) === null);
 }
 
-function* checkParsed(tree: Module, name: string, imports: Imports, isDependent: boolean): Stages<Checked> {
+function* checkParsed(
+  tree: Module,
+  name: string,
+  imports: Imports,
+  isDependent: boolean,
+  meter: Meter,
+): Stages<Checked> {
   const report = startReport();
   const { path } = tree;
   if (path.name !== name)
@@ -85,6 +101,7 @@ function* checkParsed(tree: Module, name: string, imports: Imports, isDependent:
   const module = yield* stagesWithinBudget(
     checkTree(tree, report, imports, isDependent),
     budgetOf(checkerRules(), isDependent),
+    meter,
   );
   if (module === null)
     report.error("too-long", path.span, "this module takes too long to check", {
@@ -119,7 +136,7 @@ function* checkTree(tree: Module, report: Reporter, findModule: Imports, isDepen
     const module = importModule(names, report, places, use, findModule);
     if (module !== null) imported.push(module);
   }
-  const depths = shareDepths(names, imported);
+  shareDepths(names, imported);
   const functionNodes = pick(tree, "function");
   const nameFunctions = (quiet: Reporter): void => nameAhead(names, quiet, functionNodes, entries);
   const types = declareTypes(names, report, places, pick(tree, "data"), nameFunctions);
@@ -176,7 +193,7 @@ function* checkTree(tree: Module, report: Reporter, findModule: Imports, isDepen
   const authority: Term | null = tree.authority === null ? null : checkAuthority(names, report, tree.authority);
   const imports = imported.map((m) => m.hash);
   const core: CoreModule = { owner, imports, authority, types, tables, events, functions, commands };
-  const rest = { tests, laws, migrations, used: imported, isDependent, names, depths, rules: checkerRules() };
+  const rest = { tests, laws, migrations, used: imported, isDependent, names, rules: checkerRules() };
   if (report.found.length > 0) return { ...unnamed, ...rest, path: owner.path, core, effects };
   yield;
   return seal(core, entries, rest);
@@ -198,14 +215,14 @@ function nameAhead(
 }
 
 function startDependent(callees: Dependent["callees"]): Dependent {
-  return { read: readValue, callees, variables: 0, depths: new WeakMap(), usedDepths: new Set() };
+  return { read: readValue, callees, variables: 0, depths: new WeakMap(), used: [] };
 }
 
-/** Rules 2 count no steps for a depth that the check of a used module has computed. Returns what this module's users know. */
-function shareDepths({ dependent }: Names, imported: readonly CheckedModule[]): CheckedModule["depths"] {
-  if (dependent === null || checkerRules() >= 3) return [];
-  for (const { depths } of imported) for (const one of depths) dependent.usedDepths.add(one);
-  return [dependent.depths, ...dependent.usedDepths];
+/** Rules 2 count no steps for a depth that the check of a used module has computed. */
+function shareDepths({ dependent }: Names, imported: readonly CheckedModule[]): void {
+  if (dependent === null || checkerRules() >= 3) return;
+  for (const { names, rules } of imported)
+    if (names.dependent !== null && rules < 3) dependent.used.push(names.dependent);
 }
 
 function readEntry(
@@ -221,6 +238,7 @@ function readEntry(
 
 const unnamed = {
   hash: "",
+  codeHash: "",
   bytes: new Uint8Array(),
   types: new Map(),
   values: new Map(),
@@ -230,10 +248,9 @@ const unnamed = {
 function seal(
   core: CoreModule,
   entries: readonly FunctionEntry[],
-  rest: Pick<CheckedModule, "tests" | "laws" | "migrations" | "used" | "isDependent" | "names" | "depths" | "rules">,
+  rest: Pick<CheckedModule, "tests" | "laws" | "migrations" | "used" | "isDependent" | "names" | "rules">,
 ): CheckedModule {
-  const bytes = encodeModule(core, rest.migrations);
-  const hash = bytesToHex(sha256(bytes));
+  const { bytes, hash, codeHash } = hashModule(core, rest.migrations, rest.rules);
   core.owner.hash = hash;
   const out = (ref: Ref): Ref => (ref.hash === null ? { ...ref, hash } : ref);
   const effects = core.functions.map((f) => ({ reads: f.effects.reads.map(out), writes: f.effects.writes.map(out) }));
@@ -248,6 +265,7 @@ function seal(
   return {
     path: core.owner.path,
     hash,
+    codeHash,
     bytes,
     core,
     types: new Map(core.types.map((d) => [d.name, d])),

@@ -29,8 +29,8 @@ export type Dependent = {
   variables: number;
   /** The depths of values that this check has computed. A known depth saves steps, so no other check may add to it. */
   readonly depths: WeakMap<Type, number>;
-  /** Under rules 2, those of the modules that it uses, directly or not. */
-  readonly usedDepths: Set<WeakMap<Type, number>>;
+  /** Under rules 2, the checks of the modules that it uses. It knows their depths too, and those that they know. */
+  readonly used: Dependent[];
 };
 
 export type Names = {

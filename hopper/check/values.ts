@@ -32,11 +32,22 @@ export function valueIn(body: Body, term: Term, type: Type = unit, name: string 
 /** A limit, since a let may nest the values of those before it. A value that is nested more deeply counts as unknown. */
 const valueDepthMax = 200;
 
+/** Kept for one check only: in each module, these sets would grow with the square of a chain of imports. */
+let last: { readonly of: Dependent; readonly all: ReadonlySet<Dependent> } | undefined;
+
+function withUsed(dependent: Dependent): ReadonlySet<Dependent> {
+  if (last?.of === dependent) return last.all;
+  const all = new Set([dependent]);
+  for (const { used } of all) for (const one of used) all.add(one);
+  last = { of: dependent, all };
+  return all;
+}
+
 function depthOf(dependent: Dependent, value: Type): number {
-  const { depths, usedDepths } = dependent;
+  const { depths } = dependent;
   const seen = resolve(value);
   let known = depths.get(seen);
-  for (const used of usedDepths) known ??= used.get(seen);
+  for (const one of withUsed(dependent)) known ??= one.depths.get(seen);
   if (known !== undefined) return known;
   const depth = partsOf(seen).reduce((most, part) => Math.max(most, depthOf(dependent, part) + 1), 0);
   if (seen.kind !== "hole") depths.set(seen, depth);

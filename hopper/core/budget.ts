@@ -101,12 +101,19 @@ export function withinBudget<T>(run: () => T, budget: Budget): T | null {
   }
 }
 
+/** Counts the steps of a check, over all its passes. */
+export type Meter = { steps: number };
+
 /** The same for stages, which share one budget. Other checks may run between them. */
-export function* stagesWithinBudget<T>(stages: Stages<T>, budget: Budget): Stages<T | null> {
+export function* stagesWithinBudget<T>(stages: Stages<T>, budget: Budget, meter: Meter): Stages<T | null> {
   let rest = budget;
+  const before = meter.steps;
   const runStage = (): IteratorResult<void, T> => {
+    // A stage that exceeds the budget has used all of it.
+    meter.steps = before + budget.steps;
     const next = stages.next();
     rest = { ...budget, ...left };
+    meter.steps -= rest.steps;
     return next;
   };
   for (let next = withinBudget(runStage, rest); next !== null; next = withinBudget(runStage, rest)) {

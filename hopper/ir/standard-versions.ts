@@ -1,5 +1,5 @@
 /**
- * The versions of the standard modules that any client may publish under rules 3. Callers trust these paths, and a module can spend all that
+ * The versions of the standard modules that any client may publish from rules 3 on. Callers trust these paths, and a module can spend all that
  * its callers own. The list decides outcomes, so it changes only with the number of the rules.
  */
 import type { IrModule } from "./ir.ts";
@@ -64,13 +64,61 @@ const versions: ReadonlyMap<string, readonly string[]> = new Map(
   }),
 );
 
+/** The versions of 0.4, where they differ. */
+const sinceRules4: ReadonlyMap<string, string> = new Map([
+  ["std/account", "640bf154bf36d1de8ff61f4e33bdcbf79f25923a92b41ea1c2d90cec57c84d5b"],
+]);
+
+type Version = Pick<IrModule, "path" | "hash">;
+
+/** The newest first; undefined if the path is not that of a standard module. */
+function versionsOf(path: string, rules: number): readonly string[] | undefined {
+  const newer = rules >= 4 ? sinceRules4.get(path) : undefined;
+  return newer === undefined ? versions.get(path) : [newer, ...(versions.get(path) ?? [])];
+}
+
+/** True for a standard module of any release. */
+export function isStandard({ path, hash }: Version): boolean {
+  return versionsOf(path, 4)?.includes(hash) === true;
+}
+
 /** True for other code under the path of a standard module. */
-export function imitatesStandard({ path, hash }: IrModule): boolean {
-  return versions.get(path)?.includes(hash) === false;
+export function imitatesStandard({ path, hash }: Version, rules: number): boolean {
+  return versionsOf(path, rules)?.includes(hash) === false;
+}
+
+/** True for an earlier version of a standard module, from rules 3 on. */
+export function isRenewable({ path, hash }: Version, rules: number): boolean {
+  return rules >= 3 && (versionsOf(path, rules)?.indexOf(hash) ?? 0) > 0;
 }
 
 /** True if `old` is an earlier version of a standard module, and `next` is the newest one. */
-export function renewsStandard(old: Pick<IrModule, "path" | "hash">, next: Pick<IrModule, "hash">): boolean {
-  const [newest, ...earlier] = versions.get(old.path) ?? [];
-  return next.hash === newest && earlier.includes(old.hash);
+export function renewsStandard(old: Version, next: Pick<IrModule, "hash">, rules: number): boolean {
+  return isRenewable(old, rules) && versionsOf(old.path, rules)?.[0] === next.hash;
+}
+
+/** The key columns of the standard modules that have names, by the last part of the path and the table. They are the same in all versions. */
+const columns: ReadonlyMap<string, readonly string[]> = new Map(
+  Object.entries({
+    "auction.bids": ["id", "bidder"],
+    "auction.used": ["id", "hidden"],
+    "auction.shown": ["id", "bidder"],
+    "coin.purse": ["u", "a"],
+    "lease.stock": ["org", "id"],
+    "lease.ends": ["org", "id"],
+    "mandate.funds": ["u", "owner"],
+    "money.purse": ["u", "a"],
+    "multisig.proposals": ["group", "id"],
+    "note.claims": ["id", "seal"],
+    "object.made": ["maker", "id"],
+    "object.owned": ["maker", "id"],
+    "roles.grants": ["org", "role", "who"],
+    "roles.board": ["org", "id"],
+    "route.terms": ["u", "via"],
+  }),
+);
+
+/** The names of a table's key columns in a standard module; undefined for other modules. */
+export function standardColumns(version: Version, table: string): readonly string[] | undefined {
+  return isStandard(version) ? (columns.get(`${version.path.split("/").at(-1)}.${table}`) ?? ["key"]) : undefined;
 }

@@ -1,6 +1,7 @@
 /** All that a program needs to call a module and to read its rows and events, as plain JSON. */
 import type { CoreModule } from "../core/module.ts";
 import type { IrModule, NamedShape, Shape } from "../ir/ir.ts";
+import { standardColumns } from "../ir/standard-versions.ts";
 
 /** A value of Hopper in its JSON form (docs/clients/values.md). Numbers are strings, so that they stay exact. */
 export type JsonValue = string | boolean | readonly JsonValue[] | JsonFields;
@@ -39,7 +40,8 @@ export function interfaceOf(ir: IrModule, core: CoreModule): ModuleInterface {
     tables: ir.tables.map(({ name, key, value }, i) => ({
       name,
       key,
-      keyNames: core.tables[i]?.keyNames ?? [],
+      // Before rules 4, any client could publish a standard module with other names.
+      keyNames: standardColumns(ir, name) ?? core.tables[i]?.keyNames ?? [],
       value,
     })),
   };

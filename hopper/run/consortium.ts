@@ -11,7 +11,7 @@ export function consortium(sha256: Machine["sha256"]): Data {
   return [principal.key, keyOfName("consortium", sha256)];
 }
 
-export function clusterRole(sha256: Machine["sha256"], role: ClusterRole): Data {
+export function clusterRole(sha256: Machine["sha256"], role: ClusterRole | `quota${string}`): Data {
   return [principal.role, consortium(sha256), role];
 }
 

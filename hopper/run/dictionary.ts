@@ -51,6 +51,12 @@ export function remove(map: Dictionary, key: Value): Dictionary {
   return place < 0 ? map : { entries: map.entries.toSpliced(place, 1) };
 }
 
+/** An item costs one gas, which pays for a reference and not for a new pair. So all lists share an entry's pair. */
 export function entriesOf({ entries }: Dictionary): List {
-  return { items: entries.map(({ key, value }) => [0, key, value] as const) };
+  return { items: entries.map(pairOf) };
+}
+
+function pairOf(entry: MapEntry): Value {
+  entry.pair ??= [0, entry.key, entry.value];
+  return entry.pair;
 }

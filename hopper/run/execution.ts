@@ -7,6 +7,7 @@ import { Assets } from "./assets.ts";
 import { encodePrincipal } from "./canonical.ts";
 import { weight } from "./compare.ts";
 import { fault } from "./fault.ts";
+import { hasSigned } from "./has-signed.ts";
 import { Journal } from "./journal.ts";
 import type { Expectation } from "./moves.ts";
 import { policyLooksMax, policyOf } from "./policies.ts";
@@ -22,8 +23,10 @@ export type Linked = {
   readonly tables: readonly LinkedTable[];
   /** By event: computes the weight of all its fields together. */
   readonly eventWeighers: readonly ((fields: readonly Value[]) => number)[];
-  /** The module itself and all that it imports, by hash in hex. */
+  /** The modules that it imports directly, by hash in hex. */
   readonly modules: ReadonlyMap<string, Linked>;
+  /** Finds the others, like any published module. A list of them in each module would grow with the square of a chain of imports. */
+  readonly findModule: (hash: string) => Linked | undefined;
   /** The functions of the fast evaluator; empty with the reference evaluator. */
   compiled: readonly Compiled[];
   /** True if the rules in force refuse its source. Its code then runs only where it cannot write. */
@@ -187,18 +190,20 @@ export class Execution {
     else this.promises.push(one);
   }
 
-  /**
-   * Whether enough keys have signed for this principal. The answer is no if that takes more than `looks` visits to principals: a principal
-   * can make its own policy expensive, and must not thereby stop those next to it in a quorum from signing.
-   */
-  hasSigned(who: Data, deep = 0, looks: number = Number.POSITIVE_INFINITY): boolean {
+  /** Whether enough keys have signed for this principal. */
+  hasSigned(who: Data): boolean {
+    return this.ground.rules.number >= 4 ? hasSigned(this, who) : this.#hasSignedBefore4(who);
+  }
+
+  /** The answer is no if it takes more than `looks` visits to principals. That does not bound their bytes, nor so the gas. */
+  #hasSignedBefore4(who: Data, deep = 0, looks: number = Number.POSITIVE_INFINITY): boolean {
     this.spend(this.costs.signer);
     if (deep > 16) return false;
-    if (who[0] === principal.role) this.#spendPrincipal(who);
+    if (who[0] === principal.role) this.spendPrincipal(who);
     const policy = policyOf(this.ground.policies, who);
     if (policy !== undefined) {
       const left = Math.min(looks, policyLooksMax) - 1;
-      return left >= 1 && this.hasSigned(policy, deep + 1, left);
+      return left >= 1 && this.#hasSignedBefore4(policy, deep + 1, left);
     }
     const [tag, first, second] = who;
     if (tag === principal.key) return this.circumstances.signers.has((first as Bytes).bytes);
@@ -220,19 +225,20 @@ export class Execution {
         continue;
       }
       seen.add(bytes);
-      if (this.hasSigned(who as Data, deep, share)) signed++;
+      if (this.#hasSignedBefore4(who as Data, deep, share)) signed++;
     }
     return typeof count === "number" && count > 0 && signed >= count;
   }
 
-  #spendPrincipal(who: Data): void {
+  /** Charges for encoding a principal. */
+  spendPrincipal(who: Data): void {
     const size = weight(who);
     this.spend(Math.ceil(size / this.costs.textBytesPerGas));
     this.visit(size);
   }
 
   #bytesOf(who: Data): string {
-    if (who[0] !== principal.key) this.#spendPrincipal(who);
+    if (who[0] !== principal.key) this.spendPrincipal(who);
     return encodePrincipal(who);
   }
 }

@@ -3,7 +3,7 @@ import { type Bounds, limits } from "../ir/cost-table.ts";
 import type { NamedShape, Shape } from "../ir/ir.ts";
 import { equal } from "./compare.ts";
 import { fault } from "./fault.ts";
-import type { Row } from "./row.ts";
+import { quotaBytesOf, type Row } from "./row.ts";
 import type { Table } from "./table.ts";
 import type { Value } from "./value.ts";
 
@@ -91,6 +91,19 @@ export class Journal {
     let sum = 0;
     for (const { row, weightBefore } of this.#touched) sum += row.weight + weightBefore;
     return { rows: this.#touched.length, weight: sum };
+  }
+
+  /** By table: the bytes that the command has added or freed. Undefined if no row has changed its size, as in most commands. */
+  growth(): Map<string, number> | undefined {
+    let growth: Map<string, number> | undefined;
+    for (const { table, bytes, row, before, weightBefore } of this.#touched) {
+      const had = before === undefined ? 0 : quotaBytesOf({ bytes, weight: weightBefore });
+      const has = row.value === undefined ? 0 : quotaBytesOf(row);
+      if (has === had) continue;
+      growth ??= new Map();
+      growth.set(table.id, (growth.get(table.id) ?? 0) + has - had);
+    }
+    return growth;
   }
 
   /** Undoes all changes. */

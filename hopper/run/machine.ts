@@ -22,6 +22,7 @@ import { interpret } from "./interpret.ts";
 import type { Change } from "./journal.ts";
 import { checkExpectations, checkMoves } from "./moves.ts";
 import { createOwnTables, type OwnTables } from "./own-tables.ts";
+import { charge, createUsage, type Usage } from "./quota.ts";
 import { eventWeigher, refuseUnstorable } from "./steps.ts";
 import { limitGeneration } from "./straight.ts";
 import { Table } from "./table.ts";
@@ -48,6 +49,8 @@ export type Machine = {
   readonly home: Home;
   /** The tables that belong to no module. */
   readonly own: OwnTables;
+  /** How many bytes each client has added. Its table is among `tables` from rules 4 on. */
+  readonly usage: Usage;
   /** The execution of the last command, for the next one to reuse; undefined while a command runs. */
   idle: Execution | undefined;
 };
@@ -76,7 +79,9 @@ export function createMachine(options: MachineOptions): Machine {
   const home: Home = { ...homeOf(sha256), findModule: (hash) => modules.get(hash)?.linked };
   const own = createOwnTables(home);
   const tables = new Map(Object.values(own).map((table) => [table.id, table]));
-  const machine = { sha256, evaluator, rules, lower, home, tables, own, idle: undefined };
+  const usage = createUsage(home);
+  if (rules.number >= 4) tables.set(usage.table.id, usage.table);
+  const machine = { sha256, evaluator, rules, lower, home, tables, own, usage, idle: undefined };
   return { ...machine, modules, names: new Map(), upgrades: new Map() };
 }
 
@@ -87,6 +92,7 @@ function noLower(): never {
 /** Other rules decide about commands from now on. Each module is compiled again at its next call. */
 export function changeRules(machine: Machine, rules: Rules): void {
   machine.rules = rules;
+  if (rules.number >= 4) machine.tables.set(machine.usage.table.id, machine.usage.table);
   machine.idle = undefined;
 }
 
@@ -245,8 +251,9 @@ export function attempt(
     const value = act(execution);
     spendPromises(execution, expect?.length ?? 0);
     const changes = execution.journal.changes();
-    for (const promised of execution.promises) checkMoves(promised, changes);
-    if (expect !== undefined) checkExpectations(expect, changes);
+    for (const promised of execution.promises) checkMoves(promised, changes, machine.rules);
+    if (expect !== undefined) checkExpectations(expect, changes, machine.rules);
+    if (mayWrite && machine.usage.payer !== undefined) chargeRows(machine, execution);
     execution.journal.settle();
     machine.idle = execution;
     const gasUsed = limit - execution.gasLeft;
@@ -260,6 +267,13 @@ export function attempt(
     return { failure, value: undefined, gasUsed: limit - execution.gasLeft, gasLimit: limit, changes: [], events: [] };
   }
 }
+
+function chargeRows(machine: Machine, { journal }: Execution): void {
+  const growth = journal.growth();
+  if (growth !== undefined || machine.usage.unchecked > 0) charge(machine, growth ?? noGrowth);
+}
+
+const noGrowth: ReadonlyMap<string, number> = new Map();
 
 function groundOf(machine: Machine): Ground {
   const { sha256, own, rules } = machine;
@@ -308,7 +322,6 @@ export function link(machine: Machine, ir: IrModule, lineage: string, imports: r
     if (imported === undefined) throw new Error(`assert: module ${hash} was published before ${ir.path}`);
     renew(machine, imported);
     modules.set(hash, imported);
-    for (const [further, one] of imported.modules) modules.set(further, one);
   }
   // Not `moduleNamed`: a path may look like the hash of another module.
   const previous = machine.modules.get(machine.names.get(ir.path)?.current ?? "")?.linked;
@@ -323,7 +336,8 @@ export function link(machine: Machine, ir: IrModule, lineage: string, imports: r
     return { table: before, epoch: before.epoch, founder };
   });
   const eventWeighers = ir.events.map((event) => eventWeigher(event, ir.shapes));
-  const linked: Linked = { ir, lineage, tables, eventWeighers, modules, compiled: [], isStopped: false };
+  const imported = { modules, findModule: (hash: string) => machine.modules.get(hash)?.linked };
+  const linked: Linked = { ir, lineage, tables, eventWeighers, ...imported, compiled: [], isStopped: false };
   if (ir.rules !== machine.rules.number) throw new Error(`assert: ${ir.path} is compiled by the rules in force`);
   if (machine.evaluator === "compiled") linked.compiled = compile(linked, machine.rules.costs);
   return linked;
@@ -333,13 +347,25 @@ export function link(machine: Machine, ir: IrModule, lineage: string, imports: r
 export function renew(machine: Machine, module: Linked): void {
   const { rules, evaluator } = machine;
   if (module.ir.rules === rules.number) return;
-  // A module always has more direct and indirect imports than each of them.
-  const all = [module, ...module.modules.values()].sort((a, b) => a.modules.size - b.modules.size);
-  for (const one of all) {
-    if (one.ir.rules === rules.number) continue;
+  for (const one of withImports(module, ({ ir }) => ir.rules !== rules.number)) {
     one.ir = machine.lower(one.ir.hash, rules);
     if (evaluator === "compiled") one.compiled = compile(one, rules.costs);
   }
+}
+
+/** A module after its direct and indirect imports, each after its own. It leaves out those that are not `isWanted`, with their imports. */
+export function withImports(module: Linked, isWanted: (one: Linked) => boolean = () => true): ReadonlySet<Linked> {
+  const found = new Set<Linked>();
+  // No recursion: a chain of imports may be longer than the stack.
+  const open = [{ module, imports: module.modules.values() }];
+  for (let top = open.at(-1); top !== undefined; top = open.at(-1)) {
+    const { value: next } = top.imports.next();
+    if (next === undefined) {
+      found.add(top.module);
+      open.pop();
+    } else if (!found.has(next) && isWanted(next)) open.push({ module: next, imports: next.modules.values() });
+  }
+  return found;
 }
 
 /** Makes a module the newest version of its path, and gives the lineage's tables the form that it declares. */

@@ -1,5 +1,6 @@
 /** Sums what a command's diff moves. Amounts are found in values by their shapes, so coins inside other assets count. */
 import type { NamedShape, Shape } from "../ir/ir.ts";
+import type { Rules } from "../ir/rules.ts";
 import { encodeFree } from "./canonical.ts";
 import { equal } from "./compare.ts";
 import type { Promised } from "./execution.ts";
@@ -9,66 +10,86 @@ import type { Change } from "./journal.ts";
 import type { Table } from "./table.ts";
 import type { Data, Int, List, Value } from "./value.ts";
 
-/** The amount of a unit in a value, or of all units if `unit` is undefined. Assets that name no unit count if `bare`. */
-export function amountIn(
-  value: Value,
-  shape: Shape,
-  shapes: readonly NamedShape[],
-  unit: Value | undefined,
-  bare = true,
-): Int {
-  switch (shape.of) {
-    case "list": {
-      let sum: Int = 0;
-      for (const item of (value as List).items) sum = add(sum, amountIn(item, shape.item, shapes, unit, bare));
-      return sum;
-    }
-    case "tuple":
-      return amountInFields(value as Data, shape.items, shapes, unit, bare);
-    case "named": {
-      const data = value as Data;
-      const { amount, constructors } = shapes[shape.index] as NamedShape;
-      const own = amount === null ? 0 : ownAmount(data, amount, unit, bare);
-      if (amount !== null && !amount.holdsMore) return own;
-      return add(own, amountInFields(data, constructors[data[0]]?.fields ?? [], shapes, unit, bare));
-    }
-    default:
-      return 0;
+/**
+ * Amounts of one unit. A *wrapper* is an asset with an amount that may hold further assets. Its amount often repeats theirs, as in the
+ * modules of std/money/…, so the two are kept apart.
+ */
+type Amounts = {
+  /** Of assets that are no wrappers, and in none. */
+  plain: Int;
+  /** Of the outermost wrappers. */
+  declared: Int;
+  /** Of the assets in these that are no wrappers. */
+  held: Int;
+  /** Of the wrappers in wrappers. */
+  between: Int;
+};
+
+/** `unit` is undefined for all units. Assets that name no unit count if `bare`. `by` adds an amount to a sum, or subtracts it. */
+type Counting = Amounts & {
+  readonly shapes: readonly NamedShape[];
+  readonly unit: Value | undefined;
+  readonly bare: boolean;
+  by: (sum: Int, amount: Int) => Int;
+};
+
+function startCounting(shapes: readonly NamedShape[], unit: Value | undefined, bare: boolean): Counting {
+  return { plain: 0, declared: 0, held: 0, between: 0, shapes, unit, bare, by: add };
+}
+
+/** The sum of all amounts of a unit in a value, or of all units if `unit` is undefined. */
+export function amountIn(value: Value, shape: Shape, shapes: readonly NamedShape[], unit: Value | undefined): Int {
+  const counting = startCounting(shapes, unit, true);
+  count(counting, value, shape, false);
+  return sumOf(counting);
+}
+
+function sumOf({ plain, declared, held, between }: Amounts): Int {
+  return add(add(plain, declared), add(held, between));
+}
+
+function count(counting: Counting, value: Value, shape: Shape, isWrapped: boolean): void {
+  if (shape.of === "list") for (const item of (value as List).items) count(counting, item, shape.item, isWrapped);
+  else if (shape.of === "tuple") countFields(counting, value as Data, shape.items, isWrapped);
+  if (shape.of !== "named") return;
+  const data = value as Data;
+  const { amount, constructors } = counting.shapes[shape.index] as NamedShape;
+  const counts = amount !== null && isOfUnit(counting, data, amount.unit);
+  if (counts) {
+    const own = data[amount.amount + 1] as Int;
+    if (amount.holdsMore && isWrapped) counting.between = counting.by(counting.between, own);
+    else if (amount.holdsMore) counting.declared = counting.by(counting.declared, own);
+    else if (isWrapped) counting.held = counting.by(counting.held, own);
+    else counting.plain = counting.by(counting.plain, own);
   }
+  if (amount === null || amount.holdsMore)
+    countFields(counting, data, constructors[data[0]]?.fields ?? [], isWrapped || counts);
 }
 
-function ownAmount(
-  data: Data,
-  { unit: of, amount }: NonNullable<NamedShape["amount"]>,
-  unit: Value | undefined,
-  bare: boolean,
-): Int {
-  const counts = of === null ? bare : unit === undefined || equal(data[of + 1] as Value, unit);
-  return counts ? (data[amount + 1] as Int) : 0;
+function countFields(counting: Counting, data: Data, fields: readonly Shape[], isWrapped: boolean): void {
+  for (let i = 0; i < fields.length; i++) count(counting, data[i + 1] ?? 0, fields[i] as Shape, isWrapped);
 }
 
-function amountInFields(
-  data: Data,
-  fields: readonly Shape[],
-  shapes: readonly NamedShape[],
-  unit: Value | undefined,
-  bare: boolean,
-): Int {
-  let sum: Int = 0;
-  for (let i = 0; i < fields.length; i++) {
-    sum = add(sum, amountIn(data[i + 1] ?? 0, fields[i] as Shape, shapes, unit, bare));
-  }
-  return sum;
+function isOfUnit({ unit, bare }: Counting, data: Data, field: number | null): boolean {
+  return field === null ? bare : unit === undefined || equal(data[field + 1] as Value, unit);
 }
 
-/** The change of a row's amount of a unit. */
-function gainOf({ table, key, before, after }: Change, unit: Value | undefined): Int {
+/** The change of a row's amount of a unit. From rules 4 on, wrappers and what they hold count once: with the smallest of their changes. */
+function gainOf({ table, key, before, after }: Change, unit: Value | undefined, rules: Rules): Int {
   const { shape, shapes } = table;
   // An asset without a unit has the unit of the row's key.
   const bare = unit === undefined || !table.hasUnits || equal((key as Data)[1] as Value, unit);
-  const had = before === undefined ? 0 : amountIn(before, shape.value, shapes, unit, bare);
-  const has = after === undefined ? 0 : amountIn(after, shape.value, shapes, unit, bare);
-  return subtract(has, had);
+  const gains = startCounting(shapes, unit, bare);
+  if (after !== undefined) count(gains, after, shape.value, false);
+  gains.by = subtract;
+  if (before !== undefined) count(gains, before, shape.value, false);
+  if (rules.number < 4) return sumOf(gains);
+  return add(gains.plain, smallerChange(gains.declared, smallerChange(gains.held, gains.between)));
+}
+
+/** 0 only if both are. */
+function smallerChange(a: Int, b: Int): Int {
+  return a === 0 || (b !== 0 && b < a) ? b : a;
 }
 
 function accountOf({ table, key }: Change): Value {
@@ -80,13 +101,13 @@ function isOf(change: Change, account: Value): boolean {
 }
 
 /** Faults with MovesViolated unless, in one table, the accounts gained and lost exactly what was promised and no other row changed. */
-export function checkMoves(promised: Promised, changes: readonly Change[]): void {
+export function checkMoves(promised: Promised, changes: readonly Change[], rules: Rules): void {
   const { tables, unit, accounts } = promised;
   const left = gainsOf(promised);
   let moved: Table | undefined;
   for (const change of changes) {
     if (!tables.includes(change.table)) continue;
-    const gain = gainOf(change, unit);
+    const gain = gainOf(change, unit, rules);
     if (gain === 0) continue;
     // All changes have to be in one table: coins taken here and receipts issued there are no payment.
     moved ??= change.table;
@@ -134,11 +155,11 @@ export type Expectation = {
   readonly least: Int;
 };
 
-export function checkExpectations(expected: readonly Expectation[], changes: readonly Change[]): void {
+export function checkExpectations(expected: readonly Expectation[], changes: readonly Change[], rules: Rules): void {
   for (const { table, account, unit, least } of expected) {
     let gain: Int = 0;
     for (const change of changes) {
-      if (change.table === table && isOf(change, account)) gain = add(gain, gainOf(change, unit));
+      if (change.table === table && isOf(change, account)) gain = add(gain, gainOf(change, unit, rules));
     }
     if (gain < least) fault("ExpectViolated");
   }

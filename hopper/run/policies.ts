@@ -4,21 +4,31 @@
  * in diffs and exported like all rows.
  */
 import { recentKey } from "./recent-keys.ts";
+import type { Row } from "./row.ts";
 import type { Table } from "./table.ts";
 import { type Bytes, type Data, principal } from "./value.ts";
 
-/** The most principals visited for one policy: ten on each of three levels. A guess: more makes it expensive for others in its quorum. */
+/** Before rules 4: the most principals visited for one policy, ten on each of three levels. */
 export const policyLooksMax = 1000;
-/** The largest weight of a policy: some 90 keys. Together with the visits it bounds what others pay for it. */
+/** From rules 4 on: the most gas for one policy and all that it leads to. It pays for as many keys as `policyLooksMax`, twice. */
+export const policyGasMax = 40_000;
+/** A policy may have a part for every few bytes, and each is decoded and encoded. */
+export const policyBytesPerGas = 4;
+/** The largest weight of a policy: some 90 keys. */
 export const policyWeightMax = 4096;
 
 /** The policy of a key or a role; undefined if a key signs for itself, or if nobody has the role. */
 export function policyOf(policies: Table, who: Data): Data | undefined {
+  return policyRow(policies, who)?.value as Data | undefined;
+}
+
+/** The row of that policy. */
+export function policyRow(policies: Table, who: Data): Row | undefined {
   if (policies.size === 0 || (who[0] !== principal.key && who[0] !== principal.role)) return undefined;
   // Few keys have a policy, and each command asks for its signer's.
   const recent = who[0] === principal.key ? recentKey((who[1] as Bytes).bytes) : undefined;
   if (recent?.noPolicyAt === policies.rowsStamp) return undefined;
   const row = policies.row(who);
   if (row === undefined && recent !== undefined) recent.noPolicyAt = policies.rowsStamp;
-  return row?.value as Data | undefined;
+  return row?.value === undefined ? undefined : row;
 }

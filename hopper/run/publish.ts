@@ -1,13 +1,15 @@
 /** Adds modules to a machine. A publisher (consortium.ts) signs the first version of a path; its `authority` has to sign later ones. */
 
 import type { IrModule } from "../ir/ir.ts";
-import { imitatesStandard, renewsStandard } from "../ir/standard-versions.ts";
+import { imitatesStandard, isRenewable, renewsStandard } from "../ir/standard-versions.ts";
 import { consortium, hasClusterRole, hasNamedPublisher } from "./consortium.ts";
 import type { Circumstances, Execution, Linked } from "./execution.ts";
 import { fault } from "./fault.ts";
-import { attempt, link, type Machine, type Outcome, run } from "./machine.ts";
+import { attempt, link, type Machine, type Outcome, run, withImports } from "./machine.ts";
+import { isQuotaFailure } from "./quota.ts";
 import {
   addMigrated,
+  chargeUpgrade,
   finish,
   giveUp,
   type MigratedRow,
@@ -23,6 +25,10 @@ export type Publication = {
   readonly source: string;
   /** The hashes of its imports. */
   readonly imports: readonly string[];
+  /** How much the module counts against a quota. Default: 0. */
+  readonly bytes?: number;
+  /** The price of checking it. Default: 0. */
+  readonly checkGas?: number;
 };
 
 export type Publishing = Outcome & {
@@ -36,31 +42,58 @@ export type Publishing = Outcome & {
  * to be continued with `continueUpgrade`.
  */
 export function publish(machine: Machine, publication: Publication, circumstances: Circumstances): Publishing {
-  const { ir, source, imports } = publication;
+  const { ir, source, imports, bytes = 0, checkGas = 0 } = publication;
   let begun: Upgrade | undefined;
   let more: readonly MigratedRow[] = [];
   const outcome = attempt(machine, circumstances, true, (execution) => {
-    execution.spend(Math.ceil(source.length / 4));
+    execution.spend(gasOfSource(source) + checkGas);
     if (machine.modules.has(ir.hash)) fault("Exists", "ModuleExists");
     if (machine.upgrades.has(ir.path)) fault("Exists", "UpgradeUnderWay");
-    const lineage = lineageOf(machine, ir, execution);
+    requirePermission(machine, ir.path, ir, execution);
+    // A first version founds a lineage, named by its hash.
+    const lineage = machine.names.get(ir.path)?.lineage ?? ir.hash;
     const linked = link(machine, ir, lineage, imports);
     const upgrade = startUpgrade({ linked, source, among: machine.modules.size });
     more = migrateRows(machine, upgrade, execution);
+    chargeUpgrade(machine, upgrade, more, bytes);
     begun = upgrade;
     return [0];
   });
   return begun === undefined ? outcome : settle(machine, begun, more, outcome);
 }
 
-/** Migrates further rows of an upgrade; anyone may send the command. If a row faults, the upgrade is given up. */
-export function continueUpgrade(machine: Machine, upgrade: Upgrade, circumstances: Circumstances): Publishing {
+export function gasOfSource(source: string): number {
+  return Math.ceil(source.length / 4);
+}
+
+/** Fails if `publish` would refuse every module of this path from these signers. It changes nothing. */
+export function tryPermission(machine: Machine, path: string, circumstances: Circumstances): Outcome {
+  return attempt(machine, circumstances, false, (execution) => {
+    if (machine.upgrades.has(path)) fault("Exists", "UpgradeUnderWay");
+    requirePermission(machine, path, undefined, execution);
+    return [0];
+  });
+}
+
+/**
+ * Migrates further rows of an upgrade; anyone may send the command. If a row faults, the upgrade is given up. `bytes` is that of its
+ * `Publication`.
+ */
+export function continueUpgrade(
+  machine: Machine,
+  upgrade: Upgrade,
+  circumstances: Circumstances,
+  bytes = 0,
+): Publishing {
   let more: readonly MigratedRow[] = [];
   const outcome = attempt(machine, circumstances, true, (execution) => {
     more = migrateRows(machine, upgrade, execution);
+    chargeUpgrade(machine, upgrade, more, bytes);
     return [0];
   });
   if (outcome.failure === undefined) return settle(machine, upgrade, more, outcome);
+  // Otherwise any client at its quota could end the upgrade.
+  if (isQuotaFailure(outcome.failure)) return outcome;
   giveUp(machine, upgrade);
   return { ...outcome, upgrade: { rows: upgrade.rows, before: upgrade.migrated, after: null } };
 }
@@ -78,30 +111,31 @@ function settle(machine: Machine, upgrade: Upgrade, more: readonly MigratedRow[]
   return { ...outcome, changes, ...(before === 0 ? {} : { upgrade: { rows, before, after: null } }) };
 }
 
-/** A first version founds a lineage, named by its hash. A later version needs the signature of the current version's authority. */
-function lineageOf(machine: Machine, ir: IrModule, execution: Execution): string {
-  const before = machine.names.get(ir.path);
+/** A later version needs the signature of the current version's authority. `next` is undefined if the module is not checked yet. */
+function requirePermission(machine: Machine, path: string, next: IrModule | undefined, execution: Execution): void {
+  const { number } = machine.rules;
+  const before = machine.names.get(path);
   if (before === undefined) {
     if (!hasClusterRole(execution, "publisher")) fault("NotSigned", "NotPublisher");
-    if (machine.rules.number >= 3 && imitatesStandard(ir) && !hasNamedPublisher(execution))
+    if (number >= 3 && next !== undefined && imitatesStandard(next, number) && !hasNamedPublisher(execution))
       fault("NotSigned", "PathOfStandardModule");
-    return ir.hash;
+    return;
   }
   const old = machine.modules.get(before.current)?.linked;
   if (old === undefined) throw new Error("assert: a name points to a module");
-  if (!execution.hasSigned(authorityOf(machine, old, ir, execution))) fault("NotSigned");
-  return before.lineage;
+  if (!execution.hasSigned(authorityOf(machine, old, next, execution))) fault("NotSigned");
 }
 
 /**
  * The admins may repair a module that nobody else can upgrade, if it or an import is stopped: its rows would be locked forever. They may
  * also renew a standard module, since any client can publish an earlier version with known faults.
  */
-function authorityOf(machine: Machine, module: Linked, next: IrModule, execution: Execution): Data {
+function authorityOf(machine: Machine, module: Linked, next: IrModule | undefined, execution: Execution): Data {
   const { authority } = module.ir;
   if (authority === null) {
-    const needsRepair = [module, ...module.modules.values()].some(({ isStopped }) => isStopped);
-    const isRenewed = machine.rules.number >= 3 && renewsStandard(module.ir, next);
+    const needsRepair = [...withImports(module)].some(({ isStopped }) => isStopped);
+    const { number } = machine.rules;
+    const isRenewed = next === undefined ? isRenewable(module.ir, number) : renewsStandard(module.ir, next, number);
     return needsRepair || isRenewed ? consortium(machine.sha256) : fault("NotSigned", "Frozen");
   }
   // Stopped code runs only where it cannot write.

@@ -39,3 +39,11 @@ export class Row {
     return this.table.keyOf(this.bytes);
   }
 }
+
+/** The heads of a row in an exported state, and its place in a page. */
+const rowOverheadBytes = 8;
+
+/** The bytes of a row that count against a quota (quota.ts). */
+export function quotaBytesOf({ bytes, weight }: Pick<Row, "bytes" | "weight">): number {
+  return rowOverheadBytes + bytes.length + weight;
+}

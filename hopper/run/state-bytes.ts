@@ -5,6 +5,7 @@ import { textOfBytes } from "./canonical.ts";
 import { type FrozenState, freezeState, stateNow, stateVersion } from "./freeze.ts";
 import { endOfItem, readItem, readLength } from "./items.ts";
 import { addVersion, createMachine, link, type Machine, type MachineOptions } from "./machine.ts";
+import { loadUsage } from "./quota.ts";
 import { hexOf } from "./show.ts";
 import { resumeUpgrade, startUpgrade } from "./upgrade.ts";
 import type { Bytes } from "./value.ts";
@@ -97,6 +98,7 @@ function fill(machine: Machine, bytes: Uint8Array, recompile: Recompile): void {
     const rows = readLength(cursor, 4);
     cursor.at = table.load(bytes, cursor.at, rows);
   }
+  loadUsage(machine.usage);
   const upgrades = readItem(cursor, upgradesShape) as unknown as Listed<StoredUpgrade>;
   for (const [, path, source, among, migrated] of upgrades.items) {
     const lineage = machine.names.get(path)?.lineage;

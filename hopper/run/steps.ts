@@ -10,7 +10,7 @@ import type { Seen, Table } from "./table.ts";
 import { type Closure, type Data, principal, unit, type Value } from "./value.ts";
 
 export function moduleOf(module: Linked, hash: string | null): Linked {
-  const found = hash === null || hash === module.ir.hash ? module : module.modules.get(hash);
+  const found = hash === null || hash === module.ir.hash ? module : module.findModule(hash);
   if (found === undefined) throw new Error("assert: a linked module has all that it refers to");
   return found;
 }

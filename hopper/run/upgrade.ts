@@ -14,6 +14,7 @@ import { interpret } from "./interpret.ts";
 import type { Change } from "./journal.ts";
 import { addVersion, attempt, type Machine, type Published, run } from "./machine.ts";
 import type { NewValue } from "./page.ts";
+import { bytesIn, charge, record } from "./quota.ts";
 import type { Row } from "./row.ts";
 import { refuseUnstorable } from "./steps.ts";
 import type { Table } from "./table.ts";
@@ -25,6 +26,8 @@ export type Upgrade = Published & {
   /** The number of rows to migrate, and of those already migrated. */
   readonly rows: number;
   migrated: number;
+  /** By table: the bytes by which the migrated rows grow. */
+  growth: Map<string, number>;
   /** The current step, and the key from which it continues. */
   at: { readonly step: number; readonly from: string };
 };
@@ -48,7 +51,7 @@ export function startUpgrade(version: Published): Upgrade {
     return { migration: one, table, shape, weigh: weigherFor(shape.value, shapes) };
   });
   const rows = steps.reduce((sum, { table }) => sum + table.size, 0);
-  return { ...version, steps, rows, migrated: 0, at: { step: 0, from: "" } };
+  return { ...version, steps, rows, migrated: 0, growth: new Map(), at: { step: 0, from: "" } };
 }
 
 function* rowsLeft({ steps, at }: Upgrade): Generator<{ readonly row: Row; readonly step: number }> {
@@ -65,13 +68,13 @@ export function migrateRows(
   machine: Machine,
   upgrade: Upgrade,
   execution: Execution,
-  most: number = limits.diffEntries,
+  rows: Iterable<{ readonly row: Row; readonly step: number }> = rowsLeft(upgrade).take(limits.diffEntries),
 ): readonly MigratedRow[] {
   const { linked, steps } = upgrade;
   const reserve = Math.floor(execution.gasLeft / 2);
   const more: MigratedRow[] = [];
   let bytesLeft = machine.rules.bounds.visitedBytes;
-  for (const { row, step } of rowsLeft(upgrade).take(most)) {
+  for (const { row, step } of rows) {
     const how = steps[step];
     if (how === undefined || execution.gasLeft < reserve || bytesLeft < 0) break;
     bytesLeft -= row.weight;
@@ -105,6 +108,36 @@ function migrateRow(
   return value;
 }
 
+/**
+ * Charges the sender's quota for a new module's `moduleBytes` and for the results of `migrateRows`, or faults. Until the last row, the
+ * bytes are in an account of the upgrade. The sender of the last command then takes all of them over.
+ */
+export function chargeUpgrade(
+  machine: Machine,
+  upgrade: Upgrade,
+  more: readonly MigratedRow[],
+  moduleBytes: number,
+): void {
+  const account = accountOf(upgrade.linked);
+  if (upgrade.migrated + more.length < upgrade.rows) {
+    const grown = more.reduce((sum, { row, weight }) => sum + Math.max(0, weight - row.weight), 0);
+    charge(machine, new Map([[account, grown + (upgrade.migrated === 0 ? moduleBytes : 0)]]));
+    return;
+  }
+  const growth = growthWith(upgrade, more);
+  charge(machine, growth.set("modules", moduleBytes).set(account, -bytesIn(machine.usage, account)));
+}
+
+function accountOf({ ir }: Linked): string {
+  return `upgrade ${ir.path}`;
+}
+
+function growthWith(upgrade: Upgrade, more: readonly MigratedRow[]): Map<string, number> {
+  const growth = new Map(upgrade.growth);
+  for (const { row, weight } of more) growth.set(row.table.id, (growth.get(row.table.id) ?? 0) + weight - row.weight);
+  return growth;
+}
+
 /** Stores the results of `migrateRows`, and returns them as changes. They take effect once all rows are migrated. */
 export function addMigrated(upgrade: Upgrade, more: readonly MigratedRow[]): readonly Change[] {
   const { linked, steps } = upgrade;
@@ -121,6 +154,7 @@ export function addMigrated(upgrade: Upgrade, more: readonly MigratedRow[]): rea
     upgrade.at = { step, from: `${row.bytes}\0` };
   }
   upgrade.migrated += more.length;
+  upgrade.growth = growthWith(upgrade, more);
   return changes;
 }
 
@@ -133,22 +167,25 @@ export function suspend(machine: Machine, upgrade: Upgrade): void {
 /** Restores the progress of an upgrade from an exported state. Throws if the upgrade cannot have had it. */
 export function resumeUpgrade(machine: Machine, upgrade: Upgrade, migrated: number): void {
   const circumstances = { signers: new Set<string>(), now: 0, gasLimit: limits.gas };
-  while (upgrade.migrated < migrated) {
+  // One walk for all rows: each new one sorts a page.
+  for (const next of rowsLeft(upgrade).take(migrated)) {
     let more: readonly MigratedRow[] = [];
     attempt(machine, circumstances, false, (execution) => {
       // One row at a time, since each may have taken half of a command's gas.
-      more = migrateRows(machine, upgrade, execution, 1);
+      more = migrateRows(machine, upgrade, execution, [next]);
       return [0];
     });
-    if (more.length === 0) throw new Error(`the upgrade of ${upgrade.linked.ir.path} has fewer rows`);
+    if (more.length === 0) break;
     addMigrated(upgrade, more);
   }
+  if (upgrade.migrated < migrated) throw new Error(`the upgrade of ${upgrade.linked.ir.path} has fewer rows`);
   suspend(machine, upgrade);
 }
 
 /** Gives the upgrade up: all rows stay as they were. */
 export function giveUp(machine: Machine, { linked }: Upgrade): void {
   machine.upgrades.delete(linked.ir.path);
+  record(machine.usage, accountOf(linked), -bytesIn(machine.usage, accountOf(linked)));
   for (const table of migratedTables(linked)) {
     table.isClosed = false;
     table.endUpgrade(false);

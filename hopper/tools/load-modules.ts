@@ -101,7 +101,7 @@ function readModule(
   const uses = new Map<string, LoadedModule>();
   const inRing = new Set<string>();
   let isWhole = true;
-  for (const { path } of parseModule(source.text).tree.uses) {
+  for (const { path, hash } of parseModule(source.text).tree.uses) {
     const found = library.find(path.name, source);
     if (found === undefined) continue;
     if (library.known.get(found.file) === "loading") {
@@ -110,7 +110,7 @@ function readModule(
     }
     const one = load(library, found, broken, true);
     if (one === undefined) isWhole = false;
-    else uses.set(path.name, one);
+    else uses.set(path.name, hash === null || hash.name === one.module.hash ? one : pinnedForm(one, hash.name));
   }
   if (!isWhole) {
     library.known.delete(source.file);
@@ -133,4 +133,24 @@ function readModule(
     diagnostics: checked.diagnostics.map(hintOf),
     ...(older.ok && { outdated: loadedAs(older.module) }),
   };
+}
+
+/** A pin may be the hash under which a module was published before rules 4. */
+function pinnedForm(loaded: LoadedModule, pin: string): LoadedModule {
+  const older = formOfRules3(loaded);
+  return older.module.hash === pin ? older : loaded;
+}
+
+const formsOfRules3 = new WeakMap<LoadedModule, LoadedModule>();
+
+function formOfRules3(loaded: LoadedModule): LoadedModule {
+  const known = formsOfRules3.get(loaded);
+  if (known !== undefined) return known;
+  const uses = loaded.uses.map(formOfRules3);
+  const imports = (path: string) => uses.find(({ module }) => module.path === path)?.module;
+  const checked = checkModule(loaded.text, loaded.module.path, imports, 3);
+  const differs = checked.ok && checked.module.hash !== loaded.module.hash;
+  const form = differs ? { ...loaded, module: checked.module, uses } : loaded;
+  formsOfRules3.set(loaded, form);
+  return form;
 }

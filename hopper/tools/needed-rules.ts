@@ -5,7 +5,7 @@ import type { LoadedModule } from "./load-modules.ts";
 
 const known = new WeakMap<LoadedModule, number>();
 
-/** The module and all its imports check under these rules, with the same hashes as under the newest. */
+/** The module and all its imports check under these rules, with the same code as under the newest. */
 export function neededRules(loaded: LoadedModule): number {
   const before = known.get(loaded);
   if (before !== undefined) return before;
@@ -17,5 +17,5 @@ export function neededRules(loaded: LoadedModule): number {
 
 function checksUnder({ text, module }: LoadedModule, rules: number): boolean {
   const checked = checkModule(text, module.path, (path) => module.used.find((one) => one.path === path), rules);
-  return checked.ok && checked.module.hash === module.hash;
+  return checked.ok && checked.module.codeHash === module.codeHash;
 }

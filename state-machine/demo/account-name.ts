@@ -29,3 +29,34 @@ const unseen: readonly (readonly [first: number, last: number])[] = [
   [0xfff9, 0xfffb], // interlinear annotations
   [0xe0000, 0xe0fff], // tags, more variation selectors
 ];
+
+/** Fillers, joiners and other marks of format, as in std/account. Older rules accept them, so existing accounts keep such names. */
+const unseenSinceRules4: readonly (readonly [first: number, last: number])[] = [
+  [0x34f, 0x34f],
+  [0x600, 0x605],
+  [0x6dd, 0x6dd],
+  [0x70f, 0x70f],
+  [0x890, 0x891],
+  [0x8e2, 0x8e2],
+  [0x115f, 0x1160],
+  [0x17b4, 0x17b5],
+  [0x180b, 0x180f],
+  [0x2800, 0x2800],
+  [0x3164, 0x3164],
+  [0xffa0, 0xffa0],
+  [0xfff0, 0xfffc],
+  [0x110bd, 0x110bd],
+  [0x110cd, 0x110cd],
+  [0x13430, 0x13442],
+  [0x16fe4, 0x16fe4],
+  [0x1bca0, 0x1bca3],
+  [0x1d159, 0x1d159],
+  [0x1d173, 0x1d17a],
+];
+
+/** From rules 4 on, no new account has such a name. */
+export function hasFiller(name: string): boolean {
+  return Array.from(name, (letter) => letter.codePointAt(0) ?? 0).some((codePoint) =>
+    unseenSinceRules4.some(([first, last]) => first <= codePoint && codePoint <= last),
+  );
+}

@@ -11,6 +11,7 @@ import { decodeUtf8 } from "../../hopper/run/utf8.ts";
 import type { Data, List, Rat, Value } from "../../hopper/run/value.ts";
 import { failed, type Outcome } from "../outcome.ts";
 import { encodeOutcomeInPlace } from "../outcome-bytes.ts";
+import { hasFiller } from "./account-name.ts";
 import { circumstances, createDirectTransfer } from "./direct-transfer.ts";
 import { commandBytesMax } from "./limits.ts";
 import { type Command, parse } from "./parse.ts";
@@ -39,9 +40,11 @@ export function createFront(machine: Machine, { linked }: Published): Front {
   const transferDirectly = createDirectTransfer(machine, hash, tables);
 
   function run(command: Command): Outcome {
+    if (command.kind === "createAccount" && machine.rules.number >= 4 && hasFiller(command.account))
+      return failed("Error: the name of an account cannot have invisible characters");
     const before = command.kind === "transfer" ? ledger.around(command.route) : "";
     const { value, failure, changes } = execute(machine, hash, command.kind, argumentsOf(command), circumstances);
-    // No command that the parser accepts makes the module fault. If one did, it would do so on every node.
+    // The only fault of a command that the parser accepts is that of a quota.
     if (failure !== undefined || value === undefined) return failed(`Fault ${failure?.name}`);
     const [tag, first] = value as Data;
     const diff = ledger.changesOf(changes);

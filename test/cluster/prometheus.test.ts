@@ -43,6 +43,8 @@ const situations: readonly Situation[] = [
   { firing: ["JunoSlowDisk"], changes: (round) => ({ durations: { log_sync_duration: took(2, round) } }) },
   { firing: ["JunoBehind"], changes: () => ({ commitIndex: 50_000 }) },
   { firing: ["JunoCertificateExpires"], changes: () => ({ tlsExpiresMs: warningDays * dayMs }) },
+  { firing: [], changes: () => ({ quotas: [{ client: 3, usedBytes: 80, quotaBytes: 100 }] }) },
+  { firing: ["JunoQuotaNearlyUsed"], changes: () => ({ quotas: [{ client: 3, usedBytes: 81, quotaBytes: 100 }] }) },
 ];
 
 function scrapeNode({ dead = [], changes }: Situation, id: number, round: number): string {

@@ -93,16 +93,16 @@ test.serial("a contract's authority alone publishes its next version, and only o
       new RegExp(`^${cannot}the command \`total\` has another signature`),
     ],
     [pinnedOf(hash).replace("seen(name)", "seen(name) + 1"), /^Fault Frozen/],
-    [source, /^Fault ModuleExists/],
   ];
   const theft = await juno("publish", second, "--client", "1");
   t.is(theft.code, 1, theft.stderr);
   t.regex(theft.stdout, /^Fault NotSigned/);
-  const refused = await juno("publish", ...refusals.map(([text], i) => file(`refused${i}`, text)));
-  t.is(refused.code, 1, refused.stderr);
-  const lines = refused.stdout.trimEnd().split("\n");
-  t.is(lines.length, refusals.length, refused.stdout);
-  for (const [i, [, expected]] of refusals.entries()) t.regex(lines[i] ?? "", expected);
+  for (const [i, [text, expected]] of refusals.entries()) {
+    const refused = await juno("publish", file(`refused${i}`, text));
+    t.is(refused.code, 1, refused.stderr);
+    t.regex(refused.stdout, expected);
+  }
+  t.regex((await juno("publish", first)).stdout, /^Published already: register/);
   await checkCall(t, first, 'read("ann")', /^"hello" for/);
 });
 

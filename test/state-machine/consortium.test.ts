@@ -1,4 +1,5 @@
 /** Whose authority a command has under rules 3, next to what rules 2 keep doing. */
+
 import { readdirSync, readFileSync } from "node:fs";
 import test from "ava";
 import fc from "fast-check";
@@ -6,6 +7,7 @@ import { standardSource } from "../../client/find-source.ts";
 import { rules3 } from "../../hopper/ir/rules.ts";
 import { type ClusterRole, clusterRole, consortium } from "../../hopper/run/consortium.ts";
 import type { Data } from "../../hopper/run/value.ts";
+import { standardForRules } from "../../hopper/tools/standard-for-rules.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { call, keyedLedger, keyOf, membersWith, publish, signedBy, standard } from "./keyed-ledger.ts";
 
@@ -147,7 +149,11 @@ test("any client publishes each standard module, but no other code under its pat
   const paths = new Set(["std/coin", "std/money", ...names.flatMap((name) => [`std/${name}`, `std/money/${name}`])]);
   for (const path of [...paths].filter((one) => standardSource(one) !== undefined)) {
     t.regex(send("eve", publish(`module ${path}\n`)).text, /^Fault PathOfStandardModule/, path);
-    t.regex(send("eve", publish(standard(path))).text, /^Published/, `standard-versions.ts needs the hash of ${path}`);
+    t.regex(
+      send("eve", publish(standardForRules(standard(path), 3))).text,
+      /^Published/,
+      `standard-versions.ts needs the hash of ${path}`,
+    );
   }
   t.true(keyedLedger(3).send("eve", signedBy(admins, publish("module std/money\n"))).ok);
   t.true(keyedLedger(2).send("eve", publish("module std/money\n")).ok);

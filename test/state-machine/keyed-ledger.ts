@@ -27,14 +27,14 @@ const senders = ["bank", "eve", "validator"];
 const { verify } = await loadEngine("openssl");
 const signatures = { cluster: new Uint8Array(32).fill(7), verify };
 const seedOf = (name: string) => sha256(Buffer.from(name));
-const publicKeyNamed = (name: string) => publicKeyOf(seedOf(name));
+export const publicKeyNamed = (name: string): Uint8Array => publicKeyOf(seedOf(name));
 
 export function keyOf(name: string): Data {
   return [principal.key, { bytes: textOfBytes(sha256(publicKeyNamed(name))) }];
 }
 
 /** Replaces each `@name` by that key's principal. */
-function withKeys(text: string): string {
+export function withKeys(text: string): string {
   return text.replaceAll(/@(\w+)/g, (_, name) => `key("${Buffer.from(sha256(publicKeyNamed(name))).toString("hex")}")`);
 }
 

@@ -63,3 +63,7 @@ groups:
         expr: juno_tls_expiry_timestamp_seconds - time() < 30 * 86400
         annotations:
           summary: "a TLS certificate of {{ $labels.instance }} expires within 30 days"
+      - alert: JunoQuotaNearlyUsed
+        expr: max by (client) (juno_quota_used_bytes / juno_quota_bytes) > 0.8
+        annotations:
+          summary: "client {{ $labels.client }} has used over 80 % of its quota: see juno quota"

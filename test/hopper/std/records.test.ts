@@ -6,7 +6,7 @@ import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { createMachine, execute } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
 import { sha256 } from "../../../pools/sha256.ts";
-import { isNameCodePoint } from "../../../state-machine/demo/account-name.ts";
+import { hasFiller, isNameCodePoint } from "../../../state-machine/demo/account-name.ts";
 import { testStandardModule } from "./module-cases.ts";
 
 // std/lease: things that are lent and come back.
@@ -223,17 +223,18 @@ test("a name may have the letters that the demonstration ledger's have, and thos
     install(machine, ir, []);
     return machine;
   });
+  const isOfNewName = (letter: number) => isNameCodePoint(letter) && !hasFiller(String.fromCodePoint(letter));
   const asked = new Set<number>(Array.from({ length: 600 }, (_, i) => i));
   // Where a list of letters begins or ends, and some in between.
   for (let letter = 600; letter <= 0x10ffff; letter++) {
     const isSurrogate = letter >= 0xd800 && letter <= 0xdfff;
-    if (!isSurrogate && isNameCodePoint(letter) !== isNameCodePoint(letter - 1)) asked.add(letter).add(letter - 1);
+    if (!isSurrogate && isOfNewName(letter) !== isOfNewName(letter - 1)) asked.add(letter).add(letter - 1);
     if (!isSurrogate && letter % 9973 === 0) asked.add(letter);
   }
   asked.delete(0xdfff);
   for (const letter of asked) {
     const name = String.fromCodePoint(letter);
-    const wanted = isNameCodePoint(letter) || "(),->".includes(name) ? undefined : "BadName";
+    const wanted = isOfNewName(letter) || "(),->".includes(name) ? undefined : "BadName";
     for (const machine of machines) {
       const given = { signers: new Set([ann]), now: 0, gasLimit: 100_000 };
       const { failure } = execute(machine, "std/account", "open", [name, [0, { bytes: ann }], { bytes: "" }], given);

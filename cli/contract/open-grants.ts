@@ -1,0 +1,141 @@
+/** Finds the policies that a member's retired keys may have set and that still hold, and names the commands that end them. */
+import { bytesToHex } from "@noble/hashes/utils.js";
+import { showOutcome } from "../../client/shown-outcome.ts";
+import { commandLine } from "../../cluster/juno-command.ts";
+import { bytesOfHex, encodePrincipal, textOfBytes } from "../../hopper/run/canonical.ts";
+import { decode } from "../../hopper/run/decode.ts";
+import { isQuorum, membersOf, restsOn } from "../../hopper/run/has-signed.ts";
+import { type Bytes, type Data, principal } from "../../hopper/run/value.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import type { PolicyListing } from "../../state-machine/authority-listing.ts";
+import type { Checked, Configuration, Member } from "../../wire/types.ts";
+import type { Opened } from "../change/open-operator.ts";
+import type { Context } from "../context.ts";
+import { showPrincipal } from "./show-command.ts";
+
+export type Policy = { readonly who: Data; readonly policy: Data };
+
+/** A client or admin, also a removed one. Keys are the SHA-256 of public keys, each as a string of 32 characters below 256. */
+export type KeyHolder = {
+  /** What `keys revoke` takes: its name, or the hash of a key in hex if it was removed. */
+  readonly argument: string;
+  readonly present: string | undefined;
+  readonly former: ReadonlySet<string>;
+};
+
+const hashOf = ({ publicKey }: Pick<Member, "publicKey">): string => textOfBytes(sha256(publicKey));
+
+export function holderOf({ clients, admins, retired }: Configuration, role: string, id: number): KeyHolder {
+  const member = (role === "client" ? clients : admins).find((one) => one.id === id);
+  const former = retired.filter((one) => one.role === role && one.id === id);
+  const argument = member?.name ?? bytesToHex(sha256(former[0]?.publicKey ?? new Uint8Array()));
+  return { argument, present: member && hashOf(member), former: new Set(former.map(hashOf)) };
+}
+
+/** `given` is a member's name, or a retired key: its principal, that hash alone, or its public key in hex. */
+export function findHolder(configuration: Configuration, given: string): Checked<KeyHolder> {
+  const { clients, admins, retired } = configuration;
+  const member = [...clients, ...admins].find(({ name }) => name === given);
+  if (member !== undefined)
+    return { ok: true, value: holderOf(configuration, clients.includes(member) ? "client" : "admin", member.id) };
+  const hex = given.replace(/^key\("(.*)"\)$/, "$1").toLowerCase();
+  const key = retired.find(
+    ({ role, publicKey }) => role !== "node" && [publicKey, sha256(publicKey)].some((one) => bytesToHex(one) === hex),
+  );
+  if (key !== undefined) return { ok: true, value: holderOf(configuration, key.role, key.id) };
+  return { ok: false, reason: `no client or admin is called "${given}", and none had such a key` };
+}
+
+/** All policies of the cluster. */
+export async function askPolicies(opened: Opened, seconds: number): Promise<Checked<readonly Policy[]>> {
+  const options = seconds > 0 ? { signal: AbortSignal.timeout(Math.ceil(seconds * 1000)) } : {};
+  const policies: Policy[] = [];
+  await using reader = await opened.connectReader();
+  for (let next: string | null = "0"; next !== null; ) {
+    const answer = await reader.query(`juno/policies ${next}`, options).catch(() => undefined);
+    if (answer === undefined) return { ok: false, reason: "the nodes did not list the policies in time" };
+    const { ok, text } = showOutcome(answer.outcome);
+    if (!ok) return { ok: false, reason: "only nodes of version 0.4 list the policies" };
+    const page: PolicyListing = JSON.parse(text);
+    policies.push(...page.policies.map(({ who, policy }) => ({ who: principalIn(who), policy: principalIn(policy) })));
+    next = page.next;
+  }
+  return { ok: true, value: policies };
+}
+
+function principalIn(hex: string): Data {
+  const read = decode(bytesOfHex(hex), { of: "Principal" }, []);
+  if (!read.ok) throw new Error("assert: nodes list principals");
+  return read.value as Data;
+}
+
+/** Policies of the former keys for others than the present key, and roles that the holder could grant, also through other policies. */
+export function openGrants(policies: readonly Policy[], { present, former }: KeyHolder): readonly Policy[] {
+  const keys = [...former, ...(present === undefined ? [] : [present])];
+  const controlled = new Set(keys.map((bytes) => encodePrincipal([principal.key, { bytes }])));
+  const controls = (who: Data): boolean => {
+    if (controlled.has(encodePrincipal(who))) return true;
+    if (who[0] === principal.role) return controls(who[1] as Data);
+    return who[0] === principal.atLeast && isQuorum(who, membersOf(who).filter(controls));
+  };
+  for (let size = 0; size < controlled.size; ) {
+    size = controlled.size;
+    for (const { who, policy } of policies) if (controls(policy)) controlled.add(encodePrincipal(who));
+  }
+  const isOwnKey = (who: Data): boolean => who[0] === principal.key && keys.includes((who[1] as Bytes).bytes);
+  return policies.filter(({ who, policy }) =>
+    who[0] === principal.role ? isHeld(policy) && controls(who[1] as Data) : restsOn(who, former) && !isOwnKey(policy),
+  );
+}
+
+/** False for an empty quorum, which ends a role or holds a quota. */
+function isHeld(policy: Data): boolean {
+  return policy[0] !== principal.atLeast || membersOf(policy).length > 0;
+}
+
+/** Whether the admins can end this policy. */
+export function mayRevoke({ rules }: Configuration, { former }: KeyHolder, { who }: Policy): boolean {
+  return rules >= (who[0] === principal.role ? 4 : 3) && restsOn(who, former);
+}
+
+/** Prints what these holders' former keys have left open. */
+export async function reportOpenGrants(
+  { process: { stderr } }: Context,
+  opened: Opened,
+  configuration: Configuration,
+  holders: readonly KeyHolder[],
+  seconds: number,
+): Promise<void> {
+  if (holders.length === 0) return;
+  const policies = await askPolicies(opened, seconds);
+  for (const holder of holders) {
+    const revoke = commandLine("keys", "revoke", holder.argument);
+    if (!policies.ok) {
+      stderr.write(
+        `warning: policies that the retired keys have set may still hold: ${policies.reason}. Next: ${revoke}\n`,
+      );
+      continue;
+    }
+    const open = openGrants(policies.value, holder);
+    if (open.length > 0) stderr.write("warning: these policies still hold, and a retired key may have set them:\n");
+    for (const one of open) stderr.write(describeGrant(one));
+    const revocable = open.filter(({ who }) => restsOn(who, holder.former));
+    if (revocable.length === 0) continue;
+    const first = revocable.every((one) => mayRevoke(configuration, holder, one))
+      ? ""
+      : `${commandLine("rules", "4")}, then `;
+    const which = revocable.length === open.length ? "all of them" : "those of the retired keys and their roles";
+    stderr.write(`To end ${which} as the admins: ${first}${revoke}\n`);
+  }
+}
+
+function describeGrant({ who, policy }: Policy): string {
+  const shown = showPrincipal(who);
+  const line = `  ${showPrincipal(policy)} speaks for ${shown}\n`;
+  // Hopper's texts have no other escapes, so such a role cannot be typed.
+  const isTypable = !/\\/.test(shown.replaceAll(/\\["\\nt]/g, ""));
+  if (who[0] !== principal.role || !isTypable) return line;
+  // Nobody signs for an empty quorum, under all rules.
+  const end = commandLine("contract", "policy", shown, "atLeast(1, [])");
+  return `${line}    to end it, signed by the role's organisation: ${end}\n`;
+}
