@@ -1,7 +1,7 @@
 /** Takes a new configuration into use: other validators are dialed, and only their answers count. */
 import { removedNodes } from "../wire/configuration.ts";
 import type { Configuration, NodeId } from "../wire/types.ts";
-import { forgetClaims } from "./matching.ts";
+import { forgetClaims } from "./core/matching.ts";
 import { askAgain } from "./queries.ts";
 import type { Session } from "./session.ts";
 

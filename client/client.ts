@@ -32,14 +32,14 @@ import { clusterIdOf } from "../wire/genesis.ts";
 import type { Checked, ClientId, Genesis, NodeId } from "../wire/types.ts";
 import { answeringNodes } from "./adopt-configuration.ts";
 import { type ClientStatus, statusOf } from "./client-status.ts";
-import { createIdentity } from "./identity.ts";
+import { createIdentity } from "./core/identity.ts";
+import { passCommand, startJob } from "./core/pump.ts";
+import type { SignedRoots } from "./core/signed-roots.ts";
 import { createJob, type OnSigned, type Receipt } from "./job.ts";
 import { encodePayload, encodeQuestion } from "./payload.ts";
-import { passCommand, startJob } from "./pump.ts";
 import { type Answer, type AskOptions, ask } from "./queries.ts";
 import { completeReceipt } from "./receipts/complete-receipt.ts";
 import { closeSession, openSession, type Session, type SessionLimits } from "./session.ts";
-import type { SignedRoots } from "./signed-roots.ts";
 
 export type ConnectOptions = {
   readonly genesis: Genesis;

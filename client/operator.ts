@@ -29,7 +29,7 @@ import {
   type RequestId,
   sameBytes,
 } from "../wire/types.ts";
-import { createIdentity } from "./identity.ts";
+import { createIdentity } from "./core/identity.ts";
 
 /** Under which client id a member signs, and its secret key. */
 export type Signer = { readonly client: ClientId; readonly secretSeed: Uint8Array };

@@ -13,7 +13,7 @@ import { faultyMax, receiptSignersOf } from "../wire/quorum.ts";
 import { signatureInput } from "../wire/signature-input.ts";
 import { beginsWith, signedPrefix } from "../wire/signed-prefix.ts";
 import { type LogIndex, type NodeId, type RequestId, sameBytes } from "../wire/types.ts";
-import type { MatchingConfig } from "./matching.ts";
+import type { MatchingConfig } from "./core/matching.ts";
 
 /** An answer that f+1 validators agree on. */
 export type Answer = {

@@ -23,9 +23,8 @@ import {
 import { beginsWith, signedPrefix } from "../wire/signed-prefix.ts";
 import type { NodeId } from "../wire/types.ts";
 import { adoptConfiguration, repeatTo, urlsOf } from "./adopt-configuration.ts";
-import type { Identity } from "./identity.ts";
-import { ConflictingChanges } from "./job.ts";
-import { type Agreement, createMatching, type Matching, type MatchingConfig, matchFrame } from "./matching.ts";
+import type { Identity } from "./core/identity.ts";
+import { type Agreement, createMatching, type Matching, type MatchingConfig, matchFrame } from "./core/matching.ts";
 import {
   addNumberSource,
   addUsedNumbers,
@@ -36,8 +35,8 @@ import {
   removeNumberSource,
   stopNumbering,
   whenNumbered,
-} from "./numbering.ts";
-import { createPending, type Pending, type PendingLimits } from "./pending.ts";
+} from "./core/numbering.ts";
+import { createPending, type Pending, type PendingLimits } from "./core/pending.ts";
 import {
   addConnected,
   chooseAnother,
@@ -48,9 +47,8 @@ import {
   type Preference,
   preferLeader,
   removeConnected,
-} from "./preference.ts";
-import { createPump, type Pump, settleRequest, stopPump, wakePump } from "./pump.ts";
-import { askNewcomer, createQueries, type Queries, receiveAnswer, stopQueries } from "./queries.ts";
+} from "./core/preference.ts";
+import { createPump, type Pump, settleRequest, stopPump, wakePump } from "./core/pump.ts";
 import {
   createRetry,
   dueRequests,
@@ -61,7 +59,7 @@ import {
   type Retry,
   type RetryLimits,
   repeatAll,
-} from "./retry.ts";
+} from "./core/retry.ts";
 import {
   chooseSpare,
   createSpareNodes,
@@ -70,7 +68,9 @@ import {
   type SpareEnd,
   type SpareNodes,
   sparingRequestsMax,
-} from "./spare-nodes.ts";
+} from "./core/spare-nodes.ts";
+import { ConflictingChanges } from "./job.ts";
+import { askNewcomer, createQueries, type Queries, receiveAnswer, stopQueries } from "./queries.ts";
 
 export type SessionLimits = PendingLimits & RetryLimits;
 

@@ -10,9 +10,9 @@
 
 import { urlsOf } from "../../client/adopt-configuration.ts";
 import { limitsDefault } from "../../client/client.ts";
-import { type Agreement, createMatching, type Matching, matchFrame } from "../../client/matching.ts";
-import { createPending, type Request } from "../../client/pending.ts";
-import { createRetry, dueRequests, endSilence, type Retry, startSilence } from "../../client/retry.ts";
+import { type Agreement, createMatching, type Matching, matchFrame } from "../../client/core/matching.ts";
+import { createPending, type Request } from "../../client/core/pending.ts";
+import { createRetry, dueRequests, endSilence, type Retry, startSilence } from "../../client/core/retry.ts";
 import type { ClientConfig } from "../../cluster/client-config.ts";
 import { type Links, openLinks } from "../../cluster/links.ts";
 import { readTls } from "../../cluster/settings/tls-setting.ts";

@@ -1,5 +1,5 @@
 /** Reads `{"signed","greetings"}`: a command that its sender has signed, and its greetings to the validators, all in base64. */
-import type { MatchingConfig } from "../../client/matching.ts";
+import type { MatchingConfig } from "../../client/core/matching.ts";
 import { createCommandReader } from "../../wire/command-reader.ts";
 import { open } from "../../wire/envelope.ts";
 import { faultyMax } from "../../wire/quorum.ts";

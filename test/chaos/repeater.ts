@@ -3,7 +3,7 @@
  * take effect again, and each repeated answer must equal the first.
  */
 import type { JunoClient } from "../../client/client.ts";
-import { createIdentity, type Identity } from "../../client/identity.ts";
+import { createIdentity, type Identity } from "../../client/core/identity.ts";
 import { readClientConfig } from "../../cluster/client-config.ts";
 import { readClientIdentity } from "../../cluster/identity.ts";
 import { openLinks } from "../../cluster/links.ts";

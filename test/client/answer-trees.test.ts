@@ -3,9 +3,9 @@
 import test from "ava";
 import fc from "fast-check";
 import { receive, start } from "../../actors/sender.ts";
-import { createMatching, matchFrame } from "../../client/matching.ts";
-import { addRequest, createPending } from "../../client/pending.ts";
-import { isRootSigned, signedRootsMax } from "../../client/signed-roots.ts";
+import { createMatching, matchFrame } from "../../client/core/matching.ts";
+import { addRequest, createPending } from "../../client/core/pending.ts";
+import { isRootSigned, signedRootsMax } from "../../client/core/signed-roots.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { generateKeyPair } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";

@@ -1,8 +1,8 @@
 import { hash } from "node:crypto";
 import test from "ava";
 import fc from "fast-check";
-import { createMatching, type Matching, matchFrame } from "../../client/matching.ts";
-import { addRequest, createPending } from "../../client/pending.ts";
+import { createMatching, type Matching, matchFrame } from "../../client/core/matching.ts";
+import { addRequest, createPending } from "../../client/core/pending.ts";
 import { nobleEngine } from "../../pools/noble.ts";
 import { generateKeyPair } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";

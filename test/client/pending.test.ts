@@ -1,6 +1,6 @@
 import test from "ava";
-import { nextNumber } from "../../client/next-number.ts";
-import { addRequest, createPending, dropRequest, numberFor, roomFor } from "../../client/pending.ts";
+import { nextNumber } from "../../client/core/next-number.ts";
+import { addRequest, createPending, dropRequest, numberFor, roomFor } from "../../client/core/pending.ts";
 import type { RequestId } from "../../wire/types.ts";
 
 const id = (value: number) => value as RequestId;

@@ -9,7 +9,7 @@ import {
   endGrace,
   preferLeader,
   removeConnected,
-} from "../../client/preference.ts";
+} from "../../client/core/preference.ts";
 import type { NodeId } from "../../wire/types.ts";
 
 const node = (id: number) => id as NodeId;

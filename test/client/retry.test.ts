@@ -1,6 +1,6 @@
 import test from "ava";
-import type { Agreement } from "../../client/matching.ts";
-import { addRequest, createPending, dropRequest, type Pending } from "../../client/pending.ts";
+import type { Agreement } from "../../client/core/matching.ts";
+import { addRequest, createPending, dropRequest, type Pending } from "../../client/core/pending.ts";
 import {
   createRetry,
   dueRequests,
@@ -10,7 +10,7 @@ import {
   lateRequest,
   type Retry,
   startSilence,
-} from "../../client/retry.ts";
+} from "../../client/core/retry.ts";
 import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
 
 const limits = { minMs: 2000, maxMs: 15_000, lateMs: 250, chunkRequestsMax: 3, chunkBytesMax: 1000 };

@@ -1,5 +1,5 @@
 import test from "ava";
-import { addRequest, createPending } from "../../client/pending.ts";
+import { addRequest, createPending } from "../../client/core/pending.ts";
 import {
   chooseSpare,
   createSpareNodes,
@@ -10,7 +10,7 @@ import {
   spareMs,
   sparingRequestsMax,
   stuckMs,
-} from "../../client/spare-nodes.ts";
+} from "../../client/core/spare-nodes.ts";
 import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
 
 const ids = (...numbers: number[]) => numbers as NodeId[];

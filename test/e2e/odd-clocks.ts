@@ -1,6 +1,6 @@
 /** A real cluster takes commands and questions of processes whatever their clocks show, and refuses commands that are too old. */
 import type { ExecutionContext } from "ava";
-import { createIdentity } from "../../client/identity.ts";
+import { createIdentity } from "../../client/core/identity.ts";
 import { readClientConfig } from "../../cluster/client-config.ts";
 import { readClientIdentity } from "../../cluster/identity.ts";
 import { openLinks } from "../../cluster/links.ts";

@@ -1,5 +1,5 @@
 /** A client's key and its connections to a test's cluster, without a client's rules: it sends any frame. */
-import { createIdentity, type Identity } from "../../client/identity.ts";
+import { createIdentity, type Identity } from "../../client/core/identity.ts";
 import { readClientConfig } from "../../cluster/client-config.ts";
 import { readClientIdentity } from "../../cluster/identity.ts";
 import { openLinks } from "../../cluster/links.ts";

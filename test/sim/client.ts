@@ -5,9 +5,9 @@
  */
 
 import type { Members } from "../../actors/receiver/members.ts";
-import { createIdentity } from "../../client/identity.ts";
-import { createMatching, matchFrame } from "../../client/matching.ts";
-import { addRequest, createPending } from "../../client/pending.ts";
+import { createIdentity } from "../../client/core/identity.ts";
+import { createMatching, matchFrame } from "../../client/core/matching.ts";
+import { addRequest, createPending } from "../../client/core/pending.ts";
 import type { ClientId, NodeId, RequestId } from "../../wire/types.ts";
 import { type SimCrypto, seedFor } from "./crypto.ts";
 import type { Membership } from "./membership.ts";

@@ -3,9 +3,9 @@
  * client's code.
  */
 import type { Members } from "../../actors/receiver/members.ts";
-import { createIdentity, type Identity } from "../../client/identity.ts";
-import { createMatching, type Matching, matchFrame } from "../../client/matching.ts";
-import { addRequest, createPending, type Pending } from "../../client/pending.ts";
+import { createIdentity, type Identity } from "../../client/core/identity.ts";
+import { createMatching, type Matching, matchFrame } from "../../client/core/matching.ts";
+import { addRequest, createPending, type Pending } from "../../client/core/pending.ts";
 import { wireBounds } from "../../consensus/bounds.ts";
 import type { ClientId, RequestId } from "../../wire/types.ts";
 import { clientName, nodeName, simMembers } from "./cluster.ts";

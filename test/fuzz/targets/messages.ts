@@ -2,8 +2,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Admitted, admit } from "../../../actors/receiver/admission.ts";
 import { pack } from "../../../actors/receiver/verification.ts";
-import { createMatching, matchFrame } from "../../../client/matching.ts";
-import { addRequest, createPending } from "../../../client/pending.ts";
+import { createMatching, matchFrame } from "../../../client/core/matching.ts";
+import { addRequest, createPending } from "../../../client/core/pending.ts";
 import { certificateOf } from "../../../ledger/store/state-row.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { checkCount } from "../../../pools/signature-batch.ts";

@@ -8,14 +8,14 @@
  * Rule  docs/internals/requests.md, Clients
  */
 
-import { busyPathBytes, rootOf } from "../wire/answer-tree.ts";
-import { type Hash, leafHash } from "../wire/chain.ts";
-import { open } from "../wire/envelope.ts";
-import { splitHints } from "../wire/hints.ts";
-import { faultyMax } from "../wire/quorum.ts";
-import { decodeRefusal, type Refusal } from "../wire/refusal.ts";
-import { createResponseReader, type ResponseReader } from "../wire/response-reader.ts";
-import { digestInput } from "../wire/signature-input.ts";
+import { busyPathBytes, rootOf } from "../../wire/answer-tree.ts";
+import { type Hash, leafHash } from "../../wire/chain.ts";
+import { open } from "../../wire/envelope.ts";
+import { splitHints } from "../../wire/hints.ts";
+import { faultyMax } from "../../wire/quorum.ts";
+import { decodeRefusal, type Refusal } from "../../wire/refusal.ts";
+import { createResponseReader, type ResponseReader } from "../../wire/response-reader.ts";
+import { digestInput } from "../../wire/signature-input.ts";
 import {
   type ClientId,
   type Digest,
@@ -24,7 +24,7 @@ import {
   type RequestId,
   type Result,
   sameBytes,
-} from "../wire/types.ts";
+} from "../../wire/types.ts";
 import { type Claim, dropRequest, type Pending, type Request } from "./pending.ts";
 import { isRootSigned, type SignedRoots } from "./signed-roots.ts";
 

@@ -7,7 +7,7 @@
  * A validator that was silent when chosen is avoided for some agreements, for more of them each time, or until all have been silent. So a
  * leader that was only busy soon gets commands directly again, and one that ignores them costs few timeouts.
  */
-import type { NodeId } from "../wire/types.ts";
+import type { NodeId } from "../../wire/types.ts";
 
 export type Preference = {
   /** Number of validators that are dialed, and of connections that an agreement needs. */

@@ -5,7 +5,7 @@
  * Rule  docs/internals/requests.md, Request ids: numbers are used once, and the cluster remembers a window of them, so numbers under way must be
  *       close together.
  */
-import type { LogIndex, NodeId, RequestId } from "../wire/types.ts";
+import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
 import { nextNumber } from "./next-number.ts";
 
 export type PendingLimits = {

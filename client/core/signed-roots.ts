@@ -2,7 +2,7 @@
  * The roots of answer trees (wire/answer-tree.ts) whose signatures were checked. The clients of one process often get answers
  * of the same tree, and then only the first checks the signature.
  */
-import { sameBytes, textOfBytes } from "../wire/types.ts";
+import { sameBytes, textOfBytes } from "../../wire/types.ts";
 
 /** The key that signed each root. */
 export type SignedRoots = Map<string, Uint8Array>;

@@ -4,7 +4,7 @@
  *
  * Rule  docs/internals/requests.md, Spare validators
  */
-import type { NodeId, RequestId } from "../wire/types.ts";
+import type { NodeId, RequestId } from "../../wire/types.ts";
 import type { Pending } from "./pending.ts";
 import type { Preference } from "./preference.ts";
 

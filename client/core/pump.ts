@@ -4,10 +4,9 @@
  * Each turn of the event loop sends a few hundred commands, so that answers are read in between. A command that can no longer take
  * effect, because another process has used its number or a much higher one, is signed again under a new number.
  */
-import { batchBytesMax } from "../wire/limits.ts";
-import { reasonStart } from "../wire/refusal.ts";
-import type { NodeId, RequestId } from "../wire/types.ts";
-import type { Identity } from "./identity.ts";
+import { batchBytesMax } from "../../wire/limits.ts";
+import { reasonStart } from "../../wire/refusal.ts";
+import type { NodeId, RequestId } from "../../wire/types.ts";
 import {
   ConflictingChanges,
   type Job,
@@ -17,7 +16,8 @@ import {
   type SignedCommand,
   StillPending,
   TooOldToTell,
-} from "./job.ts";
+} from "../job.ts";
+import type { Identity } from "./identity.ts";
 import type { Agreement } from "./matching.ts";
 import { clockMicros } from "./next-number.ts";
 import { type Numbering, renewNumbers, renewNumbersAfterRest, whenNumbered } from "./numbering.ts";

@@ -5,9 +5,9 @@
  *
  * Validators of earlier versions do not know the question. If too few answer it, numbers follow the clock.
  */
-import { faultyMax } from "../wire/quorum.ts";
-import type { LogIndex, NodeId, RequestId } from "../wire/types.ts";
-import { decodeUsedNumbers, numbersQuestion, type UsedNumbers } from "../wire/used-numbers.ts";
+import { faultyMax } from "../../wire/quorum.ts";
+import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
+import { decodeUsedNumbers, numbersQuestion, type UsedNumbers } from "../../wire/used-numbers.ts";
 import { clockMicros, nextNumber } from "./next-number.ts";
 
 type NumberingParts = {

@@ -5,7 +5,7 @@
  * Silence counts from the last agreement, not from the send, so that a flood in progress is never sent twice. A request was skipped if
  * requests that were first sent long after it are settled. Repeats go out in chunks, and stop as soon as answers come again.
  */
-import type { NodeId, RequestId } from "../wire/types.ts";
+import type { NodeId, RequestId } from "../../wire/types.ts";
 import type { Agreement } from "./matching.ts";
 import type { Pending, Request } from "./pending.ts";
 

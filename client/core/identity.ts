@@ -1,9 +1,9 @@
 /** Signs a client's messages: hellos, commands, batches and queries. */
-import type { Hash } from "../wire/chain.ts";
-import { commandWriter } from "../wire/command-writer.ts";
-import { encodeSigned, open } from "../wire/envelope.ts";
-import { seal } from "../wire/signature-input.ts";
-import type { Body, ClientId, Digest, LogIndex, NodeId, RequestId } from "../wire/types.ts";
+import type { Hash } from "../../wire/chain.ts";
+import { commandWriter } from "../../wire/command-writer.ts";
+import { encodeSigned, open } from "../../wire/envelope.ts";
+import { seal } from "../../wire/signature-input.ts";
+import type { Body, ClientId, Digest, LogIndex, NodeId, RequestId } from "../../wire/types.ts";
 
 export type Identity = {
   readonly hello: (node: NodeId) => Uint8Array;
