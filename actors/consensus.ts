@@ -4,7 +4,7 @@
  * In    every event of consensus/protocol.ts: votes, AEs, commands from receiver; own votes, `refused` from sender; certificates
  *       from the commit tracker; ticks from its clock; `replayed` from log and `restored` from applier at the start;
  *       `configured` from receiver, sender and commit tracker
- * Out   `write`, `serve` to log; `send` to sender; `apply`, `repeat` to applier; `committedUpTo` to commit tracker and
+ * Out   `write`, `serve` to log; `send`, `leader` to sender; `apply`, `repeat` to applier; `committedUpTo` to commit tracker and
  *       receiver; `credit`, `term` to receiver; `configured` to receiver and sender
  * Owns  term, vote, lock, role, the uncommitted log, the leader's batches and windows
  * Rule  docs/internals/consensus.md, and the pages that it lists under Rules
@@ -123,7 +123,10 @@ function reportTerm(state: State): readonly Post[] {
   const leader = leaderOf(state.core);
   if (term === state.reported.term && leader === state.reported.leader) return [];
   state.reported = { term, leader };
-  return [{ to: "receiver", mail: { kind: "term", term, leader } }];
+  return [
+    { to: "receiver", mail: { kind: "term", term, leader } },
+    { to: "sender", mail: { kind: "leader", leader } },
+  ];
 }
 
 function leaderOf({ role, config }: Core): NodeId | undefined {

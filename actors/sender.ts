@@ -1,8 +1,8 @@
 /**
  * Sender: signs this node's messages and sends them.
  *
- * In    `send` and `configured` from consensus and, once durable, from log; `results`, `queryResponse` from applier;
- *       `hints`, `answerMode` from receiver
+ * In    `send` and `configured` from consensus and, once durable, from log; `leader` from consensus; `results`,
+ *       `queryResponse` from applier; `hints`, `answerMode` from receiver
  * Out   frames to the transport; this node's own votes and `configured` to commit tracker and consensus; `reply` to
  *       receiver, which has the clients' connections
  * Owns  the signing key, the outgoing links
@@ -10,6 +10,7 @@
  */
 
 import type { Outgoing, Recipients } from "../consensus/protocol.ts";
+import { encodeTrailer } from "../wire/answer-trailer.ts";
 import { type AnswerMode, buildTree, busyAnswersMin } from "../wire/answer-tree.ts";
 import type { Hash } from "../wire/chain.ts";
 import type { InForce } from "../wire/configuration.ts";
@@ -52,6 +53,8 @@ export type Mail =
   | { readonly kind: "hints"; readonly node: NodeId; readonly wanted: boolean }
   /** From receiver: which answers a client wants. */
   | { readonly kind: "answerMode"; readonly client: ClientId; readonly mode: AnswerMode }
+  /** From consensus: the leader that this node follows or is. */
+  | { readonly kind: "leader"; readonly leader: NodeId | undefined }
   | ({ readonly kind: "results" } & Answers)
   | ({ readonly kind: "queryResponse" } & Omit<QueryResponse, "node">)
   | Configured;
@@ -75,8 +78,8 @@ export type State = {
   /** The highest term in which this node has voted, and the candidate that it elected there. */
   votedTerm: Term;
   votedFor: NodeId | undefined;
-  /** The newest term in which this node has sent entries as leader. */
-  ledTerm: Term;
+  /** Answers name it, so that clients find it. */
+  leader: NodeId | undefined;
   /** The peers that get hints with their AEs. */
   readonly hinted: Set<NodeId>;
   /** Default: "alone". */
@@ -93,7 +96,7 @@ export function start(config: Config, io: Io): State {
   };
 }
 
-const noTerm = { votedTerm: 0 as Term, votedFor: undefined, ledTerm: 0 as Term };
+const noTerm = { votedTerm: 0 as Term, votedFor: undefined, leader: undefined };
 
 function idsOf({ validators }: Configuration): readonly NodeId[] {
   return validators.map(({ id }) => id as NodeId);
@@ -109,6 +112,9 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       return [];
     case "answerMode":
       state.modes.set(mail.client, mail.mode);
+      return [];
+    case "leader":
+      state.leader = mail.leader;
       return [];
     case "results":
       return answer(state, mail);
@@ -136,9 +142,9 @@ export function receive(state: State, mail: Mail): readonly Post[] {
 type Answer = { readonly client: ClientId; readonly unsealed: Unsealed };
 
 /** Signs answers: together for the clients that read paths, and one by one for the others. */
-function answer(state: State, { clients, ends, results }: Answers): Post[] {
+function answer(state: State, { clients, ends, results, tags }: Answers): Post[] {
   const { cluster, self, hash } = state.config;
-  const leading = state.ledTerm > 0 && state.ledTerm >= state.votedTerm;
+  const leading = state.leader === self;
   const isBusy = clients.length >= busyAnswersMin;
   const together: Answer[] = [];
   const alone: Answer[][] = [];
@@ -146,7 +152,8 @@ function answer(state: State, { clients, ends, results }: Answers): Post[] {
     const mode = state.modes.get(client) ?? "alone";
     // Clients that send their commands elsewhere learn from the answers who leads.
     if (isBusy && (mode === "spareLeader" || (mode === "spare" && !leading))) continue;
-    const unsealed = responseToSeal(cluster, self, client, results.subarray(ends[at - 1] ?? 0, ends[at]), leading);
+    const own = results.subarray(ends[at - 1] ?? 0, ends[at]);
+    const unsealed = responseToSeal(cluster, self, client, own, leading, encodeTrailer(state.leader, tags[at] ?? []));
     if (mode === "alone") alone.push([{ client, unsealed }]);
     else together.push({ client, unsealed });
   }
@@ -190,7 +197,6 @@ function piecesOf(message: Outgoing): readonly Outgoing[] {
 
 function sendOut(state: State, message: Outgoing): Post[] {
   const body = bodyOf(state, message);
-  if (message.kind === "append") state.ledTerm = message.header.term;
   guard(state, body);
   tally(state.counters, body.$case);
   const id = isOfConfiguration(body.$case) ? state.id : state.config.cluster;

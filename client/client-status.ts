@@ -1,4 +1,5 @@
 /** A client's report about its connections and commands. */
+import { newestOf } from "./core/state.ts";
 import type { Session } from "./session.ts";
 
 type ValidatorStatus = {
@@ -31,7 +32,8 @@ export type ClientStatus = {
   readonly rejected: Readonly<Record<string, number>>;
 };
 
-export function statusOf({ links, matching, retry, preference, pump, repeated, follower }: Session): ClientStatus {
+export function statusOf({ links, core }: Session): ClientStatus {
+  const { matching, retry, preference, pump, repeated } = core;
   return {
     validators: [...links.stats()].map(([id, { connected, lastFailure, queuedBytes }]) => ({
       id,
@@ -43,10 +45,10 @@ export function statusOf({ links, matching, retry, preference, pump, repeated, f
     })),
     preferred: preference.chosen,
     inFlight: matching.pending.requests.size,
-    waiting: pump.queue.length,
+    waiting: pump.queue.size,
     repeated,
     silentRounds: retry.silentRounds,
-    readOnly: follower.newest.configuration.readOnly,
+    readOnly: newestOf(core).configuration.readOnly,
     rejected: Object.fromEntries(matching.rejected),
   };
 }

@@ -1,5 +1,5 @@
 /**
- * The client that services embed: it sends signed commands to a cluster, and believes a result once f+1 validators agree on it.
+ * The client below `ledger.ts`, which the package exports: it sends signed commands to a cluster, and believes a result once f+1 validators agree on it.
  *
  *     import { connect } from "./client/client.ts";
  *     import { readClientConfig } from "./cluster/client-config.ts";
@@ -22,24 +22,38 @@
  * cancelled may still take effect. `ledger.ts` offers the same with decoded results.
  */
 
+import { checksFor } from "../pools/change-checks.ts";
 import { type Engine, type EngineName, loadEngine } from "../pools/engine.ts";
 import { publicKeyOf } from "../pools/public-key.ts";
+import { loadCurve, saltedSigner } from "../pools/salted-signer.ts";
 import { sha256 } from "../pools/sha256.ts";
+import { checkOptions, commandGuards, kinds, queryNames, type Warned, warned } from "../sdk/check-options.ts";
 import type { Receipt as ProvingReceipt } from "../sdk/check-receipt.ts";
+import type { Fits, Names } from "../sdk/stray-names.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
+import { helloIdOf } from "../wire/answer-tree.ts";
 import { type InForce, inForceAtFirst } from "../wire/configuration.ts";
 import { clusterIdOf } from "../wire/genesis.ts";
+import { faultyMax } from "../wire/quorum.ts";
 import type { Checked, ClientId, Genesis, NodeId } from "../wire/types.ts";
-import { answeringNodes } from "./adopt-configuration.ts";
+import { urlsOf } from "./addresses.ts";
 import { type ClientStatus, statusOf } from "./client-status.ts";
-import { createIdentity } from "./core/identity.ts";
-import { passCommand, startJob } from "./core/pump.ts";
+import { createIdentity, type Identity } from "./core/identity.ts";
 import type { SignedRoots } from "./core/signed-roots.ts";
-import { createJob, type OnSigned, type Receipt } from "./job.ts";
+import { answeringNodes, type Config, type Limits } from "./core/state.ts";
+import type { OnSigned, Receipt } from "./job.ts";
 import { encodePayload, encodeQuestion } from "./payload.ts";
 import { type Answer, type AskOptions, ask } from "./queries.ts";
 import { completeReceipt } from "./receipts/complete-receipt.ts";
-import { closeSession, openSession, type Session, type SessionLimits } from "./session.ts";
+import {
+  closeSession,
+  type JobHandlers,
+  openSession,
+  runJob,
+  type Session,
+  type SessionConfig,
+  type Work,
+} from "./session.ts";
 
 export type ConnectOptions = {
   readonly genesis: Genesis;
@@ -58,7 +72,7 @@ export type ConnectOptions = {
   readonly tls?: TlsOptions;
   /** Default: `simd`. */
   readonly engine?: EngineName;
-  readonly limits?: Partial<SessionLimits>;
+  readonly limits?: Partial<Limits>;
   /**
    * The newest configuration that this client has verified, to begin with; without it, that of the genesis. `onChange` gets each newer
    * one that f+1 of its validators confirm, to be stored: while a client knows only an old configuration, stolen keys of removed validators can deceive it.
@@ -82,6 +96,8 @@ export type FloodOptions = SendOptions & {
   readonly batched: boolean;
   /** Called for each receipt, so that a million commands need little memory. `position` counts payloads from 0. */
   readonly onReceipt?: (receipt: Receipt, position: number) => void;
+  /** Called for each command that validators refuse, with the error of `send`. Without it, the first refusal ends the flood. */
+  readonly onRefusal?: (error: Error, position: number) => void;
 };
 
 export type Payload = Uint8Array | string;
@@ -91,16 +107,17 @@ export type Payload = Uint8Array | string;
  *
  * - `StillPending` if its signal or `close` ends the waiting: the command may still take effect;
  * - `ReadOnly`, a `StillPending`, while the cluster accepts no commands: try again later;
- * - `RequestTaken` if other processes with this client's key keep using its numbers;
+ * - `TooOldToTell`, a `StillPending`, if its answers were lost and validators no longer know the command;
+ * - `RequestTaken` if other processes with this client's key keep using its numbers: the command took no effect;
  * - `ConflictingChanges` if validators confirm two different changes of the members: more than f of them lie;
  * - `RangeError` if a payload is longer than 64 KiB.
  */
-export type JunoClient = {
+export type JunoClient = Warned & {
   readonly id: number;
   /** The 32 bytes of the key with which this client signs. */
   publicKey(): Uint8Array;
   send(payload: Payload, options?: SendOptions): Promise<Receipt>;
-  /** Sends up to a thousand commands in each message. The receipts are in the order of the payloads. */
+  /** Sends up to a thousand commands in each message. The receipts are in the order of the payloads, and each command has its own end. */
   sendBatch(payloads: readonly Payload[], options?: SendOptions): Promise<Receipt>[];
   /** Sends each command in its own message. */
   sendMany(payloads: readonly Payload[], options?: SendOptions): Promise<Receipt>[];
@@ -116,7 +133,7 @@ export type JunoClient = {
    * Asks the state machine a question, without an entry in the log. The question is in the state machine's own language, up to 8 KiB.
    * Resolves once f+1 validators give the same answer for the same log index; rejects with the signal's reason.
    */
-  query(question: Payload, options?: AskOptions): Promise<Answer>;
+  query(question: Payload, options?: AskOptions): Promise<Answer & Warned>;
   /** Until it is disposed, commands get consecutive numbers: nodes then keep their results long enough for a receipt. */
   holdNumbers(): Disposable;
   /** Adds the proofs of the members, and of the entry at `index`, to signed answers (receipts/with-receipt.ts). */
@@ -130,7 +147,7 @@ export type JunoClient = {
   [Symbol.asyncDispose](): Promise<void>;
 };
 
-export const limitsDefault: SessionLimits = {
+export const limitsDefault: Limits = {
   requestsMax: 8192,
   bytesMax: 8 * 1024 * 1024,
   minMs: 2000,
@@ -139,6 +156,28 @@ export const limitsDefault: SessionLimits = {
   chunkRequestsMax: 1000,
   chunkBytesMax: 1024 * 1024,
 };
+
+const { object, number } = kinds;
+const connectNames: Names = {
+  known: {
+    genesis: object,
+    client: number,
+    secretSeed: object,
+    urls: object,
+    trust: number,
+    tls: object,
+    engine: kinds.text,
+    limits: object,
+    configuration: object,
+  } satisfies Record<keyof ConnectOptions, Fits>,
+};
+const limitNames: Names = { known: Object.fromEntries(Object.keys(limitsDefault).map((name) => [name, number])) };
+const sendNames: Names = { known: { signal: object, onSigned: kinds.function }, guarded: commandGuards };
+const floodNames: Names = {
+  ...sendNames,
+  known: { ...sendNames.known, batched: kinds.switch, onReceipt: kinds.function, onRefusal: kinds.function },
+};
+const askNames: Names = { ...queryNames, known: { atLeast: number, signal: object, withFrames: kinds.switch } };
 
 /** The clients of a process share an engine, and so its tables of the validators' keys, and what they know of signed roots. */
 const engines: Partial<Record<EngineName, Promise<Engine>>> = {};
@@ -150,48 +189,64 @@ function engineNamed(name: EngineName): Promise<Engine> {
   return engines[name];
 }
 
+/** Microseconds since 1970. `Date.now` counts milliseconds; another clock provides the finer digits. */
+function clockMicros(): number {
+  return Date.now() * 1000 + (Math.floor(performance.now() * 1000) % 1000);
+}
+
 /** Starts to dial all validators, and does not wait for them. Rejects with one line if a URL or the engine cannot be used. */
 export async function connect(options: ConnectOptions): Promise<JunoClient> {
-  const { genesis, secretSeed, tls, urls } = options;
-  const engine = await engineNamed(options.engine ?? "simd");
+  const { genesis, secretSeed } = options;
+  const warnings = [...checkOptions(options, connectNames), ...checkOptions(options.limits, limitNames, "limits.")];
+  const [engine, curve] = await Promise.all([engineNamed(options.engine ?? "simd"), loadCurve()]);
   const cluster = clusterIdOf(sha256, genesis);
-  // The one place where a member's id becomes a client's or a node's.
+  // The one place where a member's id becomes a client's.
   const client = options.client as ClientId;
-  const newest = options.configuration?.newest ?? inForceAtFirst(genesis, cluster);
-  const trust = options.trust as NodeId | undefined;
-  const validators = answeringNodes(newest.configuration, trust);
-  const session = openSession({
-    members: { cluster, client, validators, verify: engine.verify, hash: sha256, roots },
-    identity: createIdentity(cluster, client, sha256, (message) => engine.sign(message, secretSeed)),
-    urls: new Map(urls.map(({ id, url }) => [id as NodeId, url])),
-    following: { ...options.configuration, newest },
-    trust,
-    tls,
-    limits: { ...limitsDefault, ...options.limits },
-  });
+  const identity = createIdentity(cluster, client, sha256, saltedSigner(curve, secretSeed));
+  const session = openSession(sessionConfigOf(options, { cluster, client, verify: engine.verify }, identity));
+  const { pending } = session.core;
   let lastReceipt: Promise<unknown> = Promise.resolve();
   const close = () => closeSession(session);
+  const sendEach = (payloads: readonly Payload[], batched: boolean, sendOptions: SendOptions = {}) =>
+    receiptsOf(payloads.length, (each) =>
+      // All are encoded first, so that nothing is sent if one is too long.
+      run(session, { payloads: payloads.map(encodePayload), batched }, sendOptions, sendNames, each),
+    );
   return {
+    ...warned({}, warnings),
     id: client,
     publicKey: () => publicKeyOf(secretSeed),
     async send(payload, sendOptions) {
-      const [receipt] = await Promise.all(sendEach(session, [payload], false, sendOptions));
+      const receipt = await sendEach([payload], false, sendOptions)[0];
       if (receipt === undefined) throw new Error("a command without receipt");
       return receipt;
     },
-    sendBatch: (payloads, sendOptions) => sendEach(session, payloads, true, sendOptions),
-    sendMany: (payloads, sendOptions) => sendEach(session, payloads, false, sendOptions),
-    pass: (envelopes, sendOptions) => pass(session, envelopes, sendOptions),
-    flood: (payloads, floodOptions) => flood(session, payloads, floodOptions),
-    query: async (question, askOptions = {}) => ask(session.queries, encodeQuestion(question), askOptions),
+    sendBatch: (payloads, sendOptions) => sendEach(payloads, true, sendOptions),
+    sendMany: (payloads, sendOptions) => sendEach(payloads, false, sendOptions),
+    pass: (envelopes, sendOptions) => {
+      const commands = envelopes.map((envelope, position) => ({ position, envelope, ...identity.read(envelope) }));
+      return receiptsOf(commands.length, (each) => run(session, { commands }, sendOptions, sendNames, each));
+    },
+    flood: (payloads, floodOptions) =>
+      run(
+        session,
+        { payloads: encodeAll(payloads), batched: floodOptions.batched },
+        floodOptions,
+        floodNames,
+        floodOptions,
+      ),
+    query: async (question, askOptions = {}) => {
+      const ignored = checkOptions(askOptions, askNames);
+      return warned(await ask(session, encodeQuestion(question), askOptions), ignored);
+    },
     holdNumbers: () => {
-      const hold = { after: session.pending.lastRequest };
-      session.pending.holds.add(hold);
-      return { [Symbol.dispose]: () => void session.pending.holds.delete(hold) };
+      const hold = { after: pending.lastRequest };
+      pending.holds.add(hold);
+      return { [Symbol.dispose]: () => void pending.holds.delete(hold) };
     },
     completeReceipt: (draft, wanted) => {
       // One after the other: a node keeps only a client's newest request for the log.
-      const receipt = lastReceipt.then(() => completeReceipt(session, genesis, draft, wanted));
+      const receipt = lastReceipt.then(() => completeReceipt(session, identity, genesis, draft, wanted));
       lastReceipt = receipt.catch(() => undefined);
       return receipt;
     },
@@ -201,54 +256,65 @@ export async function connect(options: ConnectOptions): Promise<JunoClient> {
   };
 }
 
-function flood(
-  { pump }: Session,
-  payloads: Iterable<Payload>,
-  { batched, onSigned, onReceipt = () => undefined, signal }: FloodOptions,
-): Promise<void> {
-  return new Promise((resolve, reject) => {
-    startJob(
-      pump,
-      createJob(encodeAll(payloads), batched, { onSigned, onReceipt, onDone: resolve, onFailed: reject }),
-      signal,
-    );
-  });
+/** Throws one line if too few validators are listed. */
+function sessionConfigOf(
+  options: ConnectOptions,
+  members: Pick<Config, "cluster" | "client" | "verify">,
+  identity: Identity,
+): SessionConfig {
+  const inForce = options.configuration?.newest ?? inForceAtFirst(options.genesis, members.cluster);
+  const trust = options.trust as NodeId | undefined;
+  const given = new Map(options.urls.map(({ id, url }) => [id as NodeId, url]));
+  const listed = urlsOf(inForce.configuration, given, trust).size;
+  const agreeing = faultyMax(answeringNodes(inForce.configuration, trust).size) + 1;
+  if (listed < agreeing)
+    throw new Error(`urls lists ${listed} validators, but ${agreeing} must agree on each answer; list all validators`);
+  return {
+    core: {
+      ...{ ...members, hash: sha256, roots, inForce, trust },
+      limits: { ...limitsDefault, ...options.limits },
+      greeting: (node) => identity.hello(helloIdOf("paths", node)),
+      key: { identity, clockMicros },
+      poll: { checks: checksFor(members.cluster), ask: identity.askConfiguration },
+    },
+    urlsOf: (configuration) => urlsOf(configuration, given, trust),
+    given,
+    tls: options.tls,
+    hello: identity.hello,
+    onConfirmed: options.configuration?.onChange,
+  };
 }
 
-function sendEach(
+type Each = Pick<FloodOptions, "onReceipt" | "onRefusal">;
+
+async function run(
   session: Session,
-  payloads: readonly Payload[],
-  batched: boolean,
-  options: SendOptions = {},
-): Promise<Receipt>[] {
-  const waiting = payloads.map(() => Promise.withResolvers<Receipt>());
-  const onReceipt = (receipt: Receipt, position: number) => waiting[position]?.resolve(receipt);
-  flood(session, payloads, { ...options, batched, onReceipt }).catch((error: unknown) => {
+  work: Work,
+  options: SendOptions | undefined,
+  names: Names,
+  { onReceipt, onRefusal }: Each,
+): Promise<void> {
+  const warnings = checkOptions(options, names);
+  const { signal, onSigned } = options ?? {};
+  const onResult: JobHandlers["onResult"] = ({ request, index, outcome, nodes, firstSentAt }, position) =>
+    onReceipt?.(
+      warned({ request, index, outcome, nodes, latencyMs: performance.now() - firstSentAt }, warnings),
+      position,
+    );
+  return runJob(session, work, { signal, onSigned, onResult, onRefusal });
+}
+
+/** A promise for each command of a job. A refusal rejects only its own; an error of the job rejects all that have no end yet. */
+function receiptsOf(count: number, start: (each: Each) => Promise<void>): Promise<Receipt>[] {
+  const waiting = Array.from({ length: count }, () => Promise.withResolvers<Receipt>());
+  const runAll = async (): Promise<void> =>
+    start({
+      onReceipt: (receipt, position) => waiting[position]?.resolve(receipt),
+      onRefusal: (error, position) => waiting[position]?.reject(error),
+    });
+  runAll().catch((error: unknown) => {
     for (const { reject } of waiting) reject(error);
   });
-  return waiting.map(({ promise }) => promise);
-}
-
-function pass(
-  { pump, identity }: Session,
-  envelopes: readonly Uint8Array[],
-  { signal, onSigned }: SendOptions = {},
-): Promise<Receipt>[] {
-  const waiting = envelopes.map(() => Promise.withResolvers<Receipt>());
-  const commands = envelopes
-    .map((envelope, position) => ({ request: identity.read(envelope).request, envelope, position }))
-    .sort((a, b) => a.request - b.request);
-  // One job for each, so that one that is too old does not end the others.
-  for (const command of commands) {
-    const { resolve, reject } = waiting[command.position] ?? Promise.withResolvers<Receipt>();
-    const handlers = {
-      onSigned: onSigned && ((signed) => onSigned(signed.map((one) => ({ ...one, position: command.position })))),
-      onReceipt: resolve,
-      onDone: () => undefined,
-      onFailed: reject,
-    } satisfies Parameters<typeof createJob>[2];
-    passCommand(pump, createJob([], false, handlers), command, signal);
-  }
   return waiting.map(({ promise }) => promise);
 }
 

@@ -1,8 +1,13 @@
-/** A job: payloads to send, in one frame each or batched, and the callbacks for their receipts. */
+/** How the commands of a job end for its caller: with receipts, or with errors that say whether they took effect. */
+import type { Warned } from "../sdk/check-options.ts";
+import { reasonStart } from "../wire/refusal.ts";
 import type { LogIndex, NodeId, RequestId } from "../wire/types.ts";
+import type { SignedCommand } from "./core/command.ts";
+import type { Agreement } from "./core/matching.ts";
+import type { Result } from "./ledger.ts";
 
 /** The result of a request, as f+1 validators agree on it. */
-export type Receipt = {
+export type Receipt = Warned & {
   readonly request: RequestId;
   /** The log entry at which the request took effect. */
   readonly index: LogIndex;
@@ -17,10 +22,14 @@ export type Receipt = {
 /** The waiting has ended, but commands that were sent may still take effect; `requests` names them. */
 export class StillPending extends Error {
   readonly requests: readonly RequestId[];
+  /** From `sendAll`: for each command its result, or its own error. */
+  declare readonly results?: readonly (Result | Error)[];
 
-  constructor(requests: readonly RequestId[], cause: unknown) {
+  /** With `isBegun`, other commands of the same call may have their results. */
+  constructor(requests: readonly RequestId[], cause: unknown, isBegun = false) {
+    const none = isBegun ? "not all commands took effect, and no more will" : "cancelled before anything was sent";
     const which = requests.length === 1 ? `request ${requests[0]}` : `${requests.length} requests`;
-    super(requests.length === 0 ? "cancelled before anything was sent" : `${which} may still take effect`, { cause });
+    super(requests.length === 0 ? none : `${which} may still take effect`, { cause });
     this.name = "StillPending";
     this.requests = requests;
   }
@@ -74,53 +83,28 @@ export class RequestTaken extends Error {
   }
 }
 
-/** A command that has its number and signature. */
-export type SignedCommand = {
-  /** The position of its payload, from 0. */
-  readonly position: number;
-  readonly request: RequestId;
-  /** The bytes that are sent. */
-  readonly envelope: Uint8Array;
-};
+export type { SignedCommand };
 
 /** See `SendOptions.onSigned`. */
 export type OnSigned = (signed: readonly SignedCommand[]) => (() => void) | undefined;
 
-export type Job = {
-  readonly payloads: Iterator<Uint8Array>;
-  /** The next payload, read from the iterator but not yet sent. */
-  next: Uint8Array | undefined;
-  /** Position of the next payload, from 0. */
-  position: number;
-  readonly batched: boolean;
-  /** Requests sent and not settled. */
-  openRequests: number;
-  readonly onSigned: OnSigned | undefined;
-  readonly onReceipt: (receipt: Receipt, position: number) => void;
-  readonly onDone: () => void;
-  readonly onFailed: (error: Error) => void;
-};
-
-export function createJob(
-  payloads: Iterable<Uint8Array>,
-  batched: boolean,
-  handlers: Pick<Job, "onSigned" | "onReceipt" | "onDone" | "onFailed">,
-): Job {
-  const iterator = payloads[Symbol.iterator]();
-  const job: Job = { payloads: iterator, next: undefined, position: 0, batched, openRequests: 0, ...handlers };
-  job.next = pull(iterator);
-  return job;
+/** The error for a command that validators have refused; undefined if it has a result. */
+export function errorOf({ request, refusal, outcome }: Agreement): Error | undefined {
+  if (refusal === "readOnly") return new ReadOnly([request], new TextDecoder().decode(outcome.subarray(reasonStart)));
+  if (refusal === "old") return new TooOldToTell(request);
+  return refusal === "void" ? new RequestTaken(request) : undefined;
 }
 
-/** Returns the next payload; throws if none is left. */
-export function nextPayload(job: Job): { payload: Uint8Array; position: number } {
-  const payload = job.next;
-  if (payload === undefined) throw new Error("no payload is left");
-  job.next = pull(job.payloads);
-  return { payload, position: job.position++ };
-}
-
-function pull(iterator: Iterator<Uint8Array>): Uint8Array | undefined {
-  const step = iterator.next();
-  return step.done === true ? undefined : step.value;
+/**
+ * The error for several commands, of which `refused` have these errors. The commands with the numbers `open` have no end yet. Only a
+ * single command keeps `RequestTaken`, which says that nothing took effect.
+ */
+export function errorOfJob(refused: readonly Error[], open: readonly RequestId[], count: number): Error {
+  const unknown = [...refused.flatMap((error) => (error instanceof StillPending ? error.requests : [])), ...open];
+  const readOnly = refused.find((error) => error instanceof ReadOnly);
+  if (readOnly !== undefined) return new ReadOnly(unknown, readOnly.reason);
+  const [first] = refused;
+  const saysAll = first instanceof StillPending && first.requests.length === unknown.length;
+  if (first !== undefined && (count === 1 || saysAll)) return first;
+  return new StillPending(unknown, first, true);
 }

@@ -15,6 +15,7 @@ import {
   checkOptions,
   commandGuards,
   kinds,
+  knownPart,
   noReceipts,
   queryNames,
   spreadable,
@@ -30,18 +31,12 @@ import type { Change } from "../state-machine/outcome.ts";
 import { readSignedFile, type SignedFile, signedCommandOf } from "../state-machine/proposal.ts";
 import { type TypedOutcome, typedAnswer, typedOutcome } from "../state-machine/typed-outcome.ts";
 import type { Checked } from "../wire/types.ts";
-import {
-  type ConnectOptions,
-  connect as connectClient,
-  type JunoClient,
-  limitsDefault,
-  type SendOptions,
-} from "./client.ts";
+import { type ConnectOptions, connect as connectClient, type JunoClient, type SendOptions } from "./client.ts";
 import type { ClientStatus } from "./client-status.ts";
 import type { ContractCall } from "./contracts/encode-call.ts";
 import { createKnownModules, type KnownModules, resolveCall } from "./contracts/known-modules.ts";
 import { publishedModules } from "./contracts/published-modules.ts";
-import { type Receipt, StillPending } from "./job.ts";
+import { errorOfJob, type Receipt, RequestTaken, StillPending } from "./job.ts";
 import { tooOldNode } from "./node-version.ts";
 import { openClientOf } from "./open-client.ts";
 import type { AskOptions } from "./queries.ts";
@@ -98,7 +93,10 @@ export type Ledger = Warned & {
    * `StillPending` if the signal ends the waiting: the command may still take effect then.
    */
   send(command: Command, options?: SendOptions & ReceiptOption): Promise<Result>;
-  /** Sends many commands in a few messages. Results are in the order of the commands; a refused command has `ok: false`. */
+  /**
+   * Sends many commands in a few messages. Results are in the order of the commands; a refused command has `ok: false`.
+   * If a command gets no result, the error has `results`: for each command its result, or its own error.
+   */
   sendAll(commands: readonly Command[], options?: SendOptions): Promise<Result[]>;
   /** Calls a command of a published contract: `call("std/money", "issue", { args })`. The module is a path or a file. */
   call(module: string, call: string, options?: CallOptions): Promise<Result>;
@@ -115,14 +113,13 @@ export type Ledger = Warned & {
 
 /**
  * Connects as the client of a configuration file, such as `juno-data/client1/config.toml`, or with the given options. Does not wait
- * for the cluster: commands wait until it answers. Each process needs its own client.
+ * for the cluster: commands wait until it answers. Processes may share a client.
  */
 export async function connect(client: string | ConnectOptions): Promise<Ledger> {
   const tooOld = tooOldNode(process.versions.node);
   if (tooOld !== undefined) throw new Error(tooOld);
-  if (typeof client === "string") return ledgerOf(await clientOf(client));
-  const warnings = [...checkOptions(client, connectNames), ...checkOptions(client.limits, limitNames, "limits.")];
-  return warned(ledgerOf(await connectClient(client)), warnings);
+  const connected = typeof client === "string" ? await clientOf(client) : await connectClient(client);
+  return warned(ledgerOf(connected), connected.warnings ?? []);
 }
 
 async function clientOf(file: string): Promise<JunoClient> {
@@ -131,22 +128,7 @@ async function clientOf(file: string): Promise<JunoClient> {
   return opened.value.client;
 }
 
-const { object, number } = kinds;
-const connectNames: Names = {
-  known: {
-    genesis: object,
-    client: number,
-    secretSeed: object,
-    urls: object,
-    trust: number,
-    tls: object,
-    engine: kinds.text,
-    limits: object,
-    configuration: object,
-  } satisfies Record<keyof ConnectOptions, Fits>,
-};
-const limitNames: Names = { known: Object.fromEntries(Object.keys(limitsDefault).map((name) => [name, number])) };
-const ofBatch = { signal: object, onSigned: kinds.function } satisfies Record<keyof SendOptions, Fits>;
+const ofBatch = { signal: kinds.object, onSigned: kinds.function } satisfies Record<keyof SendOptions, Fits>;
 const sendNames: Names = { known: { ...ofBatch, receipt: kinds.switch }, guarded: commandGuards };
 const batchNames: Names = { known: ofBatch, guarded: commandGuards, elsewhere: noReceipts };
 
@@ -171,7 +153,7 @@ export function ledgerOf(client: JunoClient): Ledger {
       const payloads = commands.every(isPayload)
         ? commands
         : await untilAborted(Promise.all(commands.map((one) => payloadOf(known, one))), options?.signal);
-      const results = (await Promise.all(client.sendBatch(payloads, options))).map(resultOf);
+      const results = await resultsOf(client.sendBatch(payloads, options));
       return results.map((result, i) => warned(result, [...(read[i]?.warnings ?? []), ...warnings]));
     },
     call: async (module, command, given = {}) => {
@@ -182,9 +164,10 @@ export function ledgerOf(client: JunoClient): Ledger {
     query: async (module, expression, options) => {
       const warnings = checkOptions(options, queryNames);
       const question = `${module}\n${expression}`;
-      const { outcome, ...answer } = await (options?.receipt
-        ? queryWithReceipt(client, question, options)
-        : client.query(question, options));
+      const { receipt, ...asking } = knownPart(spreadable(options ?? {}), queryNames);
+      const { outcome, ...answer } = await (receipt
+        ? queryWithReceipt(client, question, asking)
+        : client.query(question, asking));
       const { ok, text } = showOutcome(outcome);
       return warned({ ...answer, ok, text, ...typedAnswer({ ok, text }) }, warnings);
     },
@@ -203,6 +186,15 @@ async function sendWithReceipt(
   using _hold = client.holdNumbers();
   const result = resultOf(await client.send(payload, options));
   return { ...result, ...(await receiptOfResult(client, { ...result, client: client.id }, options.signal)) };
+}
+
+/** Waits for the end of every command, so that an error can say what became of each. */
+async function resultsOf(receipts: readonly Promise<Receipt>[]): Promise<Result[]> {
+  const ends = await Promise.all(receipts.map((receipt) => receipt.then(resultOf, (error: Error) => error)));
+  const errors = [...new Set(ends.filter((end) => end instanceof Error))];
+  if (errors.length === 0) return ends.filter((end): end is Result => !(end instanceof Error));
+  const ofAll = errors.find((error) => !(error instanceof StillPending || error instanceof RequestTaken));
+  throw Object.assign(ofAll ?? errorOfJob(errors, [], ends.length), { results: ends });
 }
 
 function resultOf({ request, index, nodes, outcome }: Receipt): Result {

@@ -7,19 +7,12 @@
  *     await operator.close();
  */
 
-import { openLinks } from "../cluster/links.ts";
 import { checksFor } from "../pools/change-checks.ts";
 import { opensslEngine } from "../pools/openssl.ts";
 import { sha256 } from "../pools/sha256.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
-import { clientsUrlOf, type InForce } from "../wire/configuration.ts";
-import {
-  askNode,
-  createFollower,
-  type NodeReport,
-  receiveConfiguration,
-  removeNode,
-} from "../wire/configuration-poll.ts";
+import type { InForce } from "../wire/configuration.ts";
+import type { NodeReport } from "../wire/configuration-poll.ts";
 import { faultyMax, quorumOf } from "../wire/quorum.ts";
 import {
   type ClientId,
@@ -29,7 +22,9 @@ import {
   type RequestId,
   sameBytes,
 } from "../wire/types.ts";
+import { limitsDefault } from "./client.ts";
 import { createIdentity } from "./core/identity.ts";
+import { closeSession, dispatch, openSession, runJob } from "./session.ts";
 
 /** Under which client id a member signs, and its secret key. */
 export type Signer = { readonly client: ClientId; readonly secretSeed: Uint8Array };
@@ -84,7 +79,7 @@ const confirmTurnsMax = 120;
 const busyMs = 20_000;
 
 export function connectOperator(options: OperatorOptions): Operator {
-  const { cluster, signer } = options;
+  const { cluster, signer, inForce } = options;
   const sign = (message: Uint8Array) => opensslEngine.sign(message, signer.secretSeed);
   const identity = createIdentity(cluster, signer.client, sha256, sign);
   /** Nodes to which a connection was open at some time. */
@@ -92,50 +87,30 @@ export function connectOperator(options: OperatorOptions): Operator {
   const closes = new Map<number, number>();
   const refuses = (node: number): boolean => (closes.get(node) ?? 0) >= closesMin;
   const committed: Uint8Array[] = [];
-  let conflict: Error | undefined;
-  const links = openLinks({
-    urls: urlsOf(options.inForce.configuration, options.urls),
+  const session = openSession({
+    core: {
+      // No answer counts: only its proof shows that a change is in force.
+      ...{ cluster, client: undefined, verify: () => false, hash: sha256, inForce, trust: undefined },
+      limits: { ...limitsDefault, minMs: repeatMs, maxMs: repeatMs },
+      greeting: identity.hello,
+      poll: { checks: checksFor(cluster), ask: identity.askConfiguration },
+    },
+    urlsOf: (configuration) => urlsOf(configuration, options.urls),
     given: options.urls,
-    otherwise: (node) => clientsUrlOf(follower.newest.configuration, node),
-    ...(options.tls === undefined ? {} : { tls: options.tls }),
+    tls: options.tls,
     hello: identity.hello,
-    onOpen: (node) => {
-      reached.add(node);
-      follower.connected.add(node);
-      askNode(follower, node, performance.now());
+    onLink: ({ kind, node }) => {
+      if (kind === "opened") reached.add(node);
+      else if (kind === "closed") closes.set(node, (closes.get(node) ?? 0) + 1);
+      else closes.delete(node);
     },
-    onClose: (node) => {
-      closes.set(node, (closes.get(node) ?? 0) + 1);
-      removeNode(follower, node, performance.now());
-    },
-    onFrame: (node, frame) => {
-      closes.delete(node);
-      receiveConfiguration(follower, node, frame, performance.now());
-    },
+    onConfigured: ({ entry }) => entry && committed.push(entry.command),
+    onConfirmed: options.onChange,
   });
-  const follower = createFollower(
-    {
-      hash: sha256,
-      checks: checksFor(cluster),
-      ask: (node, from) => links.send(node, identity.askConfiguration(node, from)),
-      onChange: (newest, { entry }) => {
-        if (entry !== undefined) committed.push(entry.command);
-        links.follow(urlsOf(newest.configuration, options.urls));
-      },
-      onConfirmed: (newest) => options.onChange?.(newest),
-      onConflict: (reason) => {
-        conflict = new Error(reason);
-      },
-    },
-    options.inForce,
-  );
-
-  function askAll(): void {
-    const now = performance.now();
-    for (const node of follower.connected) {
-      if (now - (follower.askedAt.get(node) ?? 0) >= askMs) askNode(follower, node, now);
-    }
-  }
+  const { links, core } = session;
+  if (core.poller === undefined) throw new Error("assert: the operator's client follows the members");
+  const follower = core.poller;
+  const askAll = (): void => dispatch(session, { kind: "survey", withinMs: askMs });
 
   function isDone(node: NodeId, isLate: boolean): boolean {
     const { configurationIndex } = follower.reports.get(node) ?? {};
@@ -150,6 +125,17 @@ export function connectOperator(options: OperatorOptions): Operator {
     const link = links.stats().get(node);
     // The first attempt may have gone to an old address.
     return isLate || link === undefined || link.failedDials > 1;
+  }
+
+  async function untilChanged(before: InForce, signal: AbortSignal): Promise<void> {
+    const { validators } = before.configuration;
+    for (; follower.newest === before; await pause(pollMs)) {
+      signal.throwIfAborted();
+      if (session.closeReason !== undefined) throw session.closeReason;
+      if (validators.filter(({ id }) => refuses(id)).length > faultyMax(validators.length))
+        throw new KeyRefused("validators refuse this key now");
+      askAll();
+    }
   }
 
   /** Only a confirmed configuration is stored, and cards and recoveries rely on the stored one. */
@@ -168,7 +154,7 @@ export function connectOperator(options: OperatorOptions): Operator {
       const nodes = () => nodesOf(follower.newest.configuration);
       let isLate = false;
       do {
-        if (conflict !== undefined) throw conflict;
+        if (session.closeReason !== undefined) throw session.closeReason;
         askAll();
         await pause(pollMs);
         const waited = performance.now() - begin;
@@ -183,26 +169,24 @@ export function connectOperator(options: OperatorOptions): Operator {
     },
     async submit({ client, secretSeed }, payload, signal) {
       const writer = createIdentity(cluster, client, sha256, (message) => opensslEngine.sign(message, secretSeed));
-      const command = writer.command((Date.now() * 1000) as RequestId, payload);
+      const request = (Date.now() * 1000) as RequestId;
+      const command = writer.command(request, payload);
       const before = follower.newest;
       closes.clear();
-      for (let sentAt = Number.NEGATIVE_INFINITY; follower.newest === before; await pause(pollMs)) {
-        signal.throwIfAborted();
-        if (conflict !== undefined) throw conflict;
-        const { validators } = before.configuration;
-        if (validators.filter(({ id }) => refuses(id)).length > faultyMax(validators.length))
-          throw new KeyRefused("validators refuse this key now");
-        if (performance.now() - sentAt >= repeatMs) {
-          sentAt = performance.now();
-          for (const node of follower.connected) links.send(node, command);
-        }
-        askAll();
+      const sending = new AbortController();
+      const commands = [{ position: 0, request, envelope: command }];
+      // The job never ends by itself, since no answer counts.
+      runJob(session, { commands }, { signal: sending.signal, onResult: () => undefined }).catch(() => undefined);
+      try {
+        await untilChanged(before, signal);
+      } finally {
+        sending.abort();
       }
       await untilConfirmed();
       if (committed.some((one) => sameBytes(one, command))) return follower.newest;
       throw new Overtaken("another change was first");
     },
-    close: () => links.close(0),
+    close: () => closeSession(session),
   };
 }
 

@@ -1,212 +1,107 @@
 /**
- * The state of a connected client, and what it does when a connection opens or closes, a frame comes, or time passes.
+ * The host of the client's core (core/step.ts): it has the sockets, timers and clocks, and calls the callers' functions. The library, the
+ * operators' client and the gateway's relayed clients all run in it.
  *
- * In    connections, frames and ticks
- * Out   commands, repeats and queries to validators; receipts to jobs
- * Owns  the requests under way
- * Rule  docs/internals/requests.md, Clients
+ * In    connections, frames and timers; jobs and queries
+ * Out   frames to nodes; receipts, errors and answers to callers
+ * Owns  the connections
+ * Rule  the core handles one event at a time: an event that a caller's function causes waits for the effects of the present one
  */
 
 import { type Links, openLinks } from "../cluster/links.ts";
-import { checksFor } from "../pools/change-checks.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
-import { helloIdOf } from "../wire/answer-tree.ts";
 import { clientsUrlOf, type InForce } from "../wire/configuration.ts";
-import {
-  addNode,
-  askNext,
-  createFollower,
-  type Follower,
-  receiveConfiguration,
-  removeNode,
-} from "../wire/configuration-poll.ts";
-import { beginsWith, signedPrefix } from "../wire/signed-prefix.ts";
-import type { NodeId } from "../wire/types.ts";
-import { adoptConfiguration, repeatTo, urlsOf } from "./adopt-configuration.ts";
-import type { Identity } from "./core/identity.ts";
-import { type Agreement, createMatching, type Matching, type MatchingConfig, matchFrame } from "./core/matching.ts";
-import {
-  addNumberSource,
-  addUsedNumbers,
-  createNumbering,
-  endNumberingGrace,
-  type Numbering,
-  nextQueryNumber,
-  removeNumberSource,
-  stopNumbering,
-  whenNumbered,
-} from "./core/numbering.ts";
-import { createPending, type Pending, type PendingLimits } from "./core/pending.ts";
-import {
-  addConnected,
-  chooseAnother,
-  countAgreements,
-  countFirst,
-  createPreference,
-  endGrace,
-  type Preference,
-  preferLeader,
-  removeConnected,
-} from "./core/preference.ts";
-import { createPump, type Pump, settleRequest, stopPump, wakePump } from "./core/pump.ts";
-import {
-  createRetry,
-  dueRequests,
-  endSilence,
-  excuseStall,
-  isChosenLate,
-  lateRequest,
-  type Retry,
-  type RetryLimits,
-  repeatAll,
-} from "./core/retry.ts";
-import {
-  chooseSpare,
-  createSpareNodes,
-  endOfSpare,
-  endSpare,
-  type SpareEnd,
-  type SpareNodes,
-  sparingRequestsMax,
-} from "./core/spare-nodes.ts";
-import { ConflictingChanges } from "./job.ts";
-import { askNewcomer, createQueries, type Queries, receiveAnswer, stopQueries } from "./queries.ts";
+import type { Configuration, ConfigurationProof, NodeId } from "../wire/types.ts";
+import { createJob, type Job, type SignedCommand } from "./core/command.ts";
+import type { Agreement } from "./core/matching.ts";
+import { type Effect, type Event, tickMs } from "./core/protocol.ts";
+import type { Answer, Query } from "./core/queries.ts";
+import { type Config, createState, newestOf, type State } from "./core/state.ts";
+import { step } from "./core/step.ts";
+import { ConflictingChanges, errorOf, errorOfJob, type OnSigned, StillPending } from "./job.ts";
 
-export type SessionLimits = PendingLimits & RetryLimits;
-
-type SessionConfig = {
-  readonly members: MatchingConfig & { readonly validators: Map<NodeId, Uint8Array> };
-  readonly identity: Identity;
-  /** Addresses that take precedence over those in the configuration. */
-  readonly urls: ReadonlyMap<NodeId, string>;
-  readonly following: Following;
-  /** Only the answers of this node count; undefined: those of the validators. */
-  readonly trust: NodeId | undefined;
+export type SessionConfig = {
+  readonly core: Omit<Config, "dialed">;
+  /** The nodes to dial under a configuration. */
+  readonly urlsOf: (configuration: Configuration) => ReadonlyMap<NodeId, string>;
+  /** The URLs that the caller chose: an error in one of them is thrown. */
+  readonly given: ReadonlyMap<NodeId, string>;
   readonly tls: TlsOptions | undefined;
-  readonly limits: SessionLimits;
+  /** The first frame on each connection. */
+  readonly hello: (node: NodeId) => Uint8Array;
+  /** Sees each connection that opens or closes, and each frame, before the core does. */
+  readonly onLink?: (event: Extract<Event, { readonly node: NodeId }>) => void;
+  readonly onConfigured?: (proof: ConfigurationProof) => void;
+  /** Gets each newer configuration that f+1 of its validators confirm. */
+  readonly onConfirmed?: ((newest: InForce) => void) | undefined;
 };
 
-/** The configuration to begin with, and what to do with newer ones once f+1 of their validators have confirmed them. */
-export type Following = {
-  readonly newest: InForce;
-  readonly onChange?: (newest: InForce) => void;
+export type JobHandlers = {
+  /** Cancels the job. */
+  readonly signal?: AbortSignal | undefined;
+  readonly onSigned?: OnSigned | undefined;
+  readonly onResult: (agreement: Agreement, position: number) => void;
+  /** Without it, the first refusal cancels the job. */
+  readonly onRefusal?: ((error: Error, position: number, agreement: Agreement) => void) | undefined;
+};
+
+/** Payloads to sign, or commands that are signed already. */
+export type Work =
+  | { readonly payloads: Iterable<Uint8Array>; readonly batched: boolean }
+  | { readonly commands: readonly SignedCommand[] };
+
+type Running = JobHandlers & {
+  readonly done: PromiseWithResolvers<void>;
+  readonly onAbort: () => void;
+  /** The errors of refused commands, if there is no `onRefusal`. */
+  readonly refused: Error[];
+  /** True once one of its commands has ended. */
+  isBegun: boolean;
+  /** The error of a caller's function. */
+  thrown: Error | undefined;
 };
 
 export type Session = {
   readonly config: SessionConfig;
-  readonly limits: SessionLimits;
-  readonly follower: Follower;
-  readonly identity: Identity;
+  readonly core: State;
   readonly links: Links;
-  readonly pending: Pending;
-  readonly matching: Matching;
-  readonly retry: Retry;
-  readonly preference: Preference;
-  readonly spare: SpareNodes;
-  readonly numbering: Numbering;
-  readonly pump: Pump;
-  readonly queries: Queries;
+  readonly jobs: Map<Job, Running>;
+  readonly queries: Map<Query, PromiseWithResolvers<Answer>>;
   /** They see each frame first, while receipts are completed. */
   readonly watchers: Set<(node: NodeId, frame: Uint8Array) => void>;
-  /** The first bytes of frames with entries of the log, which only watchers read. */
-  readonly logPrefix: Uint8Array;
+  /** The event that the core handles now, and those that wait for it. */
+  readonly events: Event[];
   readonly ticker: NodeJS.Timeout;
-  tickedAt: number;
-  /** Runs from the first connection on. */
-  grace: NodeJS.Timeout | undefined;
-  /** Commands that were sent again. */
-  repeated: number;
+  closeReason: Error | undefined;
   closing: Promise<void> | undefined;
 };
 
-/** How often the client looks for requests to repeat, and so the pause between chunks of them. */
-const tickMs = 50;
-/** How long the first connection waits for the others before commands are sent without them. */
-const graceMs = 250;
-/** Time between two requests for the configuration, once all nodes have answered: each of them sends changes unasked from then on. */
-const calmMs = 15_000;
 /** A validator with a longer backlog gets no repeats on top. */
 const backlogBytesMax = 4 * 1024 * 1024;
 
-/** Starts to dial all validators. Throws one line that says what to correct if a URL is wrong or too few are listed. */
+/** Starts to dial the nodes. Throws one line that says what to correct if a URL is wrong. */
 export function openSession(config: SessionConfig): Session {
-  const { members, identity, tls, limits, following } = config;
-  const { configuration } = following.newest;
-  const urls = urlsOf(configuration, config.urls, config.trust);
-  const pending = createPending(limits);
-  const matching = createMatching(members, pending);
-  if (urls.size < matching.agreeing) {
-    throw new Error(
-      `urls lists ${urls.size} validators, but ${matching.agreeing} must agree on each answer; list all validators`,
-    );
-  }
+  const { given, tls, hello, onLink } = config;
+  const urls = config.urlsOf(config.core.inForce.configuration);
+  const core = createState({ ...config.core, dialed: urls.size });
+  const onEvent: NonNullable<SessionConfig["onLink"]> = (event) => {
+    onLink?.(event);
+    dispatch(session, event);
+  };
   const links = openLinks({
-    urls,
-    given: config.urls,
-    otherwise: (node) => clientsUrlOf(follower.newest.configuration, node),
-    ...(tls === undefined ? {} : { tls }),
-    hello: identity.hello,
-    onOpen: (node) => onOpen(session, node),
-    onClose: (node) => {
-      if (node === preference.chosen) repeatAll(retry);
-      removeConnected(preference, node);
-      askSpareAgain(session, "missing");
-      removeNumberSource(numbering, node);
-      removeNode(follower, node, performance.now());
-    },
-    onFrame: (node, frame) => onFrame(session, node, frame),
-  });
-  const retry = createRetry(limits);
-  const preference = createPreference(urls.size, matching.agreeing);
-  const numbering = createNumbering({ validators: members.validators.size, query: identity.query, send: links.send });
-  const queries = createQueries({
-    config: members,
-    query: identity.query,
-    send: (frame, node) => {
-      for (const one of node === undefined ? preference.connected : [node]) links.send(one, frame);
-    },
-    numbers: {
-      next: () => nextQueryNumber(numbering),
-      whenReady: (callback) => whenNumbered(numbering, callback),
-      hasAsked: (request) => numbering.asked.has(request),
-      addAnswer: (from, outcome) => addUsedNumbers(numbering, from, outcome),
+    ...{ urls, given, hello, ...(tls && { tls }) },
+    otherwise: (node) => clientsUrlOf(newestOf(core).configuration, node),
+    onOpen: (node) => onEvent({ kind: "opened", node }),
+    onClose: (node) => onEvent({ kind: "closed", node }),
+    onFrame: (node, frame) => {
+      for (const watch of session.watchers) watch(node, frame);
+      onEvent({ kind: "frame", node, frame });
     },
   });
-  const follower = createFollower(
-    {
-      hash: members.hash,
-      checks: checksFor(members.cluster),
-      ask: (node, from) => links.send(node, identity.askConfiguration(node, from)),
-      calmMs,
-      onChange: (newest) => {
-        askSpareAgain(session, "over");
-        adoptConfiguration(session, newest.configuration);
-      },
-      onConfirmed: (newest) => following.onChange?.(newest),
-      onConflict: (reason) => void closeSession(session, new ConflictingChanges(reason)),
-    },
-    following.newest,
-  );
   const session: Session = {
-    config,
-    limits,
-    follower,
-    identity,
-    links,
-    pending,
-    matching,
-    retry,
-    preference,
-    spare: createSpareNodes(),
-    numbering,
-    pump: createPump({ pending, retry, preference, identity, numbering, send: links.send }),
-    queries,
-    watchers: new Set(),
-    logPrefix: signedPrefix("logResponse", members.cluster),
-    ticker: setInterval(() => tick(session), tickMs),
-    tickedAt: performance.now(),
-    grace: undefined,
-    repeated: 0,
+    ...{ config, core, links, jobs: new Map(), queries: new Map(), watchers: new Set(), events: [] },
+    ticker: setInterval(() => dispatch(session, { kind: "tick" }), tickMs),
+    closeReason: undefined,
     closing: undefined,
   };
   return session;
@@ -214,111 +109,154 @@ export function openSession(config: SessionConfig): Session {
 
 /** Ends the connections; what is under way fails. May be called again. */
 export function closeSession(session: Session, reason: Error = new Error("the client is closed")): Promise<void> {
+  session.closeReason ??= reason;
   clearInterval(session.ticker);
-  clearTimeout(session.grace);
-  stopNumbering(session.numbering);
-  stopPump(session.pump, reason);
-  stopQueries(session.queries, reason);
+  for (const job of [...session.jobs.keys()]) dispatch(session, { kind: "cancel", job });
+  for (const [query, { reject }] of session.queries) {
+    dispatch(session, { kind: "forget", query });
+    reject(reason);
+  }
   session.closing ??= session.links.close(0);
   return session.closing;
 }
 
-function onOpen(session: Session, node: NodeId): void {
-  const { preference, numbering, queries, pump } = session;
-  session.links.send(node, session.identity.hello(helloIdOf("paths", node)));
-  addConnected(preference, node);
-  session.grace ??= setTimeout(() => {
-    endGrace(preference);
-    endNumberingGrace(numbering);
-    wakePump(pump);
-  }, graceMs);
-  addNumberSource(numbering, node);
-  repeatTo(session, node);
-  askNewcomer(queries, node);
-  addNode(session.follower, node, performance.now());
-  wakePump(pump);
+/** Resolves when each command has its end. Rejects with `StillPending` if the signal or `closeSession` ends the waiting. */
+export function runJob(session: Session, work: Work, handlers: JobHandlers): Promise<void> {
+  const { signal, onSigned } = handlers;
+  if (session.closeReason !== undefined || signal?.aborted === true)
+    return Promise.reject(cancelError(session, handlers, [], false));
+  const isSigned = "commands" in work;
+  const job = createJob(isSigned ? [] : work.payloads, !isSigned && work.batched, onSigned !== undefined);
+  const onAbort = (): void => dispatch(session, { kind: "cancel", job });
+  const done = Promise.withResolvers<void>();
+  session.jobs.set(job, { ...handlers, done, onAbort, refused: [], isBegun: false, thrown: undefined });
+  signal?.addEventListener("abort", onAbort, { once: true });
+  dispatch(session, isSigned ? { kind: "carry", job, commands: work.commands } : { kind: "start", job });
+  return done.promise;
 }
 
-function onFrame(session: Session, node: NodeId, frame: Uint8Array): void {
-  const { queries, matching, follower } = session;
-  for (const watch of session.watchers) watch(node, frame);
-  if (beginsWith(frame, session.logPrefix) || receiveAnswer(queries, node, frame)) return;
-  if (receiveConfiguration(follower, node, frame, performance.now())) return;
-  const agreements = matchFrame(matching, node, frame);
-  if (matching.leading !== undefined) followClaim(session, matching.leading);
-  matching.leading = undefined;
-  settle(session, agreements);
-}
-
-/** The claim to lead may be a lie, which a spare leader has to be able to contradict. */
-function followClaim(session: Session, node: NodeId): void {
-  const { preference, spare } = session;
-  const before = preference.chosen;
-  preferLeader(preference, node);
-  if (before !== undefined && before !== preference.chosen && spare.nodes.includes(before))
-    askSpareAgain(session, "over");
-}
-
-function settle(session: Session, agreements: readonly Agreement[]): void {
-  const { retry, preference, pump, matching, pending, links, identity, spare } = session;
-  const [first] = agreements;
-  if (first === undefined) return;
-  const now = performance.now();
-  endSilence(retry, agreements, now);
-  const [quickest] = first.nodes;
-  if (quickest !== undefined) countFirst(preference, quickest);
-  countAgreements(preference, agreements.length);
-  const { chosen } = preference;
-  const isChosenSpare = chosen !== undefined && spare.nodes.includes(chosen);
-  if (isChosenLate(retry, first, chosen)) {
-    // A spare validator is never the first to answer, so that says nothing about it.
-    if (isChosenSpare) askSpareAgain(session, "missing");
-    else chooseAnother(preference);
-  } else if (isChosenSpare && first.request !== retry.lateRequest) links.confirmArrival(chosen);
-  if (matching.isBusy && pending.requests.size + agreements.length <= sparingRequestsMax) {
-    for (const node of chooseSpare(spare, first.nodes, preference, now))
-      links.send(node, identity.hello(helloIdOf(node === preference.chosen ? "spareLeader" : "spare", node)));
-  }
-  for (const agreement of agreements) settleRequest(pump, agreement, now);
-  wakePump(pump);
-}
-
-function tick(session: Session): void {
-  const { retry, pending, preference, identity, follower } = session;
-  const now = performance.now();
-  const stallMs = now - session.tickedAt - tickMs;
-  session.tickedAt = now;
-  if (stallMs > tickMs) excuseStall(retry, stallMs);
-  showLateRequest(session, now);
-  const due = dueRequests(retry, pending, now);
-  if (due.silent) chooseAnother(preference);
-  const spareEnd = due.silent ? "over" : endOfSpare(session.spare, pending, now);
-  if (spareEnd !== undefined) askSpareAgain(session, spareEnd);
-  askNext(follower, now, due.silent);
-  if (due.requests.length === 0) return;
-  session.repeated += due.requests.length;
-  const commands = due.requests.flatMap((request) => pending.requests.get(request)?.command ?? []);
-  sendRepeat(session, identity.batch(commands), preference.connected);
-}
-
-/** Sends a late command to all validators but the chosen one, which has it already. */
-function showLateRequest(session: Session, now: number): void {
-  const { retry, pending, preference } = session;
-  const late = lateRequest(retry, pending, now);
-  const command = late === undefined ? undefined : pending.requests.get(late)?.command;
-  if (command === undefined) return;
-  const others = [...preference.connected].filter((node) => node !== preference.chosen);
-  sendRepeat(session, command, others);
-}
-
-function askSpareAgain(session: Session, end: SpareEnd): void {
-  for (const node of endSpare(session.spare, end, performance.now())) {
-    session.links.send(node, session.identity.hello(helloIdOf("paths", node)));
-    // It may have left their answers out.
-    repeatTo(session, node);
+export function dispatch(session: Session, event: Event): void {
+  const { events, core } = session;
+  if (events.push(event) > 1) return;
+  try {
+    // The loop also visits the events that are added meanwhile.
+    for (const next of events) {
+      const effects = step(core, next, performance.now());
+      for (const effect of effects) carryOut(session, effect);
+      if (next.kind === "woken") record(session, effects);
+    }
+  } finally {
+    events.length = 0;
   }
 }
 
-function sendRepeat({ links }: Session, frame: Uint8Array, nodes: Iterable<NodeId>): void {
-  for (const node of nodes) if (links.backlogBytes(node) < backlogBytesMax) links.send(node, frame);
+function carryOut(session: Session, effect: Effect): void {
+  const { links, config } = session;
+  switch (effect.kind) {
+    case "send":
+      // A frame that is not accepted counts as lost: the core sends it again.
+      if (!effect.isRepeat || links.backlogBytes(effect.node) < backlogBytesMax) links.send(effect.node, effect.frame);
+      return;
+    case "arrived":
+      links.confirmArrival(effect.node);
+      return;
+    case "wake":
+      (effect.isUrgent ? queueMicrotask : setImmediate)(() => dispatch(session, { kind: "woken" }));
+      return;
+    case "alarm":
+      // A timer may fire up to a millisecond early by the core's clock.
+      setTimeout(() => dispatch(session, { kind: "alarm" }), effect.ms + 1);
+      return;
+    case "record":
+      return;
+    case "ended":
+      endCommand(session, effect);
+      return;
+    case "finished":
+      finishJob(session, effect);
+      return;
+    case "answered":
+      session.queries.get(effect.query)?.resolve(effect.answer);
+      return;
+    case "configured":
+      config.onConfigured?.(effect.proof);
+      if (session.closeReason === undefined) links.follow(config.urlsOf(effect.inForce.configuration));
+      return;
+    case "confirmed":
+      config.onConfirmed?.(effect.inForce);
+      return;
+    case "conflict":
+      void closeSession(session, new ConflictingChanges(effect.reason));
+      return;
+    default:
+      effect satisfies never;
+  }
+}
+
+/** Carries out the `record` effects of one turn together: jobs that return the same function share one call of it. */
+function record(session: Session, effects: readonly Effect[]): void {
+  const records = effects.filter((effect) => effect.kind === "record");
+  const syncs = Map.groupBy(records, ({ job, commands }) =>
+    guarded(session, [job], () => session.jobs.get(job)?.onSigned?.(commands)),
+  );
+  for (const [makeDurable, sharing] of syncs) {
+    const jobs = sharing.map(({ job }) => job);
+    if (makeDurable !== undefined) guarded(session, jobs, makeDurable);
+  }
+  // After the events that cancel the jobs whose records have failed.
+  for (const { job, commands } of records) dispatch(session, { kind: "recorded", job, commands });
+}
+
+/** Calls a caller's function. If it throws, the jobs end with its error. */
+function guarded<T>(session: Session, jobs: readonly Job[], call: () => T): T | undefined {
+  try {
+    return call();
+  } catch (error) {
+    for (const job of jobs) {
+      const running = session.jobs.get(job);
+      if (running !== undefined) running.thrown ??= asError(error);
+      dispatch(session, { kind: "cancel", job });
+    }
+    return undefined;
+  }
+}
+
+function endCommand(session: Session, { job, position, agreement }: Extract<Effect, { kind: "ended" }>): void {
+  const running = session.jobs.get(job);
+  if (running === undefined) return;
+  const { onResult, onRefusal, refused } = running;
+  const error = errorOf(agreement);
+  running.isBegun = true;
+  if (error === undefined) guarded(session, [job], () => onResult(agreement, position));
+  else if (onRefusal !== undefined) guarded(session, [job], () => onRefusal(error, position, agreement));
+  else if (refused.push(error) === 1) dispatch(session, { kind: "cancel", job });
+}
+
+function finishJob(
+  session: Session,
+  { job, isComplete, requests, error }: Extract<Effect, { kind: "finished" }>,
+): void {
+  const running = session.jobs.get(job);
+  if (running === undefined) return;
+  const { signal, onAbort, done, refused, isBegun, thrown = error } = running;
+  session.jobs.delete(job);
+  signal?.removeEventListener("abort", onAbort);
+  if (thrown !== undefined) done.reject(asError(thrown));
+  else if (refused.length > 0) done.reject(errorOfJob(refused, requests, job.count));
+  else if (isComplete) done.resolve();
+  else done.reject(cancelError(session, running, requests, isBegun));
+}
+
+function cancelError(
+  { closeReason }: Session,
+  { signal }: JobHandlers,
+  requests: StillPending["requests"],
+  isBegun: boolean,
+): Error {
+  if (closeReason instanceof ConflictingChanges) return closeReason;
+  return new StillPending(requests, closeReason ?? signal?.reason, isBegun);
+}
+
+function asError(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : new Error(String(thrown));
 }

@@ -78,7 +78,6 @@ export const guestsMax = 64;
 export const guestRequestsMax = 256;
 /** A command is given up this long after its caller last asked, and a guest without commands is disconnected. */
 export const guestIdleMs: number = 2 * waitMax * 1000;
-export const guestTickMs = 100;
 
 /** Entries that are stored together, and chunks of them that stay in memory for readers. */
 export const chunkEntriesMax = 256;

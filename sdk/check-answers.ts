@@ -6,9 +6,11 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { typedOutcome } from "../state-machine/typed-outcome.ts";
+import { trailerOf } from "../wire/answer-trailer.ts";
 import { leafHash } from "../wire/chain.ts";
+import { type Claim, claimIn } from "../wire/claim.ts";
 import { faultyMax } from "../wire/quorum.ts";
-import { decodeRefusal } from "../wire/refusal.ts";
+import type { Refusal } from "../wire/refusal.ts";
 import { createResponseReader } from "../wire/response-reader.ts";
 import type { Checked } from "../wire/types.ts";
 import { bytesOfBase64 } from "./base64.ts";
@@ -20,17 +22,19 @@ import { isSigned } from "./verify.ts";
 
 /**
  * `answers` are signed CMDRs in base64. The genesis has to be yours. If the cluster's members have changed since, `changes` has to be the
- * answers of `/v1/changes`. Never throws.
+ * answers of `/v1/changes`. Give `signed`, your command's envelope in base64, if other programs have your key: without it, the result
+ * may be that of their command with the same number. Never throws.
  */
 export function checkAnswers(
   genesis: GenesisFile,
-  { client, request }: Pick<Result, "client" | "request">,
+  { client, request, signed }: Pick<Result, "client" | "request" | "signed">,
   answers: readonly string[],
   changes: readonly string[] = [],
 ): Checked<Result> {
   try {
     const members = membersOf(genesis, changes);
-    const agreed = members.ok ? agreementOf(members.value, client, request, answers) : members;
+    const envelope = signed === undefined ? undefined : bytesOfBase64(signed);
+    const agreed = members.ok ? agreementOf(members.value, { client, request, envelope }, answers) : members;
     if (!agreed.ok) return agreed;
     const { index, nodes, outcome } = agreed.value;
     if (index === 0) return { ok: false, reason: "the validators did not accept the command" };
@@ -41,28 +45,27 @@ export function checkAnswers(
   }
 }
 
-/** Whether f+1 validators have signed that this envelope never took effect, and never will. Never throws. */
-export function isVoid(
-  members: Members,
-  { client, request }: Pick<Result, "client" | "request">,
-  envelope: Uint8Array,
-  answers: unknown,
-): boolean {
+/** A command, with its envelope if that is known. */
+type Asked = { readonly client: number; readonly request: number; readonly envelope: Uint8Array | undefined };
+
+/** The refusal that f+1 validators have signed for this envelope; undefined if there is none. Never throws. */
+export function refusalOf(members: Members, asked: Asked, answers: unknown): Refusal | undefined {
   try {
-    const agreed = agreementOf(members, client, request, Array.isArray(answers) ? answers : []);
-    return (
-      agreed.ok &&
-      agreed.value.index === 0 &&
-      decodeRefusal(agreed.value.outcome, leafHash(sha256, envelope)) === "void"
-    );
+    const agreed = agreementOf(members, asked, Array.isArray(answers) ? answers : []);
+    return agreed.ok ? agreed.value.refusal : undefined;
   } catch {
-    return false;
+    return undefined;
   }
 }
 
-type Agreed = { readonly index: number; readonly outcome: Uint8Array; readonly nodes: readonly number[] };
+type Agreed = Claim & { readonly nodes: readonly number[] };
 
-function agreementOf(members: Members, client: number, request: number, answers: readonly string[]): Checked<Agreed> {
+function agreementOf(
+  members: Members,
+  { client, request, envelope }: Asked,
+  answers: readonly string[],
+): Checked<Agreed> {
+  const leaf = leafHash(sha256, envelope ?? new Uint8Array());
   const { cluster } = members;
   const validators = validatorsOf(members);
   const reader = createResponseReader(cluster);
@@ -79,14 +82,12 @@ function agreementOf(members: Members, client: number, request: number, answers:
     }
     const row = reader.requests.indexOf(request);
     if (row < 0 || row >= reader.count) continue;
-    const index = reader.indexes[row] ?? 0;
-    const outcome = frame.slice(reader.outcomeStarts[row], reader.outcomeEnds[row]);
-    const claim = `${index} ${bytesToHex(outcome)}`;
-    const nodes = claims.get(claim) ?? new Set();
-    claims.set(claim, nodes.add(reader.node));
-    if (nodes.size > faultyMax(validators.size)) {
-      return { ok: true, value: { index, outcome, nodes: [...nodes] } };
-    }
+    const claim = claimIn({ reader, frame, trailer: envelope && trailerOf(reader, frame) }, row, leaf);
+    if (claim === undefined) continue;
+    const name = `${claim.index} ${bytesToHex(claim.outcome)}`;
+    const nodes = claims.get(name) ?? new Set();
+    claims.set(name, nodes.add(reader.node));
+    if (nodes.size > faultyMax(validators.size)) return { ok: true, value: { ...claim, nodes: [...nodes] } };
   }
   return { ok: false, reason: `fewer than ${faultyMax(validators.size) + 1} validators agree on a result` };
 }

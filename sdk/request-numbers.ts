@@ -39,12 +39,12 @@ export function skipUsed(numbers: RequestNumbers, used: number): void {
   numbers.last = Math.max(numbers.last, Math.min(used, clockMicros() + leadMax) + underWayMax + jitter());
 }
 
-/** Validators have refused this number. Each further refusal of a command leaps four times as far. */
+/** Validators have refused this number. Unless `skipUsed` has helped, each further refusal of a command leaps four times as far. */
 export function skipRefused(numbers: RequestNumbers, request: number, refusals: number): void {
   numbers.open.delete(request);
   // Commands that are refused together leap once.
   if (numbers.last - request < underWayMax)
-    numbers.last = Math.max(clockMicros(), request + leapMin * 4 ** refusals + jitter());
+    numbers.last = Math.max(clockMicros(), request + Math.min(leapMin * 4 ** refusals, leadMax) + jitter());
 }
 
 /** Keeps two programs from choosing the same number. */

@@ -4,10 +4,12 @@
  * Rule  a key's command is signed again only if f+1 validators have signed that its last envelope can never take effect
  */
 import type { ModuleInterface } from "../hopper/json/interface.ts";
+import { maySignAgain } from "../wire/claim.ts";
 import { createCommandReader } from "../wire/command-reader.ts";
+import type { Refusal } from "../wire/refusal.ts";
 import { sameBytes } from "../wire/types.ts";
 import { base64Of, bytesOfBase64 } from "./base64.ts";
-import { checkAnswers, isVoid } from "./check-answers.ts";
+import { checkAnswers, refusalOf } from "./check-answers.ts";
 import { GatewayError } from "./errors.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { changesOf, type Gateway } from "./http.ts";
@@ -46,8 +48,6 @@ export type SignedSender = {
 };
 
 const settledMax = 1_000;
-/** Numbers that a command may lose to other programs. */
-const refusalsMax = 12;
 /** After this long without a result, another program may have used the client's numbers. */
 const restMs = 1_000;
 
@@ -83,7 +83,7 @@ export async function sendSigned(
       const isOfAll =
         !(error instanceof GatewayError) ||
         payloads.length === 1 ||
-        error.code === "key-reused" ||
+        (error.code === "key-reused" && error.effect !== "never") ||
         (i === 0 && error.effect !== "done");
       throw isOfAll ? error : stillPending(sending, error);
     }
@@ -147,21 +147,23 @@ async function sendKeyed(sender: SignedSender, keyed: Keyed, sending: Sending): 
       throw error;
     });
     try {
-      const body = { signed: base64Of(envelope), greetings: known.greetings, key: keyed.key };
+      const body = { signed: base64Of(envelope), greetings: known.greetings, key: keyed.key, exclusive: true };
       const given = await sendOnce<Result>(sender.gateway, "/v1/signed", body, sending).catch(refusedResult);
       sending.isInDoubt = true;
-      const request = (sending.isNew ? undefined : earlierRequestOf(sender, known, keyed, given)) ?? signed.request;
-      const result = await checkResult(sender, known, { ...given, request }, sending);
+      const earlier = sending.isNew ? undefined : earlierCommandOf(sender, known, keyed, given);
+      const command = earlier ?? { request: signed.request, signed: body.signed };
+      const result = await checkResult(sender, known, { ...given, ...command }, sending);
       settle(sender, numbers, keyed);
       return result;
     } catch (error) {
       const { configuration, answers } = problemOf(error);
-      const isVoided = (): boolean =>
-        isVoid(known.members, { client: sender.signer.client, request: signed.request }, envelope, answers);
+      const refusal = (): Refusal | undefined =>
+        refusalOf(known.members, { client: sender.signer.client, request: signed.request, envelope }, answers);
       const before = newestIndexOf(known);
-      if (Number(configuration) > before || (problemOf(error).mayHaveTakenEffect === false && !isVoided()))
+      if (Number(configuration) > before || (problemOf(error).mayHaveTakenEffect === false && refusal() !== "void"))
         known = await refresh(sender, sending);
-      if (refusals < refusalsMax && isVoided()) {
+      if (maySignAgain(refusal(), refusals)) {
+        await askForNumbers(sender, numbers, sending);
         skipRefused(numbers, signed.request, refusals);
         if (keyed.signed === signed) keyed.signed = undefined;
       } else if (newestIndexOf(known) === before) {
@@ -207,13 +209,13 @@ async function askForNumbers(
   skipUsed(numbers, used?.request ?? 0);
 }
 
-/** The number under which an earlier run of the program signed this key's command, if the gateway shows that envelope. */
-function earlierRequestOf(
+/** The envelope in which an earlier run of the program signed this key's command, with its number, if the gateway shows one. */
+function earlierCommandOf(
   { signer }: SignedSender,
   { members }: Known,
   { payload }: Keyed,
   { signed }: Result,
-): number | undefined {
+): Pick<Result, "request" | "signed"> | undefined {
   if (signed === undefined) return undefined;
   const envelope = bytesOfBase64(signed);
   const reader = createCommandReader(members.cluster);
@@ -223,14 +225,14 @@ function earlierRequestOf(
   const clients = members.configurations.flatMap(({ configuration }) => configuration.clients);
   const isOwn = clients.some(({ id, publicKey }) => id === signer.client && isSigned(signature, message, publicKey));
   return isOwn && sameBytes(envelope.subarray(reader.payloadStart, reader.payloadEnd), payload)
-    ? reader.request
+    ? { request: reader.request, signed }
     : undefined;
 }
 
 async function checkResult(sender: SignedSender, known: Known, given: Result, sending: Sending): Promise<Result> {
-  const { request, answers = [], receipt, noReceipt } = given;
+  const { answers = [], receipt, noReceipt } = given;
   const check = ({ genesis, changes }: Known) =>
-    checkAnswers(genesis, { client: sender.signer.client, request }, answers, changes);
+    checkAnswers(genesis, { ...given, client: sender.signer.client }, answers, changes);
   const first = check(known);
   // The members may have changed since.
   const checked = first.ok ? first : check(await refresh(sender, sending));

@@ -70,7 +70,7 @@ export type Follower = Parts & {
 const restMs = 1000;
 /** Milliseconds until the same node is asked again. */
 const againMs = 10_000;
-/** Milliseconds until a node that closed the connection is asked again: it may have been upgraded. */
+/** Milliseconds until a node that closed the connection is asked again: it may have been upgraded, or only restarted. */
 const closedMs = 600_000;
 
 /** Begins with a configuration that the caller trusts: that of the genesis, or a stored one. */
@@ -118,7 +118,7 @@ export function askNext(follower: Follower, now: number, isUrgent = false): void
   if (now < restsUntil && !isUrgent) return;
   const isOpen = (node: NodeId) =>
     now - (askedAt.get(node) ?? Number.NEGATIVE_INFINITY) >= (isUrgent ? restMs : againMs) &&
-    now - (closedAt.get(node) ?? Number.NEGATIVE_INFINITY) >= closedMs;
+    now - (closedAt.get(node) ?? Number.NEGATIVE_INFINITY) >= (isUrgent ? againMs : closedMs);
   const [node] = [...connected].filter(isOpen).sort((a, b) => (askedAt.get(a) ?? 0) - (askedAt.get(b) ?? 0));
   if (node !== undefined) askNode(follower, node, now);
 }

@@ -65,16 +65,19 @@ export function encodeResponse(
   return responseToSeal(cluster, node, client, results, leading).signed;
 }
 
-/** The same inside their frame, which has room for a path of answer-tree.ts. */
+/** The same inside their frame, which has room for a path of answer-tree.ts. `trailer` is the outcome of answer-trailer.ts. */
 export function responseToSeal(
   cluster: Digest,
   node: NodeId,
   client: ClientId,
   results: Uint8Array,
   leading: boolean,
+  trailer?: Uint8Array,
 ): Unsealed {
   const prefix = signedPrefix("commandResponse", cluster);
-  const bodyBytes = numberFieldBytes(node) + numberFieldBytes(client) + results.length + (leading ? 2 : 0);
+  const rowBytes = trailer === undefined ? 0 : bytesFieldBytes(trailer);
+  const rowsBytes = results.length + (trailer === undefined ? 0 : 1 + varintBytes(rowBytes) + rowBytes);
+  const bodyBytes = numberFieldBytes(node) + numberFieldBytes(client) + rowsBytes + (leading ? 2 : 0);
   const headBytes = prefix.length + numberFieldBytes(node) + 1 + varintBytes(bodyBytes);
   const unsealed = createUnsealed(headBytes + bodyBytes, pathBytesLimit);
   const { signed } = unsealed;
@@ -86,6 +89,7 @@ export function responseToSeal(
   at = putNumber(signed, at, clientTag, client);
   signed.set(results, at);
   at += results.length;
+  if (trailer !== undefined) at = putResult(signed, at, 0 as RequestId, 0 as LogIndex, trailer);
   if (leading) {
     signed[at++] = leadingTag;
     signed[at++] = 1;

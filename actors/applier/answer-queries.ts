@@ -69,6 +69,6 @@ function doneWith({ client }: Query): Post {
 /** Answers whatever the query's own number is, since the client asks which numbers are free. */
 function answerNumbers({ clients, queries, appliedIndex: index }: State, { client, request }: Query): Post {
   const command = clients.get(client)?.window.highest ?? 0;
-  const outcome = encodeUsedNumbers({ command, query: queries.lastOf.get(client) ?? 0 });
+  const outcome = encodeUsedNumbers({ command, query: queries.highestOf.get(client)?.at(-1) ?? 0 });
   return { to: "sender", mail: { kind: "queryResponse", client, request, index, outcome } };
 }

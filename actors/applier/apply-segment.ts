@@ -1,6 +1,7 @@
 /** Runs committed entries on the state machine, each request at most once, and queues the answers. */
 import type { RepeatedCommand } from "../../consensus/protocol.ts";
 import { createRequestWindow, mark, standingOf, tookNoEffect } from "../../consensus/request-window.ts";
+import { tagAt } from "../../wire/answer-trailer.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { digestAt, lastOf, payloadAt, type Segment } from "../../wire/entries.ts";
 import type { ClientId, Digest, LogIndex, RequestId } from "../../wire/types.ts";
@@ -11,7 +12,7 @@ import { keepPace } from "./checkpoints.ts";
 import { startCheckpoint, startHash } from "./encode-state.ts";
 import { expireResults, expiryEntries } from "./expire-results.ts";
 import { keepReport } from "./reported-states.ts";
-import { addResult, createResultsKept, dropResults, markAt, queueRefusal, queueResultAgain } from "./results-kept.ts";
+import { addResult, createResultsKept, dropResults, queueRefusal, queueResultAgain } from "./results-kept.ts";
 import type { Client } from "./snapshot.ts";
 import { spendOn } from "./time-spent.ts";
 
@@ -68,7 +69,7 @@ function applyUpTo(
       case "fresh": {
         mark(client.window, request);
         const outcome = state.io.machine.apply(payloadAt(entries, row), id, index, verified?.[row]);
-        addResult(client.results, request, markAt(entries.leaves, row), index, outcome);
+        addResult(client.results, request, tagAt(entries.leaves, row * 32), index, outcome);
         applied++;
         if (id >= validatorClientsFrom) keepReport(state.reports, id, entries, row);
         break;
@@ -94,7 +95,7 @@ function applyUpTo(
 /** Forgets the numbers and results of the clients whose stolen keys a change has replaced. */
 function renumber(state: State): void {
   for (const id of state.io.machine.renumbered?.() ?? []) {
-    state.queries.lastOf.delete(id);
+    state.queries.highestOf.delete(id);
     const before = state.clients.get(id);
     if (before === undefined) continue;
     dropResults(before.results);

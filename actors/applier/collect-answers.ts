@@ -8,9 +8,17 @@ export type Answers = {
   readonly clients: readonly ClientId[];
   readonly ends: readonly number[];
   readonly results: Uint8Array;
+  /** For each answer, the tags of its results' commands. */
+  readonly tags: readonly (readonly number[])[];
 };
 
-type Gathered = { readonly clients: ClientId[]; readonly ends: number[]; readonly runs: Run[]; bytes: number };
+type Gathered = {
+  readonly clients: ClientId[];
+  readonly ends: number[];
+  readonly tags: number[][];
+  readonly runs: Run[];
+  bytes: number;
+};
 
 /** Memory that threads share is posted without a copy, but below this size it costs more than the copy. */
 const sharedBytesMin: number = 64 * 1024;
@@ -22,16 +30,22 @@ export function collectAnswers(owed: ReadonlyMap<ClientId, ResultsKept>, isSende
     for (const { runs, bytes } of removeAnswers(kept)) {
       let last = all.at(-1);
       if (last === undefined || last.clients.length === answersPerTreeMax || last.bytes + bytes > answerBytesMax) {
-        last = { clients: [], ends: [], runs: [], bytes: 0 };
+        last = { clients: [], ends: [], tags: [], runs: [], bytes: 0 };
         all.push(last);
       }
       last.bytes += bytes;
       last.clients.push(client);
       last.ends.push(last.bytes);
+      last.tags.push(runs.flatMap(({ tags }) => tags));
       for (const run of runs) last.runs.push(run);
     }
   }
-  return all.map(({ clients, ends, runs, bytes }) => ({ clients, ends, results: joined(runs, bytes, isSenderNear) }));
+  return all.map(({ clients, ends, tags, runs, bytes }) => ({
+    clients,
+    ends,
+    tags,
+    results: joined(runs, bytes, isSenderNear),
+  }));
 }
 
 function joined(runs: readonly Run[], bytes: number, isSenderNear: boolean): Uint8Array {

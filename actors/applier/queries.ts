@@ -16,7 +16,8 @@ export type Queries = {
   next: LogIndex;
   /** No query is started before this time. */
   freeAt: number;
-  readonly lastOf: Map<ClientId, RequestId>;
+  /** Each client's highest numbers, in ascending order. Processes that share a key send theirs slightly out of order. */
+  readonly highestOf: Map<ClientId, RequestId[]>;
 };
 
 /**
@@ -25,6 +26,8 @@ export type Queries = {
  */
 const readyMax = [512, queryWindow] as const;
 const laterMax = [64, queryWindow] as const;
+/** Numbers that are remembered for each client. */
+export const numbersMax = 64;
 /** Milliseconds after which a query is answered even if its index is not applied. */
 export const waitMs = 400;
 /** After a query that took longer than `shortMs`, none is started for this many times its duration. */
@@ -32,15 +35,13 @@ const pauseFactor = 3;
 const shortMs = 1;
 
 export function createQueries(): Queries {
-  return { ready: [], later: [], next: 0 as LogIndex, freeAt: 0, lastOf: new Map() };
+  return { ready: [], later: [], next: 0 as LogIndex, freeAt: 0, highestOf: new Map() };
 }
 
 /** Queues a query with a valid signature; returns a word for the reason if it was not queued. */
 export function addQuery(queries: Queries, query: Query, applied: LogIndex, now: number): string | undefined {
   const { client, request, index } = query;
-  // It is a replay.
-  if (request <= (queries.lastOf.get(client) ?? 0)) return "repeated";
-  queries.lastOf.set(client, request);
+  if (!addNumber(queries, client, request)) return "repeated";
   const isReady = index <= applied;
   const room = isReady
     ? hasRoom(queries.ready, client, readyMax)
@@ -56,6 +57,17 @@ export function addQuery(queries: Queries, query: Query, applied: LogIndex, now:
     setNext(queries);
   }
   return undefined;
+}
+
+/** False if the query may be a replay: its number is known, or below all that are remembered. */
+function addNumber({ highestOf }: Queries, client: ClientId, request: RequestId): boolean {
+  const numbers = highestOf.get(client) ?? [];
+  const below = numbers.findLastIndex((number) => number <= request);
+  if (below < 0 ? numbers.length === numbersMax : numbers[below] === request) return false;
+  numbers.splice(below + 1, 0, request);
+  if (numbers.length > numbersMax) numbers.shift();
+  highestOf.set(client, numbers);
+  return true;
 }
 
 function hasRoom(all: readonly Query[], client: ClientId, [most, ofOne]: readonly [number, number]): boolean {

@@ -3,6 +3,7 @@
  * gets next. Results are encoded once, one after the other, so that none is an object for the garbage collector.
  */
 import { requestWindowWidth } from "../../consensus/request-window.ts";
+import { tagAt } from "../../wire/answer-trailer.ts";
 import { commandsPerMessageMax } from "../../wire/limits.ts";
 import { encodeRefusal, type Refusal } from "../../wire/refusal.ts";
 import { putResult, resultBytesOver } from "../../wire/results.ts";
@@ -21,8 +22,8 @@ import {
   spillOver,
 } from "./results-memory.ts";
 
-/** A run of neighbouring results that the client gets. */
-export type Run = { readonly chunk: Uint8Array; readonly start: number; end: number; count: number };
+/** A run of neighbouring results that the client gets, with the tag of each one's command. */
+export type Run = { readonly chunk: Uint8Array; readonly start: number; end: number; readonly tags: number[] };
 
 /** The results kept at one moment, for a snapshot. */
 export type Held = {
@@ -52,6 +53,8 @@ const nowhere: LogIndex = 0 as LogIndex;
 const partBytesMax: number = 256 * 1024;
 /** The most bytes of results in one message, which must fit into a frame. */
 export const answerBytesMax: number = 256 * 1024;
+/** The trailer is a row of the message too. */
+const resultsPerAnswerMax: number = commandsPerMessageMax - 1;
 /**
  * The most bytes of answers to all clients together. Further ones are dropped: a client without an answer asks again.
  */
@@ -61,19 +64,19 @@ export function createResultsKept(memory: ResultsMemory): ResultsKept {
   return { memory, highest: 0, parts: [], held: undefined, heldFor: 0, answers: [] };
 }
 
-/** Keeps the result of the command with this mark, and queues it as an answer. */
+/** Keeps the result of the command with this tag, and queues it as an answer. */
 export function addResult(
   kept: ResultsKept,
   request: RequestId,
-  mark: number,
+  tag: number,
   index: LogIndex,
   outcome: Uint8Array,
 ): void {
   const part = partFor(kept, request, outcome.length + resultBytesOver);
   const start = part.used;
   const end = putResult(part.bytes, start, request, index, outcome);
-  endResult(kept, part, request, mark, end);
-  queueAnswer(kept, part.bytes, start, end);
+  endResult(kept, part, request, markOf(tag), end);
+  queueAnswer(kept, tag, part.bytes, start, end);
 }
 
 /** Keeps a result from a snapshot, without an answer. */
@@ -234,11 +237,12 @@ export function queueResultAgain(
   const found = findResult(kept, request);
   if (found === undefined) return;
   const { mark, part, start, end } = found;
-  if (mark !== markAt(leaf, 0)) queueRefusal(kept, request, leaf, "void");
+  const tag = tagAt(leaf, 0);
+  if (mark !== markOf(tag)) queueRefusal(kept, request, leaf, "void");
   else if (end === start) queueRefusal(kept, request, leaf, "old");
   else if (end - start > bytesMax) return;
-  else if (part.at === undefined) queueAnswer(kept, part.bytes, start, end);
-  else queueAnswer(kept, bytesOf(kept.memory, part, start, end), 0, end - start);
+  else if (part.at === undefined) queueAnswer(kept, tag, part.bytes, start, end);
+  else queueAnswer(kept, tag, bytesOf(kept.memory, part, start, end), 0, end - start);
 }
 
 /** Queues the answer that the command with this leaf cannot take effect any more. */
@@ -251,27 +255,29 @@ export function queueRefusal(
 ): void {
   const outcome = encodeRefusal(leaf, refusal, reason);
   const written = new Uint8Array(outcome.length + resultBytesOver);
-  queueAnswer(kept, written, 0, putResult(written, 0, request, nowhere, outcome));
+  queueAnswer(kept, tagAt(leaf, 0), written, 0, putResult(written, 0, request, nowhere, outcome));
 }
 
-/** The mark of the command with this row's leaf: enough of the leaf to tell two commands of one request apart. */
-export function markAt(leaves: Uint8Array, row: number): number {
-  const at = row * leafBytes;
-  const [a, b, c, d] = [leaves[at] ?? 0, leaves[at + 1] ?? 0, leaves[at + 2] ?? 0, leaves[at + 3] ?? 0];
-  return ((a << 24) | (b << 16) | (c << 8) | d) >>> 0;
+/** The first four bytes of a command's tag. The state keeps them, to tell two commands of one request apart. */
+function markOf(tag: number): number {
+  return Math.floor(tag / 2 ** 16);
 }
 
-const leafBytes = 32;
-
-function queueAnswer({ memory, answers }: ResultsKept, chunk: Uint8Array, start: number, end: number): void {
+function queueAnswer(
+  { memory, answers }: ResultsKept,
+  tag: number,
+  chunk: Uint8Array,
+  start: number,
+  end: number,
+): void {
   if (memory.owed + end - start > owedBytesMax) return;
   memory.owed += end - start;
   const last = answers.at(-1);
-  const fits = last !== undefined && last.count < commandsPerMessageMax && end - last.start <= answerBytesMax;
+  const fits = last !== undefined && last.tags.length < resultsPerAnswerMax && end - last.start <= answerBytesMax;
   if (fits && last.chunk === chunk && last.end === start) {
     last.end = end;
-    last.count++;
-  } else answers.push({ chunk, start, end, count: 1 });
+    last.tags.push(tag);
+  } else answers.push({ chunk, start, end, tags: [tag] });
 }
 
 export function dropAnswers(kept: ResultsKept): void {
@@ -289,14 +295,15 @@ export function removeAnswers(kept: ResultsKept): Answer[] {
   const messages: Answer[] = [];
   for (const run of answers) {
     const bytes = run.end - run.start;
+    const count = run.tags.length;
     const last = messages.at(-1);
-    if (last === undefined || last.bytes + bytes > answerBytesMax || last.count + run.count > commandsPerMessageMax) {
-      messages.push({ runs: [run], bytes, count: run.count });
+    if (last === undefined || last.bytes + bytes > answerBytesMax || last.count + count > resultsPerAnswerMax) {
+      messages.push({ runs: [run], bytes, count });
       continue;
     }
     last.runs.push(run);
     last.bytes += bytes;
-    last.count += run.count;
+    last.count += count;
   }
   return messages;
 }

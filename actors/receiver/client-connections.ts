@@ -16,8 +16,8 @@ export type ClientConnections = {
   readonly changed: Set<ClientId>;
 };
 
-/** The most connections on which one client gets its answers: the newest ones. */
-const connectionsPerClientMax = 8;
+/** The most connections on which one client gets its answers: those with the newest HELLOs. A further process greets again when it waits. */
+const connectionsPerClientMax = 64;
 
 export function createClientConnections(): ClientConnections {
   return { known: new Map(), ofClient: new Map(), modes: new Map(), changed: new Set() };

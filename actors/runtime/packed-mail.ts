@@ -50,7 +50,7 @@ function packMail(to: Packer, mail: Mail): boolean {
       if (mail.results.length > dataBytesMax) return false;
       for (const numbers of [mail.clients, mail.ends]) packList(to, numbers, packNumber);
       to.bytes(mail.results);
-      return true;
+      return packList(to, mail.tags, (_, tags) => packList(to, tags, packNumber));
     case "credit":
       to.number(kinds.credit);
       return packList(to, mail.room, packAmount);
@@ -91,6 +91,7 @@ function unpackMail(from: Unpacker): Mail {
         clients: unpackList(from, () => from.number() as ClientId),
         ends: unpackList(from, () => from.number()),
         results: from.bytes(),
+        tags: unpackList(from, () => unpackList(from, () => from.number())),
       };
   }
 }

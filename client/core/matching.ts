@@ -1,19 +1,21 @@
 /**
  * Decides which answers a client believes. A request is settled when f+1 validators have sent the same index and outcome, since one of
- * them is honest. Pure, and accepts any bytes.
+ * them is honest. A result counts only for the command that it names. Pure, and accepts any bytes.
  *
  * In    frames, with the validator whose connection brought them
- * Out   agreements
+ * Out   agreements; the leader that each validator names
  * Owns  the counts of refused frames, by reason
  * Rule  docs/internals/requests.md, Clients
  */
 
+import { leaderIn, trailerOf } from "../../wire/answer-trailer.ts";
 import { busyPathBytes, rootOf } from "../../wire/answer-tree.ts";
 import { type Hash, leafHash } from "../../wire/chain.ts";
+import { claimIn, type ReadAnswer } from "../../wire/claim.ts";
 import { open } from "../../wire/envelope.ts";
 import { splitHints } from "../../wire/hints.ts";
 import { faultyMax } from "../../wire/quorum.ts";
-import { decodeRefusal, type Refusal } from "../../wire/refusal.ts";
+import type { Refusal } from "../../wire/refusal.ts";
 import { createResponseReader, type ResponseReader } from "../../wire/response-reader.ts";
 import { digestInput } from "../../wire/signature-input.ts";
 import {
@@ -33,7 +35,8 @@ type Verify = (signature: Uint8Array, message: Uint8Array, publicKey: Uint8Array
 
 export type MatchingConfig = {
   readonly cluster: Digest;
-  readonly client: ClientId;
+  /** Undefined if no answer counts: the caller learns in another way what became of its commands. */
+  readonly client: ClientId | undefined;
   /** Public keys of the present validators. */
   readonly validators: ReadonlyMap<NodeId, Uint8Array>;
   readonly verify: Verify;
@@ -41,6 +44,8 @@ export type MatchingConfig = {
   readonly hash: Hash;
   /** Without it, answers with a path are refused: their reader has not asked for them. */
   readonly roots?: SignedRoots;
+  /** Agreements have the signed answers, for someone who checks them again. */
+  readonly keepsAnswers?: boolean;
 };
 
 /** A settled request. */
@@ -48,12 +53,13 @@ export type Agreement = {
   readonly request: RequestId;
   /** 0 if the command is refused. */
   readonly index: LogIndex;
-  /** Why the command can no longer take effect under this number, and the signed command. */
-  readonly refused: { readonly refusal: Refusal; readonly command: Uint8Array } | undefined;
+  readonly refusal: Refusal | undefined;
   /** In memory of its own. */
   readonly outcome: Uint8Array;
   /** The validators that agree, in the order of their answers. */
   readonly nodes: readonly NodeId[];
+  /** Their signed answers, with `keepsAnswers`. */
+  readonly answers: readonly Uint8Array[];
   /** Milliseconds, on the caller's clock. */
   readonly firstSentAt: number;
 };
@@ -70,17 +76,21 @@ export type Matching = {
   readonly late: Map<NodeId, number>;
   /** Results that differ from the agreed one, or from the validator's own earlier one: it lies or is broken. */
   readonly disagreed: Map<NodeId, number>;
-  /** The validator that last claimed, signed, to lead: a hint, which may be a lie. */
-  leading: NodeId | undefined;
+  /** The leader that each validator has named last, in a signed answer. */
+  readonly named: Map<NodeId, NodeId | undefined>;
   /** Whether the last valid answer shared its signature with many others. */
   isBusy: boolean;
 };
 
-export function createMatching(config: MatchingConfig, pending: Pending): Matching {
+export function createMatching(
+  config: MatchingConfig,
+  pending: Pending,
+  named: Matching["named"] = new Map(),
+): Matching {
   const agreeing = faultyMax(config.validators.size) + 1;
   const reader = createResponseReader(config.cluster);
   const counts = { rejected: new Map(), late: new Map(), disagreed: new Map() };
-  return { config, pending, reader, agreeing, ...counts, leading: undefined, isBusy: false };
+  return { config, pending, reader, agreeing, ...counts, named, isBusy: false };
 }
 
 /** The validators have changed: forgets what the earlier ones claimed. The requests have to be sent again. */
@@ -89,7 +99,7 @@ export function forgetClaims(matching: Matching): void {
   for (const { claims } of matching.pending.requests.values()) claims.length = 0;
 }
 
-/** Checks one frame that came on the connection to `from`; returns the requests that it settled. Keeps no view of it. */
+/** Checks one frame that came on the connection to `from`; returns the requests that it settled. Only `keepsAnswers` keeps the frame. */
 export function matchFrame(matching: Matching, from: NodeId, received: Uint8Array): Agreement[] {
   const { reader, pending, config } = matching;
   const { envelope: frame, hints: path } = config.roots === undefined ? { envelope: received } : splitHints(received);
@@ -98,28 +108,29 @@ export function matchFrame(matching: Matching, from: NodeId, received: Uint8Arra
     count(matching.rejected, flaw);
     return [];
   }
-  // Late answers change nothing, and every request gets several: skip the signature check.
-  if (!answersAny(reader, pending)) {
-    count(matching.late, from, reader.count);
+  const trailer = trailerOf(reader, frame);
+  const rows = trailer === undefined ? reader.count : reader.count - 1;
+  const leader = trailer && leaderIn(trailer);
+  // Every request gets several late answers. Unless one names another leader, it changes nothing: skip the signature check.
+  if (!answersAny(reader, pending) && leader === matching.named.get(from)) {
+    count(matching.late, from, rows);
     return [];
   }
   if (!isSigned(matching, from, frame, path)) {
     count(matching.rejected, "invalid signature");
     return [];
   }
-  if (reader.leading) matching.leading = from;
+  matching.named.set(from, leader);
   matching.isBusy = (path?.length ?? 0) >= busyPathBytes;
   const agreements: Agreement[] = [];
-  for (let row = 0; row < reader.count; row++) {
-    const id = reader.requests[row] as RequestId;
-    const request = pending.requests.get(id);
+  const answer = { reader, frame, trailer };
+  for (let row = 0; row < rows; row++) {
+    const request = pending.requests.get(reader.requests[row] as RequestId);
     if (request === undefined) {
       count(matching.late, from);
       continue;
     }
-    const outcome = frame.subarray(reader.outcomeStarts[row], reader.outcomeEnds[row]);
-    const result = { request: id, index: reader.indexes[row] as LogIndex, outcome };
-    const agreement = addResult(matching, from, request, result);
+    const agreement = addResult(matching, from, request, answer, row);
     if (agreement !== undefined) agreements.push(agreement);
   }
   return agreements;
@@ -160,11 +171,17 @@ function isSigned(
   return root !== undefined && isRootSigned(roots, root, key, () => isValid(root));
 }
 
-function addResult(matching: Matching, from: NodeId, request: Request, result: Result): Agreement | undefined {
-  const { hash } = matching.config;
-  // A refusal may be for a command of another process with this client's key.
-  const refusal = result.index === 0 ? decodeRefusal(result.outcome, leafHash(hash, request.command)) : undefined;
-  if (result.index === 0 && refusal === undefined) return undefined;
+function addResult(
+  matching: Matching,
+  from: NodeId,
+  request: Request,
+  answer: ReadAnswer,
+  row: number,
+): Agreement | undefined {
+  const { hash, keepsAnswers } = matching.config;
+  request.leaf ??= leafHash(hash, request.command);
+  const result = claimIn(answer, row, request.leaf);
+  if (result === undefined) return undefined;
   const short = result.outcome.length <= keptBytesMax;
   // Short outcomes are kept and compared as they are: cheaper than a hash.
   const fingerprint = short ? result.outcome : hash(result.outcome);
@@ -177,16 +194,19 @@ function addResult(matching: Matching, from: NodeId, request: Request, result: R
   // A copy: a view would keep the whole frame alive.
   const agreed = claim ?? addClaim(request, result, short ? fingerprint.slice() : fingerprint);
   agreed.nodes.push(from);
+  if (keepsAnswers === true) agreed.frames.push(answer.frame);
   if (agreed.nodes.length < matching.agreeing) return undefined;
-  dropRequest(matching.pending, result.request);
+  const id = answer.reader.requests[row] as RequestId;
+  dropRequest(matching.pending, id);
   if (request.claims.length > 1) countDisagreed(matching, request, agreed);
   const outcome = short ? agreed.fingerprint : result.outcome.slice();
   return {
-    request: result.request,
+    request: id,
     index: result.index,
-    refused: refusal === undefined ? undefined : { refusal, command: request.command },
+    refusal: result.refusal,
     outcome,
     nodes: agreed.nodes,
+    answers: agreed.frames,
     firstSentAt: request.firstSentAt,
   };
 }
@@ -194,7 +214,9 @@ function addResult(matching: Matching, from: NodeId, request: Request, result: R
 /** Outcomes up to this length are kept until enough validators have sent them, longer ones as a hash: a liar must not fill the memory. */
 const keptBytesMax = 1024;
 
-function claimOf(request: Request, { index, outcome }: Result, fingerprint: Uint8Array): Claim | undefined {
+type Said = Pick<Result, "index" | "outcome">;
+
+function claimOf(request: Request, { index, outcome }: Said, fingerprint: Uint8Array): Claim | undefined {
   for (const claim of request.claims) {
     const { index: claimed, outcomeBytes } = claim;
     if (claimed === index && outcomeBytes === outcome.length && sameBytes(claim.fingerprint, fingerprint)) return claim;
@@ -202,8 +224,8 @@ function claimOf(request: Request, { index, outcome }: Result, fingerprint: Uint
   return undefined;
 }
 
-function addClaim(request: Request, { index, outcome }: Result, fingerprint: Uint8Array): Claim {
-  const claim: Claim = { index, outcomeBytes: outcome.length, fingerprint, nodes: [] };
+function addClaim(request: Request, { index, outcome }: Said, fingerprint: Uint8Array): Claim {
+  const claim: Claim = { index, outcomeBytes: outcome.length, fingerprint, nodes: [], frames: [] };
   request.claims.push(claim);
   return claim;
 }

@@ -32,8 +32,3 @@ function leadOf(next: number, clockMicros: number): number {
 function modulo(value: number, by: number): number {
   return ((value % by) + by) % by;
 }
-
-/** Microseconds since 1970. `Date.now` counts milliseconds; another clock provides the finer digits. */
-export function clockMicros(): number {
-  return Date.now() * 1000 + (Math.floor(performance.now() * 1000) % 1000);
-}

@@ -8,24 +8,26 @@
 import { faultyMax } from "../../wire/quorum.ts";
 import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
 import { decodeUsedNumbers, numbersQuestion, type UsedNumbers } from "../../wire/used-numbers.ts";
-import { clockMicros, nextNumber } from "./next-number.ts";
+import { nextNumber } from "./next-number.ts";
 
 type NumberingParts = {
-  /** Number of present validators. */
-  validators: number;
+  /** The present validators. */
+  readonly validators: ReadonlyMap<NodeId, unknown>;
+  readonly connected: ReadonlySet<NodeId>;
+  /** The signed frame of a query. */
   readonly query: (request: RequestId, index: LogIndex, question: Uint8Array) => Uint8Array;
   readonly send: (node: NodeId, frame: Uint8Array) => void;
+  /** Microseconds since 1970. */
+  readonly clockMicros: () => number;
 };
 
 export type Numbering = NumberingParts & {
-  readonly connected: Set<NodeId>;
   /** Validators' answers; undefined for one that does not know the question. */
   readonly answers: Map<NodeId, UsedNumbers | undefined>;
   /** Queries that asked for used numbers. */
   readonly asked: Set<RequestId>;
-  /** Called once commands can be numbered. */
-  waiting: (() => void)[];
-  timer: NodeJS.Timeout | undefined;
+  /** When the wait for answers ends; undefined until a validator is asked. */
+  waitEnd: number | undefined;
   /** False while validators are asked. */
   isReady: boolean;
   /** Validators that are not connected by now may be away for long: numbering does not wait for them. */
@@ -46,11 +48,9 @@ const restMs = 4000;
 export function createNumbering(parts: NumberingParts): Numbering {
   return {
     ...parts,
-    connected: new Set(),
     answers: new Map(),
     asked: new Set(),
-    waiting: [],
-    timer: undefined,
+    waitEnd: undefined,
     isReady: false,
     isGraceOver: false,
     usedByCommands: undefined,
@@ -60,15 +60,9 @@ export function createNumbering(parts: NumberingParts): Numbering {
   };
 }
 
-/** Calls back once commands can be numbered: at once if they can be now. */
-export function whenNumbered(numbering: Numbering, callback: () => void): void {
-  if (numbering.isReady) callback();
-  else numbering.waiting.push(callback);
-}
-
 /** The number for a new query. */
 export function nextQueryNumber(numbering: Numbering): RequestId {
-  const { answers, lastQuery, lastAsked } = numbering;
+  const { answers, lastQuery, lastAsked, clockMicros } = numbering;
   // Validators that do not know the question counted its number as that of a query.
   const last = answers.size === 0 || [...answers.values()].includes(undefined) ? lastAsked : 0;
   numbering.lastQuery = nextNumber(Math.max(lastQuery, last), usedBy(numbering, "query"), clockMicros());
@@ -76,77 +70,60 @@ export function nextQueryNumber(numbering: Numbering): RequestId {
 }
 
 /** Asks all validators again; no command is numbered until they have answered. */
-export function renewNumbers(numbering: Numbering): void {
+export function renewNumbers(numbering: Numbering, now: number): void {
   const { connected, answers, asked } = numbering;
   numbering.isReady = false;
   answers.clear();
   asked.clear();
-  if (connected.size > 0) ask(numbering, connected);
+  if (connected.size > 0) ask(numbering, connected, now);
 }
 
 /** To be called before commands are numbered: asks again if this process has sent none for a while. */
-export function renewNumbersAfterRest(numbering: Numbering): void {
+export function renewNumbersAfterRest(numbering: Numbering, now: number): void {
   const { isReady, usedByCommands, busyAt } = numbering;
-  const now = performance.now();
-  if (isReady && usedByCommands !== undefined && now - busyAt > restMs) renewNumbers(numbering);
+  if (isReady && usedByCommands !== undefined && now - busyAt > restMs) renewNumbers(numbering, now);
   numbering.busyAt = now;
 }
 
-export function addNumberSource(numbering: Numbering, node: NodeId): void {
-  numbering.connected.add(node);
-  if (!numbering.isReady) ask(numbering, [node]);
-}
-
-export function removeNumberSource(numbering: Numbering, node: NodeId): void {
-  numbering.connected.delete(node);
-  finishIfAnswered(numbering);
+/** A connection to this node has opened. */
+export function addNumberSource(numbering: Numbering, node: NodeId, now: number): void {
+  if (!numbering.isReady) ask(numbering, [node], now);
 }
 
 export function endNumberingGrace(numbering: Numbering): void {
   numbering.isGraceOver = true;
-  finishIfAnswered(numbering);
 }
 
 /** Handles a validator's answer, whose signature was checked. */
 export function addUsedNumbers(numbering: Numbering, from: NodeId, outcome: Uint8Array): void {
   numbering.answers.set(from, decodeUsedNumbers(outcome));
   numbering.usedByCommands = usedBy(numbering, "command") ?? numbering.usedByCommands;
-  finishIfAnswered(numbering);
 }
 
-export function stopNumbering(numbering: Numbering): void {
-  clearTimeout(numbering.timer);
-  numbering.waiting = [];
+/** Ends the asking if enough validators have answered, or the wait is over. True if it ends now. */
+export function finishNumbering(numbering: Numbering, now: number): boolean {
+  const { answers, connected, validators, isReady, isGraceOver, waitEnd = Number.POSITIVE_INFINITY } = numbering;
+  if (isReady) return false;
+  const haveAllAnswered = isGraceOver && connected.size > 0 && [...connected].every((node) => answers.has(node));
+  if (answers.size < validators.size - faultyMax(validators.size) && !haveAllAnswered && now < waitEnd) return false;
+  numbering.waitEnd = undefined;
+  numbering.isReady = true;
+  numbering.busyAt = now;
+  return true;
 }
 
 /** The highest number that an honest validator can have seen; undefined if too few report one. */
 function usedBy({ answers, validators }: Numbering, kind: keyof UsedNumbers): number | undefined {
   const numbers = [...answers.values()].flatMap((one) => one?.[kind] ?? []).sort((a, b) => b - a);
-  return numbers[faultyMax(validators)];
+  return numbers[faultyMax(validators.size)];
 }
 
-function ask(numbering: Numbering, nodes: Iterable<NodeId>): void {
-  const { lastQuery, lastAsked, asked, query, send } = numbering;
+function ask(numbering: Numbering, nodes: Iterable<NodeId>, now: number): void {
+  const { lastQuery, lastAsked, asked, query, send, clockMicros } = numbering;
   numbering.lastAsked = nextNumber(Math.max(lastQuery, lastAsked), undefined, clockMicros());
   const request = numbering.lastAsked as RequestId;
   asked.add(request);
   const frame = query(request, 0 as LogIndex, numbersQuestion);
   for (const node of nodes) send(node, frame);
-  numbering.timer ??= setTimeout(finish, patienceMs, numbering);
-}
-
-function finishIfAnswered(numbering: Numbering): void {
-  const { answers, connected, validators, isReady, isGraceOver } = numbering;
-  const haveAllAnswered = isGraceOver && connected.size > 0 && [...connected].every((node) => answers.has(node));
-  if (!isReady && (answers.size >= validators - faultyMax(validators) || haveAllAnswered)) finish(numbering);
-}
-
-function finish(numbering: Numbering): void {
-  clearTimeout(numbering.timer);
-  numbering.timer = undefined;
-  numbering.isReady = true;
-  numbering.busyAt = performance.now();
-  const callbacks = numbering.waiting;
-  numbering.waiting = [];
-  for (const callback of callbacks) callback();
+  numbering.waitEnd ??= now + patienceMs;
 }

@@ -5,7 +5,7 @@
  * Rule  docs/internals/requests.md, Request ids: numbers are used once, and the cluster remembers a window of them, so numbers under way must be
  *       close together.
  */
-import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
+import type { Digest, LogIndex, NodeId, RequestId } from "../../wire/types.ts";
 import { nextNumber } from "./next-number.ts";
 
 export type PendingLimits = {
@@ -23,11 +23,15 @@ export type Claim = {
   readonly fingerprint: Uint8Array;
   /** These validators, in the order of their answers. */
   readonly nodes: NodeId[];
+  /** Their signed answers, if the client keeps them. */
+  readonly frames: Uint8Array[];
 };
 
 export type Request = {
   /** The envelope, kept for sending it again. */
   readonly command: Uint8Array;
+  /** Its leaf hash, from the first answer on. */
+  leaf: Digest | undefined;
   /** Milliseconds on the caller's clock. */
   readonly firstSentAt: number;
   lastSentAt: number;
@@ -80,7 +84,14 @@ export function addRequest(pending: Pending, request: RequestId, command: Uint8A
   if (request <= pending.lastRequest) throw new Error(`request ${request} after ${pending.lastRequest}`);
   pending.lastRequest = request;
   pending.bytes += command.length;
-  pending.requests.set(request, { command, firstSentAt: now, lastSentAt: now, repeats: 0, claims: [] });
+  pending.requests.set(request, {
+    command,
+    leaf: undefined,
+    firstSentAt: now,
+    lastSentAt: now,
+    repeats: 0,
+    claims: [],
+  });
 }
 
 /** The same for a command that was signed before others that may have been sent since. */

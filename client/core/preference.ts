@@ -1,8 +1,7 @@
 /**
  * Chooses the validator that a client sends its commands to. Any validator will do, since all of them pass commands on to the leader,
- * but the leader saves a hop and a signature check: a validator that claims to lead is chosen. Otherwise the choice stays as long as it
- * works. The first choice is the lowest id; after silence or a broken connection it is the validator that has recently answered first
- * most often.
+ * but the leader saves a hop and a signature check. So the choice is the leader that f+1 validators name. Without one that the client
+ * can use, the validators take turns: a single node can neither attract commands nor keep them.
  *
  * A validator that was silent when chosen is avoided for some agreements, for more of them each time, or until all have been silent. So a
  * leader that was only busy soon gets commands directly again, and one that ignores them costs few timeouts.
@@ -10,13 +9,17 @@
 import type { NodeId } from "../../wire/types.ts";
 
 export type Preference = {
-  /** Number of validators that are dialed, and of connections that an agreement needs. */
-  validators: number;
+  /** Number of nodes that are dialed at first. */
+  readonly dialed: number;
+  /** f+1: the connections that an agreement needs, and the validators that have to name a leader. */
   needed: number;
   readonly connected: Set<NodeId>;
-  /** How often each validator was the first to send an agreed answer; older ones count less. */
-  readonly firsts: Map<NodeId, number>;
+  /** The leader that each validator has named last. */
+  readonly named: Map<NodeId, NodeId | undefined>;
+  leader: NodeId | undefined;
   chosen: NodeId | undefined;
+  /** When the chosen validator's turn ends, unless it leads. */
+  turnEnd: number | undefined;
   /** All are connected, or had time to connect: answers sent before a connection's hello would be lost. */
   begun: boolean;
   readonly silent: Map<NodeId, Silence>;
@@ -34,21 +37,17 @@ const avoidedForFirst = 100;
 const avoidedForGrowth = 4;
 const avoidedForMax = 1_000_000;
 
-/** The share of its weight that a first answer keeps at each later one: about the last 50 count. */
-const decay = 0.98;
+/** Long next to a command, and short next to the time after which a slow validator would count as silent. */
+export const turnMs = 1000;
 
-export function createPreference(validators: number, needed: number): Preference {
-  const nobody = {
-    connected: new Set<NodeId>(),
-    silent: new Map<NodeId, Silence>(),
-    firsts: new Map<NodeId, number>(),
-  };
-  return { validators, needed, ...nobody, chosen: undefined, begun: false };
+export function createPreference(dialed: number, needed: number): Preference {
+  const nobody = { leader: undefined, chosen: undefined, turnEnd: undefined, begun: false };
+  return { dialed, needed, connected: new Set(), named: new Map(), silent: new Map(), ...nobody };
 }
 
 export function addConnected(preference: Preference, node: NodeId): void {
   preference.connected.add(node);
-  if (preference.connected.size === preference.validators) preference.begun = true;
+  if (preference.connected.size === preference.dialed) preference.begun = true;
 }
 
 /** To be called some time after the first connection: validators that are still missing may be away for long. */
@@ -58,13 +57,8 @@ export function endGrace(preference: Preference): void {
 
 export function removeConnected(preference: Preference, node: NodeId): void {
   preference.connected.delete(node);
+  preference.named.delete(node);
   if (preference.chosen === node) preference.chosen = undefined;
-}
-
-/** `node` was the first to send the agreed answer. */
-export function countFirst(preference: Preference, node: NodeId): void {
-  for (const [known, weight] of preference.firsts) preference.firsts.set(known, weight * decay);
-  preference.firsts.set(node, (preference.firsts.get(node) ?? 0) + 1);
 }
 
 /** More commands were agreed on. A validator is forgotten once it was not silent for as long again as it was avoided. */
@@ -75,9 +69,14 @@ export function countAgreements({ silent }: Preference, count: number): void {
   }
 }
 
-/** `node` claims to lead. */
-export function preferLeader(preference: Preference, node: NodeId): void {
-  if (preference.connected.has(node) && !isAvoided(preference, node)) preference.chosen = node;
+/** To be called when one more validator has named this leader. */
+export function considerLeader(preference: Preference, leader: NodeId): void {
+  const { named, needed } = preference;
+  if ([...named.values()].filter((one) => one === leader).length < needed) return;
+  preference.leader = leader;
+  // Otherwise a former leader could add its own word to an outdated one.
+  for (const [node, other] of named) if (other !== leader) named.delete(node);
+  chosenNode(preference);
 }
 
 function isAvoided({ silent }: Preference, node: NodeId): boolean {
@@ -95,20 +94,29 @@ export function chooseAnother(preference: Preference): void {
   }
   if ([...connected].every((node) => isAvoided(preference, node)))
     for (const silence of silent.values()) silence.agreements = silence.avoidedFor;
-  preference.chosen = best(preference, preference.chosen) ?? preference.chosen;
+  chooseNext(preference);
+}
+
+/** To be called at agreements, between jobs: the commands of one job should take one way, so that they keep their order. */
+export function rotate(preference: Preference, now: number): void {
+  if (preference.chosen === undefined || preference.chosen === preference.leader) return;
+  preference.turnEnd ??= now + turnMs;
+  if (now >= preference.turnEnd) chooseNext(preference);
 }
 
 /** The validator to send to; undefined while too few are connected for an agreement. */
 export function chosenNode(preference: Preference): NodeId | undefined {
-  if (!preference.begun || preference.connected.size < preference.needed) return undefined;
-  preference.chosen ??= best(preference, undefined);
+  const { begun, connected, needed, leader } = preference;
+  if (!begun || connected.size < needed) return undefined;
+  if (leader !== undefined && connected.has(leader) && !isAvoided(preference, leader)) preference.chosen = leader;
+  if (preference.chosen === undefined) chooseNext(preference);
   return preference.chosen;
 }
 
-function best(preference: Preference, except: NodeId | undefined): NodeId | undefined {
-  const { connected, firsts } = preference;
-  const avoided = (node: NodeId) => Number(isAvoided(preference, node));
-  const weight = (node: NodeId) => firsts.get(node) ?? 0;
-  const order = (a: NodeId, b: NodeId) => avoided(a) - avoided(b) || weight(b) - weight(a) || a - b;
-  return [...connected].filter((node) => node !== except).sort(order)[0];
+/** The next id after the chosen one, in a circle. Avoided validators come last. */
+function chooseNext(preference: Preference): void {
+  const { connected, chosen = -1 } = preference;
+  const rank = (node: NodeId): number => 2 * Number(isAvoided(preference, node)) + Number(node <= chosen);
+  [preference.chosen] = [...connected].sort((a, b) => rank(a) - rank(b) || a - b);
+  preference.turnEnd = undefined;
 }

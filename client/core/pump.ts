@@ -1,55 +1,42 @@
 /**
- * Sends the payloads of jobs as fast as the window of requests allows, and gives each agreement to the job that it belongs to.
+ * Signs and sends the commands of jobs as fast as the window of requests allows, and ends each command at its agreement.
  *
- * Each turn of the event loop sends a few hundred commands, so that answers are read in between. A command that can no longer take
- * effect, because another process has used its number or a much higher one, is signed again under a new number.
+ * Each turn sends a few hundred commands, so that answers are read in between. A command that can no longer take effect, because
+ * another process has used its number or a much higher one, is signed again under a new number.
  */
+import { maySignAgain } from "../../wire/claim.ts";
 import { batchBytesMax } from "../../wire/limits.ts";
-import { reasonStart } from "../../wire/refusal.ts";
 import type { NodeId, RequestId } from "../../wire/types.ts";
-import {
-  ConflictingChanges,
-  type Job,
-  nextPayload,
-  ReadOnly,
-  RequestTaken,
-  type SignedCommand,
-  StillPending,
-  TooOldToTell,
-} from "../job.ts";
+import { type Command, type Job, readPayload, type SignedCommand } from "./command.ts";
 import type { Identity } from "./identity.ts";
 import type { Agreement } from "./matching.ts";
-import { clockMicros } from "./next-number.ts";
-import { type Numbering, renewNumbers, renewNumbersAfterRest, whenNumbered } from "./numbering.ts";
+import { type Numbering, renewNumbers, renewNumbersAfterRest } from "./numbering.ts";
 import { addEarlierRequest, addRequest, dropRequest, numberFor, type Pending, roomFor } from "./pending.ts";
 import { chosenNode, type Preference } from "./preference.ts";
+import type { Emit } from "./protocol.ts";
 import { type Retry, startSilence } from "./retry.ts";
+
+/** The parts of a client that has its key. */
+export type Signing = { readonly identity: Identity; readonly numbering: Numbering };
 
 type PumpParts = {
   readonly pending: Pending;
   readonly retry: Retry;
   readonly preference: Preference;
-  readonly identity: Identity;
-  readonly numbering: Numbering;
-  readonly send: (node: NodeId, frame: Uint8Array) => boolean;
+  /** Undefined if the client only carries commands that others have signed. */
+  readonly signing: Signing | undefined;
+  readonly emit: Emit;
 };
 
-/** The place of a command in its job, and how often the command was refused. */
-type Owner = { readonly job: Job; readonly position: number; readonly refusals: number };
-
 export type Pump = PumpParts & {
-  /** Jobs with payloads left; they take turns. */
-  readonly queue: Job[];
-  /** By request under way. */
-  readonly owners: Map<RequestId, Owner>;
-  /** Commands to be signed again, under new numbers. */
-  refused: { readonly owner: Owner; readonly payload: Uint8Array }[];
-  /** Unfinished jobs, each with the function that stops listening to its signal. */
-  readonly live: Map<Job, () => void>;
+  /** Jobs with unsigned commands; they take turns. */
+  readonly queue: Set<Job>;
+  /** The commands of `pending`, by number. */
+  readonly numbered: Map<RequestId, Command>;
+  /** Carried commands that wait because a command under way has the same number. */
+  blocked: Command[];
   /** The next turn is scheduled. */
   isWoken: boolean;
-  /** Why it accepts no more jobs. */
-  stopReason: Error | undefined;
 };
 
 /** Commands of one batch; each batch also costs a signature. */
@@ -59,290 +46,188 @@ const singlesPerTurn = 256;
 /** Upper bound of what the envelope adds to a payload. */
 const envelopeBytes = 256;
 
-/** Signed commands that are sent once the caller's record of them is durable. */
-type Held = { readonly job: Job; readonly signed: readonly SignedCommand[]; readonly makeDurable: () => void };
-
-/** Numbers that a command may lose to other processes before its caller gets an error. */
-const refusalsMax = 20;
-
 export function createPump(parts: PumpParts): Pump {
-  const jobs = { queue: [], owners: new Map(), refused: [], live: new Map() };
-  return { ...parts, ...jobs, isWoken: false, stopReason: undefined };
+  return { ...parts, queue: new Set(), numbered: new Map(), blocked: [], isWoken: false };
 }
 
-/** Starts a job; its signal cancels it. */
-export function startJob(pump: Pump, job: Job, signal: AbortSignal | undefined): void {
-  if (!addJob(pump, job, signal)) return;
-  if (job.next === undefined) {
-    finish(pump, job);
-    job.onDone();
+export function startJob(pump: Pump, job: Job): void {
+  try {
+    readPayload(job);
+  } catch (error) {
+    cancelJob(pump, job, error);
     return;
   }
-  pump.queue.push(job);
-  if (pump.owners.size > 0 || pump.isWoken) {
-    wakePump(pump);
-    return;
-  }
+  if (job.unsigned.length > 0) pump.queue.add(job);
+  finishIfComplete(pump, job);
   // A command alone leaves in this turn of the event loop, with others that the caller sends at the same time.
-  pump.isWoken = true;
-  queueMicrotask(() => takeTurn(pump));
+  wakePump(pump, pump.numbered.size === 0);
 }
 
-/**
- * Sends a command again that this client has signed before, such as in a process that was killed, or in read-only mode. It takes effect at
- * most once, since its bytes are the same. `job` has no payloads. If no validator is connected, the first ones get it when they are.
- */
-export function passCommand(
-  pump: Pump,
-  job: Job,
-  { request, envelope }: { readonly request: RequestId; readonly envelope: Uint8Array },
-  signal: AbortSignal | undefined,
-): void {
-  const { pending, retry, owners, preference } = pump;
-  if (!addJob(pump, job, signal)) return;
-  const now = performance.now();
-  if (pending.requests.size === 0) startSilence(retry, now);
-  addEarlierRequest(pending, request, envelope, now);
-  owners.set(request, { job, position: 0, refusals: 0 });
-  job.openRequests++;
-  const node = chosenNode(preference);
-  if (node !== undefined) pump.send(node, envelope);
-}
-
-/** Lists a job, so that its signal or `stopPump` cancels it. False if that has happened already. */
-function addJob(pump: Pump, job: Job, signal: AbortSignal | undefined): boolean {
-  const { stopReason } = pump;
-  if (stopReason !== undefined || signal?.aborted === true) {
-    job.onFailed(failureOf([], stopReason ?? signal?.reason));
-    return false;
+/** Sends commands that were signed before. Each takes effect at most once, since its bytes are the same. */
+export function carryCommands(pump: Pump, job: Job, commands: readonly SignedCommand[], now: number): void {
+  for (const { position, request, envelope } of commands.toSorted((a, b) => a.request - b.request)) {
+    const command: Command = { job, position, lost: 0, state: { kind: "signed", request, envelope } };
+    job.open.add(command);
+    if (!carry(pump, command, now)) pump.blocked.push(command);
   }
-  const onAbort = () => cancel(pump, job, signal?.reason);
-  signal?.addEventListener("abort", onAbort, { once: true });
-  pump.live.set(job, () => signal?.removeEventListener("abort", onAbort));
+  finishIfComplete(pump, job);
+}
+
+/** To all validators: if the command has taken effect, only those that get it again answer. False if its number is under way. */
+function carry(pump: Pump, command: Command, now: number): boolean {
+  const { pending, retry, numbered, preference, emit } = pump;
+  const { state } = command;
+  if (state.kind === "unsigned" || numbered.has(state.request)) return false;
+  if (pending.requests.size === 0) startSilence(retry, now);
+  addEarlierRequest(pending, state.request, state.envelope, now);
+  numbered.set(state.request, command);
+  command.state = { ...state, kind: "sent" };
+  for (const node of preference.connected) emit({ kind: "send", node, frame: state.envelope, isRepeat: false });
   return true;
 }
 
-/** To be called when there may be room for more requests, or a new connection. */
-export function wakePump(pump: Pump): void {
-  if (pump.isWoken || pump.stopReason !== undefined || pump.queue.length + pump.refused.length === 0) return;
+/** To be called when commands have ended, or there may be a new connection. */
+export function resumePump(pump: Pump, now: number): void {
+  if (pump.blocked.length > 0) pump.blocked = pump.blocked.filter((command) => !carry(pump, command, now));
+  wakePump(pump, false);
+}
+
+function wakePump(pump: Pump, isUrgent: boolean): void {
+  if (pump.isWoken || pump.queue.size === 0) return;
   pump.isWoken = true;
-  setImmediate(takeTurn, pump);
+  pump.emit({ kind: "wake", isUrgent });
 }
 
-/** Cancels all jobs, and accepts no more. */
-export function stopPump(pump: Pump, reason: Error): void {
-  pump.stopReason ??= reason;
-  for (const job of [...pump.live.keys()]) cancel(pump, job, reason);
-}
-
-function takeTurn(pump: Pump): void {
-  const { preference, numbering, queue } = pump;
+export function takeTurn(pump: Pump, now: number): void {
+  const { preference, signing, queue } = pump;
   pump.isWoken = false;
   const node = chosenNode(preference);
-  // An agreement or a connection wakes the pump again.
-  if (node === undefined) return;
-  renewNumbersAfterRest(numbering);
-  if (!numbering.isReady) {
-    whenNumbered(numbering, () => wakePump(pump));
-    return;
-  }
-  if (pump.refused.length > 0) {
-    sendRefusedAgain(pump, node);
-    wakePump(pump);
-    return;
-  }
-  const held: Held[] = [];
-  let isMore = false;
+  // A connection, or the answers about used numbers, wake the pump again.
+  if (node === undefined || signing === undefined) return;
+  renewNumbersAfterRest(signing.numbering, now);
+  if (!signing.numbering.isReady) return;
   let commands = 0;
-  do {
-    const [job] = queue;
-    if (job === undefined || !hasRoom(pump, job)) break;
-    queue.shift();
-    isMore = true;
+  // Many jobs have a single command. Together they cost one write, and making records durable only once.
+  for (const job of queue) {
+    if (commands >= singlesPerTurn || !hasRoom(pump, job)) break;
+    queue.delete(job);
     try {
-      const { signed, makeDurable } = sendChunk(pump, job, node);
-      if (makeDurable !== undefined) held.push({ job, signed, makeDurable });
+      const signed = signChunk(pump, signing, job, now);
+      if (job.isRecorded) pump.emit({ kind: "record", job, commands: signed });
+      else sendSigned(pump, job, signed, node);
       commands += signed.length;
+      if (job.unsigned.length > 0) queue.add(job);
     } catch (error) {
-      // The caller's iterator failed or returned a payload that is too long, or its onSigned threw.
-      fail(pump, job, error);
+      // The caller's iterator has failed, or has returned a payload that is too long.
+      cancelJob(pump, job, error);
     }
-    if (pump.live.has(job) && job.next !== undefined) queue.push(job);
-    // Many jobs have a single command. Together they cost one write, and making records durable only once.
-  } while (commands < singlesPerTurn);
-  sendHeld(pump, held, node);
-  if (isMore) wakePump(pump);
+  }
+  if (commands > 0) wakePump(pump, false);
+}
+
+/** The bytes that a job's next command may take. */
+function reserveOf({ unsigned: [next] }: Job): number {
+  return (next?.state.kind === "unsigned" ? next.state.payload.length : 0) + envelopeBytes;
 }
 
 /** A batch waits until there is room for a full one: many small batches would cost more than they gain. */
 function hasRoom({ pending }: Pump, job: Job): boolean {
-  const bytes = (job.next?.length ?? 0) + envelopeBytes;
+  const bytes = reserveOf(job);
   const full = job.batched
     ? Math.min(batchCommandsMax, Math.floor(batchBytesMax / bytes), pending.limits.requestsMax)
     : 1;
   return pending.requests.size === 0 || roomFor(pending, bytes) >= Math.max(1, full);
 }
 
-/** Signs the job's next commands, and sends them unless they have to wait for `makeDurable`. */
-function sendChunk(pump: Pump, job: Job, node: NodeId): Omit<Held, "job" | "makeDurable"> & Partial<Held> {
-  const { pending } = pump;
-  const now = performance.now();
-  const signed: SignedCommand[] = [];
+/** Gives the job's next commands their numbers, and counts them as under way. */
+function signChunk(pump: Pump, { identity, numbering }: Signing, job: Job, now: number): SignedCommand[] {
+  const { pending, retry, numbered } = pump;
   // Recording commands takes as long again as signing them, and the caller has other work too.
-  const countMax = job.batched && job.onSigned === undefined ? batchCommandsMax : singlesPerTurn;
-  const isSentAlone = !job.batched && job.onSigned === undefined;
+  const countMax = job.batched && !job.isRecorded ? batchCommandsMax : singlesPerTurn;
+  const signed: SignedCommand[] = [];
   let bytes = 0;
-  while (job.next !== undefined && signed.length < countMax) {
-    const reserve = job.next.length + envelopeBytes;
-    if (roomFor(pending, reserve) < 1 || (signed.length > 0 && bytes + reserve > batchBytesMax)) break;
-    const { payload, position } = nextPayload(job);
-    const command = sign(pump, { job, position, refusals: 0 }, payload, now);
-    job.openRequests++;
-    signed.push(command);
-    bytes += command.envelope.length;
-    // A frame that is not accepted counts as lost: the retry sends it again.
-    if (isSentAlone) pump.send(node, command.envelope);
+  for (let command = job.unsigned[0]; command?.state.kind === "unsigned"; command = job.unsigned[0]) {
+    const reserve = reserveOf(job);
+    const isFull = signed.length === countMax || roomFor(pending, reserve) < 1 || bytes + reserve > batchBytesMax;
+    if (signed.length > 0 && isFull) break;
+    job.unsigned.shift();
+    if (job.unsigned.length === 0) readPayload(job);
+    if (pending.requests.size === 0) startSilence(retry, now);
+    const request = numberFor(pending, numbering.usedByCommands, numbering.clockMicros());
+    const envelope = identity.command(request, command.state.payload);
+    addRequest(pending, request, envelope, now);
+    numbered.set(request, command);
+    command.state = { kind: "signed", request, envelope };
+    signed.push({ position: command.position, request, envelope });
+    bytes += envelope.length;
   }
-  if (signed.length === 0 || isSentAlone) return { signed };
-  const makeDurable = job.onSigned?.(signed);
-  if (makeDurable !== undefined) return { signed, makeDurable };
-  sendSigned(pump, job, signed, node);
-  return { signed };
+  return signed;
 }
 
-function sendSigned({ identity, send }: Pump, { batched }: Job, signed: readonly SignedCommand[], node: NodeId): void {
-  if (batched) send(node, identity.batch(signed.map(({ envelope }) => envelope)));
-  else for (const { envelope } of signed) send(node, envelope);
-}
-
-/** Gives a command its number, and counts it as under way. */
-function sign(pump: Pump, owner: Owner, payload: Uint8Array, now: number): SignedCommand {
-  const { pending, retry, numbering, identity, owners } = pump;
-  if (pending.requests.size === 0) startSilence(retry, now);
-  const request = numberFor(pending, numbering.usedByCommands, clockMicros());
-  const envelope = identity.command(request, payload);
-  addRequest(pending, request, envelope, now);
-  owners.set(request, owner);
-  return { position: owner.position, request, envelope };
-}
-
-function sendHeld(pump: Pump, held: readonly Held[], node: NodeId): void {
-  const failures = new Map<() => void, unknown>();
-  for (const makeDurable of new Set(held.map((one) => one.makeDurable))) {
-    try {
-      makeDurable();
-    } catch (error) {
-      failures.set(makeDurable, error);
-    }
+/** Sends those of the commands that are still under way. Without a node they count as lost, and the retry sends them. */
+export function sendSigned(pump: Pump, job: Job, signed: readonly SignedCommand[], node: NodeId | undefined): void {
+  const { numbered, signing, emit } = pump;
+  const envelopes: Uint8Array[] = [];
+  for (const { request, envelope } of signed) {
+    const command = numbered.get(request);
+    if (command?.job !== job) continue;
+    command.state = { kind: "sent", request, envelope };
+    envelopes.push(envelope);
   }
-  for (const { job, signed, makeDurable } of held) {
-    if (failures.has(makeDurable)) fail(pump, job, failures.get(makeDurable));
-    else sendSigned(pump, job, signed, node);
-  }
+  if (node === undefined || envelopes.length === 0) return;
+  const frames = job.batched && signing !== undefined ? [signing.identity.batch(envelopes)] : envelopes;
+  for (const frame of frames) emit({ kind: "send", node, frame, isRepeat: false });
 }
 
-function sendRefusedAgain(pump: Pump, node: NodeId): void {
-  const now = performance.now();
-  const commands: Uint8Array[] = [];
-  let bytes = 0;
-  while (commands.length < batchCommandsMax) {
-    const [next] = pump.refused;
-    bytes += (next?.payload.length ?? 0) + envelopeBytes;
-    if (next === undefined || (commands.length > 0 && bytes > batchBytesMax)) break;
-    pump.refused.shift();
-    const { job } = next.owner;
-    const command = sign(pump, next.owner, next.payload, now);
-    try {
-      job.onSigned?.([command])?.();
-      commands.push(command.envelope);
-    } catch (error) {
-      fail(pump, job, error);
-    }
-  }
-  if (commands.length > 0) pump.send(node, pump.identity.batch(commands));
-}
-
-/** Gives an agreement to its job as a receipt, or signs the command again where it was refused. */
-export function settleRequest(pump: Pump, agreement: Agreement, now: number): void {
-  const { owners } = pump;
-  const { request, index, outcome, nodes, firstSentAt, refused } = agreement;
-  const owner = owners.get(request);
-  if (owner === undefined) return;
-  const { job, position } = owner;
-  owners.delete(request);
-  if (refused !== undefined) {
-    signAgainOrFail(pump, owner, request, refused, outcome);
-    return;
-  }
-  job.openRequests--;
-  job.onReceipt({ request, index, outcome, nodes, latencyMs: now - firstSentAt }, position);
-  if (job.openRequests > 0 || job.next !== undefined) return;
-  finish(pump, job);
-  job.onDone();
-}
-
-function signAgainOrFail(
-  pump: Pump,
-  { job, position, refusals }: Owner,
-  request: RequestId,
-  { refusal, command }: NonNullable<Agreement["refused"]>,
-  outcome: Uint8Array,
-): void {
-  if (refusal === "void" && refusals < refusalsMax) {
-    // Commands refused together get their new numbers together.
-    if (pump.refused.length === 0) renewNumbers(pump.numbering);
-    const owner = { job, position, refusals: refusals + 1 };
-    pump.refused.push({ owner, payload: pump.identity.read(command).payload });
-    wakePump(pump);
-    return;
-  }
-  finish(pump, job);
-  const open = forget(pump, job);
-  if (refusal === "readOnly") {
-    const reason = new TextDecoder().decode(outcome.subarray(reasonStart));
-    job.onFailed(new ReadOnly([request, ...open], reason));
-    wakePump(pump);
-    return;
-  }
-  const reason = refusal === "void" ? new RequestTaken(request) : new TooOldToTell(request);
-  if (refusal === "old") open.push(request);
-  const isAlone = open.every((one) => one === request);
-  job.onFailed(isAlone ? reason : new StillPending(open, reason));
-  wakePump(pump);
-}
-
-function cancel(pump: Pump, job: Job, reason: unknown): void {
-  if (!pump.live.has(job)) return;
-  finish(pump, job);
-  job.onFailed(failureOf(forget(pump, job), reason));
-  wakePump(pump);
-}
-
-function failureOf(requests: readonly RequestId[], reason: unknown): Error {
-  return reason instanceof ConflictingChanges ? reason : new StillPending(requests, reason);
-}
-
-function fail(pump: Pump, job: Job, error: unknown): void {
-  finish(pump, job);
-  forget(pump, job);
-  job.onFailed(error instanceof Error ? error : new Error(String(error)));
-}
-
-function finish({ live, queue }: Pump, job: Job): void {
-  live.get(job)?.();
-  live.delete(job);
-  const place = queue.indexOf(job);
-  if (place >= 0) queue.splice(place, 1);
-}
-
-/** Stops repeating a job's requests; returns those that were under way. */
-function forget(pump: Pump, job: Job): RequestId[] {
-  const { owners, pending } = pump;
-  pump.refused = pump.refused.filter(({ owner }) => owner.job !== job);
-  const requests = [...owners].flatMap(([request, owner]) => (owner.job === job ? [request] : []));
+/** The envelopes of those requests that may be sent again: a command whose record is not durable must not leave. */
+export function sentEnvelopes({ numbered }: Pump, requests: Iterable<RequestId>): Uint8Array[] {
+  const envelopes: Uint8Array[] = [];
   for (const request of requests) {
-    owners.delete(request);
+    const state = numbered.get(request)?.state;
+    if (state?.kind === "sent") envelopes.push(state.envelope);
+  }
+  return envelopes;
+}
+
+/** Ends the command of an agreement, or lets it wait for a new number. */
+export function settleRequest(pump: Pump, agreement: Agreement, now: number): void {
+  const { numbered, signing, queue, emit } = pump;
+  const command = numbered.get(agreement.request);
+  if (command === undefined || command.state.kind === "unsigned") return;
+  numbered.delete(agreement.request);
+  const { job, position } = command;
+  if (signing === undefined || !maySignAgain(agreement.refusal, command.lost)) {
+    job.open.delete(command);
+    emit({ kind: "ended", job, position, agreement });
+    finishIfComplete(pump, job);
+    return;
+  }
+  // Commands that are refused together get their new numbers together.
+  if (signing.numbering.isReady) renewNumbers(signing.numbering, now);
+  command.lost++;
+  command.state = { kind: "unsigned", payload: signing.identity.read(command.state.envelope).payload };
+  job.unsigned.splice(job.unsigned.findLastIndex((other) => other.position < position) + 1, 0, command);
+  queue.add(job);
+}
+
+function finishIfComplete({ emit }: Pump, job: Job): void {
+  if (job.open.size === 0) emit({ kind: "finished", job, isComplete: true, requests: [] });
+}
+
+/** Stops signing and repeating a job's commands. */
+export function cancelJob(pump: Pump, job: Job, error?: unknown): void {
+  const { numbered, pending, queue, emit } = pump;
+  const requests: RequestId[] = [];
+  for (const command of job.open) {
+    if (command.state.kind === "unsigned") continue;
+    const { request } = command.state;
+    requests.push(request);
+    if (numbered.get(request) !== command) continue;
+    numbered.delete(request);
     dropRequest(pending, request);
   }
-  return requests;
+  job.open.clear();
+  queue.delete(job);
+  pump.blocked = pump.blocked.filter((command) => command.job !== job);
+  emit({ kind: "finished", job, isComplete: false, requests, error });
 }

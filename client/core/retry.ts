@@ -42,7 +42,7 @@ export type Retry = {
   /** The newest request that was shown to all validators because it was late. */
   lateRequest: RequestId;
   lateAt: number;
-  /** Late requests in a row that the chosen validator was not the first to answer. */
+  /** Late requests in a row, apart from those that the leader was the first to answer. */
   lateInRow: number;
 };
 
@@ -145,15 +145,15 @@ export function lateRequest(retry: Retry, pending: Pending, now: number): Reques
 }
 
 /**
- * Counts late requests that the chosen validator was not the first to answer. True after several in a row: they may
- * have succeeded only because all validators got them, so another validator may be a better choice.
+ * Counts late requests. True after several in a row: they may have succeeded only because all validators got them, so another
+ * validator may be a better choice. `leader` is the chosen validator if it leads: then it is only busy if it answers first.
  */
 export function isChosenLate(
   retry: Retry,
   { request, nodes: [first] }: Agreement,
-  chosen: NodeId | undefined,
+  leader: NodeId | undefined,
 ): boolean {
-  if (request !== retry.lateRequest || first === chosen) retry.lateInRow = 0;
+  if (request !== retry.lateRequest || first === leader) retry.lateInRow = 0;
   else retry.lateInRow++;
   if (retry.lateInRow < lateInRowMax) return false;
   retry.lateInRow = 0;

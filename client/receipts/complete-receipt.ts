@@ -4,6 +4,7 @@
  */
 import { setTimeout } from "node:timers/promises";
 import { renderGenesis } from "../../cluster/files/genesis-file.ts";
+import { checksFor } from "../../pools/change-checks.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { Proof } from "../../sdk/check-proof.ts";
 import { checkReceipt, type Receipt } from "../../sdk/check-receipt.ts";
@@ -14,12 +15,14 @@ import { open } from "../../wire/envelope.ts";
 import { acceptedEntriesMax } from "../../wire/limits.ts";
 import { askFrom, createProvenChanges, type ProvenChanges, receiveProofs } from "../../wire/proven-changes.ts";
 import type { Checked, Genesis, LogIndex, NodeId } from "../../wire/types.ts";
+import type { Identity } from "../core/identity.ts";
 import type { Session } from "../session.ts";
 import { entryProof, type Stretch } from "./entry-proof.ts";
 import { base64 } from "./signed-answers.ts";
 
 type Gathering = {
   readonly session: Session;
+  readonly identity: Identity;
   /** The entry to prove; undefined for a query. */
   readonly index: LogIndex | undefined;
   readonly proven: ProvenChanges;
@@ -38,14 +41,16 @@ const patienceMs = 30_000;
 /** The reason says why the receipt did not check by the time that `signal` or the patience ended. */
 export async function completeReceipt(
   session: Session,
+  identity: Identity,
   genesis: Genesis,
   draft: Receipt,
   { index, signal }: { readonly index?: number; readonly signal?: AbortSignal | undefined },
 ): Promise<Checked<Receipt>> {
-  const { checks } = session.follower;
+  const checks = checksFor(session.core.config.cluster);
   const proven = createProvenChanges(sha256, checks, inForceAtFirst(genesis, checks.cluster));
   const gathering: Gathering = {
     session,
+    identity,
     index: index as LogIndex | undefined,
     proven,
     changes: [],
@@ -69,7 +74,7 @@ export async function completeReceipt(
     if (gathering.hasNews) best = bestReceipt(gathering, file, draft) ?? best;
     gathering.hasNews = false;
     if (best.ok) break;
-    if (waitedMs % askMs === 0) for (const node of session.preference.connected) askNode(gathering, node);
+    if (waitedMs % askMs === 0) for (const node of session.core.preference.connected) askNode(gathering, node);
     await setTimeout(lookMs);
   }
   session.watchers.delete(watch);
@@ -91,7 +96,7 @@ function bestReceipt(
   return refusal;
 }
 
-function askNode({ session: { links, identity }, index, proven, stretches, proofs }: Gathering, node: NodeId): void {
+function askNode({ session: { links }, identity, index, proven, stretches, proofs }: Gathering, node: NodeId): void {
   links.send(node, identity.askConfiguration(node, askFrom(proven)));
   if (index !== undefined && !proofs.has(node))
     links.send(node, identity.askLog(node, (index + (stretches.get(node)?.terms.length ?? 0)) as LogIndex));

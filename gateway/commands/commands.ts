@@ -7,7 +7,7 @@
  * Rule  a command is signed again only if its last envelope can never take effect
  */
 import type { JunoClient } from "../../client/client.ts";
-import { type OnSigned, ReadOnly, type Receipt, RequestTaken, StillPending, TooOldToTell } from "../../client/job.ts";
+import { type OnSigned, type Receipt, TooOldToTell } from "../../client/job.ts";
 import { open } from "../../wire/envelope.ts";
 import type { ClientId, Digest, RequestId } from "../../wire/types.ts";
 import { inSlices } from "../in-slices.ts";
@@ -128,28 +128,33 @@ function begin(commands: Commands, sent: Sent): void {
 async function sign(commands: Commands, all: readonly Sent[], payloads: readonly Uint8Array[]): Promise<void> {
   const [first] = all;
   if (first === undefined) return;
+  const refusals: Promise<void>[] = [];
+  const refused = new Set<number>();
   try {
     await commands.client.flood(payloads, {
       batched: payloads.length > 1,
       signal: first.submission.cancel.signal,
       onSigned: recorder(commands, all),
       onReceipt: (receipt, position) => end(commands, all[position] ?? first, receipt),
+      onRefusal: (error, position) => {
+        refused.add(position);
+        refusals.push(endWithError(commands, all[position] ?? first, error));
+      },
     });
   } catch (error) {
-    await afterFailure(commands, all.filter(isUnderWay), error);
+    const failure = failureOf(error);
+    for (const sent of all.filter((_, position) => !refused.has(position)))
+      end(commands, sent, sent.request === undefined ? { ...failure, effect: "never" } : failure);
   }
+  await Promise.all(refusals);
 }
 
-/** The client gives up a whole job when one of its commands is refused. The others then go on one by one. */
-async function afterFailure(commands: Commands, rest: readonly Sent[], error: unknown): Promise<void> {
-  const isRefusal = error instanceof StillPending || error instanceof RequestTaken;
-  const goesOn = isRefusal && !(error instanceof ReadOnly) && !commands.stopped.aborted;
-  const failure = failureOf(error);
-  for (const sent of rest) {
-    if (sent.request === undefined) end(commands, sent, { ...failure, effect: "never" });
-    else if (!goesOn) end(commands, sent, failure);
-  }
-  await passAll(commands, rest.filter(isUnderWay));
+/** If validators no longer know a command, the gateway's copy of the log may show its result, or that it has none. */
+async function endWithError(commands: Commands, sent: Sent, error: unknown): Promise<void> {
+  const own = error instanceof TooOldToTell ? ownCommandOf(commands, sent) : undefined;
+  const found = own === undefined ? "unknown" : await commands.searchLog(own);
+  if (found !== "never") end(commands, sent, found === "unknown" ? failureOf(error) : found);
+  else if (own !== undefined) await sign(commands, [sent], [own.payload]);
 }
 
 /** Notes each new number, on disk too, before the command is sent. */
@@ -182,11 +187,7 @@ async function pass(commands: Commands, sent: Sent): Promise<void> {
     for (const receipt of commands.client.pass([own.envelope], { onSigned: recorder(commands, [sent]) }))
       end(commands, sent, await receipt);
   } catch (error) {
-    // The client may have signed it again meanwhile.
-    const last = ownCommandOf(commands, sent) ?? own;
-    const found = error instanceof TooOldToTell ? await commands.searchLog(last) : "unknown";
-    if (found === "never") await sign(commands, [sent], [last.payload]);
-    else end(commands, sent, found === "unknown" ? failureOf(error) : found);
+    await endWithError(commands, sent, error);
   }
 }
 

@@ -21,6 +21,7 @@ import {
 } from "../../ledger/sqlite.ts";
 import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
 import { applyMs, clockSaveMs, expireMs, keyGraceMs } from "../limits.ts";
+import { rowChecksum } from "../row-checksum.ts";
 
 export type KeyedCommand = {
   readonly key: string;
@@ -38,8 +39,8 @@ export type KeyedCommand = {
 
 export type KeyLimits = { readonly keyHours: number; readonly keyBytesMax: number };
 
-/** Texts that are kept with a key: a guest's first envelope and its result, and a receipt. */
-type NoteName = "signed" | "result" | "receipt";
+/** Texts that are kept with a key: a guest's first envelope and its result, a receipt, and with an envelope's hash its first key. */
+type NoteName = "signed" | "result" | "receipt" | "key";
 
 export type Keys = KeyLimits & {
   readonly db: Database;
@@ -106,7 +107,8 @@ const queries = {
   unfinished: "SELECT * FROM command WHERE outcome IS NULL AND failure IS NULL ORDER BY request",
   signed: `INSERT INTO command (key, position, body, request, envelope) VALUES (?, ?, ?, ?, ?)
     ON CONFLICT (key, position) DO UPDATE SET request = excluded.request, envelope = excluded.envelope, failure = NULL`,
-  result: "UPDATE command SET log_index = ?, outcome = ?, nodes = ?, envelope = x'' WHERE key = ? AND position = ?",
+  result:
+    "UPDATE command SET log_index = ?, outcome = ?, nodes = ?, sum = ?, envelope = x'' WHERE key = ? AND position = ?",
   failure: "UPDATE command SET failure = ? WHERE key = ? AND position = ?",
   withEnvelope: "SELECT * FROM command WHERE length(envelope) > 0 ORDER BY request",
   abandon: "UPDATE command SET failure = ?, envelope = x'' WHERE key = ? AND position = ?",
@@ -135,6 +137,9 @@ export function openKeys(folder: string, limits: KeyLimits): Keys {
   if (pragma(db, "user_version") === 0) db.exec(`BEGIN; ${migration} COMMIT`);
   if (db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'clock'").get() === undefined)
     db.exec(`BEGIN; ${clockMigration} COMMIT`);
+  // Results that earlier versions wrote have no checksum.
+  if (db.prepare("SELECT 1 FROM pragma_table_info('command') WHERE name = 'sum'").get() === undefined)
+    db.exec("ALTER TABLE command ADD COLUMN sum INTEGER");
   const last = db.prepare("SELECT max(ms, coalesce((SELECT max(written_ms) FROM age), 0)) AS ms FROM clock").get();
   const savedMs = numberOf(last?.ms);
   const prepared = Object.entries(queries).map(([name, text]) => [name, db.prepare(text)]);
@@ -218,7 +223,8 @@ export function queueSigned(
 
 /** Needs no sync: after a crash of the machine the same bytes are sent again, and have the same result. */
 export function queueResult(keys: Keys, key: string, position: number, { index, outcome, nodes }: Receipt): void {
-  enqueue(keys, key, () => keys.statements.result.run(index, outcome, nodes.join(" "), key, position));
+  const result = [index, outcome, nodes.join(" ")];
+  enqueue(keys, key, () => keys.statements.result.run(...result, rowChecksum(key, position, ...result), key, position));
 }
 
 /** With a reason, the command is sent again only if its caller asks again; with null, it is under way. */
@@ -245,12 +251,19 @@ export function queueAbandoned(
 }
 
 export function readNote({ statements }: Keys, key: string, name: NoteName): string | undefined {
-  return textOf(statements.readNote.get(key, name)?.text);
+  const [text, sum] = [name, `${name} sum`].map((one) => textOf(statements.readNote.get(key, one)?.text));
+  if (sum !== undefined && sum !== String(rowChecksum(key, text ?? null))) throw damaged();
+  return text;
 }
 
 /** Writes at once, without a sync; false if that fails. */
 export function writeNote(keys: Keys, key: string, name: NoteName, text: string): boolean {
-  enqueue(keys, key, () => keys.statements.writeNote.run(key, name, text));
+  enqueue(keys, key, () => {
+    keys.statements.writeNote.run(key, name, text);
+    // A row of its own, since version 0.3 cannot write a table with a further column. It never replaces these two notes.
+    if (name === "result" || name === "receipt")
+      keys.statements.writeNote.run(key, `${name} sum`, String(rowChecksum(key, text)));
+  });
   return flush(keys);
 }
 
@@ -390,6 +403,8 @@ export function carryKeysOver(from: string, to: string, lastIndex: number): numb
 function readRow(row: Columns): KeyedCommand {
   const request = numberOf(row.request) as RequestId;
   const outcome = bytesOf(row.outcome);
+  const summed = [row.key, row.position, row.log_index, row.outcome, row.nodes].map((value) => value ?? null);
+  if (outcome !== undefined && row.sum !== null && integerOf(row.sum) !== rowChecksum(...summed)) throw damaged();
   const nodes = (textOf(row.nodes) ?? "").split(" ").flatMap((id) => (id === "" ? [] : [Number(id) as NodeId]));
   return {
     key: textOf(row.key) ?? "",
@@ -407,7 +422,10 @@ function readRow(row: Columns): KeyedCommand {
 
 function numberOf(value: Columns[string] | undefined): number {
   const number = integerOf(value);
-  if (number === undefined)
-    throw new Error("keys.sqlite is damaged: restore its backup, or remove it if no request is to be repeated");
+  if (number === undefined) throw damaged();
   return number;
+}
+
+function damaged(): Error {
+  return new Error("keys.sqlite is damaged: restore its backup, or remove it if no request is to be repeated");
 }

@@ -5,11 +5,11 @@
  */
 
 import { z } from "zod";
-import { ReadOnly, TooOldToTell } from "../../client/job.ts";
+import type { Agreement } from "../../client/core/matching.ts";
+import { errorOf, TooOldToTell } from "../../client/job.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { Pending, Result } from "../../sdk/types.ts";
 import { validatorsMax } from "../../wire/limits.ts";
-import { reasonStart } from "../../wire/refusal.ts";
 import { sameBytes } from "../../wire/types.ts";
 import {
   commandAnswers,
@@ -24,7 +24,7 @@ import {
   undecided,
 } from "../commands/command-answers.ts";
 import type { Commands } from "../commands/commands.ts";
-import { type GuestResult, type Guests, sendForGuest } from "../commands/guests.ts";
+import { type Guests, sendForGuest } from "../commands/guests.ts";
 import { hasRoom, readNote, syncKeys, writeNote } from "../commands/keys.ts";
 import { readEnvelope, readSigned, type SignedCommand } from "../commands/read-signed.ts";
 import type { ProveResult } from "../commands/receipts.ts";
@@ -52,6 +52,10 @@ const bodySchema = z.object({
     .max(2 * keyCharactersMax)
     .optional()
     .describe("Names the command. If it is signed again under another number, it still takes effect once."),
+  exclusive: z
+    .boolean()
+    .optional()
+    .describe("Refuses the envelope if it first came with another key: two programs have signed equal commands."),
 });
 
 export function signedRoutes(parts: Parts): readonly Route[] {
@@ -77,14 +81,14 @@ async function answerOf(
   parts: Parts,
   { body, query, signal }: Call<{ wait: number; receipt: number }, z.output<typeof bodySchema>>,
 ): Promise<Answer> {
-  const { members, configuration } = parts.guests.config();
+  const { members, inForce } = parts.guests.config();
+  const configuration = inForce.origin.index;
   const command = readSigned(members, body);
   // The sender may know only earlier members, under which these bytes were valid.
   if (!command.ok) return problem("malformed", command.reason, { effect: "unknown", configuration });
   const { client, request, envelope } = command.value;
-  // No header can contain a line feed, so these differ from the keys of other routes.
-  const key = `\n${client}\n${body.key ?? inBase64(sha256(envelope))}`;
-  const ending = passOnce(parts, key, command.value).then(async (end) =>
+  const key = keyOf(client, body.key ?? inBase64(sha256(envelope)));
+  const ending = passOnce(parts, key, { ...command.value, isExclusive: body.exclusive === true }).then(async (end) =>
     query.receipt === 1 && end !== undefined && "ok" in end ? { ...end, ...(await parts.prove(key, end)) } : end,
   );
   await waitFor(ending, query.wait * 1000, signal);
@@ -95,14 +99,34 @@ async function answerOf(
   return "ok" in end ? resultAnswer(end) : failureAnswer(end);
 }
 
+/** No header can contain a line feed, so these differ from the keys of other routes. */
+function keyOf(client: number, name: string): string {
+  return `\n${client}\n${name}`;
+}
+
+type Given = SignedCommand & { readonly isExclusive: boolean };
+
+/** Notes the first envelope of a key, and the first key of that envelope. Undefined if the envelope may be passed on. */
+function noteEnvelope({ keys }: Parts, key: string, { client, envelope, isExclusive }: Given): Failure | undefined {
+  const ofEnvelope = keyOf(client, inBase64(sha256(envelope)));
+  const owner = readNote(keys, ofEnvelope, "key");
+  if (isExclusive && owner !== undefined && owner !== key)
+    return notSent("key-reused", "another program has signed the same command under the same number; send it again");
+  const isNoted =
+    hasRoom(keys) &&
+    (owner !== undefined || writeNote(keys, ofEnvelope, "key", key)) &&
+    writeNote(keys, key, "signed", inBase64(envelope));
+  // The same bytes may have reached the validators by another way.
+  return isNoted ? undefined : { ...noRoom, effect: "unknown" };
+}
+
 /** Goes on if the caller stops waiting, so that the validators' answers are stored. Undefined if they give none. */
-async function passOnce(parts: Parts, key: string, given: SignedCommand): Promise<Result | Failure | undefined> {
+async function passOnce(parts: Parts, key: string, given: Given): Promise<Result | Failure | undefined> {
   const { keys, cluster } = parts;
   const own = inBase64(given.envelope);
   const first = readNote(keys, key, "signed") || undefined;
-  // The same bytes may have reached the validators by another way.
-  if (first === undefined && !(hasRoom(keys) && writeNote(keys, key, "signed", own)))
-    return { ...noRoom, effect: "unknown" };
+  const refusal = first === undefined ? noteEnvelope(parts, key, given) : undefined;
+  if (refusal !== undefined) return refusal;
   const signed = first ?? own;
   const command = readEnvelope(cluster, signed);
   if (command === undefined) return undecided("gone", "this key was first sent to another cluster");
@@ -132,24 +156,18 @@ async function pass(parts: Parts, key: string, command: SignedCommand): Promise<
   await syncKeys(keys);
   const agreed = await sendForGuest(guests, command);
   if (agreed === undefined) return undefined;
-  if (agreed === "busy")
-    return undecided("busy", "too many signed commands are under way, or another one with this number");
+  if (agreed === "busy") return undecided("busy", "too many signed commands are under way");
   const answers = agreed.answers.map(inBase64);
-  if (agreed.refused !== undefined) return { ...(await refusalOf(parts, command, agreed)), answers };
+  if (agreed.refusal !== undefined) return { ...(await refusalOf(parts, command, agreed)), answers };
   const result = { ...(await resultOf(command.client, agreed)), answers };
   writeNote(keys, key, "result", await jsonOfResult(result));
   await beforeShowing(replica, [agreed]);
   return result;
 }
 
-async function refusalOf(
-  { searchLog }: Parts,
-  command: SignedCommand,
-  { refused, outcome }: GuestResult,
-): Promise<Failure> {
-  if (refused?.refusal === "readOnly")
-    return failureOf(new ReadOnly([], new TextDecoder().decode(outcome.subarray(reasonStart))));
-  const found = refused?.refusal === "void" ? "never" : await searchLog(command);
+async function refusalOf({ searchLog }: Parts, command: SignedCommand, agreed: Agreement): Promise<Failure> {
+  if (agreed.refusal === "readOnly") return failureOf(errorOf(agreed));
+  const found = agreed.refusal === "void" ? "never" : await searchLog(command);
   if (found === "never") {
     const detail =
       "this request number is used or too low, so these bytes never take effect; sign the command under a higher one";

@@ -1,6 +1,7 @@
 /** Queries at the applier: answered once, at the log index that they name or after a timeout, and never before commands. */
+
 import test from "ava";
-import { waitMs } from "../../actors/applier/queries.ts";
+import { numbersMax, waitMs } from "../../actors/applier/queries.ts";
 import { receive, type State, start } from "../../actors/applier.ts";
 import type { Post } from "../../actors/mailbox.ts";
 import { emptyColumns, type Segment } from "../../wire/entries.ts";
@@ -106,9 +107,19 @@ test("a replayed query is not answered again", (t) => {
   ask(state, 7, 5, 0);
   ask(state, 7, 5, 0);
   ask(state, 7, 4, 0);
+  ask(state, 7, 4, 0);
   ask(state, 8, 4, 0);
-  t.deepEqual(answers(state), ["sender: 7 5 at 0: 0,5", "sender: 8 4 at 0: 0,4"]);
+  t.deepEqual(answers(state), ["sender: 7 5 at 0: 0,5", "sender: 7 4 at 0: 0,4", "sender: 8 4 at 0: 0,4"]);
   t.is(state.counters["queries repeated"], 2);
+});
+
+test("a query below all numbers that are remembered counts as a replay", (t) => {
+  const { state } = bench();
+  for (let i = 0; i < numbersMax - 1; i++) ask(state, 7, 10 + 2 * i, 0);
+  for (const request of [8, 11]) ask(state, 7, request, 0);
+  t.is(state.counters["queries repeated"], undefined);
+  for (const request of [8, 9, 10]) ask(state, 7, request, 0);
+  t.is(state.counters["queries repeated"], 3);
 });
 
 test("waiting queries are limited for each client and in total", (t) => {

@@ -62,6 +62,7 @@ const mail: Arbitrary<Mail> = fc.oneof(
     clients: fc.array(client),
     ends: fc.array(fc.nat()),
     results: fc.uint8Array({ maxLength: 100 }),
+    tags: fc.array(fc.array(fc.integer({ min: 0, max: 2 ** 48 - 1 }))),
   }),
   fc.record({ kind: fc.constant("reply" as const), client, hasPath: fc.boolean(), frame: fc.uint8Array() }),
   fc.record({ kind: fc.constant("credit" as const), room: amounts }),
@@ -102,7 +103,13 @@ const notPacked: { readonly [what: string]: Mail } = {
   },
   "mail of another kind": { kind: "committedUpTo", index: 5 as LogIndex },
   "commands that are large": { kind: "apply", segments: [small, large] },
-  "results that are large": { kind: "results", clients: [1 as ClientId], ends: [4097], results: new Uint8Array(4097) },
+  "results that are large": {
+    kind: "results",
+    clients: [1 as ClientId],
+    ends: [4097],
+    results: new Uint8Array(4097),
+    tags: [[1]],
+  },
 };
 
 for (const [what, one] of Object.entries(notPacked)) {

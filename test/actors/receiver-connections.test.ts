@@ -58,12 +58,15 @@ test("a connection with two HELLOs gets each answer once", (t) => {
   t.deepEqual(answered(bench, 7), [2, 1]);
 });
 
-test("the newest eight connections of a client get its answers", (t) => {
+test("the 64 connections of a client with the newest HELLOs get its answers", (t) => {
   const bench = receiverBench();
-  for (let connection = 1; connection <= 8; connection++) hello(bench, 7, connection);
-  t.deepEqual(answered(bench, 7), [1, 2, 3, 4, 5, 6, 7, 8]);
-  hello(bench, 7, 9);
-  t.deepEqual(answered(bench, 7), [2, 3, 4, 5, 6, 7, 8, 9]);
+  const all = Array.from({ length: 64 }, (_, i) => i + 1);
+  for (const connection of all) hello(bench, 7, connection);
+  t.deepEqual(answered(bench, 7), all);
+  hello(bench, 7, 65);
+  t.deepEqual(answered(bench, 7), [...all.slice(1), 65]);
+  hello(bench, 7, 1);
+  t.deepEqual(answered(bench, 7), [...all.slice(2), 65, 1]);
 });
 
 test("a closed connection is forgotten for every client on it", (t) => {
@@ -159,10 +162,10 @@ test("connections that close before their HELLO is verified do not pile up", (t)
     $case: "hello",
     value: { client: 7 as ClientId, node: helloIdOf("paths", 0 as NodeId) },
   });
-  for (let connection = 1; connection <= 20; connection++) {
+  for (let connection = 1; connection <= 200; connection++) {
     bench.frame("client", asksForPaths, connection);
     bench.mail({ kind: "closed", connection });
     bench.answerAll();
   }
-  t.true(bench.state.clients.modes.size <= 8, `${bench.state.clients.modes.size} are kept`);
+  t.true(bench.state.clients.modes.size <= 64, `${bench.state.clients.modes.size} are kept`);
 });

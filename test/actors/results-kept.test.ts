@@ -3,7 +3,6 @@ import test from "ava";
 import {
   addResult,
   createResultsKept,
-  markAt,
   queueResultAgain,
   type ResultsKept,
   removeAnswers,
@@ -11,6 +10,7 @@ import {
 import { createResultsMemory, type ResultsMemory } from "../../actors/applier/results-memory.ts";
 import { type Client, decodeSnapshot, freezeSnapshot } from "../../actors/applier/snapshot.ts";
 import { createRequestWindow, mark, requestWindowWidth, standingOf } from "../../consensus/request-window.ts";
+import { tagAt } from "../../wire/answer-trailer.ts";
 import type { Digest, LogIndex, RequestId } from "../../wire/types.ts";
 import { seeded } from "../chaos/seeded.ts";
 import { fileInMemory, frozen } from "./echo-machine.ts";
@@ -37,7 +37,7 @@ function run(one: Bench, id: number, request: number, size: number): void {
   if (standingOf(window, request as RequestId) !== "fresh") return;
   mark(window, request as RequestId);
   const outcome = new Uint8Array(size).fill((id * 31 + request) % 256);
-  addResult(results, request as RequestId, markAt(leafOf(request), 0), ++one.index as LogIndex, outcome);
+  addResult(results, request as RequestId, tagAt(leafOf(request), 0), ++one.index as LogIndex, outcome);
   removeAnswers(results);
 }
 

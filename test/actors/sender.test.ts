@@ -223,7 +223,7 @@ test("a SYNC answer is decoded to the entries of all its segments and its certif
   t.deepEqual(plain(value), plain({ node: self, ...header, entries: [...wireEntries, ...wireEntries], end }));
 });
 
-test("results are signed and go to the receiver, which has the client's connection", (t) => {
+test("results are signed with their trailer, and go to the receiver, which has the client's connection", (t) => {
   const client = 7 as ClientId;
   const results = [
     { request: 4 as RequestId, index: 10 as LogIndex, outcome: new Uint8Array([1]) },
@@ -239,6 +239,7 @@ test("results are signed and go to the receiver, which has the client's connecti
       clients: [client],
       ends: [end],
       results: encoded.subarray(0, end),
+      tags: [[0x0102_0304_0506, 2 ** 48 - 1]],
     });
     if (post?.mail.kind !== "reply" || post.to !== "receiver") throw new Error("no reply");
     t.is(post.mail.client, client);
@@ -246,14 +247,13 @@ test("results are signed and go to the receiver, which has the client's connecti
     if (body.$case !== "commandResponse") throw new Error("no response");
     return body.value;
   };
-  t.deepEqual(plain(response()), plain({ node: self, client, results, leading: false }));
-  const header = { term: 5 as Term, leader: self, prevIndex: 7 as LogIndex, prevHash: hash, endHash: hash };
-  bench.send({ kind: "append", to: "others", header: { ...header, proof: undefined }, entries: undefined });
-  t.true(response().leading);
-  bench.send(bodyMessage(acknowledgement(5), "others"));
-  t.true(response().leading);
-  bench.send(bodyMessage(acknowledgement(6), "others"));
-  t.false(response().leading, "somebody else leads a later term");
+  for (const leader of [undefined, self, 258 as NodeId]) {
+    receive(bench.state, { kind: "leader", leader });
+    const named = leader === undefined ? 0 : leader + 1;
+    const outcome = Uint8Array.of(0, 0, named >> 8, named & 255, 1, 2, 3, 4, 5, 6, ...Array(6).fill(255));
+    const rows = [...results, { request: 0, index: 0, outcome }];
+    t.deepEqual(plain(response()), plain({ node: self, client, results: rows, leading: leader === self }));
+  }
   t.deepEqual(
     bench.sent.filter(({ to }) => to === self),
     [],

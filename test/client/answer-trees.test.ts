@@ -9,7 +9,9 @@ import { isRootSigned, signedRootsMax } from "../../client/core/signed-roots.ts"
 import { loadEngine } from "../../pools/engine.ts";
 import { generateKeyPair } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { tagAt } from "../../wire/answer-trailer.ts";
 import { answersPerTreeMax, buildTree, busyAnswersMin, rootOf } from "../../wire/answer-tree.ts";
+import { leafHash } from "../../wire/chain.ts";
 import { splitHints, withHints } from "../../wire/hints.ts";
 import { putResult } from "../../wire/results.ts";
 
@@ -19,7 +21,7 @@ const [key, otherKey] = [generateKeyPair(), generateKeyPair()];
 const upTo = (count) => Array.from({ length: count }, (_, at) => at);
 
 /** A node's answers to request 1 of each client, by client, and the number of its signatures. */
-function answersTo(clients, readPaths = clients, { mode = "paths", ledTerm = 0 } = {}) {
+function answersTo(clients, readPaths = clients, { mode = "paths", leads = false } = {}) {
   let signatures = 0;
   const sign = (input) => {
     signatures++;
@@ -28,11 +30,12 @@ function answersTo(clients, readPaths = clients, { mode = "paths", ledTerm = 0 }
   const inForce = { origin: { hash: cluster }, configuration: { validators: [{ id: 0 }] } };
   const sender = start({ cluster, self: 0, inForce, hash: sha256 }, { sign, transmit: () => undefined });
   for (const client of readPaths) receive(sender, { kind: "answerMode", client, mode });
-  sender.ledTerm = ledTerm;
+  receive(sender, { kind: "leader", leader: leads ? 0 : 1 });
   const results = new Uint8Array(1000);
   const ends = [];
   for (const client of clients) ends.push(putResult(results, ends.at(-1) ?? 0, 1, 9, Uint8Array.of(1, client)));
-  const posts = receive(sender, { kind: "results", clients, ends, results });
+  const tags = clients.map(() => [tagAt(leafHash(sha256, new Uint8Array(10)), 0)]);
+  const posts = receive(sender, { kind: "results", clients, ends, results, tags });
   return { frames: new Map(posts.map(({ mail }) => [mail.client, mail.frame])), signatures };
 }
 
@@ -69,17 +72,17 @@ test("a client that reads no paths gets an answer with its own signature, and re
 });
 
 test("a spare node leaves answers out only while it is busy and does not lead", (t) => {
-  const answered = (count, ledTerm) => [
-    ...answersTo(upTo(count), [0, 1, 2, 3, 4, 5], { mode: "spare", ledTerm }).frames.keys(),
+  const answered = (count, leads) => [
+    ...answersTo(upTo(count), [0, 1, 2, 3, 4, 5], { mode: "spare", leads }).frames.keys(),
   ];
-  t.deepEqual(answered(busyAnswersMin, 0), [6, 7]);
-  t.deepEqual(answered(busyAnswersMin - 1, 0), upTo(busyAnswersMin - 1));
-  t.deepEqual(answered(busyAnswersMin, 1), upTo(busyAnswersMin));
+  t.deepEqual(answered(busyAnswersMin, false), [6, 7]);
+  t.deepEqual(answered(busyAnswersMin - 1, false), upTo(busyAnswersMin - 1));
+  t.deepEqual(answered(busyAnswersMin, true), upTo(busyAnswersMin));
 });
 
 test("a busy leader leaves out the answers of clients that call it spare as the leader", (t) => {
   const answered = (count) => [
-    ...answersTo(upTo(count), [0, 1, 2, 3, 4, 5], { mode: "spareLeader", ledTerm: 1 }).frames.keys(),
+    ...answersTo(upTo(count), [0, 1, 2, 3, 4, 5], { mode: "spareLeader", leads: true }).frames.keys(),
   ];
   t.deepEqual(answered(busyAnswersMin), [6, 7]);
   t.deepEqual(answered(busyAnswersMin - 1), upTo(busyAnswersMin - 1));

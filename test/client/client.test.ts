@@ -116,16 +116,38 @@ test("if the first validator drops commands, another one is chosen after one tim
   t.is(at(cluster, 0).commands, before);
 });
 
-test("commands go to the validator that reports itself as leader", async (t) => {
-  const { cluster, client } = await setUp(t, fourHonest);
+test("commands go to the leader that f+1 validators name, although the quickest one claims to lead", async (t) => {
+  const { cluster, client } = await setUp(t, fourHonest, patient);
   await allConnected(client);
-  at(cluster, 2).leading = true;
-  // Its word must be among the first f+1, for later ones are not looked at.
-  for (const i of [0, 1, 3]) at(cluster, i).delayMs = 30;
-  await client.send("CreateAccount Acct1");
-  t.is(client.status().preferred, 3);
-  await client.send("CreateAccount Acct2");
-  t.is(at(cluster, 2).commands, 1);
+  for (const i of [1, 2, 3]) Object.assign(at(cluster, i), { leader: 3, delayMs: 10 * i });
+  await client.send("CreateAccount Acct0");
+  await until(() => client.status().preferred === 3);
+  const before = at(cluster, 2).commands;
+  for (let i = 1; i <= 5; i++) await client.send(`CreateAccount Acct${i}`);
+  t.is(at(cluster, 2).commands - before, 5);
+});
+
+test("nodes before 0.4 name neither commands nor a leader: their results count, and they take turns", async (t) => {
+  const { cluster, client } = await setUp(t, fourHonest, patient);
+  await allConnected(client);
+  for (const validator of cluster.validators) validator.leader = undefined;
+  t.is(textOf(await client.send("CreateAccount Acct1")), 'Created Account: "Acct1"');
+  const first = client.status().preferred;
+  while (client.status().preferred === first) await client.send("ObserveAccounts");
+});
+
+test("a payload that is too long keeps its whole batch from being sent", async (t) => {
+  const { cluster, client } = await setUp(t, ["honest"]);
+  const payloads = [...Array(2000).fill("ObserveAccounts"), new Uint8Array(64 * 1024 + 1)];
+  await t.throwsAsync(Promise.all(client.sendBatch(payloads)), { instanceOf: RangeError });
+  await client.send("ObserveAccounts");
+  t.is(at(cluster, 0).commands, 1);
+});
+
+test("an option that would be dropped is refused or named", async (t) => {
+  const { client } = await setUp(t, ["honest"]);
+  await t.throwsAsync(client.send("ObserveAccounts", Object({ key: "order 17" })), { instanceOf: TypeError });
+  t.regex((await client.send("ObserveAccounts", Object({ memo: "rent" }))).warnings?.[0] ?? "", /^memo /);
 });
 
 test("a command repeated to all takes effect once, and its recorded answer counts", async (t) => {
@@ -311,6 +333,17 @@ test("closing gives up pending commands and refuses new ones", async (t) => {
   await t.throwsAsync(client.send("CreateAccount Acct1"), { instanceOf: StillPending });
 });
 
+test("an abort signal and closing the client end the wait for a query", async (t) => {
+  // These validators answer no queries.
+  const { client } = await setUp(t, fourHonest);
+  await t.throwsAsync(client.query("a", { signal: AbortSignal.timeout(50) }), { name: "TimeoutError" });
+  await t.throwsAsync(client.query("a", { signal: AbortSignal.abort(new Error("no")) }), { message: "no" });
+  const waiting = t.throwsAsync(client.query("a"), { message: "the client is closed" });
+  await client.close();
+  await waiting;
+  await t.throwsAsync(client.query("a"), { message: "the client is closed" });
+});
+
 test("a wrong address is one clear line", async (t) => {
   const cluster = await startTestCluster(["honest"]);
   t.teardown(cluster.close);
@@ -355,12 +388,12 @@ for (const [fault, begin] of [
   });
 }
 
-test("a spare leader answers again once another validator claims to lead", async (t) => {
+test("a spare leader answers again once a validator names another leader", async (t) => {
   const { cluster, client } = await setUp(t, fourHonest, patient);
   const { kept } = await untilSpare(cluster, client);
   // Otherwise the client may choose spare nodes again.
   for (const validator of [kept, at(cluster, 3)]) validator.isBusy = false;
-  kept.leading = true;
+  kept.leader = kept.id;
   await client.send("CreateAccount Acct2");
   await until(() => at(cluster, 0).mode === "paths");
   t.is(client.status().repeated, 0);

@@ -6,6 +6,7 @@ import { addRequest, createPending } from "../../client/core/pending.ts";
 import { nobleEngine } from "../../pools/noble.ts";
 import { generateKeyPair } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { encodeTrailer, tagAt } from "../../wire/answer-trailer.ts";
 import { leafHash } from "../../wire/chain.ts";
 import { encodeEnvelope, encodeSigned } from "../../wire/envelope.ts";
 import { seal } from "../../wire/signature-input.ts";
@@ -122,8 +123,27 @@ test("a used request number is reported for the named command once f+1 validator
   for (const from of [0, 1, 2]) t.deepEqual(take(matching, from, taken(new Uint8Array(9))), []);
   t.deepEqual(take(matching, 0, taken(new Uint8Array(10))), []);
   const [agreement] = take(matching, 1, taken(new Uint8Array(10)));
-  t.deepEqual(agreement?.refused, { refusal: "void", command: new Uint8Array(10) });
+  t.is(agreement?.refusal, "void");
   t.is(matching.pending.requests.size, 0);
+});
+
+function trailer(leader: number | undefined, ...commands: Uint8Array[]): Result {
+  const tags = commands.map((command) => tagAt(leafHash(sha256, command), 0));
+  return { request: 0 as RequestId, index: 0 as LogIndex, outcome: encodeTrailer(leader as NodeId, tags) };
+}
+
+test("the result of another command with the same number is a refusal, and agrees with other refusals", (t) => {
+  const matching = matchingOf(4);
+  expectRequests(matching, 1, 2);
+  const [own, other] = [new Uint8Array(10), new Uint8Array(9)];
+  t.deepEqual(take(matching, 0, result(1, "a"), result(2, "b"), trailer(0, own, other)), []);
+  const refusal = { request: 2 as RequestId, index: 0 as LogIndex, outcome: leafHash(sha256, own) };
+  const agreements = take(matching, 1, result(1, "a"), refusal, trailer(0, own, own));
+  t.like(agreements, [
+    { request: 1, index: 1, refusal: undefined },
+    { request: 2, index: 0, refusal: "void" },
+  ]);
+  t.is(matching.late.size, 0, "the trailer is no late result");
 });
 
 test("an equal outcome at another index is another answer", (t) => {
@@ -219,14 +239,14 @@ for (const [title, spec, connection, reason] of refusals) {
   });
 }
 
-test("only a signed answer to a pending request can name the leader", (t) => {
+test("only a signed answer names a leader, also if it is late", (t) => {
   const matching = matchingOf(4);
-  expectRequests(matching, 1);
-  matchFrame(matching, node(0), frameOf({ from: 0, results: [result(2, "a")], leading: true }));
-  matchFrame(matching, node(0), frameOf({ from: 0, results: [result(1, "a")], leading: true, keyOf: 1 }));
-  t.is(matching.leading, undefined);
-  matchFrame(matching, node(1), frameOf({ from: 1, results: [result(1, "a")], leading: true }));
-  t.is(matching.leading, node(1));
+  const results = [result(1, "a"), trailer(3, new Uint8Array(10))];
+  matchFrame(matching, node(0), frameOf({ from: 0, results, keyOf: 1 }));
+  matchFrame(matching, node(2), frameOf({ from: 2, results: [result(1, "a")], leading: true }));
+  t.deepEqual([...matching.named], []);
+  matchFrame(matching, node(1), frameOf({ from: 1, results }));
+  t.deepEqual([...matching.named], [[node(1), node(3)]]);
 });
 
 test("refuses other messages of a validator", (t) => {

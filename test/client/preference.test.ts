@@ -3,12 +3,14 @@ import {
   addConnected,
   chooseAnother,
   chosenNode,
+  considerLeader,
   countAgreements,
-  countFirst,
   createPreference,
   endGrace,
-  preferLeader,
+  type Preference,
   removeConnected,
+  rotate,
+  turnMs,
 } from "../../client/core/preference.ts";
 import type { NodeId } from "../../wire/types.ts";
 
@@ -41,21 +43,42 @@ test("there is no need to wait once all are connected", (t) => {
   t.is(chosenNode(preference), node(1));
 });
 
-test("the lowest id is chosen first, and kept even if others are faster", (t) => {
-  const preference = connectedTo(3, 2);
-  t.is(chosenNode(preference), node(2));
-  addConnected(preference, node(1));
-  countFirst(preference, node(3));
-  t.is(chosenNode(preference), node(2));
+/** Each of `by` names the leader. */
+function preferLeader(preference: Preference, leader: NodeId, by = [1]): void {
+  for (const from of by) {
+    preference.named.set(node(from), leader);
+    considerLeader(preference, leader);
+  }
+}
+
+test("without a leader the validators take turns, from the lowest id on", (t) => {
+  const preference = connectedTo(3, 2, 1);
+  const chosen = [0, 1, 2, 3].map((turn) => {
+    const first = chosenNode(preference);
+    for (const now of [0, turnMs - 1]) rotate(preference, turn * turnMs + now);
+    t.is(chosenNode(preference), first);
+    rotate(preference, (turn + 1) * turnMs);
+    return first;
+  });
+  t.deepEqual(chosen, [1, 2, 3, 1].map(node));
 });
 
-test("after a broken connection the recently fastest validator is chosen", (t) => {
-  const preference = connectedTo(1, 2, 3);
-  chosenNode(preference);
-  for (let i = 0; i < 200; i++) countFirst(preference, node(2));
-  for (let i = 0; i < 60; i++) countFirst(preference, node(3));
-  removeConnected(preference, node(1));
+test("a leader is chosen when f+1 validators name it, and keeps its turn", (t) => {
+  const preference = Object.assign(connectedTo(1, 2, 3, 4), { needed: 2 });
+  preferLeader(preference, node(4), [4, 4]);
+  t.is(chosenNode(preference), node(1));
+  preferLeader(preference, node(3), [1, 2]);
   t.is(chosenNode(preference), node(3));
+  for (const now of [0, turnMs]) rotate(preference, now);
+  t.is(preference.chosen, node(3));
+});
+
+test("a former leader cannot add its word to an outdated one", (t) => {
+  const preference = Object.assign(connectedTo(1, 2, 3, 4), { needed: 2 });
+  preferLeader(preference, node(4), [1, 2, 3, 4]);
+  preferLeader(preference, node(2), [2, 3]);
+  preferLeader(preference, node(4), [4]);
+  t.is(chosenNode(preference), node(2));
 });
 
 test("after a timeout another validator is tried, if there is one", (t) => {
@@ -68,7 +91,7 @@ test("after a timeout another validator is tried, if there is one", (t) => {
   t.is(chosenNode(preference), node(2));
 });
 
-test("a validator that reports itself as leader is chosen, unless it was silent before", (t) => {
+test("the leader is chosen, unless it was silent before", (t) => {
   const preference = connectedTo(1, 2, 3);
   preferLeader(preference, node(3));
   t.is(chosenNode(preference), node(3));

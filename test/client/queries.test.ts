@@ -1,11 +1,25 @@
 /** Queries are believed when f+1 validators say the same of one place, whatever the others say and however fast the log grows. */
 import { setTimeout as delay } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
-import { ask, createQueries, type Queries, receiveAnswer, stopQueries } from "../../client/queries.ts";
+import { createNumbering } from "../../client/core/numbering.ts";
+import {
+  type Answer,
+  continueQueries,
+  createQueries,
+  createQuery,
+  fillWindow,
+  forgetQuery,
+  type Queries,
+  type Query,
+  receiveAnswer,
+} from "../../client/core/queries.ts";
+import type { AskOptions } from "../../client/queries.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeEnvelope, encodeSigned, open } from "../../wire/envelope.ts";
+import { bindOutcome, innerQuestionOf } from "../../wire/receipt-question.ts";
 import { signatureInput } from "../../wire/signature-input.ts";
-import type { Body, ClientId, LogIndex, NodeId, RequestId } from "../../wire/types.ts";
+import { type Body, type ClientId, type LogIndex, type NodeId, type RequestId, sameBytes } from "../../wire/types.ts";
+import { numbersQuestion } from "../../wire/used-numbers.ts";
 import { cluster, engine, members, seedOfClient, seedOfNode } from "../wire/cluster.ts";
 
 const client = 7 as ClientId;
@@ -19,9 +33,28 @@ type Validator = {
   readonly said: (index: number) => Uint8Array | undefined;
   readonly key?: number;
   readonly node?: number;
+  /** Like a node before 0.3, it does not know bound questions. */
+  readonly isOld?: boolean;
+  /** It first sends the answer to another process's question with the same number. */
+  readonly answersOthers?: boolean;
 };
 
 const honest = (at: () => number): Validator => ({ at, said: (index) => Uint8Array.of(index % 251) });
+
+const waiting = new Map<Query, (answer: Answer) => void>();
+
+function ask(queries: Queries, asked: Uint8Array, { atLeast, signal }: AskOptions): Promise<Answer> {
+  return new Promise((resolve, reject) => {
+    const query = createQuery(asked, atLeast);
+    waiting.set(query, resolve);
+    signal?.addEventListener("abort", () => {
+      forgetQuery(queries, query);
+      reject(signal.reason);
+    });
+    queries.waiting.add(query);
+    fillWindow(queries, performance.now());
+  });
+}
 
 function setUp(t: ExecutionContext, validators: readonly Validator[]): { queries: Queries; asked: number[][] } {
   const asked: number[][] = validators.map(() => []);
@@ -29,22 +62,29 @@ function setUp(t: ExecutionContext, validators: readonly Validator[]): { queries
     const validator = validators[id];
     const opened = open(frame, cluster);
     if (validator === undefined || !opened.ok || opened.value.body.$case !== "query") throw new Error("not a query");
-    const { request, index } = opened.value.body.value;
+    const { request, index, question: given } = opened.value.body.value;
+    if (sameBytes(given, numbersQuestion)) return;
     asked[id]?.push(index);
+    await undefined;
     const isAhead = index > validator.at();
     const until = performance.now() + 100;
     while (validator.at() < index && performance.now() < until) await delay(1);
     const place = isAhead && validator.at() >= index ? index : validator.at();
-    const outcome = validator.said(place);
-    if (outcome === undefined) return;
-    const node = (validator.node ?? id) as NodeId;
-    const value = { node, client, request, index: place as LogIndex, outcome };
-    const body: Body = { $case: "queryResponse", value };
-    const signed = encodeSigned(cluster, node, body);
-    const signature = engine.sign(signatureInput(sha256, body.$case, signed), seedOfNode(validator.key ?? id));
-    receiveAnswer(queries, id as NodeId, encodeEnvelope(signed, signature));
+    const said = validator.said(place);
+    if (said === undefined) return;
+    const inner = innerQuestionOf(given);
+    const own = inner === undefined ? said : validator.isOld ? Uint8Array.of(0, 0, 0) : bindOutcome(inner, said);
+    const others = validator.answersOthers ? [bindOutcome(Uint8Array.of(9), said), Uint8Array.of(1, 9)] : [];
+    for (const outcome of [...others, own]) {
+      const node = (validator.node ?? id) as NodeId;
+      const value = { node, client, request, index: place as LogIndex, outcome };
+      const body: Body = { $case: "queryResponse", value };
+      const signed = encodeSigned(cluster, node, body);
+      const signature = engine.sign(signatureInput(sha256, body.$case, signed), seedOfNode(validator.key ?? id));
+      receiveAnswer(queries, id as NodeId, encodeEnvelope(signed, signature), performance.now());
+    }
+    fillWindow(queries, performance.now());
   };
-  let last = 0;
   const queries = createQueries({
     config: {
       cluster,
@@ -53,22 +93,27 @@ function setUp(t: ExecutionContext, validators: readonly Validator[]): { queries
       verify: engine.verify,
       hash: sha256,
     },
-    query: (request: RequestId, index: LogIndex, asking: Uint8Array) => {
-      const body: Body = { $case: "query", value: { client, request, index, question: asking } };
-      const signed = encodeSigned(cluster, client, body);
-      return encodeEnvelope(signed, engine.sign(signed, seedOfClient(client)));
-    },
-    numbers: {
-      next: () => ++last as RequestId,
-      whenReady: (callback) => callback(),
-      hasAsked: () => false,
-      addAnswer: () => undefined,
-    },
-    send: (frame, node) => {
-      for (const id of node === undefined ? ids : [node]) void answer(id, frame);
-    },
+    numbering: createNumbering({
+      validators: members.validators,
+      connected: new Set(ids.map((id) => id as NodeId)),
+      clockMicros: () => 0,
+      query: (request: RequestId, index: LogIndex, asking: Uint8Array) => {
+        const body: Body = { $case: "query", value: { client, request, index, question: asking } };
+        const signed = encodeSigned(cluster, client, body);
+        return encodeEnvelope(signed, engine.sign(signed, seedOfClient(client)));
+      },
+      send: (node, frame) => void answer(node, frame),
+    }),
+    emit: (effect) => effect.kind === "answered" && waiting.get(effect.query)?.(effect.answer),
   });
-  t.teardown(() => stopQueries(queries));
+  const tick = (): void => {
+    queries.numbering.isReady = true;
+    continueQueries(queries, performance.now());
+    fillWindow(queries, performance.now());
+  };
+  tick();
+  const ticker = setInterval(tick, 5);
+  t.teardown(() => clearInterval(ticker));
   return { queries, asked };
 }
 
@@ -131,17 +176,21 @@ test("no answer is for an earlier index than requested", async (t) => {
   t.is((await answer).index, 12);
 });
 
-test("an abort signal and closing the client end the wait", async (t) => {
+test("answers to another process's question with the same number do not count", async (t) => {
   const { queries } = setUp(
     t,
-    four(() => 10).map((one) => ({ ...one, said: () => undefined })),
+    four(() => 42).map((one) => ({ ...one, answersOthers: true })),
   );
-  await t.throwsAsync(ask(queries, question, { signal: AbortSignal.timeout(50) }), { name: "TimeoutError" });
-  await t.throwsAsync(ask(queries, question, { signal: AbortSignal.abort(new Error("no")) }), { message: "no" });
-  const waiting = ask(queries, question, {});
-  stopQueries(queries);
-  await t.throwsAsync(waiting, { message: "the client is closed" });
-  await t.throwsAsync(ask(queries, question, {}), { message: "the client is closed" });
+  t.deepEqual([...(await ask(queries, question, {})).outcome], [42]);
+});
+
+test("validators before 0.3 are asked again in the plain form, which later queries use at once", async (t) => {
+  const { queries, asked } = setUp(
+    t,
+    four(() => 42).map((one) => ({ ...one, isOld: true })),
+  );
+  for (const _ of [1, 2]) t.deepEqual([...(await ask(queries, question, {})).outcome], [42]);
+  t.is(asked[0]?.length, 3);
 });
 
 test("frames that are no query answers are ignored", (t) => {
@@ -154,8 +203,8 @@ test("frames that are no query answers are ignored", (t) => {
     value: { node: 0 as NodeId, client, results: [], leading: false },
   };
   const signed = encodeSigned(cluster, 0, body);
-  t.false(receiveAnswer(queries, 0 as NodeId, encodeEnvelope(signed, new Uint8Array(64))));
-  t.false(receiveAnswer(queries, 0 as NodeId, new Uint8Array(0)));
+  t.false(receiveAnswer(queries, 0 as NodeId, encodeEnvelope(signed, new Uint8Array(64)), 0));
+  t.false(receiveAnswer(queries, 0 as NodeId, new Uint8Array(0), 0));
 });
 
 test("keeps eight queries open, and lets none wait for an index that never comes", async (t) => {

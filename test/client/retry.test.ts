@@ -32,7 +32,8 @@ function settle({ pending, retry }: World, request: number, now: number): void {
   const { firstSentAt = 0 } = dropRequest(pending, id(request)) ?? {};
   const agreement: Agreement = {
     request: id(request),
-    refused: undefined,
+    refusal: undefined,
+    answers: [],
     index: 1 as LogIndex,
     outcome: new Uint8Array(),
     nodes: [],
@@ -179,7 +180,13 @@ test("the chosen validator is replaced after four late requests in a row that ot
   const world = worldAt([[1, 0]]);
   const answered = (request: number, first: number): boolean => {
     world.retry.lateRequest = id(request);
-    const agreement = { request: id(request), refused: undefined, index: 1 as LogIndex, outcome: new Uint8Array() };
+    const agreement = {
+      request: id(request),
+      refusal: undefined,
+      answers: [],
+      index: 1 as LogIndex,
+      outcome: new Uint8Array(),
+    };
     return isChosenLate(world.retry, { ...agreement, nodes: [first as NodeId], firstSentAt: 0 }, 1 as NodeId);
   };
   const others = (count: number): boolean[] => Array.from({ length: count }, (_, at) => answered(at + 1, 2));

@@ -48,7 +48,7 @@ test("if one answer is enough, only the one that gets the commands is kept", (t)
   t.deepEqual(chooseSpare(createSpareNodes(), ids(1), ofThree, 0), ids(0, 2));
 });
 
-const claim = { index: 1 as LogIndex, outcomeBytes: 0, fingerprint: new Uint8Array(), nodes: ids(6) };
+const claim = { index: 1 as LogIndex, frames: [], outcomeBytes: 0, fingerprint: new Uint8Array(), nodes: ids(6) };
 
 test("a validator that releases one answer at a time gains nothing by it", (t) => {
   const [spare, pending] = [spareFrom(0), pendingOf(8)];

@@ -11,7 +11,9 @@ import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { formatAddress } from "../../transport/address.ts";
 import type { Connection } from "../../transport/connection.ts";
 import { type Listener, listen } from "../../transport/listener.ts";
+import { encodeTrailer, tagAt } from "../../wire/answer-trailer.ts";
 import { type AnswerMode, buildTree, busyAnswersMin, modeOfHello } from "../../wire/answer-tree.ts";
+import { leafHash } from "../../wire/chain.ts";
 import { changersFrom } from "../../wire/commanders.ts";
 import { signersOf } from "../../wire/configuration.ts";
 import { encodeEnvelope, encodeSigned, open } from "../../wire/envelope.ts";
@@ -46,8 +48,8 @@ export type TestValidator = {
   delayMs: number;
   /** Frames that came, by kind. */
   readonly frames: Record<string, number>;
-  /** Says that it leads. */
-  leading: boolean;
+  /** The leader that it names. Without one it sends no trailer, like a node before 0.4. */
+  leader: number | undefined;
   /** Answers as if many other clients got answers too, and not at all while it is spare. */
   isBusy: boolean;
   /** What the last hello asked for. */
@@ -165,7 +167,7 @@ async function startValidator(world: World, id: number, manner: Manner, key: Key
     id,
     manner,
     delayMs: 0,
-    leading: false,
+    leader: 1,
     isBusy: false,
     mode: "alone",
     frames: {},
@@ -214,8 +216,9 @@ function onFrame(world: World, member: Member, connection: Connection, frame: Ui
   validator.commands += commands.length;
   if (commands.length === 0 || validator.manner === "deaf") return;
   const { results, fresh } = world.sequencer.apply(commands);
+  const tags = commands.map((command) => tagAt(leafHash(sha256, command), 0));
   // Consensus brings new commands to every validator; a repeat is answered by the one that gets it.
-  for (const other of world.everyone) if (fresh || other === member) answer(world, other, results);
+  for (const other of world.everyone) if (fresh || other === member) answer(world, other, results, tags);
 }
 
 function configurationsAfter(world: World, member: Member, fromIndex: LogIndex) {
@@ -249,10 +252,10 @@ function usedNumbers(
   return seal(sha256, "queryResponse", signed, (input) => engine.sign(input, key.secretSeed));
 }
 
-function answer(world: World, member: Member, results: readonly Result[]): void {
+function answer(world: World, member: Member, results: readonly Result[], tags: readonly number[]): void {
   const { validator, connections, early } = member;
   if (validator.manner === "silent" || (validator.isBusy && validator.mode?.startsWith("spare"))) return;
-  const frame = response(world, member, results);
+  const frame = response(world, member, results, tags);
   const send = (): void => {
     if (validator.frames.hello === undefined) early.push(frame);
     for (const connection of connections) connection.send(frame);
@@ -261,10 +264,18 @@ function answer(world: World, member: Member, results: readonly Result[]): void 
   else send();
 }
 
-function response(world: World, { validator, key, forger }: Member, results: readonly Result[]): Uint8Array {
-  const { id, manner, leading } = validator;
+function response(
+  world: World,
+  { validator, key, forger }: Member,
+  results: readonly Result[],
+  tags: readonly number[],
+): Uint8Array {
+  const { id, manner, leader } = validator;
+  const leading = leader === id;
   const node = (manner === "meddling" ? (id % world.everyone.length) + 1 : id) as NodeId;
-  const answers = manner === "lying" ? results.map(lie) : results;
+  const answers = manner === "lying" ? results.map(lie) : [...results];
+  if (leader !== undefined)
+    answers.push({ request: 0 as RequestId, index: 0 as LogIndex, outcome: encodeTrailer(leader as NodeId, tags) });
   const body: Body = { $case: "commandResponse", value: { node, client: testClient, results: answers, leading } };
   const signed = encodeSigned(world.cluster, node, body);
   const { secretSeed } = manner === "forging" ? forger : key;

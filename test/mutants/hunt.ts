@@ -4,7 +4,7 @@ import { adversaryOf } from "../liars/perform.ts";
 import { rows } from "../liars/registry.ts";
 import { type Adversary, nobody } from "../sim/adversary.ts";
 import type { Run } from "../sim/simulation.ts";
-import { simulatorWith, soundSimulator, storeRunWith } from "./load-mutant.ts";
+import { fixedRunWith, simulatorWith, soundSimulator } from "./load-mutant.ts";
 import { malleableCrypto } from "./malleable-crypto.ts";
 import type { Mutant } from "./mutant.ts";
 import { malleatingRogue, rogue } from "./rogue.ts";
@@ -27,8 +27,8 @@ const healMsMax = 30_000;
 
 /** Runs schedules by these seeds, in order, until one is caught; with `short`, looks among the next ones for a short run. */
 export async function hunt(mutant: Mutant, seeds: Iterable<number>, short = false): Promise<Hunted> {
-  if (mutant.store === true) {
-    const failure = (await storeRunWith(mutant))();
+  if (mutant.run !== undefined) {
+    const failure = (await fixedRunWith(mutant))();
     return { name: mutant.name, schedules: 1, caught: failure && { seed: 1, ...failure } };
   }
   const simulate = await simulatorWith(mutant);

@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 import type * as Exploration from "../model/explore.ts";
 import type * as Replay from "../model/replay.ts";
 import type * as Simulation from "../sim/simulation.ts";
+import type * as BusyRun from "./busy-run.ts";
 import { allMutants } from "./catalogue/all.ts";
 import { type Mutant, mutated } from "./mutant.ts";
 import type * as StoreRun from "./store-run.ts";
@@ -61,8 +62,9 @@ export async function simulatorWith(mutant: Mutant): Promise<Simulate> {
   };
 }
 
-/** What breaks in a real store; undefined if nothing does. */
-export async function storeRunWith(mutant: Mutant): Promise<(typeof StoreRun)["runStore"]> {
+/** The mutant's fixed run, which returns what breaks; undefined if nothing does. */
+export async function fixedRunWith(mutant: Mutant): Promise<(typeof StoreRun)["runStore"]> {
+  if (mutant.run === "busy") return (await importWith<typeof BusyRun>(mutant, "test/mutants/busy-run.ts")).runBusy;
   const module: typeof StoreRun = await import(urlWith(mutant, "test/mutants/store-run.ts"));
   return module.runStore;
 }

@@ -14,8 +14,8 @@ export type Mutant = {
   readonly options?: Partial<Options>;
   /** Up to f nodes lie as in rogue.ts; or nobody, or the liar of this row in test/liars. */
   readonly liars?: false | string;
-  /** A store with changes of the configuration has to notice (store-run.ts), not the simulator. */
-  readonly store?: true;
+  /** One fixed run has to notice instead of the seeded ones: of a real store (store-run.ts), or of a busy cluster (busy-run.ts). */
+  readonly run?: "store" | "busy";
   /** Signatures have a second form, and liars make use of it. */
   readonly malleable?: true;
 };

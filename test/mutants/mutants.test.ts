@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import test from "ava";
 import { faultyRules } from "../chaos/faulty-rules.ts";
+import { runBusy } from "./busy-run.ts";
 import { allMutants } from "./catalogue/all.ts";
 import { type Hunted, hunt, runOf, seedsFrom } from "./hunt.ts";
 import { soundSimulator } from "./load-mutant.ts";
@@ -28,6 +29,10 @@ test("there are at least 40 mutants with different names, and each replaced text
 
 test("the table in README.md matches caught.json", (t) => {
   t.is(readTable(), renderTable(results));
+});
+
+test("clients of a busy cluster stay with the leader, and ask spare validators again", (t) => {
+  t.is(runBusy(), undefined);
 });
 
 test("commands repeated with the second form of their signature take effect once", async (t) => {

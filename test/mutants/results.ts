@@ -58,7 +58,7 @@ export function renderTable(results: Results): string {
     "same term (no second quorum can form).",
     "",
     "In the column *liars*, A17 is a row of [the liars' table](../liars/README.md). A real store has to notice the last two mutants, since",
-    "the simulator has disks of its own.",
+    "the simulator has disks of its own. Those of spare validators and of the choice of the leader need a [busy cluster](busy-run.ts).",
     "",
     "| mutant | what is broken | file | liars | schedules | invariant that noticed |",
     "|---|---|---|---|---|---|",

@@ -4,7 +4,8 @@
  */
 import { open } from "../../wire/envelope.ts";
 import { faultyMax, quorumOf } from "../../wire/quorum.ts";
-import type { AppendEntries, LogIndex, NodeId, Point, Signature, Term } from "../../wire/types.ts";
+import type { AppendEntries, Body, Entry, LogIndex, NodeId, Point, Signature, Term } from "../../wire/types.ts";
+import { encodeUsedNumbers } from "../../wire/used-numbers.ts";
 import type { Adversary, Cast, Envelope, Lair, Tricks } from "../sim/adversary.ts";
 import type { Random } from "../sim/random.ts";
 import { secondForm } from "./malleable-crypto.ts";
@@ -88,11 +89,23 @@ function createTricks(lair: Lair, repeated: (command: Uint8Array) => Uint8Array)
       if (liked.length > 0 && faulty > 0 && choose.chance(eagerness)) choose.pick(liked)(me, node);
     },
     answer: (from, _, frame, body) => {
-      if (!habits.lies || body.$case !== "commandResponse") return [frame];
-      const results = body.value.results.map((result) => ({ ...result, outcome: Buffer.from("a lie") }));
-      return [lair.sign(from, { $case: "commandResponse", value: { ...body.value, results } })];
+      return [habits.lies ? lair.sign(from, falsified(body, lair.now())) : frame];
     },
   };
+}
+
+/** In turn other outcomes, and results that seem to be of other commands; and the highest number as the used one. */
+function falsified(body: Body, now: number): Body {
+  if (body.$case === "queryResponse") {
+    const outcome = encodeUsedNumbers({ command: Number.MAX_SAFE_INTEGER, query: Number.MAX_SAFE_INTEGER });
+    return { ...body, value: { ...body.value, outcome } };
+  }
+  if (body.$case !== "commandResponse") return body;
+  const results = body.value.results.map((result) => {
+    if (now % 1_000 < 500) return { ...result, outcome: Buffer.from("a lie") };
+    return result.request === 0 ? { ...result, outcome: result.outcome.map(() => 1) } : result;
+  });
+  return { ...body, value: { ...body.value, results } };
 }
 
 function emptyMemory(genesis: Point): Memory {
@@ -111,6 +124,24 @@ function emptyMemory(genesis: Point): Memory {
   };
 }
 
+/**
+ * A command comes again in another form only after its own is committed. If the other form came first, its client would take it for another
+ * process's command and sign again: that is why real verifiers accept only one form (B25).
+ */
+function keepEntry(me: Rogue, entry: Entry, index: number): void {
+  const { lair, seen } = me;
+  const command = me.repeated(entry.command);
+  if (command === entry.command) keep(seen.entries, entry);
+  else lair.later(100, () => isCommitted(lair, entry, index) && keep(seen.entries, { ...entry, command }));
+}
+
+function isCommitted({ cast, actors }: Lair, { term }: Entry, index: number): boolean {
+  return cast.liars.some((liar) => {
+    const commit = actors(liar)?.consensus.core.commit;
+    return commit?.term === term && commit.index >= index;
+  });
+}
+
 function overhear(me: Rogue, { frame, body }: Envelope): void {
   if (me.choose.chance(0.05)) keep(me.seen.frames, frame);
   switch (body.$case) {
@@ -125,7 +156,7 @@ function overhear(me: Rogue, { frame, body }: Envelope): void {
     }
     case "appendEntries":
       noteTerm(me, body.value.term);
-      for (const entry of body.value.entries) keep(me.seen.entries, { ...entry, command: me.repeated(entry.command) });
+      for (const [row, entry] of body.value.entries.entries()) keepEntry(me, entry, body.value.prevIndex + 1 + row);
       if (body.value.entries.length > 0) keep(me.seen.appends, appendOf(body.value));
       keep(me.seen.points, pointAt(body.value.term, body.value.prevIndex, body.value.prevHash));
       if (body.value.proof !== undefined) keep(me.seen.proofs, body.value.proof);

@@ -1,9 +1,11 @@
 /** All clients of a run: their connections and the schedule of their commands. */
-import { helloIdOf } from "../../wire/answer-tree.ts";
+import type { Agreement } from "../../client/core/matching.ts";
+import type { Limits } from "../../client/core/state.ts";
+import { commandWriter } from "../../wire/command-writer.ts";
 import type { Body, ClientId, NodeId } from "../../wire/types.ts";
-import { type Client, createClient } from "./client.ts";
+import { type Client, connect, createClient, disconnect, receive, restart, sendWishes } from "./client.ts";
 import { clientName } from "./cluster.ts";
-import type { SimCrypto } from "./crypto.ts";
+import { type SimCrypto, seedFor } from "./crypto.ts";
 import type { Membership } from "./membership.ts";
 import type { Options } from "./options.ts";
 import type { Random } from "./random.ts";
@@ -29,7 +31,7 @@ type Around = {
 export type ClientTraffic = {
   readonly signedPayloads: ReadonlySet<string>;
   readonly operations: readonly Operation[];
-  /** Schedules the clients' commands during the faults, and their repeats. */
+  /** Schedules the clients' commands and restarts during the faults. */
   readonly plan: () => void;
   readonly greet: (node: SimNode) => void;
   /** A node's answer leaves for a client. */
@@ -41,28 +43,39 @@ export type ClientTraffic = {
   readonly noteSigned: (body: Body) => void;
   /** Sends one more command, and tells when it was answered. */
   readonly sendOne: () => Operation;
-  /** Requests without an answer. */
+  /** Commands without an end. */
   readonly waiting: () => number;
   readonly tally: ClientTally;
 };
 
 export type ClientTally = {
-  /** How often a client asked all nodes again, and how often a node closed its connection. */
+  /** Frames that clients sent after a silence, and how often a node closed its connection. */
   again: number;
   closed: number;
   /** Batches with a forged command in them. */
   badBatches: number;
   /** Commands that were sent all at once. */
   burst: number;
+  restarts: number;
+  /** Commands that ended as too old to tell. */
+  tooOld: number;
 };
 
-/** Interval at which a client without an answer asks all nodes again. */
-const retryMs = 700;
+/** Shorter than the library's, since runs take only seconds. */
+const limits: Limits = {
+  ...{ requestsMax: 8192, bytesMax: 2 ** 23, chunkRequestsMax: 1000, chunkBytesMax: 2 ** 20 },
+  ...{ minMs: 700, maxMs: 700, lateMs: 250 },
+};
 /** A closed connection is reopened after this time. */
 const reconnectMs = 50;
+/** The first process of a client has the client's number for its connections; each further one this much more. */
+const connectionsApart = 100;
+/** The longest time until a record is durable: long enough for a command that left too early to take effect. */
+const recordMsMax = 100;
 
 type State = Around & {
-  readonly clients: readonly Client[];
+  /** By connection. */
+  readonly clients: Map<number, Client>;
   readonly signedPayloads: Set<string>;
   readonly operations: Operation[];
   readonly nextText: () => string;
@@ -70,33 +83,31 @@ type State = Around & {
 };
 
 export function createClients(around: Around): ClientTraffic {
-  const { crypto, membership, held, choose } = around;
-  const clients = membership
-    .newest()
-    .configuration.clients.map(({ id }) => id as ClientId)
-    .filter((id) => !held.has(id))
-    .map((id) => createClient(id, clientName(id), crypto, membership));
+  const { membership, held, choose, options } = around;
   const traffic: State = {
     ...around,
-    clients,
+    clients: new Map(),
     signedPayloads: new Set(),
     operations: [],
     nextText: createWorkload(choose),
-    tally: { again: 0, closed: 0, badBatches: 0, burst: 0 },
+    tally: { again: 0, closed: 0, badBatches: 0, burst: 0, restarts: 0, tooOld: 0 },
   };
-  const { signedPayloads, operations, tally } = traffic;
+  const { clients, signedPayloads, operations, tally } = traffic;
+  for (const { id } of membership.newest().configuration.clients) {
+    if (held.has(id as ClientId)) continue;
+    for (let process = 0; process < options.processes; process++)
+      addClient(traffic, id as ClientId, id + process * connectionsApart);
+  }
   return {
     signedPayloads,
     operations,
     plan: () => plan(traffic),
     greet: (node) => {
-      for (const client of clients) greet(traffic, client, node);
+      for (const client of clients.values()) if (node.actors !== undefined) connect(client, node.id);
     },
     answer: (from, connection, frame) => answer(traffic, from, connection, frame),
     close: (node, connection) => close(traffic, node, connection),
-    put: (client, to, frame) => {
-      for (const node of around.nodes) if (node.id === to) toNode(traffic, client, node, frame);
-    },
+    put: (client, to, frame) => toNode(traffic, client, to, frame),
     noteSigned: (body) => {
       if (body.$case === "command") signedPayloads.add(Buffer.from(body.value.payload).toString("latin1"));
     },
@@ -105,9 +116,37 @@ export function createClients(around: Around): ClientTraffic {
       if (operation === undefined) throw new Error("there is no honest client");
       return operation;
     },
-    waiting: () => clients.reduce((sum, client) => sum + client.waiting(), 0),
+    waiting: () => clients.values().reduce((sum, client) => sum + client.open.size, 0),
     tally,
   };
+}
+
+function addClient(traffic: State, id: ClientId, connection: number): void {
+  const { crypto, membership, nodes, schedule, options, choose, tally } = traffic;
+  const client = createClient({
+    ...{ id, crypto, schedule, limits },
+    members: membership.newest(),
+    nodes: [...new Set(nodes.map((node) => node.id))],
+    readsPaths: id % 3 !== 2,
+    followsMembers: options.changeEveryMs > 0,
+    recordMs: options.clientRestartEveryMs > 0 ? () => choose.next() * recordMsMax : undefined,
+    transmit: (chosen, frame, isNew) => {
+      if (client.core.retry.silentRounds > 0) tally.again++;
+      const to = isNew && choose.chance(options.detour) ? choose.pick(nodes).id : chosen;
+      const isBad = isNew && choose.chance(options.badBatch);
+      toNode(traffic, connection, to, isBad ? badBatchOf(traffic, client, frame) : frame);
+    },
+  });
+  traffic.clients.set(connection, client);
+}
+
+/** C05: a batch with the command, and a forged one under its number. */
+function badBatchOf({ crypto, tally }: State, { id, members, identity }: Client, command: Uint8Array): Uint8Array {
+  tally.badBatches++;
+  const { request, payload } = identity.read(command);
+  const seed = seedFor(`${clientName(id)}, a stranger`);
+  const forge = commandWriter(members.cluster, id, (message) => crypto.engine.sign(message, seed));
+  return identity.batch([forge(request, Buffer.from([...payload, 32])), command]);
 }
 
 function plan(traffic: State): void {
@@ -119,48 +158,57 @@ function plan(traffic: State): void {
       for (let i = 0; i < options.burst; i++) send(traffic);
     });
   }
-  for (const client of traffic.clients) schedule.after(retryMs, () => again(traffic, client));
+  if (options.clientRestartEveryMs > 0 && traffic.clients.size > 0) planRestart(traffic);
 }
 
-/** A client sends a new command to a node. */
-function send(traffic: State): Operation | undefined {
-  const { clients, options, choose, tally } = traffic;
-  if (clients.length === 0) return undefined;
-  const client = choose.pick(clients);
-  const payload = traffic.nextText();
-  traffic.signedPayloads.add(payload);
-  const isBad = choose.chance(options.badBatch);
-  if (isBad) tally.badBatches++;
-  const frame = client.command(payload, traffic.event(), isBad);
-  const operation = client.operations.at(-1);
-  if (operation !== undefined) traffic.operations.push(operation);
-  toNode(traffic, client.id, choose.pick(traffic.nodes), frame);
-  return operation;
-}
-
-/** A client asks all nodes for the answers that it lacks, now and after each interval. */
-function again(traffic: State, client: Client): void {
-  const { nodes, schedule, tally } = traffic;
-  if (client.waiting() > 0) tally.again++;
-  for (const frame of client.again()) for (const node of nodes) toNode(traffic, client.id, node, frame);
-  if (client.waiting() > 0) for (const node of nodes) greet(traffic, client, node);
-  schedule.after(retryMs, () => again(traffic, client));
-}
-
-function greet(traffic: State, client: Client, node: SimNode): void {
-  toNode(traffic, client.id, node, client.hello(node.id));
-  // One client in three stands for a released one, which reads no paths.
-  if (client.id % 3 !== 2) toNode(traffic, client.id, node, client.hello(helloIdOf("paths", node.id)));
-}
-
-function toNode(traffic: State, client: ClientId, node: SimNode, frame: Uint8Array): void {
-  travel(traffic, () => {
-    if (node.actors !== undefined) traffic.arrive(node, client, frame);
+function planRestart(traffic: State): void {
+  const { options, schedule, choose, clients, nodes, healed, tally } = traffic;
+  schedule.after(options.clientRestartEveryMs * (0.2 + 1.6 * choose.next()), () => {
+    if (healed()) return;
+    const client = choose.pick([...clients.values()]);
+    tally.restarts++;
+    restart(client);
+    for (const node of nodes) if (node.actors !== undefined) connect(client, node.id);
+    planRestart(traffic);
   });
 }
 
+/** A client sends a new command. */
+function send(traffic: State): Operation | undefined {
+  const { clients, choose, tally } = traffic;
+  if (clients.size === 0) return undefined;
+  const client = choose.pick([...clients.values()]);
+  const payload = traffic.nextText();
+  traffic.signedPayloads.add(payload);
+  const operation: Operation = { client: client.id, payload, sentAt: traffic.event(), ...unanswered };
+  traffic.operations.push(operation);
+  const onEnd = ({ request, index, outcome, refusal }: Agreement): void => {
+    if (refusal === "old") tally.tooOld++;
+    if (refusal === undefined) Object.assign(operation, { request, answeredAt: traffic.event(), index, outcome });
+    else operation.refusal = refusal;
+  };
+  sendWishes(client, [{ payload: Buffer.from(payload), onEnd }], false);
+  return operation;
+}
+
+const unanswered = {
+  request: undefined,
+  answeredAt: undefined,
+  index: undefined,
+  outcome: undefined,
+  refusal: undefined,
+};
+
+/** Both copies of a twin get the frame. */
+function toNode(traffic: State, connection: number, to: NodeId, frame: Uint8Array): void {
+  for (const node of traffic.nodes) {
+    if (node.id === to) travel(traffic, () => node.actors && traffic.arrive(node, connection as ClientId, frame));
+  }
+}
+
 function answer(traffic: State, from: SimNode, connection: number, frame: Uint8Array): void {
-  travel(traffic, () => clientAt(traffic, connection)?.take(from.id, frame, traffic.event()));
+  const client = traffic.clients.get(connection);
+  if (client !== undefined) travel(traffic, () => receive(client, from.id, frame));
 }
 
 /** Runs `arrive` when a frame between a client and a node arrives, unless the frame is lost. */
@@ -169,15 +217,13 @@ function travel({ healed, choose, options, schedule }: State, arrive: () => void
   schedule.after(0.1 + choose.next() * 3, arrive);
 }
 
-function close(traffic: State, node: SimNode, connection: number): void {
-  const client = clientAt(traffic, connection);
+function close({ clients, tally, schedule }: State, node: SimNode, connection: number): void {
+  const client = clients.get(connection);
   if (client === undefined) return;
-  traffic.tally.closed++;
-  traffic.schedule.after(0, () => closeConnection(node, connection));
-  traffic.schedule.after(reconnectMs, () => greet(traffic, client, node));
-}
-
-/** A client's connections have its number. */
-function clientAt({ clients }: State, connection: number): Client | undefined {
-  return clients.find(({ id }) => id === connection);
+  tally.closed++;
+  schedule.after(0, () => {
+    closeConnection(node, connection);
+    disconnect(client, node.id);
+  });
+  schedule.after(reconnectMs, () => node.actors && connect(client, node.id));
 }

@@ -1,75 +1,194 @@
 /**
- * A client in the simulator. It signs, waits and accepts answers with the real client's code. It sends each
- * command to one node, after a silence to all (C01), never learns whether an unanswered one took effect (C02), and sometimes
- * sends a batch in which one command is forged (C05).
+ * One process of a client in the simulator: the host of the real client's core, with virtual timers, and a record of signed commands that
+ * survives the process. Several may share a key.
  */
 
 import type { Members } from "../../actors/receiver/members.ts";
-import { createIdentity } from "../../client/core/identity.ts";
-import { createMatching, matchFrame } from "../../client/core/matching.ts";
-import { addRequest, createPending } from "../../client/core/pending.ts";
-import type { ClientId, NodeId, RequestId } from "../../wire/types.ts";
+import { urlsOf } from "../../client/addresses.ts";
+import { createJob, type Job, type SignedCommand } from "../../client/core/command.ts";
+import { createIdentity, type Identity } from "../../client/core/identity.ts";
+import type { Agreement } from "../../client/core/matching.ts";
+import { type Effect, type Event, tickMs } from "../../client/core/protocol.ts";
+import { createState, type Limits, type State } from "../../client/core/state.ts";
+import { step } from "../../client/core/step.ts";
+import { helloIdOf } from "../../wire/answer-tree.ts";
+import { beginsWith, signedPrefix } from "../../wire/signed-prefix.ts";
+import type { ClientId, NodeId } from "../../wire/types.ts";
+import { clientName } from "./cluster.ts";
 import { type SimCrypto, seedFor } from "./crypto.ts";
-import type { Membership } from "./membership.ts";
-import type { Operation } from "./world.ts";
+import type { Schedule } from "./schedule.ts";
 
-export type Client = {
+/** A payload of the program, and what it does with the end of its command. */
+export type Wish = { readonly payload: Uint8Array; readonly onEnd: (agreement: Agreement) => void };
+
+type Parts = {
   readonly id: ClientId;
-  /** Requests that are not answered. */
-  readonly waiting: () => number;
-  readonly hello: (node: NodeId) => Uint8Array;
-  /** Signs a new command; `batch` puts it into a batch next to a forged one. */
-  readonly command: (payload: string, event: number, batch: boolean) => Uint8Array;
-  /** Each unanswered command again. */
-  readonly again: () => Uint8Array[];
-  /** Handles a frame that arrived on the connection to a node. */
-  readonly take: (from: NodeId, frame: Uint8Array, event: number) => void;
-  readonly operations: readonly Operation[];
+  readonly crypto: SimCrypto;
+  /** Those of the genesis. */
+  readonly members: Members;
+  /** All nodes whose addresses the client has. */
+  readonly nodes: readonly NodeId[];
+  readonly schedule: Pick<Schedule, "now" | "after">;
+  readonly limits: Limits;
+  /** False stands for a released client, which wants each answer signed alone. */
+  readonly readsPaths: boolean;
+  readonly followsMembers: boolean;
+  /** How long it takes until a record of signed commands is durable; undefined if the program keeps none. */
+  readonly recordMs: (() => number) | undefined;
+  /** `isNew` for the first sending of commands. */
+  readonly transmit: (node: NodeId, frame: Uint8Array, isNew: boolean) => void;
 };
 
-export function createClient(id: ClientId, name: string, crypto: SimCrypto, membership: Membership): Client {
-  const { cluster, hash } = membership.newest();
-  const { engine } = crypto;
-  const identityOf = (seed: Uint8Array) => createIdentity(cluster, id, hash, (message) => engine.sign(message, seed));
-  const own = identityOf(seedFor(name));
-  const stranger = identityOf(seedFor(`${name}, a stranger`));
-  // The schedule says how much is under way.
-  const pending = createPending({ requestsMax: Number.POSITIVE_INFINITY, bytesMax: Number.POSITIVE_INFINITY });
-  const matchingOf = ({ validators }: Members) =>
-    createMatching({ cluster, client: id, validators, verify: engine.verify, hash, roots: new Map() }, pending);
-  let members = membership.newest();
-  let matching = matchingOf(members);
-  const operations: Operation[] = [];
+export type Client = Parts & {
+  readonly identity: Identity;
+  core: State;
+  dialed: ReadonlySet<NodeId>;
+  readonly jobs: Map<Job, readonly Wish[]>;
+  /** Its disk: the wishes without an end, each with its last durable envelope. */
+  readonly open: Map<Wish, SignedCommand | undefined>;
+  isTicking: boolean;
+};
 
-  return {
-    id,
-    waiting: () => pending.requests.size,
-    hello: own.hello,
-    command: (payload, event, batch) => {
-      // By ones from 1: the clock of the real client would put each request that follows a rest into a window of its own.
-      const request = (pending.lastRequest + 1) as RequestId;
-      const command = own.command(request, Buffer.from(payload));
-      const unanswered = { answeredAt: undefined, index: undefined, outcome: undefined };
-      operations.push({ client: id, request, payload, sentAt: event, ...unanswered });
-      addRequest(pending, request, command, event);
-      return batch ? own.batch([stranger.command(request, Buffer.from(`${payload} `)), command]) : command;
-    },
-    again: () => [...pending.requests.values()].map(({ command }) => command),
-    take: (from, frame, event) => {
-      if (members !== membership.newest()) {
-        members = membership.newest();
-        matching = matchingOf(members);
-        // Only present validators count; they answer again.
-        for (const { claims } of pending.requests.values()) claims.length = 0;
-      }
-      for (const { request, index, outcome } of matchFrame(matching, from, frame)) {
-        const operation = operations[request - 1];
-        if (operation === undefined) throw new Error(`request ${request} was never made`);
-        operation.answeredAt = event;
-        operation.index = index;
-        operation.outcome = outcome;
-      }
-    },
-    operations,
-  };
+/** The wall clock moves in such steps, so that processes with one key often choose the same number. */
+const clockStepMs = 250;
+const clockStartMicros = 1_800_000_000_000_000;
+
+export function createClient(parts: Parts): Client {
+  const { id, crypto, members, nodes } = parts;
+  const seed = seedFor(clientName(id));
+  const identity = createIdentity(members.cluster, id, members.hash, (message) => crypto.engine.sign(message, seed));
+  const core = createCore(parts, identity);
+  return { ...parts, identity, core, dialed: new Set(nodes), jobs: new Map(), open: new Map(), isTicking: false };
+}
+
+function createCore(parts: Parts, identity: Identity): State {
+  const { id, crypto, members, nodes, schedule, limits, readsPaths, followsMembers } = parts;
+  const { cluster, hash, checks } = members;
+  const clockMicros = (): number => clockStartMicros + Math.floor(schedule.now() / clockStepMs) * clockStepMs * 1000;
+  return createState({
+    ...{ cluster, client: id, hash, verify: crypto.engine.verify, inForce: members, trust: undefined, limits },
+    dialed: nodes.length,
+    greeting: (node) => identity.hello(readsPaths ? helloIdOf("paths", node) : node),
+    key: { identity, clockMicros },
+    ...(readsPaths && { roots: new Map() }),
+    ...(followsMembers && { poll: { checks, ask: identity.askConfiguration } }),
+  });
+}
+
+export function sendWishes(client: Client, wishes: readonly Wish[], batched: boolean): void {
+  for (const wish of wishes) client.open.set(wish, undefined);
+  const payloads = wishes.map(({ payload }) => payload);
+  const job = createJob(payloads, batched, client.recordMs !== undefined);
+  client.jobs.set(job, wishes);
+  handle(client, { kind: "start", job });
+}
+
+/** The process is killed and starts without connections. It sends what it has recorded again, and signs the rest. */
+export function restart(client: Client): void {
+  client.core = createCore(client, client.identity);
+  client.dialed = new Set(client.nodes);
+  client.jobs.clear();
+  for (const [wish, signed] of [...client.open]) {
+    if (signed === undefined) sendWishes(client, [wish], false);
+    else {
+      const job = createJob([], false, true);
+      client.jobs.set(job, [wish]);
+      handle(client, { kind: "carry", job, commands: [{ ...signed, position: 0 }] });
+    }
+  }
+}
+
+/** A new connection to a node replaces the one before, if there was one. */
+export function connect(client: Client, node: NodeId): void {
+  disconnect(client, node);
+  if (!client.dialed.has(node)) return;
+  client.transmit(node, client.identity.hello(node), false);
+  handle(client, { kind: "opened", node });
+}
+
+export function disconnect(client: Client, node: NodeId): void {
+  if (client.core.preference.connected.has(node)) handle(client, { kind: "closed", node });
+}
+
+export function receive(client: Client, node: NodeId, frame: Uint8Array): void {
+  if (client.core.preference.connected.has(node)) handle(client, { kind: "frame", node, frame });
+}
+
+function handle(client: Client, event: Event): void {
+  const isSending = event.kind === "woken" || event.kind === "recorded";
+  for (const effect of step(client.core, event, client.schedule.now())) carryOut(client, effect, isSending);
+  keepTicking(client);
+}
+
+/** An idle client gets no ticks: they would be a large part of a run's events. */
+function keepTicking(client: Client): void {
+  if (client.isTicking) return;
+  if (client.open.size === 0) {
+    client.core.tickedAt = undefined;
+    return;
+  }
+  client.isTicking = true;
+  client.schedule.after(tickMs, () => {
+    client.isTicking = false;
+    handle(client, { kind: "tick" });
+  });
+}
+
+/** Unless the process is killed before. */
+function later(client: Client, ms: number, act: () => void): void {
+  const { core } = client;
+  client.schedule.after(ms, () => client.core === core && act());
+}
+
+function carryOut(client: Client, effect: Effect, isSending: boolean): void {
+  switch (effect.kind) {
+    case "send": {
+      const isNew = isSending && !beginsWith(effect.frame, signedPrefix("query", client.members.cluster));
+      client.transmit(effect.node, effect.frame, isNew);
+      return;
+    }
+    case "wake":
+      later(client, 0, () => handle(client, { kind: "woken" }));
+      return;
+    case "alarm":
+      later(client, effect.ms, () => handle(client, { kind: "alarm" }));
+      return;
+    case "record":
+      later(client, client.recordMs?.() ?? 0, () => record(client, effect));
+      return;
+    case "ended": {
+      const wish = client.jobs.get(effect.job)?.[effect.position];
+      if (wish === undefined || !client.open.delete(wish)) throw new Error("a command has ended twice");
+      wish.onEnd(effect.agreement);
+      return;
+    }
+    case "finished":
+      if (!effect.isComplete) throw effect.error;
+      client.jobs.delete(effect.job);
+      return;
+    case "configured": {
+      const given = new Map(client.nodes.map((node) => [node, "an address"]));
+      client.dialed = new Set(urlsOf(effect.inForce.configuration, given).keys());
+      for (const node of client.nodes) if (!client.dialed.has(node)) later(client, 0, () => disconnect(client, node));
+      return;
+    }
+    case "conflict":
+      throw new Error(effect.reason);
+    case "arrived":
+    case "answered":
+    case "confirmed":
+      return;
+    default:
+      effect satisfies never;
+  }
+}
+
+function record(client: Client, { job, commands }: Extract<Effect, { kind: "record" }>): void {
+  for (const signed of commands) {
+    const wish = client.jobs.get(job)?.[signed.position];
+    // A disk keeps the order of writes, and the numbers of one command ascend.
+    if (wish !== undefined && client.open.has(wish) && signed.request > (client.open.get(wish)?.request ?? 0))
+      client.open.set(wish, signed);
+  }
+  handle(client, { kind: "recorded", job, commands });
 }

@@ -100,7 +100,7 @@ export function createStage(run: Run): Stage {
     ...{ trace, clients, world, invariants, network, cuts, faults, tricks, ending },
     hosts:
       options.changeEveryMs > 0 || options.checkpointEvery > 0
-        ? createHosts({ ...operator, choose: tape.stream("hosts"), count: marks.count })
+        ? createHosts({ ...operator, choose: tape.stream("hosts"), count: marks.count, answerClient: clients.answer })
         : undefined,
     describe: trace.isOn ? frameDescriber(members.cluster) : () => "",
     watchers: watchersOf(invariants),
@@ -118,11 +118,11 @@ const sparesMax = 8;
 function drawGround(run: Run): Ground {
   const crypto = run.crypto ?? idealCrypto();
   const tape = run.tape ?? seededTape(run.seed, false);
-  // Liars learn the members when they start.
+  // Liars learn the members when they start, and their rows expect a result for each command.
   const fixed =
     run.adversary === undefined || run.adversary === nobody
       ? {}
-      : { changeEveryMs: 0, checkpointEvery: 0, sourceLie: "" };
+      : { changeEveryMs: 0, checkpointEvery: 0, sourceLie: "", processes: 1, clientRestartEveryMs: 0 };
   const options = swarm(tape.stream("options"), { ...fixed, ...run.options });
   const changes = options.changeEveryMs > 0;
   const members = simMembers(crypto, options.nodes, options.clients, changes);

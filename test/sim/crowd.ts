@@ -1,29 +1,39 @@
 /**
  * A cluster without faults whose threads take virtual time, to measure how long a client waits while others flood. Clients use the real
- * client's code.
+ * client's core.
  */
 import type { Members } from "../../actors/receiver/members.ts";
-import { createIdentity, type Identity } from "../../client/core/identity.ts";
-import { createMatching, type Matching, matchFrame } from "../../client/core/matching.ts";
-import { addRequest, createPending, type Pending } from "../../client/core/pending.ts";
+import { limitsDefault } from "../../client/client.ts";
 import { wireBounds } from "../../consensus/bounds.ts";
-import type { ClientId, RequestId } from "../../wire/types.ts";
-import { clientName, nodeName, simMembers } from "./cluster.ts";
+import { encodeSigned, open } from "../../wire/envelope.ts";
+import { splitHints } from "../../wire/hints.ts";
+import { seal } from "../../wire/signature-input.ts";
+import type { Body, ClientId } from "../../wire/types.ts";
+import { type Client, connect, createClient, receive, sendWishes } from "./client.ts";
+import { nodeName, simMembers } from "./cluster.ts";
 import { idealCrypto, type SimCrypto, seedFor } from "./crypto.ts";
 import { randomBy } from "./random.ts";
 import { createSchedule, inOrder, type Pace, type Schedule } from "./schedule.ts";
 import { boot, createNode, deliverFrame, type SimNode, type Surroundings } from "./sim-node.ts";
 
+type Falsify = (body: Body) => Body | undefined;
+
 export type Crowd = {
   /** Virtual milliseconds. */
   readonly now: () => number;
-  /** A client sends commands to a node, in one message or one for each. */
-  readonly send: (client: number, node: number, payloads: readonly Uint8Array[], batched: boolean) => void;
+  /** A client sends commands, in one message or one for each: to this node, or to the one that it chooses. */
+  readonly send: (client: number, node: number | undefined, payloads: readonly Uint8Array[], batched: boolean) => void;
   /** Commands of the client without an answer. */
   readonly open: (client: number) => number;
   /** Runs until the condition holds; throws if that takes more than `withinMs` of virtual time. */
   readonly until: (condition: () => boolean, withinMs: number) => void;
   readonly leader: () => number;
+  /** The validators that a client calls spare. */
+  readonly spareOf: (client: number) => readonly number[];
+  /** The node that a client sends its commands to. */
+  readonly chosenBy: (client: number) => number | undefined;
+  /** From now on, a node's answers reach clients as `change` returns them, if it returns any. */
+  readonly falsify: (node: number, change: Falsify | undefined) => void;
   /** The highest term of any node. */
   readonly term: () => number;
 };
@@ -46,12 +56,6 @@ const core: Surroundings["core"] = {
   batchCommandsMax: 2000,
 };
 
-type Client = {
-  readonly pending: Pending;
-  readonly matching: Matching;
-  readonly identity: Identity;
-};
-
 type State = {
   readonly crypto: SimCrypto;
   readonly members: Members;
@@ -59,7 +63,10 @@ type State = {
   /** Delivers frames between members, in order for each pair. */
   readonly wires: Pace;
   readonly nodes: readonly SimNode[];
-  readonly clients: readonly Client[];
+  readonly clients: Client[];
+  /** By client: the node that gets its new commands. */
+  readonly entrances: Map<number, number | undefined>;
+  readonly liars: Map<number, Falsify | undefined>;
 };
 
 /** `apply` says how many milliseconds a command takes the state machine. Returns once there is a leader. */
@@ -68,31 +75,45 @@ export function createCrowd(clientCount: number, apply: (payload: Uint8Array) =>
   const members = simMembers(crypto, nodeCount, clientCount);
   const schedule = createSchedule();
   const nodes = [...members.validators.keys()].map((id) => createNode(id, members));
-  const clients = Array.from({ length: clientCount }, (_, id) => createClient(crypto, members, id as ClientId));
-  const crowd: State = { crypto, members, schedule, wires: inOrder(schedule), nodes, clients };
+  const clients: Client[] = [];
+  const crowd: State = {
+    crypto,
+    members,
+    schedule,
+    wires: inOrder(schedule),
+    nodes,
+    clients,
+    entrances: new Map(),
+    liars: new Map(),
+  };
 
   const around = surroundingsOf(crowd, apply, isSaturated);
   for (const node of nodes) boot(node, around, seedFor(nodeName(node.id)));
-  clients.forEach(({ identity }, id) => {
-    for (const node of nodes) fromClient(crowd, id, node.id, identity.hello(node.id));
-  });
+  for (let id = 0; id < clientCount; id++) addClient(crowd, id as ClientId);
   until(crowd, () => leaderOf(crowd) >= 0, 10_000);
 
   return {
     now: schedule.now,
     send: (client, node, payloads, batched) => send(crowd, client, node, payloads, batched),
-    open: (client) => clients[client]?.pending.requests.size ?? 0,
+    open: (client) => clients[client]?.open.size ?? 0,
+    spareOf: (client) => clients[client]?.core.spare.nodes ?? [],
+    chosenBy: (client) => clients[client]?.core.preference.chosen,
+    falsify: (node, change) => void crowd.liars.set(node, change),
     until: (condition, withinMs) => until(crowd, condition, withinMs),
     leader: () => leaderOf(crowd),
     term: () => Math.max(...nodes.map(({ actors }) => actors?.consensus.core.term ?? 0)),
   };
 }
 
-function createClient({ engine }: SimCrypto, { cluster, validators, hash }: Members, id: ClientId): Client {
-  const sign = (message: Uint8Array): Uint8Array => engine.sign(message, seedFor(clientName(id)));
-  const pending = createPending({ requestsMax: Number.POSITIVE_INFINITY, bytesMax: Number.POSITIVE_INFINITY });
-  const matching = createMatching({ cluster, client: id, validators, verify: engine.verify, hash }, pending);
-  return { pending, matching, identity: createIdentity(cluster, id, hash, sign) };
+function addClient(crowd: State, id: ClientId): void {
+  const { crypto, members, schedule, nodes, clients, entrances } = crowd;
+  const client = createClient({
+    ...{ id, crypto, members, schedule, limits: limitsDefault },
+    ...{ nodes: nodes.map((node) => node.id), readsPaths: true, followsMembers: false, recordMs: undefined },
+    transmit: (chosen, frame, isNew) => fromClient(crowd, id, isNew ? (entrances.get(id) ?? chosen) : chosen, frame),
+  });
+  clients.push(client);
+  for (const node of nodes) connect(client, node.id);
 }
 
 function surroundingsOf(crowd: State, apply: (payload: Uint8Array) => number, isSaturated: boolean): Surroundings {
@@ -116,9 +137,10 @@ function surroundingsOf(crowd: State, apply: (payload: Uint8Array) => number, is
     remember: (durable) => durable,
     transmit: (from, to, frame) => toNode(crowd, `${from} to ${to}`, to, "peer", from + 1, frame.slice()),
     reply: (from, connection, frame) => {
-      const copy = frame.slice();
+      const copy = shownBy(crowd, from, frame.slice());
+      if (copy === undefined) return;
       const client = crowd.clients[connection - firstConnection];
-      crowd.wires(`${from} to ${connection}`, frameMs, () => client && matchFrame(client.matching, from, copy));
+      crowd.wires(`${from} to ${connection}`, frameMs, () => client && receive(client, from, copy));
     },
     onSign: () => undefined,
     onStep: () => undefined,
@@ -128,6 +150,15 @@ function surroundingsOf(crowd: State, apply: (payload: Uint8Array) => number, is
       throw new Error(what);
     },
   };
+}
+
+function shownBy({ liars, members, crypto }: State, node: number, frame: Uint8Array): Uint8Array | undefined {
+  const change = liars.get(node);
+  if (change === undefined) return frame;
+  const opened = open(splitHints(frame).envelope, members.cluster);
+  const body = opened.ok ? change(opened.value.body) : undefined;
+  const sign = (input: Uint8Array): Uint8Array => crypto.engine.sign(input, seedFor(nodeName(node)));
+  return body && seal(members.hash, body.$case, encodeSigned(members.cluster, node, body), sign);
 }
 
 function toNode(
@@ -145,17 +176,18 @@ function fromClient(crowd: State, client: number, node: number, frame: Uint8Arra
   toNode(crowd, `client ${client} to ${node}`, node, "client", firstConnection + client, frame);
 }
 
-function send(crowd: State, client: number, node: number, payloads: readonly Uint8Array[], batched: boolean): void {
-  const sender = crowd.clients[client];
-  if (sender === undefined) throw new Error(`there is no client ${client}`);
-  const { pending, identity } = sender;
-  const commands = payloads.map((payload) => {
-    const request = (pending.lastRequest + 1) as RequestId;
-    const command = identity.command(request, payload);
-    addRequest(pending, request, command, crowd.schedule.now());
-    return command;
-  });
-  for (const frame of batched ? [identity.batch(commands)] : commands) fromClient(crowd, client, node, frame);
+function send(
+  crowd: State,
+  id: number,
+  node: number | undefined,
+  payloads: readonly Uint8Array[],
+  batched: boolean,
+): void {
+  const client = crowd.clients[id];
+  if (client === undefined) throw new Error(`there is no client ${id}`);
+  crowd.entrances.set(id, node);
+  const wishes = payloads.map((payload) => ({ payload, onEnd: () => undefined }));
+  sendWishes(client, wishes, batched);
 }
 
 function until({ schedule }: State, condition: () => boolean, withinMs: number): void {

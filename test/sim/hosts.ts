@@ -53,6 +53,7 @@ export type Around = {
   readonly noteSigned: (payload: Uint8Array) => void;
   readonly tell: (text: string) => void;
   readonly count: (marker: Marker) => void;
+  readonly answerClient: (from: SimNode, connection: number, frame: Uint8Array) => void;
 };
 
 export type Hosts = {
@@ -117,7 +118,8 @@ function hostOf(run: Run, node: SimNode, { applier, machine }: Actors): Host {
     ...{ cluster, self, disk, sign },
     now: run.schedule.now,
     after: (ms, act) => run.schedule.after(ms, () => node.life === life && act()),
-    reply: (connection, frame) => reply(run, connection, frame),
+    reply: (connection, frame) =>
+      connection < connectionsFrom ? run.answerClient(node, connection, frame) : reply(run, connection, frame),
   });
   const statements = createStatements({
     self,

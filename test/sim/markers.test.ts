@@ -11,11 +11,11 @@ const seedsWithoutReports = [253, 682, 857];
 
 /** Validators that change often, and nodes that fall meanwhile. */
 const changing = { nodes: 4, changeEveryMs: 150, formerCutEveryMs: 500, crashEveryMs: 60, downMs: 200 };
-const changingSeeds = [15, 23, 36, 46];
+const changingSeeds = [6, 7, 8, 9, 15, 32];
 
-/** Nodes that prune all the time. In run 1143, an agreed checkpoint is ahead of the commit index on the disk. */
+/** Nodes that prune all the time. */
 const pruning = { nodes: 4, checkpointEvery: 12, keepEntries: 1, coreOnly: true, commands: 60 };
-const pruningSeeds = [1067, 1143];
+const pruningSeeds = [1006, 1143];
 
 /** Long runs in which few nodes see each certificate, so that locks are left behind. */
 const lossy: Options = {
@@ -29,6 +29,10 @@ const lossy: Options = {
   clientLoss: 0.3,
 };
 const lossySeeds = [11];
+
+/** The same while the members change, with a short fairness timer. */
+const lossyChanging: Options = { ...lossy, faultMs: 6_000, changeEveryMs: 300, fairnessTicks: 30, coreOnly: true };
+const lossyChangingSeeds = [11, 92, 124];
 
 /** Not reached by honest nodes in 800 seeds or more. */
 const unreached = [
@@ -51,6 +55,7 @@ test("fixed runs reach each rare event", (t) => {
     ...seedsWithoutReports.map((seed) => ({ seed, options: { checkpointEvery: 0 } })),
     ...changes,
     ...lossySeeds.map((seed) => ({ seed, options: lossy })),
+    ...lossyChangingSeeds.map((seed) => ({ seed, options: lossyChanging })),
     ...pruningSeeds.map((seed) => ({ seed, options: pruning })),
   ];
   for (const run of runs) {

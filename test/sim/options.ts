@@ -70,6 +70,12 @@ export type Options = {
 
   /** Of answers and commands, between clients and nodes, that are lost. */
   readonly clientLoss: number;
+  /** Of new commands, those that reach any node instead of the one that their client has chosen. */
+  readonly detour: number;
+  /** Processes that share each client's key. */
+  readonly processes: number;
+  /** Mean time between two restarts of a client's process. */
+  readonly clientRestartEveryMs: number;
   /** C05: of sends that are batches with a forged command among good ones. */
   readonly badBatch: number;
   /** C07: commands that come all at once in the middle. */
@@ -160,6 +166,9 @@ export const calm: Options = {
   slowSync: 0,
   failSync: 0,
   clientLoss: 0,
+  detour: 1,
+  processes: 1,
+  clientRestartEveryMs: 0,
   badBatch: 0,
   burst: 0,
   changeEveryMs: 0,
@@ -224,7 +233,13 @@ export function swarm(choose: Random, given: Partial<Options> = {}): Options {
     keepEntries: choose.pick([0, 1, 1, 8]),
     sourceLie: choose.chance(0.5) ? choose.pick(Object.keys(lies)) : "",
   };
-  return { ...drawn, ...catchingUp, processEnds: maybe(upTo(1)), ...given };
+  const processEnds = maybe(upTo(1));
+  const ofClients = {
+    detour: choose.pick([1, 0]),
+    processes: choose.pick([1, 2, 1, 3]),
+    clientRestartEveryMs: maybe(from(100, 1_500)),
+  };
+  return { ...drawn, ...catchingUp, processEnds, ...ofClients, ...given };
 }
 
 /** Variants of a run's options with one fault less each, for the shrinker. */
@@ -249,6 +264,8 @@ export function milder(options: Options): Options[] {
     { slowSync: 0 },
     { failSync: 0 },
     { clientLoss: 0 },
+    { processes: 1 },
+    { clientRestartEveryMs: 0 },
     { badBatch: 0 },
     { burst: 0 },
     { changeEveryMs: 0 },

@@ -1,6 +1,8 @@
 /** Simulated schedules of fixed seeds. `npm run sim` runs more. */
 import test from "ava";
+import { calm } from "./options.ts";
 import { runSchedules, sum } from "./run-schedules.ts";
+import { simulate } from "./simulation.ts";
 
 test("25 schedules keep every invariant and heal", async (t) => {
   const reports = await runSchedules(1, 25);
@@ -9,4 +11,17 @@ test("25 schedules keep every invariant and heal", async (t) => {
   t.true(sum(reports, (report) => report.network.lost ?? 0) > 400);
   t.true(reports.some((report) => report.terms > 4));
   t.true(sum(reports, (report) => report.commands) > 900);
+  t.true(sum(reports, (report) => report.clients.restarts) > 20);
+  t.true(sum(reports, (report) => report.clients.tooOld) > 0);
+});
+
+test("a validator in an earlier configuration catches up, although the next certificate is many messages away", (t) => {
+  const faults = { loss: 0.3, clientLoss: 0.3, cutEveryMs: 300, cuts: ["halves", "leader", "oneWay"] } as const;
+  const sizes = { faultMs: 6_000, commands: 40, clients: 3, changeEveryMs: 300, fairnessTicks: 30, coreOnly: true };
+  t.is(simulate({ seed: 85, options: { ...calm, ...faults, ...sizes }, healMsMax: 30_000 }).failure, undefined);
+});
+
+test("a client learns of a change from the only validator left, which crashed when it was first asked", (t) => {
+  const options = { nodes: 4, changeEveryMs: 150, formerCutEveryMs: 500, crashEveryMs: 60, downMs: 200 };
+  t.is(simulate({ seed: 101, options, healMsMax: 30_000 }).failure, undefined);
 });

@@ -3,6 +3,7 @@
 import type { ActorName, Mailbox } from "../../actors/mailbox.ts";
 import type { Members } from "../../actors/receiver/members.ts";
 import { textOfRange } from "../../hopper/run/byte-strings.ts";
+import type { Refusal } from "../../wire/refusal.ts";
 import type { Body, ClientId, NodeId, RequestId } from "../../wire/types.ts";
 import type { SimCrypto } from "./crypto.ts";
 import type { Membership } from "./membership.ts";
@@ -23,15 +24,18 @@ export type World = {
   readonly operations: readonly Operation[];
 };
 
-/** One request of an honest client; times are the numbers of events. */
+/** One command of an honest client; times are the numbers of events. */
 export type Operation = {
   readonly client: ClientId;
-  readonly request: RequestId;
+  /** The number under which it took effect. */
+  request: RequestId | undefined;
   readonly payload: string;
   readonly sentAt: number;
   answeredAt: number | undefined;
   index: number | undefined;
   outcome: Uint8Array | undefined;
+  /** Why it has ended without a result. */
+  refusal: Refusal | undefined;
 };
 
 /** One invariant with its state. Each hook throws if the invariant is broken; all hooks see honest nodes only. */

@@ -102,7 +102,7 @@ export const voters: readonly Behaviour[] = [
       "at most one election certificate in each term (ElectionSafety); a losing candidate keeps both votes of a double voter as evidence",
     nodes: [4, 7, 10],
     liars: allOfThem,
-    options: { ...torn, loss: 0.2 },
+    options: { ...torn, loss: 0.2, candidateDelayTicks: 1 },
     somewhere: ["granted", "voted twice", "proven"],
     lie: grantAll,
     observe: tellProven,

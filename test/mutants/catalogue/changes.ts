@@ -3,7 +3,7 @@ import type { Mutant } from "../mutant.ts";
 
 const changing = { options: { changeEveryMs: 250, coreOnly: false }, liars: false } as const;
 /** The simulator's disks are not the real store, so a store notices these. */
-const inAStore = { liars: false, store: true } as const;
+const inAStore = { liars: false, run: "store" } as const;
 
 export const changeMutants: readonly Mutant[] = [
   {

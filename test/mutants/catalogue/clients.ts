@@ -1,6 +1,8 @@
 /** Answers that clients believe, and how a repeated command is recognised. */
 import type { Mutant } from "../mutant.ts";
 
+const sharedKey = { clients: 1, processes: 3, commands: 30 } as const;
+
 export const clientMutants: readonly Mutant[] = [
   {
     name: "one-answer-is-enough",
@@ -22,6 +24,63 @@ export const clientMutants: readonly Mutant[] = [
     file: "client/core/matching.ts",
     find: "    if (!nodes.includes(from)) continue;",
     replace: "    if (nodes.length >= 0) continue;",
+  },
+  {
+    name: "result-of-another-command",
+    breaks: "a client accepts the result of another process's command with the same number",
+    file: "wire/claim.ts",
+    find: "if (trailer === undefined || tagIn(trailer, row) === tagAt(leaf, 0)) return",
+    replace: "if (index > 0) return",
+    options: sharedKey,
+    liars: false,
+  },
+  {
+    name: "signed-again-when-too-old",
+    breaks: "a client signs a command again that may have taken effect long ago",
+    file: "wire/claim.ts",
+    find: 'return refusal === "void" && lost',
+    replace: "return refusal !== undefined && lost",
+    options: { ...sharedKey, clientLoss: 0.3 },
+    liars: false,
+  },
+  {
+    name: "signed-again-on-f-refusals",
+    breaks: "a client signs a command again when only f validators refuse it",
+    file: "client/core/matching.ts",
+    find: "if (agreed.nodes.length < matching.agreeing) return undefined;",
+    replace: "if (agreed.nodes.length < matching.agreeing - (result.index === 0 ? 1 : 0)) return undefined;",
+  },
+  {
+    name: "highest-number-believed",
+    breaks: "a client believes the highest used number that any validator reports",
+    file: "client/core/numbering.ts",
+    find: "return numbers[faultyMax(validators.size)];",
+    replace: "return numbers[0];",
+  },
+  {
+    name: "sent-before-recorded",
+    breaks: "a client sends a command before the caller's record of it is durable",
+    file: "client/core/pump.ts",
+    find: "else sendSigned(pump, job, signed, node);",
+    replace: "sendSigned(pump, job, signed, node);",
+    options: { clients: 1, commands: 30, clientRestartEveryMs: 150 },
+    liars: false,
+  },
+  {
+    name: "spare-never-asked-again",
+    breaks: "a client never asks spare validators again, although a kept one is silent",
+    file: "client/core/spare-nodes.ts",
+    find: "  if (nodes.length === 0) return nodes;",
+    replace: "  if (nodes.length >= 0) return [];",
+    run: "busy",
+  },
+  {
+    name: "leader-by-one-word",
+    breaks: "a client sends its commands to the leader that a single validator names",
+    file: "client/core/preference.ts",
+    find: ".length < needed) return;",
+    replace: ".length < 1) return;",
+    run: "busy",
   },
   {
     name: "known-by-signature",

@@ -112,7 +112,7 @@ export const commitMutants: readonly Mutant[] = [
     file: "actors/applier/apply-segment.ts",
     find: '      case "repeat":\n        tally(state.counters, "repeats");\n        queueResultAgain(client.results, request, digestAt(entries.leaves, row), unaskedBytesMax);\n        break;',
     replace:
-      '      case "repeat":\n        addResult(client.results, request, markAt(entries.leaves, row), index, state.io.machine.apply(payloadAt(entries, row), id, index));\n        break;',
+      '      case "repeat":\n        addResult(client.results, request, tagAt(entries.leaves, row * 32), index, state.io.machine.apply(payloadAt(entries, row), id, index));\n        break;',
   },
   {
     name: "rolled-back-remembered",

@@ -16,7 +16,14 @@
  */
 
 import type { Invariant } from "../world.ts";
-import { answeredIsForever, realTimeOrder, repliesAgree, replyBacked, stateMachineSafety } from "./answers.ts";
+import {
+  answeredIsForever,
+  neverIsTrue,
+  realTimeOrder,
+  repliesAgree,
+  replyBacked,
+  stateMachineSafety,
+} from "./answers.ts";
 import { bounded, fitsAFrame, logBounds } from "./bounds.ts";
 import { authentic, certificateSound, certificateUnique, noFraming } from "./certificates.ts";
 import { nothingBehindAChange, oneSuccessor, proofsKept, votesAtHome } from "./changes.ts";
@@ -53,6 +60,7 @@ export function allInvariants(): Invariant[] {
     stateMachineSafety(),
     repliesAgree(),
     replyBacked(),
+    neverIsTrue(),
     noFraming(),
     nothingBehindAChange(),
     oneSuccessor(),

@@ -74,6 +74,22 @@ export function replyBacked(): Invariant {
   };
 }
 
+/** A client that says that a command took no effect is right. */
+export function neverIsTrue(): Invariant {
+  const name = "NeverIsTrue";
+  const applied = new Set<string>();
+  return {
+    name,
+    onApply: (_, __, payload) => void applied.add(keyOf(payload)),
+    atEnd: ({ operations }) => {
+      for (const { payload, refusal } of operations) {
+        if (refusal === "void" && applied.has(payload))
+          broken(name, `${payload} took effect, but its client says never`);
+      }
+    },
+  };
+}
+
 /**
  * I46 by witness: a request that was sent after another was answered takes effect behind it. Since each answer names its place in
  * the one log, this is linearizability of all commands, questions too.

@@ -1,4 +1,5 @@
 /** Invariants of the disk. */
+import { requestWindowWidth } from "../../../consensus/request-window.ts";
 import { parse } from "../../../state-machine/demo/parse.ts";
 import { isOfConfiguration } from "../../../wire/domain.ts";
 import { digestAt, lastOf, payloadAt } from "../../../wire/entries.ts";
@@ -102,7 +103,7 @@ function isOnDisk({ disk }: SimNode, { term, index, hash }: Certificate): boolea
 }
 
 /**
- * I42, I43: the log of each node, replayed from genesis, gives its state; each request in it takes effect once; and the balances add
+ * I42, I43: the log of each node, replayed from genesis, gives its state; each request in it takes effect once, unless it is below its client's window; and the balances add
  * up to what was paid in.
  */
 export function replayedFromGenesis(): Invariant {
@@ -114,11 +115,14 @@ export function replayedFromGenesis(): Invariant {
     const { appliedIndex, io } = node.actors.applier;
     const ledger = createLedger();
     const done = new Set<string>();
+    const highest = new Map<number, number>();
     let paidIn = zero;
     for (const { first, entries } of node.disk.segments()) {
       for (let row = 0; row < entries.count && first + row <= appliedIndex; row++) {
-        const request = `${entries.clients[row]}/${entries.requests[row]}`;
-        if (done.has(request)) continue;
+        const [client = 0, number = 0] = [entries.clients[row], entries.requests[row]];
+        const request = `${client}/${number}`;
+        if (done.has(request) || number <= (highest.get(client) ?? 0) - requestWindowWidth) continue;
+        highest.set(client, Math.max(number, highest.get(client) ?? 0));
         done.add(request);
         const payload = payloadAt(entries, row);
         const { ok } = apply(ledger, payload);

@@ -1,0 +1,65 @@
+/** The events and effects of the client's core: all that its host has to know. */
+import type { InForce } from "../../wire/configuration.ts";
+import type { ConfigurationProof, NodeId, RequestId } from "../../wire/types.ts";
+import type { Job, SignedCommand } from "./command.ts";
+import type { Agreement } from "./matching.ts";
+import type { Answer, Query } from "./queries.ts";
+
+export type Event =
+  | { readonly kind: "opened"; readonly node: NodeId }
+  | { readonly kind: "closed"; readonly node: NodeId }
+  /** The core may keep the frame. */
+  | { readonly kind: "frame"; readonly node: NodeId; readonly frame: Uint8Array }
+  /** Every `tickMs`. */
+  | { readonly kind: "tick" }
+  /** The answer to the effect `wake`. */
+  | { readonly kind: "woken" }
+  /** The answer to the effect `alarm`. */
+  | { readonly kind: "alarm" }
+  /** Signs and sends a job's payloads. */
+  | { readonly kind: "start"; readonly job: Job }
+  /** Sends commands that were signed before, by this client or by another. The job has no payloads. */
+  | { readonly kind: "carry"; readonly job: Job; readonly commands: readonly SignedCommand[] }
+  /** The answer to the effect `record`, once the record is durable. */
+  | { readonly kind: "recorded"; readonly job: Job; readonly commands: readonly SignedCommand[] }
+  | { readonly kind: "cancel"; readonly job: Job }
+  | { readonly kind: "ask"; readonly query: Query }
+  | { readonly kind: "forget"; readonly query: Query }
+  /** Asks each connected node for the configuration, unless it was asked within `withinMs`. */
+  | { readonly kind: "survey"; readonly withinMs: number };
+
+export type Effect =
+  /** A repeat may be left out while the connection has a long backlog. */
+  | { readonly kind: "send"; readonly node: NodeId; readonly frame: Uint8Array; readonly isRepeat: boolean }
+  /** This node sends no answers, but has received the frames so far. */
+  | { readonly kind: "arrived"; readonly node: NodeId }
+  /** Asks for `woken`: after the input that waits, or before it if `isUrgent`. */
+  | { readonly kind: "wake"; readonly isUrgent: boolean }
+  /** Asks for `alarm` after this time, which is shorter than a tick. */
+  | { readonly kind: "alarm"; readonly ms: number }
+  | { readonly kind: "record"; readonly job: Job; readonly commands: readonly SignedCommand[] }
+  /** A command has its result, or its last refusal. */
+  | { readonly kind: "ended"; readonly job: Job; readonly position: number; readonly agreement: Agreement }
+  /**
+   * A job's last effect. Unless it is complete, it was cancelled or has thrown `error`, and `requests` are its signed commands without an
+   * end: they may still take effect.
+   */
+  | {
+      readonly kind: "finished";
+      readonly job: Job;
+      readonly isComplete: boolean;
+      readonly requests: readonly RequestId[];
+      readonly error?: unknown;
+    }
+  | { readonly kind: "answered"; readonly query: Query; readonly answer: Answer }
+  /** A change of the members is proven: the host dials the nodes of this configuration. */
+  | { readonly kind: "configured"; readonly inForce: InForce; readonly proof: ConfigurationProof }
+  /** f+1 of its validators have confirmed this configuration: the host may store it. */
+  | { readonly kind: "confirmed"; readonly inForce: InForce }
+  /** Validators confirm two different changes, so nothing that they say can be believed: the host closes the client. */
+  | { readonly kind: "conflict"; readonly reason: string };
+
+export type Emit = (effect: Effect) => void;
+
+/** How often the client looks for requests to repeat, and so the pause between chunks of them. */
+export const tickMs = 50;

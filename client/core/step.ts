@@ -1,0 +1,257 @@
+/**
+ * The client's core: every decision about numbers, repeats, nodes and answers, as `step(state, event, now) -> effects`. It has no
+ * sockets, timers or clocks. client/session.ts is its host in programs, and test/sim/client.ts in the simulator.
+ *
+ * In    the events of protocol.ts, with the time in milliseconds on a monotonic clock
+ * Out   the effects of protocol.ts, which the host carries out in their order
+ * Owns  the commands and queries under way
+ * Rule  docs/internals/requests.md, Clients
+ */
+import { helloIdOf } from "../../wire/answer-tree.ts";
+import { addNode, askNext, askNode, receiveConfiguration, removeNode } from "../../wire/configuration-poll.ts";
+import { beginsWith } from "../../wire/signed-prefix.ts";
+import type { NodeId, RequestId } from "../../wire/types.ts";
+import { type Agreement, forgetClaims, matchFrame } from "./matching.ts";
+import { addNumberSource, endNumberingGrace, finishNumbering } from "./numbering.ts";
+import {
+  addConnected,
+  chooseAnother,
+  chosenNode,
+  considerLeader,
+  countAgreements,
+  endGrace,
+  removeConnected,
+  rotate,
+} from "./preference.ts";
+import { type Effect, type Event, tickMs } from "./protocol.ts";
+import {
+  cancelJob,
+  carryCommands,
+  resumePump,
+  sendSigned,
+  sentEnvelopes,
+  settleRequest,
+  startJob,
+  takeTurn,
+} from "./pump.ts";
+import { askAgain, askNewcomer, continueQueries, fillWindow, forgetQuery, receiveAnswer } from "./queries.ts";
+import { dueRequests, endSilence, excuseStall, isChosenLate, lateRequest, repeatAll } from "./retry.ts";
+import { chooseSpare, endOfSpare, endSpare, type SpareEnd, sparingRequestsMax } from "./spare-nodes.ts";
+import { answeringNodes, newestOf, type State } from "./state.ts";
+
+/** How long the first connection waits for the others before commands are sent without them. */
+const graceMs = 250;
+/** The most requests under way that are sent again at once on a new connection; more wait for the retry. */
+const greetingRequestsMax = 256;
+
+export function step(state: State, event: Event, now: number): Effect[] {
+  const { pump, queries } = state;
+  const numbering = pump.signing?.numbering;
+  handle(state, event, now);
+  if (numbering !== undefined && finishNumbering(numbering, now)) resumePump(pump, now);
+  if (queries !== undefined) fillWindow(queries, now);
+  return state.effects.splice(0);
+}
+
+function handle(state: State, event: Event, now: number): void {
+  const { pump, queries, preference } = state;
+  switch (event.kind) {
+    case "opened":
+      onOpened(state, event.node, now);
+      return;
+    case "closed":
+      onClosed(state, event.node, now);
+      return;
+    case "frame":
+      onFrame(state, event.node, event.frame, now);
+      return;
+    case "tick":
+      onTick(state, now);
+      return;
+    case "woken":
+      takeTurn(pump, now);
+      return;
+    case "alarm":
+      if (queries !== undefined) continueQueries(queries, now);
+      return;
+    case "start":
+      startJob(pump, event.job);
+      return;
+    case "carry":
+      carryCommands(pump, event.job, event.commands, now);
+      return;
+    case "recorded":
+      sendSigned(pump, event.job, event.commands, chosenNode(preference));
+      return;
+    case "cancel":
+      if (event.job.open.size > 0) cancelJob(pump, event.job);
+      resumePump(pump, now);
+      return;
+    case "ask":
+      queries?.waiting.add(event.query);
+      return;
+    case "forget":
+      if (queries !== undefined) forgetQuery(queries, event.query);
+      return;
+    case "survey":
+      survey(state, event.withinMs, now);
+      return;
+    default:
+      event satisfies never;
+  }
+}
+
+function onOpened(state: State, node: NodeId, now: number): void {
+  const { preference, pump, queries, poller } = state;
+  greet(state, node);
+  addConnected(preference, node);
+  if (state.grace === "unbegun") state.grace = now + graceMs;
+  if (pump.signing !== undefined) addNumberSource(pump.signing.numbering, node, now);
+  repeatTo(state, node);
+  if (queries !== undefined) askNewcomer(queries, node);
+  if (poller !== undefined) addNode(poller, node, now);
+  resumePump(pump, now);
+}
+
+function onClosed(state: State, node: NodeId, now: number): void {
+  const { preference, retry, poller } = state;
+  if (node === preference.chosen) repeatAll(retry);
+  removeConnected(preference, node);
+  askSpareAgain(state, "missing", now);
+  if (poller !== undefined) removeNode(poller, node, now);
+}
+
+function onFrame(state: State, node: NodeId, frame: Uint8Array, now: number): void {
+  const { queries, matching, poller, preference } = state;
+  if (beginsWith(frame, state.logPrefix) || (queries !== undefined && receiveAnswer(queries, node, frame, now))) return;
+  const before = newestOf(state);
+  if (poller !== undefined && receiveConfiguration(poller, node, frame, now)) {
+    if (newestOf(state) !== before) adoptConfiguration(state, now);
+    return;
+  }
+  const named = preference.named.get(node);
+  const agreements = matchFrame(matching, node, frame);
+  const leader = preference.named.get(node);
+  if (leader !== named && leader !== undefined) followLeader(state, leader, now);
+  settle(state, agreements, now);
+}
+
+/** Another leader needs the word of spare validators too. A liar can name one at any time, so the pause grows as for a missing answer. */
+function followLeader(state: State, leader: NodeId, now: number): void {
+  const { preference } = state;
+  if (leader !== preference.leader) askSpareAgain(state, "missing", now);
+  considerLeader(preference, leader);
+}
+
+/** Counts only the answers of the newest configuration's nodes from now on. */
+function adoptConfiguration(state: State, now: number): void {
+  const { config, validators, matching, preference, queries } = state;
+  askSpareAgain(state, "over", now);
+  validators.clear();
+  for (const [node, key] of answeringNodes(newestOf(state).configuration, config.trust)) validators.set(node, key);
+  forgetClaims(matching);
+  preference.needed = matching.agreeing;
+  preference.named.clear();
+  for (const node of preference.connected) repeatTo(state, node);
+  if (queries !== undefined) askAgain(queries, now);
+}
+
+function settle(state: State, agreements: readonly Agreement[], now: number): void {
+  const { retry, preference, pump, matching, pending, spare } = state;
+  const [first] = agreements;
+  if (first === undefined) return;
+  endSilence(retry, agreements, now);
+  countAgreements(preference, agreements.length);
+  const { chosen, leader } = preference;
+  const isChosenSpare = chosen !== undefined && spare.nodes.includes(chosen);
+  if (isChosenLate(retry, first, chosen === leader ? leader : undefined)) {
+    // A spare validator is never the first to answer, so that says nothing about it.
+    if (isChosenSpare) askSpareAgain(state, "missing", now);
+    else chooseAnother(preference);
+  } else if (isChosenSpare && first.request !== retry.lateRequest) state.emit({ kind: "arrived", node: chosen });
+  if (matching.isBusy && pending.requests.size + agreements.length <= sparingRequestsMax)
+    spareOthers(state, first, now);
+  for (const agreement of agreements) settleRequest(pump, agreement, now);
+  if (pump.queue.size === 0) rotate(preference, now);
+  resumePump(pump, now);
+}
+
+function spareOthers({ spare, preference, pump, emit }: State, { nodes }: Agreement, now: number): void {
+  const identity = pump.signing?.identity;
+  if (identity === undefined) return;
+  const chosen = chosenNode(preference);
+  for (const node of chooseSpare(spare, nodes, preference, now)) {
+    // Its word about the leader would become outdated.
+    preference.named.delete(node);
+    const frame = identity.hello(helloIdOf(node === chosen ? "spareLeader" : "spare", node));
+    emit({ kind: "send", node, frame, isRepeat: false });
+  }
+}
+
+function onTick(state: State, now: number): void {
+  const { retry, pending, preference, pump, poller, queries } = state;
+  const stallMs = now - (state.tickedAt ?? now) - tickMs;
+  state.tickedAt = now;
+  if (stallMs > tickMs) excuseStall(retry, stallMs);
+  if (typeof state.grace === "number" && now >= state.grace) {
+    state.grace = "over";
+    endGrace(preference);
+    if (pump.signing !== undefined) endNumberingGrace(pump.signing.numbering);
+    resumePump(pump, now);
+  }
+  showLateRequest(state, now);
+  const due = dueRequests(retry, pending, now);
+  if (due.silent) chooseAnother(preference);
+  const spareEnd = due.silent ? "over" : endOfSpare(state.spare, pending, now);
+  if (spareEnd !== undefined) askSpareAgain(state, spareEnd, now);
+  // A node answers only so many connections of one client: those that have greeted it last.
+  if (due.silent) for (const node of preference.connected) greet(state, node);
+  if (poller !== undefined) askNext(poller, now, due.silent);
+  if (queries !== undefined) continueQueries(queries, now);
+  state.repeated += due.requests.length;
+  repeat(state, due.requests, preference.connected);
+}
+
+/** Sends a late command to all validators but the chosen one, which has it already. */
+function showLateRequest(state: State, now: number): void {
+  const { retry, pending, preference, pump, emit } = state;
+  const late = lateRequest(retry, pending, now);
+  const [frame] = sentEnvelopes(pump, late === undefined ? [] : [late]);
+  if (frame === undefined) return;
+  for (const node of preference.connected)
+    if (node !== preference.chosen) emit({ kind: "send", node, frame, isRepeat: true });
+}
+
+function askSpareAgain(state: State, end: SpareEnd, now: number): void {
+  for (const node of endSpare(state.spare, end, now)) {
+    greet(state, node);
+    // It may have left their answers out.
+    repeatTo(state, node);
+  }
+}
+
+function greet({ config, emit }: State, node: NodeId): void {
+  emit({ kind: "send", node, frame: config.greeting(node), isRepeat: false });
+}
+
+/** Requests under way may have been lost with this validator's last connection, or with its last process. */
+function repeatTo(state: State, node: NodeId): void {
+  const { requests, bytes } = state.pending;
+  if (requests.size <= greetingRequestsMax && bytes <= state.config.limits.chunkBytesMax)
+    repeat(state, requests.keys(), [node]);
+}
+
+/** A batch needs the client's signature. */
+function repeat({ pump, emit }: State, requests: Iterable<RequestId>, nodes: Iterable<NodeId>): void {
+  const envelopes = sentEnvelopes(pump, requests);
+  if (envelopes.length === 0) return;
+  const frames = pump.signing === undefined ? envelopes : [pump.signing.identity.batch(envelopes)];
+  for (const node of nodes) for (const frame of frames) emit({ kind: "send", node, frame, isRepeat: true });
+}
+
+function survey({ poller }: State, withinMs: number, now: number): void {
+  if (poller === undefined) return;
+  for (const node of poller.connected) {
+    if (now - (poller.askedAt.get(node) ?? Number.NEGATIVE_INFINITY) >= withinMs) askNode(poller, node, now);
+  }
+}

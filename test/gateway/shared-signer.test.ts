@@ -1,0 +1,47 @@
+/** Two programs with one client's key send signed commands under the same number through a gateway. */
+import test, { type ExecutionContext } from "ava";
+import { renderGenesis } from "../../cluster/files/genesis-file.ts";
+import { opensslEngine } from "../../pools/openssl.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import { base64Of } from "../../sdk/base64.ts";
+import { checkAnswers } from "../../sdk/check-answers.ts";
+import { signCommand, signGreeting } from "../../sdk/sign.ts";
+import { clusterIdOf } from "../../wire/genesis.ts";
+import { testClient } from "../client/test-cluster.ts";
+import { gatewayTo, jsonIn } from "./running-gateway.ts";
+
+async function setUp(t: ExecutionContext) {
+  const gateway = await gatewayTo(t, ["honest", "honest", "honest", "honest"]);
+  const { genesis, clientKey } = gateway.cluster;
+  const cluster = clusterIdOf(sha256, genesis);
+  const sign = async (message: Uint8Array) => opensslEngine.sign(message, clientKey.secretSeed);
+  const signer = { client: testClient, sign };
+  const greetings = await Promise.all([1, 2, 3, 4].map((node) => signGreeting(cluster, signer, node).then(base64Of)));
+  return {
+    file: JSON.parse(renderGenesis(genesis)),
+    signed: async (text: string) => base64Of(await signCommand(cluster, signer, 5, Buffer.from(text))),
+    post: async (body: object) => jsonIn(await gateway.post("/v1/signed", JSON.stringify({ ...body, greetings }))),
+  };
+}
+
+test("of two commands with one number, one gets its result, and the other a proof that it never takes effect", async (t) => {
+  const { file, signed, post } = await setUp(t);
+  const envelopes = [await signed("CreateAccount a"), await signed("CreateAccount b")];
+  const answers = await Promise.all(envelopes.map((one) => post({ signed: one })));
+  const winner = answers.findIndex(({ ok }) => ok === true);
+  t.like(answers[winner], { text: `Created Account: "${"ab"[winner]}"` });
+  t.like(answers[1 - winner], { code: "gone", effect: "never" });
+  const isOwn = (at: number) =>
+    checkAnswers(file, { client: testClient, request: 5, signed: envelopes[at] ?? "" }, Object(answers[winner]).answers)
+      .ok;
+  t.deepEqual([isOwn(winner), isOwn(1 - winner)], [true, false]);
+});
+
+test("equal envelopes with two keys are one command, which a sender can ask to have refused", async (t) => {
+  const { signed, post } = await setUp(t);
+  const envelope = await signed("CreateAccount a");
+  for (const _ of [1, 2])
+    t.like(await post({ signed: envelope, key: "first", exclusive: true }), { ok: true, index: 1 });
+  t.like(await post({ signed: envelope, key: "second", exclusive: true }), { code: "key-reused", effect: "never" });
+  t.like(await post({ signed: envelope, key: "third" }), { ok: true, index: 1 });
+});
