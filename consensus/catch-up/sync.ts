@@ -72,6 +72,8 @@ export function askIfStalled(state: State): Effect[] {
 export function askAhead(state: State, node: NodeId): Effect[] {
   const { tick, config, sync } = state;
   if (tick - sync.aheadTick < 2 * config.heartbeatTicks) return [];
+  // Asking again would start an answer that comes in parts from its beginning, and on a slow link it would never end.
+  if (sync.gathered !== undefined && tick - sync.fetchTick < 2 * config.heartbeatTicks) return [];
   state.sync.aheadTick = tick;
   const value: SyncRequest = { node: config.self, fromIndex: (commitIndexOf(state) + 1) as LogIndex, want: undefined };
   return [{ kind: "send", message: { kind: "body", to: [node], body: { $case: "syncRequest", value } } }];
