@@ -5,6 +5,7 @@ import { DatabaseSync } from "node:sqlite";
 import { brotliDecompressSync } from "node:zlib";
 import test from "ava";
 import fc from "fast-check";
+import { closeKeys, openKeys, readNote, writeNote } from "../../gateway/commands/keys.ts";
 import type { Chunk } from "../../gateway/replica/chunk.ts";
 import { openResults, type Results } from "../../gateway/replica/results.ts";
 import { Damaged } from "../../gateway/replica/results-file.ts";
@@ -16,6 +17,7 @@ import { temporaryFolder } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { eventually, makeCluster } from "../e2e/cluster-processes.ts";
 import { certificate } from "../ledger/signed-cluster.ts";
+import { gatewayTo, jsonIn } from "./running-gateway.ts";
 
 const digest = (byte: number) => new Uint8Array(32).fill(byte) as Digest;
 const rowOf = (index: number) => `a/b.t[${index % 5}]`;
@@ -140,4 +142,34 @@ test("a gateway computes a damaged result again, in the newest chunk or an older
     }
     t.regex(notes.join("\n"), /results.sqlite is damaged \(at entry \d+\); that part is computed again/);
   }
+});
+
+test("a damaged result of an idempotency key is reported, not repeated", async (t) => {
+  const { post, data } = await gatewayTo(t, ["honest"]);
+  const changes = [
+    "outcome = CAST(replace(outcome, 'Ann', 'Anm') AS BLOB)",
+    "log_index = log_index + 8",
+    "nodes = nodes || ' 3'",
+  ];
+  for (const [i, change] of changes.entries()) {
+    const send = async () =>
+      jsonIn(await post("/v1/commands", `CreateAccount Ann${i}`, { "Idempotency-Key": `k${i}` }));
+    t.like(await send(), { ok: true });
+    using db = new DatabaseSync(join(data, "keys.sqlite"), { timeout: 10_000 });
+    db.exec(`UPDATE command SET ${change} WHERE key = 'k${i}'`);
+    const { effect, detail } = await send();
+    t.is(effect, "unknown");
+    t.regex(String(detail), /keys.sqlite is damaged/);
+  }
+});
+
+test("so is a damaged note with a result", (t) => {
+  const folder = temporaryFolder();
+  t.teardown(folder.remove);
+  const keys = openKeys(folder.path, { keyHours: 1, keyBytesMax: 2 ** 20 });
+  t.teardown(() => closeKeys(keys));
+  writeNote(keys, "k", "result", "1234567");
+  t.is(readNote(keys, "k", "result"), "1234567");
+  keys.db.exec("UPDATE note SET text = '9234567' WHERE name = 'result'");
+  t.throws(() => readNote(keys, "k", "result"), { message: /keys.sqlite is damaged/ });
 });
