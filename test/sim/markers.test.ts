@@ -11,7 +11,7 @@ const seedsWithoutReports = [253, 682, 857];
 
 /** Validators that change often, and nodes that fall meanwhile. */
 const changing = { nodes: 4, changeEveryMs: 150, formerCutEveryMs: 500, crashEveryMs: 60, downMs: 200 };
-const changingSeeds = [6, 7, 8, 9, 15, 32];
+const changingSeeds = [6, 7, 8, 9, 15, 32, 36];
 
 /** Nodes that prune all the time. */
 const pruning = { nodes: 4, checkpointEvery: 12, keepEntries: 1, coreOnly: true, commands: 60 };
