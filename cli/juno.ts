@@ -6,8 +6,9 @@ import { enlargeStack } from "./enlarge-stack.ts";
 const { stdin, stdout, stderr, env, versions, argv } = process;
 // A reader that stops early, such as `head`, is not an error.
 stdout.on("error", (error: NodeJS.ErrnoException) => {
-  if (error.code !== "EPIPE") throw error;
-  process.exit();
+  if (error.code === "EPIPE") process.exit();
+  // `juno up` handles its own errors.
+  if (stdout.listenerCount("error") === 1) throw error;
 });
 const tooOld = tooOldNode(versions.node);
 if (tooOld === undefined) {

@@ -1,9 +1,10 @@
 /** A node's configuration: a TOML file, overridden by environment variables and then by flags. */
-import { availableParallelism } from "node:os";
+
 import type { Checked } from "../wire/types.ts";
 import { unreadable } from "./files/because.ts";
 import { readTextFile } from "./files/text-file.ts";
 import { juno } from "./juno-command.ts";
+import { verifierThreads } from "./processors.ts";
 import type { Environment, Overrides } from "./settings/layers.ts";
 import { type NodeConfigFile, nodeKeys } from "./settings/node-keys.ts";
 import { type Contradiction, type Origins, readSettings } from "./settings/read-settings.ts";
@@ -18,7 +19,7 @@ export function readNodeConfig(file: string, env: Environment, overrides: Overri
   const read = readNodeSettings(file, env, overrides);
   if (!read.ok) return read;
   const { peer, verifier, ...rest } = read.value.settings;
-  const threads = verifier.threads === 0 ? Math.max(1, Math.floor(availableParallelism() / 2)) : verifier.threads;
+  const threads = verifier.threads === 0 ? verifierThreads(1) : verifier.threads;
   const peers = peer.filter(({ id }) => id !== rest.node.id);
   return { ok: true, value: { ...rest, verifier: { ...verifier, threads }, peers } };
 }

@@ -11,12 +11,14 @@
  * It logs its status on SIGUSR2, installs no other signal handlers, and never ends the process.
  */
 import { setFlagsFromString } from "node:v8";
-import { type Logger, pino } from "pino";
+import type { Logger } from "pino";
 import { lockFolder } from "../ledger/store/lock.ts";
 import type { Checked } from "../wire/types.ts";
 import { endFirstStart } from "./files/first-start.ts";
 import { flawOfOldStore, noteReached } from "./files/reached.ts";
+import { stuckMs } from "./http/limits.ts";
 import { openHttp } from "./http/open-http.ts";
+import { stuckText } from "./http/readiness.ts";
 import { startLastingNode } from "./node/lasting-node.ts";
 import { setUpNode } from "./node/node-setup.ts";
 import { isAbortedStart, type NodeEvents, type RunningNode } from "./node/start-node.ts";
@@ -25,6 +27,7 @@ import { controlPath } from "./status/control-path.ts";
 import { startingStatus } from "./status/idle-status.ts";
 import type { NodeStatus, Replayed, Wanted } from "./status/node-status.ts";
 import { type Closable, serveControl } from "./status/serve-control.ts";
+import { openTextLog } from "./text-log.ts";
 import { watchExpiry } from "./tls/expiry.ts";
 
 export type NodeProcess = {
@@ -33,6 +36,8 @@ export type NodeProcess = {
   readonly stop: () => Promise<void>;
   /** Resolves with the reason if the node fails; it is stopped then. */
   readonly failed: Promise<string>;
+  /** The reason as soon as the node has failed, also during a stop, or was stopped while it was stuck. */
+  readonly failure: () => string | undefined;
 };
 
 /**
@@ -51,7 +56,7 @@ const reachedEveryMs = 60_000;
  * change of the configuration removes.
  */
 export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<NodeStart> {
-  const logger = loggerOf(config);
+  const logger = await loggerOf(config);
   const setup = setUpNode(config);
   if (!setup.ok) return { ok: false, reason: setup.reason, configuration: true };
   const lock = lockFolder(config.node.data);
@@ -95,7 +100,13 @@ export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<N
     );
   };
   process.on("SIGUSR2", report);
-  const note = async (): Promise<void> => noteReached(config.node.key, (await running.status("brief")).durable);
+  const note = async (): Promise<NodeStatus> => {
+    const now = await running.status("brief");
+    noteReached(config.node.key, now.durable);
+    return now;
+  };
+  const watching = watchActors(running, logger);
+  let failure: string | undefined;
   const noting = setInterval(() => void note().catch(() => undefined), reachedEveryMs).unref();
   const stopWarning = watchExpiry(setup.value.tls, (text) => logger.warn(text));
   const stopNode = async (): Promise<void> => {
@@ -103,19 +114,25 @@ export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<N
     process.off("SIGUSR2", report);
     clearInterval(noting);
     clearInterval(tuning);
+    clearInterval(watching);
     // An actor that has failed answers no more.
-    await Promise.race([note(), running.failed]).catch(() => undefined);
+    const last = await Promise.race([note(), running.failed]).catch(() => undefined);
+    if (last?.stuck?.includes("log")) {
+      failure ??= stuckText(last.stuck);
+      logger.fatal(failure);
+    }
     await Promise.all([control?.close(), http?.close()]);
     await running.stop();
     lock.value.release();
   };
   if (running.addresses.peers !== "") logger.info({ ...running.addresses, ...config.verifier }, "listening");
   const failed = running.failed.catch(async (error: Error) => {
+    failure = error.message;
     logger.fatal(error.message);
     await stopNode();
     return error.message;
   });
-  return { ok: true, value: { addresses: running.addresses, stop: stopNode, failed } };
+  return { ok: true, value: { addresses: running.addresses, stop: stopNode, failed, failure: () => failure } };
 }
 
 /** The node, the reason why it did not start, or "stopped" if it was stopped during its start. */
@@ -139,16 +156,24 @@ function tuneHeapLater(): NodeJS.Timeout {
   return timer.unref();
 }
 
-function loggerOf(config: NodeConfig): Logger {
-  const { level, pretty } = config.log;
+async function loggerOf({ node, log: { level, pretty } }: NodeConfig): Promise<Logger> {
   const readable = pretty === "always" || (pretty === "auto" && process.stderr.isTTY);
-  const base = { node: config.node.name };
-  if (!readable) return pino({ level, base }, pino.destination({ dest: 2, sync: true }));
-  return pino({
-    level,
-    base,
-    transport: { target: "pino-pretty", options: { destination: 2, ignore: "pid,hostname" } },
-  });
+  if (!readable) return openTextLog(node.name, level);
+  const { prettyFactory } = await import("pino-pretty");
+  return openTextLog(node.name, level, prettyFactory({ ignore: "pid,hostname" }));
+}
+
+/** Keeps a question open at each actor, so that a stuck one is noticed although nobody asks. Logs each change. */
+function watchActors(node: RunningNode, logger: Logger): NodeJS.Timeout {
+  let before = "";
+  const look = async (): Promise<void> => {
+    const { stuck = [] } = await node.status("brief");
+    if (stuck.join() === before) return;
+    before = stuck.join();
+    if (stuck.length > 0) logger.error(stuckText(stuck));
+    else logger.info("all actors answer again");
+  };
+  return setInterval(() => void look().catch(() => undefined), stuckMs / 2).unref();
 }
 
 /** Logs the progress of a long replay, at most once a second. */

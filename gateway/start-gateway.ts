@@ -17,7 +17,7 @@ import { openClientOf } from "../client/open-client.ts";
 import { because } from "../cluster/files/because.ts";
 import { type GatewayConfig, keyDefaults } from "../cluster/gateway-config.ts";
 import { formatHttpAddress, parseHttpAddress } from "../cluster/http/address.ts";
-import type { ReadyCheck } from "../cluster/http/readiness.ts";
+import { type ReadyCheck, sickHelp } from "../cluster/http/readiness.ts";
 import type { Environment } from "../cluster/settings/layers.ts";
 import { readTls } from "../cluster/settings/tls-setting.ts";
 import { observe } from "../cluster/status/histogram.ts";
@@ -63,6 +63,8 @@ export type RunningGateway = {
   /** With the real port. */
   readonly url: string;
   readonly stop: () => Promise<void>;
+  /** Why its keys or its replica do not work; after a stop, why they did not at the end. */
+  readonly failure: () => string | undefined;
 };
 
 type Refused = {
@@ -83,12 +85,14 @@ export async function startGateway(
   const stopping = new AbortController();
   const again = { ...config, gateway: { ...config.gateway, listen: url } };
   let current = Promise.resolve(started.value);
+  let newest = started.value;
   const startAgain = async (old: StartedGateway): Promise<StartedGateway> => {
     if (stopping.signal.aborted) return old;
     await old.stop();
     const next = await startUntilItWorks(again, surroundings, stopping.signal);
     void next?.restart.then(onRestart);
-    return next ?? old;
+    newest = next ?? old;
+    return newest;
   };
   const onRestart = (what: string): void => {
     surroundings.onNote("info", `starting again with ${what}`);
@@ -99,7 +103,7 @@ export async function startGateway(
     stopping.abort();
     await (await current).stop();
   };
-  return { ok: true, value: { url, stop } };
+  return { ok: true, value: { url, stop, failure: () => newest.failure() } };
 }
 
 /** Undefined if the signal ends the attempts. Reports each new reason for which one fails. */
@@ -186,7 +190,12 @@ async function startOnce(
     /^http:/,
     config.tls === undefined ? "http:" : "https:",
   );
-  return { ok: true, value: { url, restart, stop: () => running.disposeAsync() } };
+  const failure = (): string | undefined => failureOf(keys.value, replica.value);
+  return { ok: true, value: { url, restart, failure, stop: () => running.disposeAsync() } };
+}
+
+function failureOf(keys: Keys, replica: ReplicaLink): string | undefined {
+  return keys.failure ?? replica.progress().failure;
 }
 
 function whenToRestart(
@@ -295,10 +304,15 @@ function routesOf({
     ...memberRoutes(replica),
     ...consoleRoutes(),
     ...probeRoutes({
-      checks: () => [logCheck(replica.progress()), connectionCheck(client, validators())],
+      checks: () => [
+        logCheck(replica.progress()),
+        connectionCheck(client, validators()),
+        ...(keys.failure === undefined ? [] : [{ name: "keys", ok: false, detail: keys.failure }]),
+      ],
       metrics: () =>
         metricsText(metrics, facts, {
           ...progressGauges(replica.progress()),
+          juno_sick: { help: sickHelp, samples: [[{}, Number(failureOf(keys, replica) !== undefined)]] },
           juno_gateway_keys_used_ratio: {
             help: "The share of keyBytesMax that keys take. At 1, new commands are refused.",
             samples: [[{}, keys.bytes / keys.keyBytesMax]],

@@ -1,9 +1,10 @@
 /** `juno gateway`: runs the HTTP gateway until a signal stops it. */
 import { constants, setPriority } from "node:os";
-import { pino } from "pino";
 import { readGatewayConfig } from "../../cluster/gateway-config.ts";
+import { gatewayDrainMs, stuckMs } from "../../cluster/http/limits.ts";
 import { endProcess } from "../../cluster/ops/launch/end-process.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
+import { openTextLog } from "../../cluster/text-log.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -25,7 +26,7 @@ export async function gateway(this: Context, flags: GatewayFlags): Promise<void>
     return;
   }
   setPriority(niceness);
-  const logger = pino({ base: { node: "gateway" } }, pino.destination({ dest: 2, sync: true }));
+  const logger = openTextLog("gateway");
   const started = await startGateway(config.value, {
     env: this.process.env,
     onNote: (level, text) => logger[level](text),
@@ -39,6 +40,13 @@ export async function gateway(this: Context, flags: GatewayFlags): Promise<void>
   if (!signals.stop.aborted) {
     await new Promise((resolve) => signals.stop.addEventListener("abort", resolve, { once: true }));
   }
+  const late = setTimeout(() => {
+    logger.fatal("the gateway cannot finish its stop; check the disk");
+    endProcess(exitCodes.failed);
+  }, gatewayDrainMs + stuckMs);
   await started.value.stop();
+  clearTimeout(late);
   signals.dispose();
+  const failure = started.value.failure();
+  if (failure !== undefined) fail(this, exitCodes.failed, `the gateway has stopped with a failure: ${failure}`);
 }

@@ -15,7 +15,9 @@ const stopMsMax = 1_800;
 
 export async function start(this: Context, flags: StartFlags): Promise<void> {
   const signals = listenToStopSignals();
-  const endLate = (): unknown => setTimeout(endProcess, stopMsMax, exitCodes.ok).unref();
+  let failureSoFar = (): string | undefined => undefined;
+  const end = (): never => endProcess(failureSoFar() === undefined ? exitCodes.ok : exitCodes.failed);
+  const endLate = (): unknown => setTimeout(end, stopMsMax).unref();
   signals.stop.addEventListener("abort", endLate, { once: true });
   signals.kill.addEventListener("abort", () => endProcess(exitCodes.failed), { once: true });
   const overrides = overridesOf(flags.set ?? []);
@@ -36,12 +38,14 @@ export async function start(this: Context, flags: StartFlags): Promise<void> {
     return;
   }
   const node = started.value;
+  failureSoFar = node.failure;
   const stopped = new Promise<undefined>((resolve) => {
     if (signals.stop.aborted) resolve(undefined);
     else signals.stop.addEventListener("abort", () => resolve(undefined), { once: true });
   });
-  const failure = await Promise.race([node.failed, stopped]);
+  await Promise.race([node.failed, stopped]);
   await node.stop();
   signals.dispose();
+  const failure = node.failure();
   if (failure !== undefined) fail(this, exitCodes.failed, `the node has stopped: ${failure}`);
 }

@@ -12,3 +12,6 @@ export const tokenCharactersMax: number = headerBytesMax - 1024;
 
 /** How long a stopping gateway waits for results. Then requests are answered with what is known. */
 export const gatewayDrainMs = 5_000;
+
+/** A thread that has not answered for this long is stuck, usually in a call that waits for the disk. Commands end far sooner. */
+export const stuckMs = 10_000;

@@ -3,7 +3,7 @@
 import type { NodeStatus } from "../status/node-status.ts";
 import { catchUpGauges } from "./catch-up-gauges.ts";
 import { histogram, type Labels, metric, type Sample } from "./metrics-text.ts";
-import { connectedValidators, isValidator } from "./readiness.ts";
+import { connectedValidators, isValidator, sickHelp } from "./readiness.ts";
 
 /** Facts that do not change while a node runs. */
 export type NodeFacts = {
@@ -148,8 +148,9 @@ function quorumMetrics(status: NodeStatus): string[] {
   ];
 }
 
-function diskMetrics({ counters: { store = {} } }: NodeStatus): string[] {
+function diskMetrics({ counters: { store = {} }, stuck }: NodeStatus): string[] {
   return [
+    gauge("juno_sick", sickHelp, Number(stuck !== undefined)),
     gauge(
       "juno_kept_results_bytes",
       "Room of the results kept for repeats, in memory and on the disk.",

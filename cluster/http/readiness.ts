@@ -1,6 +1,7 @@
 /** The checks that decide whether a node is ready. */
 import { quorumOf } from "../../wire/quorum.ts";
 import type { NodeStatus } from "../status/node-status.ts";
+import { stuckMs } from "./limits.ts";
 
 export type ReadyCheck = { readonly name: string; readonly ok: boolean; readonly detail: string };
 
@@ -21,10 +22,17 @@ export function connectedValidators(
   };
 }
 
+export const sickHelp = "1 while a thread is stuck, or the disk refuses what this process needs.";
+
+export function stuckText(parts: readonly string[]): string {
+  return `no answer from ${parts.join(", ")} for more than ${stuckMs / 1000} s; check the disk`;
+}
+
 export function readyChecks(status: NodeStatus): ReadyCheck[] {
-  const { starting, leader, left, catchUp, commitIndex } = status;
+  const { starting, leader, left, catchUp, commitIndex, stuck } = status;
   const { validators, quorum, connected } = connectedValidators(status);
   return [
+    ...(stuck === undefined ? [] : [{ name: "actors", ok: false, detail: stuckText(stuck) }]),
     ...(left === undefined ? [] : [{ name: "state", ok: false, detail: `differed at index ${left.index}` }]),
     {
       name: "log",

@@ -1,8 +1,9 @@
 /** Chooses the layout of threads for a node whose configuration says `auto`. */
-import { availableParallelism, hostname, networkInterfaces } from "node:os";
+import { hostname, networkInterfaces } from "node:os";
 import { parseAddress } from "../../transport/address.ts";
 import { isLoopback } from "../http/address.ts";
 import type { NodeConfig } from "../node-config.ts";
+import { usableProcessors } from "../processors.ts";
 import type { Layout } from "../threads/layout.ts";
 import { hadLongCommands } from "../threads/long-commands.ts";
 import { measureSyncMs } from "./sync-time.ts";
@@ -37,7 +38,7 @@ export function chooseLayout({ processors, nodes, syncMs, longCommands }: Place)
 /** The data folder must exist. */
 export function placeOf({ node, peers }: Pick<NodeConfig, "node" | "peers">): Place {
   return {
-    processors: availableParallelism(),
+    processors: usableProcessors(),
     nodes: 1 + peers.filter(({ url }) => isOnThisMachine(url)).length,
     syncMs: () => measureSyncMs(node.data, quickSyncMs),
     longCommands: () => hadLongCommands(node.data),

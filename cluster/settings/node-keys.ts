@@ -131,7 +131,7 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         engineNames,
         "simd",
       ),
-      threads: wholeNumber("Threads that check signatures; 0 uses half of the machine's processors.", {
+      threads: wholeNumber("Threads that check signatures; 0 uses half of the usable processors, at most 4.", {
         min: 0,
         max: 256,
         fallback: 0,

@@ -3,6 +3,7 @@
  * its term and its log. For a late actor its last answer is used.
  */
 import type { ActorName } from "../../actors/mailbox.ts";
+import { stuckMs } from "../http/limits.ts";
 import type { ActorStatus, Controls } from "../threads/boot.ts";
 import { actorNames } from "../threads/layout.ts";
 import type { PeerStatus } from "./node-status.ts";
@@ -12,6 +13,8 @@ export type ActorAnswers = {
   readonly peers: readonly PeerStatus[];
   /** Actors that did not answer in time. */
   readonly busy: readonly ActorName[];
+  /** Those of them that have not answered for `stuckMs`. */
+  readonly stuck: readonly ActorName[];
 };
 
 /** Waits at most `waitMs`; without it, for all answers. Rejects while the node is stopping. */
@@ -28,17 +31,22 @@ export function askingOf(controls: Controls): AskActors {
       ...statuses.map(async ([name, ask]) => ({ name, ...(await ask(waitMs)) })),
     ]);
     const actors = Object.fromEntries(answers.map(({ name, answer }) => [name, answer])) as ActorAnswers["actors"];
-    return { actors, peers: peers.answer, busy: answers.filter(({ late }) => late).map(({ name }) => name) };
+    const busy = answers.filter(({ late }) => late).map(({ name }) => name);
+    const stuck = answers.filter(({ silentMs = 0 }) => silentMs >= stuckMs).map(({ name }) => name);
+    return { actors, peers: peers.answer, busy, stuck };
   };
 }
 
-type Patient<T> = (waitMs?: number) => Promise<{ readonly answer: T; readonly late: boolean }>;
+type Reply<T> = { readonly answer: T; readonly late: boolean; readonly silentMs?: number };
+type Patient<T> = (waitMs?: number) => Promise<Reply<T>>;
 
 /** Asks one question at a time; later callers share its answer, so that questions do not pile up at a busy actor. */
 function patient<T>(ask: () => Promise<T>, first: T): Patient<T> {
   let last = first;
   let underWay: Promise<T> | undefined;
+  let askedAt = 0;
   const answered = async (): Promise<T> => {
+    askedAt = performance.now();
     try {
       last = await ask();
       return last;
@@ -51,8 +59,10 @@ function patient<T>(ask: () => Promise<T>, first: T): Patient<T> {
     const answer = underWay.then((value) => ({ answer: value, late: false }));
     if (waitMs === undefined) return answer;
     let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<{ answer: T; late: boolean }>((resolve) => {
-      timer = setTimeout(() => resolve({ answer: last, late: true }), waitMs);
+    const late = new Promise<Reply<T>>((resolve) => {
+      // Measured before the wait, in which the whole process may stand still.
+      const silentMs = performance.now() - askedAt;
+      timer = setTimeout(() => resolve({ answer: last, late: true, silentMs }), waitMs);
     });
     try {
       return await Promise.race([answer, late]);

@@ -31,8 +31,10 @@ export function statusOf(
   };
 }
 
-function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy }: ActorAnswers): NodeStatus {
+function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy, stuck }: ActorAnswers): NodeStatus {
   const facts: Record<string, unknown> = { ...actors.consensus.facts, ...actors.applier.facts };
+  // Others have elected another leader long ago.
+  if (stuck.includes("consensus")) Object.assign(facts, { role: "follower", leader: null });
   const expiry = setup.tls && expiryOf(setup.tls);
   const cpu = process.cpuUsage();
   const { durable, baseIndex } = Object(actors.log.facts);
@@ -64,6 +66,7 @@ function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy }
     rejects: numbersOf(Object(Object(actors.receiver.facts).rejects)),
     peers,
     busy,
+    ...(stuck.length === 0 ? {} : { stuck }),
     layout: setup.layout,
     version,
     ...(expiry?.ok ? { tlsExpiresMs: expiry.value } : {}),

@@ -56,6 +56,8 @@ export type NodeStatus = {
   readonly version?: string;
   /** Actors that did not answer in time: their part of the status is older. */
   readonly busy?: readonly string[];
+  /** Those of them that have not answered for `stuckMs`; absent if there are none. */
+  readonly stuck?: readonly string[];
   /** State on the disk; the other numbers may be slightly ahead. */
   readonly durable?: Reached;
   /** How its actors share threads. */

@@ -72,9 +72,10 @@ const columns: readonly Column[] = [
 /** Columns that are still useful if they are some seconds old. */
 const lasting: ReadonlySet<string> = new Set(["TERM", "COMMIT", "APPLIED"]);
 
-function roleOf({ role: votes, membership = "validator", busy = [], starting }: NodeStatus): string {
+function roleOf({ role: votes, membership = "validator", busy = [], stuck, starting }: NodeStatus): string {
   const role = membership === "validator" ? votes : membership;
   if (starting !== undefined) return `starting ${Math.floor((100 * starting.applied) / Math.max(1, starting.total))}%`;
+  if (stuck !== undefined) return `${role}, stuck`;
   return busy.length === 0 ? role : `${role}, busy`;
 }
 

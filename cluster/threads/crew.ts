@@ -69,7 +69,9 @@ export function startCrew(setup: NodeSetup, onNote: (note: Note) => void): Crew 
       transferList: own.flatMap((seat) => [...seat.ports.values(), seat.notes, seat.control]),
     });
     const where = plans.length === 1 ? "" : `${plan.name}: `;
-    worker.on("error", (error: Error) => reject(new Error(`${where}${error.message}`, { cause: error })));
+    worker.on("error", (error: Error) => {
+      if (!terminating) reject(new Error(`${where}${error.message}`, { cause: error }));
+    });
     worker.on("exit", (code) => {
       if (!terminating) reject(new Error(`${plan.name}: its thread ended with code ${code}`));
     });

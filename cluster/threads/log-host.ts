@@ -134,6 +134,7 @@ export function host({ setup, ports, notes }: Boot): LogControl {
       // The last writes of consensus may still be in the mailbox.
       if (state !== undefined) shell.drain();
       shell.close();
+      store?.flush();
       store?.close();
     },
   };

@@ -9,6 +9,7 @@
 import { closeSync, fsyncSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Receipt, SignedCommand } from "../../client/job.ts";
+import { because } from "../../cluster/files/because.ts";
 import {
   bytesOf,
   type Columns,
@@ -57,6 +58,8 @@ export type Keys = KeyLimits & {
   /** The last time of that clock that was written down. */
   savedMs: number;
   nextSync: Promise<void> | undefined;
+  /** Why a write has failed, until one with a sync succeeds. */
+  failure: string | undefined;
   /** Of the file, without its free pages. */
   bytes: number;
 };
@@ -154,6 +157,7 @@ export function openKeys(folder: string, limits: KeyLimits): Keys {
     savedMs,
     nextSync: undefined,
     graceEnd: performance.now() + Math.min(keyGraceMs, limits.keyHours * 3_600_000),
+    failure: undefined,
     bytes: 0,
   };
   keys.bytes = numberOf(keys.statements.bytes.get()?.bytes);
@@ -164,7 +168,7 @@ export function openKeys(folder: string, limits: KeyLimits): Keys {
 export function closeKeys(keys: Keys): void {
   clearInterval(keys.ticker);
   flush(keys);
-  saveClock(keys);
+  saveClock(keys, "FULL");
   keys.db.close();
 }
 
@@ -308,6 +312,10 @@ function inWrite(keys: Keys, synchronous: "FULL" | "NORMAL", write: () => void):
     write();
     keys.bytes = numberOf(statements.bytes.get()?.bytes);
     db.exec("COMMIT");
+    if (synchronous === "FULL") keys.failure = undefined;
+  } catch (error) {
+    keys.failure = `keys.sqlite cannot be written: ${because(error)}`;
+    throw error;
   } finally {
     if (db.isTransaction) db.exec("ROLLBACK");
   }
@@ -318,14 +326,16 @@ function nowOf({ clockOffset }: Keys): number {
 }
 
 function tick(keys: Keys): void {
-  if (nowOf(keys) - keys.savedMs >= clockSaveMs) saveClock(keys);
+  // A gateway that is not ready gets no requests, so it has to find out by itself that the disk works again.
+  if (keys.failure !== undefined) saveClock(keys, "FULL");
+  else if (nowOf(keys) - keys.savedMs >= clockSaveMs) saveClock(keys, "NORMAL");
   removeExpired(keys);
 }
 
-function saveClock(keys: Keys): void {
+function saveClock(keys: Keys, synchronous: "FULL" | "NORMAL"): void {
   keys.savedMs = nowOf(keys);
   try {
-    inWrite(keys, "NORMAL", () => keys.statements.saveClock.run(keys.savedMs));
+    inWrite(keys, synchronous, () => keys.statements.saveClock.run(keys.savedMs));
   } catch {
     // The disk may be full. After a restart, keys then hold longer.
   }

@@ -5,6 +5,8 @@ import { MessageChannel, Worker } from "node:worker_threads";
 import { expose, type Remote, wrap } from "comlink";
 import type { Prover } from "../../client/receipts/with-receipt.ts";
 import { because } from "../../cluster/files/because.ts";
+import { stuckMs } from "../../cluster/http/limits.ts";
+import { stuckText } from "../../cluster/http/readiness.ts";
 import { endpointOf } from "../../pools/endpoint.ts";
 import { threadMemory } from "../../pools/thread-memory.ts";
 import type { Checked } from "../../wire/types.ts";
@@ -59,8 +61,9 @@ export async function startReplicaThread({ onNote, query, ...boot }: Options): P
   if (!opened.ok) return opened;
   const { routes, progress, newest } = opened.value;
   const own: Own = { remote, written: { index: 0 }, lastJob: 0 };
+  const watch = watchThread(remote);
   const link: ReplicaLink = {
-    progress: () => standing.progress ?? progress,
+    progress: () => ({ ...(standing.progress ?? progress), ...(watch.isStuck() ? stuck : {}) }),
     newest: () => standing.newest ?? newest,
     restart: restart.promise,
     onNews: (listener) => {
@@ -78,11 +81,26 @@ export async function startReplicaThread({ onNote, query, ...boot }: Options): P
       remote.searchLog({ client, request, envelope }).catch(() => "unknown"),
     searchBeforeKey: (publicKey, commands) => remote.searchBeforeKey(publicKey, commands),
     close: async () => {
+      watch.stop();
       await remote.close();
       await worker.terminate();
     },
   };
   return { ok: true, value: link };
+}
+
+const pingMs = 1_000;
+const stuck = { isReady: false, isBehind: true, failure: stuckText(["the replica"]) } as const;
+
+/** Counts ticks rather than time, so that a standstill of this thread does not count against the other. */
+function watchThread(remote: Remote<ReplicaService>): { readonly isStuck: () => boolean; readonly stop: () => void } {
+  let unanswered = 0;
+  const timer = setInterval(async () => {
+    if (unanswered++ > 0) return;
+    await remote.ping();
+    unanswered = 0;
+  }, pingMs).unref();
+  return { isStuck: () => unanswered * pingMs > stuckMs, stop: () => clearInterval(timer) };
 }
 
 /** Ends the thread if it fails. */

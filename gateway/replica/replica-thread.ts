@@ -58,6 +58,7 @@ export type RouteHead = Omit<ServedRoute, "handle" | "effectIfUnread">;
 /** The functions of this thread. */
 export type ReplicaService = {
   readonly open: () => Promise<Checked<{ readonly routes: readonly RouteHead[] } & Required<Standing>>>;
+  readonly ping: () => void;
   readonly describe: () => ApiPart;
   /** `route` is a position in the routes of `open`. */
   readonly answer: (job: Job, route: number, call: PostedCall) => Promise<PostedAnswer>;
@@ -153,6 +154,7 @@ function abort(id: number): void {
 
 const service: ReplicaService = {
   open,
+  ping: () => undefined,
   describe: () => describeRoutes(opened().routes),
   answer,
   nextPiece: async (id) => (await streams.get(id)?.next())?.value,

@@ -16,6 +16,7 @@ import { startPruningResults } from "./prune-results.ts";
 import { Diverged, openReplicaState, type ReplicaState } from "./replica-state.ts";
 import { openResults, type Results } from "./results.ts";
 import { Damaged } from "./results-file.ts";
+import { isDiskFailure, untilDiskWorks } from "./working-disk.ts";
 
 export type Replica = {
   readonly results: Results;
@@ -23,7 +24,7 @@ export type Replica = {
   readonly progress: () => Progress;
   /** The newest configuration that is proven. */
   readonly newest: () => InForce;
-  /** Resolves with a reason if only a new start can go on: from a later state in the folder, or without a damaged part of the results. */
+  /** Resolves with a reason if only a new start can go on: from a later state in the folder, without a damaged part of the results, or after a disk's failure. */
   readonly restart: Promise<string>;
   /** Calls `listener` after new entries, and from time to time without any. Returns a function that ends the calls. */
   readonly onNews: (listener: () => void) => () => void;
@@ -221,6 +222,11 @@ function fail(own: Own, error: unknown): void {
   if (error instanceof Damaged) {
     own.options.onNote("warn", `${own.failure}; ${repairNote}`);
     own.restart.resolve("the intact part of its results");
+  } else if (isDiskFailure(error)) {
+    own.options.onNote("warn", `the ledger cannot be read here: ${own.failure}. The gateway waits for its disk`);
+    void untilDiskWorks(own.options.folder, () => own.isClosed).then(
+      (works) => works && own.restart.resolve("a disk that takes writes again"),
+    );
   } else own.options.onNote("warn", `the ledger cannot be read here: ${own.failure}. Start the gateway again`);
   ring(own);
 }

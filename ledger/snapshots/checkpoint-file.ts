@@ -57,7 +57,8 @@ export function createCheckpointWriter(path: string, format: number, index: numb
   let waiting = 0;
   let size = headBytes;
   // The operations on the file, each after the one before.
-  let last: Promise<FileHandle> = open(name, "w+");
+  const opened = open(name, "w+");
+  let last: Promise<FileHandle> = opened;
   // `end` reports the error.
   last.catch(() => undefined);
 
@@ -76,10 +77,12 @@ export function createCheckpointWriter(path: string, format: number, index: numb
     gathered = 0;
     size += block.length;
     waiting += block.length;
-    then(async (file) => {
-      await writeAll(file, block, at);
+    then((file) => writeAll(file, block, at));
+    // Also after a failure: otherwise the writer would stay busy, and never reach `end`.
+    const release = (): void => {
       waiting -= block.length;
-    });
+    };
+    last.then(release, release);
   }
 
   return {
@@ -106,8 +109,9 @@ export function createCheckpointWriter(path: string, format: number, index: numb
       await syncFolderOf(path);
     },
     discard: async () => {
-      const file = await last.catch(() => undefined);
-      await file?.close();
+      await last.catch(() => undefined);
+      // A file that stays open after a failed write would keep its room on a full disk.
+      await opened.then((file) => file.close()).catch(() => undefined);
       await rm(name, { force: true });
     },
   };

@@ -94,6 +94,8 @@ export type Store = {
   /** All stored evidence, the oldest first. */
   readonly evidence: () => Checked<readonly Evidence[]>;
   readonly stats: () => StoreStats;
+  /** Moves the write-ahead log into the database. `close` does so too, but only this throws if the disk fails. */
+  readonly flush: () => void;
   readonly close: () => void;
 };
 
@@ -236,6 +238,13 @@ function storeOf(options: StoreOptions, owner: Owner, db: Database, lock: Lock, 
     inForceAt: (index) => inForceAt(allConfigurations(), index),
     evidence: () => readEvidence(db, state.evidence),
     stats,
+    flush: () => {
+      try {
+        db.exec("PRAGMA wal_checkpoint(PASSIVE)");
+      } catch (error) {
+        throw new Error(explain(error, file), { cause: error });
+      }
+    },
     close: () => {
       db.close();
       lock.release();

@@ -25,6 +25,7 @@ type Situation = {
   readonly firing: readonly string[];
   readonly dead?: readonly number[];
   readonly changes?: (round: number) => Partial<NodeStatus>;
+  readonly gateway?: { readonly up?: number; readonly code?: number; readonly gauges?: Record<string, number> };
 };
 const took = (seconds: number, count: number) => ({ bounds: [seconds], counts: [count, 0], sum: seconds * count });
 const left = { index: 1, ownHash: "a", agreedHash: "b", dump: "" };
@@ -41,6 +42,12 @@ const situations: readonly Situation[] = [
     changes: (round) => ({ term: round, counters: { store: { evidence: round } } }),
   },
   { firing: ["JunoSlowDisk"], changes: (round) => ({ durations: { log_sync_duration: took(2, round) } }) },
+  { firing: ["JunoSick"], changes: () => ({ stuck: ["log"] }) },
+  { firing: ["JunoNoCheckpoints"], changes: (round) => ({ checkpointIndex: 100_000 + round }) },
+  { firing: ["JunoGatewayDown"], gateway: { up: 0 } },
+  { firing: ["JunoGatewayErrors"], gateway: { code: 500 } },
+  { firing: ["JunoGatewayKeysFull"], gateway: { gauges: { juno_gateway_keys_used_ratio: 0.95 } } },
+  { firing: ["JunoSick", "JunoBehind"], gateway: { gauges: { juno_sick: 1, juno_behind: 1 } } },
   { firing: ["JunoBehind"], changes: () => ({ commitIndex: 50_000 }) },
   { firing: ["JunoCertificateExpires"], changes: () => ({ tlsExpiresMs: warningDays * dayMs }) },
   { firing: [], changes: () => ({ quotas: [{ client: 3, usedBytes: 80, quotaBytes: 100 }] }) },
@@ -82,8 +89,10 @@ function caseOf(situation: Situation, expectations: readonly object[]): object {
   );
   const metrics = createMetrics();
   const gateway = seriesOf("juno-gateway", "gateway", () => {
-    countRequest(metrics, "/", 200, 1);
-    return gatewayText(metrics, facts, {});
+    const { up = 1, code = 200, gauges = {} } = situation.gateway ?? {};
+    countRequest(metrics, "/", code, 1);
+    const lines = Object.entries({ up, ...gauges }).map(([name, value]) => `${name} ${value}\n`);
+    return lines.join("") + gatewayText(metrics, facts, {});
   });
   return {
     interval: `${60 / scrapesPerMinute}s`,

@@ -3,6 +3,9 @@
 #   scrape_configs:
 #     - job_name: juno
 #       static_configs: [{ targets: ["node0.example:10200", "node1.example:10200"] }]
+#     - job_name: juno-gateway
+#       authorization: { credentials_file: gateway-token }  # if the gateway asks for one
+#       static_configs: [{ targets: ["gateway.example:10300"] }]
 groups:
   - name: juno
     rules:
@@ -50,6 +53,33 @@ groups:
         for: 10m
         annotations:
           summary: "{{ $labels.instance }} needs more than half a second to write its log"
+      - alert: JunoSick
+        expr: max_over_time(juno_sick[1m]) == 1
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.instance }} is stuck, or its disk fails: /readyz?verbose says more"
+      - alert: JunoNoCheckpoints
+        expr: juno_checkpoint_index < scalar(max(juno_checkpoint_index)) and changes(juno_checkpoint_index[1h]) == 0
+        for: 10m
+        annotations:
+          summary: "{{ $labels.instance }} misses the checkpoints that others make: check its disk"
+      - alert: JunoGatewayDown
+        expr: up{job="juno-gateway"} == 0
+        for: 1m
+        labels:
+          severity: page
+        annotations:
+          summary: "the gateway {{ $labels.instance }} does not answer"
+      - alert: JunoGatewayErrors
+        expr: sum by (instance) (rate(juno_http_requests_total{code=~"5..",route!~".*/readyz"}[5m])) / sum by (instance) (rate(juno_http_requests_total[5m])) > 0.05
+        for: 5m
+        annotations:
+          summary: "the gateway {{ $labels.instance }} fails more than 5 % of its requests"
+      - alert: JunoGatewayKeysFull
+        expr: juno_gateway_keys_used_ratio > 0.9
+        annotations:
+          summary: "the gateway {{ $labels.instance }} will soon refuse commands: raise keyBytesMax, or lower keyHours"
       - alert: JunoElections
         expr: max(changes(juno_term[15m])) > 3
         annotations:

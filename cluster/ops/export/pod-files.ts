@@ -106,7 +106,7 @@ function filesOfNode(
       httpTokenFile: "http-token",
     },
     peers: peerIds.filter((id) => id !== node.id).map(addressesOf),
-    // Half of the processors that the pod may use.
+    // Chosen in the pod, by its limits.
     verifier: { ...rest.verifier, threads: 0 },
   });
   const files = { "config.toml": config, ...shared, "key.pem": key.value, "http-token": token.value };

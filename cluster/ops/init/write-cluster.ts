@@ -1,6 +1,5 @@
 /** Writes the files of a cluster whose members are known: the genesis, and a folder with a key and a configuration for each of them. */
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { availableParallelism } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import type { KeyPair } from "../../../pools/public-key.ts";
 import { type Checked, type ConfigurationProof, type Genesis, sameBytes } from "../../../wire/types.ts";
@@ -13,6 +12,7 @@ import { flawOfFounding, renderGenesis } from "../../files/genesis-file.ts";
 import { writeKeyFile } from "../../files/key-file.ts";
 import { httpOff } from "../../http/address.ts";
 import { type NodeConfig, nodeDefaults, renderNodeConfig } from "../../node-config.ts";
+import { verifierThreads } from "../../processors.ts";
 import { type ClusterTls, sectionWith, writeMemberTls } from "../../tls/member-tls.ts";
 import { gatewayUrl, writeNewGateway } from "./gateway-files.ts";
 import type { InitOptions } from "./init-cluster.ts";
@@ -130,7 +130,7 @@ function writeMember(
 
 /** The nodes of one machine share half of its processors; a single node, or one on another machine, counts the processors itself (0). */
 function threadsOf({ nodes, hosts }: Options): number {
-  return nodes === 1 || hosts !== undefined ? 0 : Math.max(1, Math.floor(availableParallelism() / 2 / nodes));
+  return nodes === 1 || hosts !== undefined ? 0 : verifierThreads(nodes);
 }
 
 export function nodeConfig(

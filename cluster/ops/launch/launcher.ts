@@ -57,9 +57,11 @@ export async function up(options: UpOptions): Promise<UpReport> {
   const { env, stdout, stderr, summaryMs = 10_000 } = options;
   const names = [...options.nodes.map(({ name }) => name), ...(options.gateway === undefined ? [] : [gatewayName])];
   const view = launcherView({ names, env, stdout, stderr, summaryMs, hold });
-  // The terminal was closed, or a reader such as `head` has read enough: stop the cluster.
+  // The terminal was closed, or a reader such as `head` has read enough: stop the cluster. A full disk only loses lines.
   const closed = new AbortController();
-  const onError = () => closed.abort();
+  const onError = ({ code }: NodeJS.ErrnoException) => {
+    if (code !== "ENOSPC" && code !== "EDQUOT") closed.abort();
+  };
   for (const output of [options.stdout, options.stderr]) output.on("error", onError);
   for (const [i, config] of folders.entries()) {
     const { name = "", config: file = "" } = options.nodes[i] ?? {};
@@ -98,7 +100,7 @@ function superviseProcess(options: UpOptions, view: View, index: number, { name,
     stopMs: options.stopMs ?? (verb === "gateway" ? gatewayDrainMs + 3_000 : 5_000),
   };
   const log = openNodeLog(join(dirname(config), verb === "start" ? "node.log" : "gateway.log"), (error) =>
-    view.log(undefined, `${name}: its log is no longer written to a file: ${because(error)}`),
+    view.log(undefined, `${name}: its log cannot be written to its file: ${because(error)}`),
   );
   const supervisor = supervise(command, {
     onLine: (line) => {

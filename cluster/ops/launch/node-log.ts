@@ -6,7 +6,7 @@ type NodeLog = { readonly write: (line: string) => void; readonly close: () => v
 /** Bytes of one file: some weeks of an ordinary node. */
 const nodeLogBytesMax: number = 16 * 1024 * 1024;
 
-/** Appends to the file. `onFailure` is called once, at the first failed write; the node runs on without the file then. */
+/** Appends to the file. Lines that the disk refuses are dropped; `onFailure` is called for the first one in a row. */
 export function openNodeLog(
   path: string,
   onFailure: (error: unknown) => void,
@@ -14,6 +14,8 @@ export function openNodeLog(
 ): NodeLog {
   let file: number | undefined;
   let bytes = 0;
+  let isFailing = false;
+  let isClosed = false;
 
   function open(): number {
     const opened = openSync(path, "a", 0o600);
@@ -26,13 +28,14 @@ export function openNodeLog(
     file = undefined;
   }
 
-  /** Stops at the first failure: on a full disk every line would fail. */
   function attempt(act: () => void): void {
     try {
       act();
+      isFailing = false;
     } catch (error) {
       close();
-      onFailure(error);
+      if (!isFailing) onFailure(error);
+      isFailing = true;
     }
   }
 
@@ -41,17 +44,21 @@ export function openNodeLog(
   });
   return {
     write: (line) => {
-      if (file === undefined) return;
+      if (isClosed) return;
       attempt(() => {
+        file ??= open();
         const text = Buffer.from(`${line}\n`);
         if (bytes > 0 && bytes + text.length > bytesMax) {
           close();
           renameSync(path, `${path}.1`);
           file = open();
         }
-        if (file !== undefined) bytes += writeSync(file, text);
+        bytes += writeSync(file, text);
       });
     },
-    close,
+    close: () => {
+      isClosed = true;
+      close();
+    },
   };
 }

@@ -1,7 +1,8 @@
 /*
  * Lets calls on chosen files fail with EIO, or makes syncs slow; for tests. The file that JUNO_FAULT_FILE names says which, and as
  * long as it is not there all goes well. It has one line: CALL PATH FIRST COUNT MS
- *   CALL   sync, write, read, or slow, which is a sync that takes MS milliseconds
+ *   CALL   sync, write, read, or slow, which is a sync that takes MS milliseconds. Or, for writes of any kind and syncs:
+ *          hung, until the line is gone; full, with ENOSPC; failing, with EIO
  *   PATH   of the files, with * as in a shell, and no spaces
  *   FIRST  the first such call that is hit, counted from 1 since the line was there
  *   COUNT  how many are hit; those behind them work again
@@ -14,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/types.h>
 #include <unistd.h>
 
@@ -45,8 +47,25 @@ static long hit(int fd, const char *call) {
   return behind >= 0 && behind < count ? ms : -1;
 }
 
+/* True, with errno set, if the call is to fail. */
+static int is_sick(int fd) {
+  while (hit(fd, "hung") >= 0) usleep(50000);
+  if (hit(fd, "full") >= 0) { errno = ENOSPC; return 1; }
+  if (hit(fd, "failing") >= 0) { errno = EIO; return 1; }
+  return 0;
+}
+
+ssize_t write(int fd, const void *bytes, size_t count) {
+  static ssize_t (*real)(int, const void *, size_t);
+  if (!real) real = dlsym(RTLD_NEXT, "write");
+  struct stat facts;
+  if (fstat(fd, &facts) == 0 && S_ISREG(facts.st_mode) && is_sick(fd)) return -1;
+  return real(fd, bytes, count);
+}
+
 static int sync_with(const char *name, int fd) {
   int (*real)(int) = dlsym(RTLD_NEXT, name);
+  if (is_sick(fd)) return -1;
   if (hit(fd, "sync") >= 0) { errno = EIO; return -1; }
   long ms = hit(fd, "slow");
   if (ms > 0) usleep(1000 * ms);
@@ -59,6 +78,7 @@ int fdatasync(int fd) { return sync_with("fdatasync", fd); }
 ssize_t pwrite64(int fd, const void *bytes, size_t count, off64_t at) {
   static ssize_t (*real)(int, const void *, size_t, off64_t);
   if (!real) real = dlsym(RTLD_NEXT, "pwrite64");
+  if (is_sick(fd)) return -1;
   if (hit(fd, "write") >= 0) { errno = EIO; return -1; }
   return real(fd, bytes, count, at);
 }

@@ -18,7 +18,7 @@ export function builtShim(source: "failing-calls.c" | "recorded-calls.c"): strin
 
 /** A disk's fault, for failing-calls.c: which of a process's calls on which files fail, or are slow. */
 export type Fault = {
-  readonly call: "sync" | "write" | "read" | "slow";
+  readonly call: "sync" | "write" | "read" | "slow" | "hung" | "full" | "failing";
   /** With * as in a shell. */
   readonly path: string;
   /** The first call that is hit, counted from 1 since the fault is there; 1 where it is left out. */

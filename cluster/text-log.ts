@@ -1,0 +1,40 @@
+/** The text log of a node or gateway, on stderr. A disk that refuses lines does not stop the program. */
+import { writeSync } from "node:fs";
+import { type Logger, pino } from "pino";
+import { because } from "./files/because.ts";
+
+/** How long to wait for the reader of a full pipe before the next attempt. */
+const pipeMs = 10;
+
+/** Lines that cannot be written are dropped, and counted in a warning once the disk works again. `format` gets a line of JSON. */
+export function openTextLog(node: string, level = "info", format = (line: string): string => line): Logger {
+  let lost = 0;
+  let reason = "";
+  let isLineOpen = false;
+  const write = (line: string): void => {
+    const bytes = Buffer.from(`${isLineOpen ? "\n" : ""}${format(line)}`);
+    for (let done = 0; done < bytes.length; ) {
+      try {
+        done += writeSync(2, bytes, done);
+        isLineOpen = done < bytes.length;
+      } catch (error) {
+        if (!(error instanceof Error && "code" in error && error.code === "EAGAIN")) throw error;
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pipeMs);
+      }
+    }
+  };
+  const writeOrDrop = (line: string): void => {
+    try {
+      if (lost > 0) {
+        const msg = `lines of this log were lost: ${reason}`;
+        write(`${JSON.stringify({ level: pino.levels.values.warn, time: Date.now(), node, lost, msg })}\n`);
+      }
+      lost = 0;
+      write(line);
+    } catch (error) {
+      lost++;
+      reason = because(error);
+    }
+  };
+  return pino({ level, base: { node } }, { write: writeOrDrop });
+}
