@@ -4,10 +4,12 @@ import { showOutcome } from "../../client/shown-outcome.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
 import { bytesOfHex, encodePrincipal, textOfBytes } from "../../hopper/run/canonical.ts";
 import { decode } from "../../hopper/run/decode.ts";
-import { isQuorum, membersOf, restsOn } from "../../hopper/run/has-signed.ts";
+import { isEmptyQuorum, isQuorum, membersOf, restsOn } from "../../hopper/run/has-signed.ts";
 import { type Bytes, type Data, principal } from "../../hopper/run/value.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { PolicyListing } from "../../state-machine/authority-listing.ts";
+import { thresholdOf } from "../../wire/configuration.ts";
+import { payloadBytesMax } from "../../wire/limits.ts";
 import type { Checked, Configuration, Member } from "../../wire/types.ts";
 import type { Opened } from "../change/open-operator.ts";
 import type { Context } from "../context.ts";
@@ -19,6 +21,8 @@ export type Policy = { readonly who: Data; readonly policy: Data };
 export type KeyHolder = {
   /** What `keys revoke` takes: its name, or the hash of a key in hex if it was removed. */
   readonly argument: string;
+  /** Its id, if it is a client now. */
+  readonly client: number | undefined;
   readonly present: string | undefined;
   readonly former: ReadonlySet<string>;
 };
@@ -29,7 +33,8 @@ export function holderOf({ clients, admins, retired }: Configuration, role: stri
   const member = (role === "client" ? clients : admins).find((one) => one.id === id);
   const former = retired.filter((one) => one.role === role && one.id === id);
   const argument = member?.name ?? bytesToHex(sha256(former[0]?.publicKey ?? new Uint8Array()));
-  return { argument, present: member && hashOf(member), former: new Set(former.map(hashOf)) };
+  const client = role === "client" ? member?.id : undefined;
+  return { argument, client, present: member && hashOf(member), former: new Set(former.map(hashOf)) };
 }
 
 /** `given` is a member's name, or a retired key: its principal, that hash alone, or its public key in hex. */
@@ -84,19 +89,20 @@ export function openGrants(policies: readonly Policy[], { present, former }: Key
   }
   const isOwnKey = (who: Data): boolean => who[0] === principal.key && keys.includes((who[1] as Bytes).bytes);
   return policies.filter(({ who, policy }) =>
-    who[0] === principal.role ? isHeld(policy) && controls(who[1] as Data) : restsOn(who, former) && !isOwnKey(policy),
+    who[0] === principal.role
+      ? !isEmptyQuorum(policy) && controls(who[1] as Data)
+      : restsOn(who, former) && !isOwnKey(policy),
   );
 }
 
-/** False for an empty quorum, which ends a role or holds a quota. */
-function isHeld(policy: Data): boolean {
-  return policy[0] !== principal.atLeast || membersOf(policy).length > 0;
+/** Whether the admins can end this policy. */
+export function mayRevoke(configuration: Configuration, { former }: KeyHolder, { who }: Policy): boolean {
+  const fits = encodePrincipal(who).length + signerBytes * (thresholdOf(configuration) + 1) <= payloadBytesMax;
+  return fits && configuration.rules >= (who[0] === principal.role ? 4 : 3) && restsOn(who, former);
 }
 
-/** Whether the admins can end this policy. */
-export function mayRevoke({ rules }: Configuration, { former }: KeyHolder, { who }: Policy): boolean {
-  return rules >= (who[0] === principal.role ? 4 : 3) && restsOn(who, former);
-}
+/** A key and its signature in a signed command. The rest of a command that ends a role takes less. */
+const signerBytes = 100;
 
 /** Prints what these holders' former keys have left open. */
 export async function reportOpenGrants(
@@ -118,24 +124,31 @@ export async function reportOpenGrants(
     }
     const open = openGrants(policies.value, holder);
     if (open.length > 0) stderr.write("warning: these policies still hold, and a retired key may have set them:\n");
-    for (const one of open) stderr.write(describeGrant(one));
+    for (const one of open) stderr.write(describeGrant(one, holder));
     const revocable = open.filter(({ who }) => restsOn(who, holder.former));
     if (revocable.length === 0) continue;
-    const first = revocable.every((one) => mayRevoke(configuration, holder, one))
-      ? ""
-      : `${commandLine("rules", "4")}, then `;
+    const first =
+      configuration.rules >= 4 || revocable.every((one) => mayRevoke(configuration, holder, one))
+        ? ""
+        : `${commandLine("rules", "4")}, then `;
     const which = revocable.length === open.length ? "all of them" : "those of the retired keys and their roles";
     stderr.write(`To end ${which} as the admins: ${first}${revoke}\n`);
   }
 }
 
-function describeGrant({ who, policy }: Policy): string {
+function describeGrant({ who, policy }: Policy, { client }: KeyHolder): string {
   const shown = showPrincipal(who);
   const line = `  ${showPrincipal(policy)} speaks for ${shown}\n`;
   // Hopper's texts have no other escapes, so such a role cannot be typed.
   const isTypable = !/\\/.test(shown.replaceAll(/\\["\\nt]/g, ""));
   if (who[0] !== principal.role || !isTypable) return line;
   // Nobody signs for an empty quorum, under all rules.
-  const end = commandLine("contract", "policy", shown, "atLeast(1, [])");
+  const end = commandLine(
+    "contract",
+    "policy",
+    shown,
+    "atLeast(1, [])",
+    ...(client === undefined ? [] : ["--client", String(client)]),
+  );
   return `${line}    to end it, signed by the role's organisation: ${end}\n`;
 }

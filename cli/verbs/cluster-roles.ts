@@ -78,8 +78,9 @@ export async function keysRevoke(this: Context, flags: RoleFlags, given: string)
     if (open.length === 0) this.process.stderr.write("no policy of its retired keys is left for the admins to end\n");
     const { present } = holder.value;
     const grants = open.map(({ who }, i): Grant => {
-      const isReclaimed = who[0] === principal.key && present !== undefined;
-      return { who, policy: isReclaimed ? [principal.key, { bytes: present }] : who, name: `revoke-${i + 1}` };
+      const ofKey: Data = present === undefined ? who : [principal.key, { bytes: present }];
+      const policy: Data = who[0] === principal.key ? ofKey : [principal.atLeast, 1, { items: [] }];
+      return { who, policy, name: `revoke-${i + 1}` };
     });
     return { ok: true, value: grants };
   });

@@ -100,6 +100,11 @@ export function isQuorum([, count]: Data, members: readonly Data[]): boolean {
   return typeof count === "number" && count > 0 && members.length >= count;
 }
 
+/** Nobody signs for such a principal. */
+export function isEmptyQuorum([tag, , members]: Data): boolean {
+  return tag === principal.atLeast && (members as List).items.length === 0;
+}
+
 /** Whether these keys alone suffice for a principal, if no key has a policy, and each organisation may grant its roles to itself. */
 export function restsOn(who: Data, keys: Pick<ReadonlySet<string>, "has">): boolean {
   if (who[0] === principal.key) return keys.has((who[1] as Bytes).bytes);

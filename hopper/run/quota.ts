@@ -7,11 +7,12 @@
  */
 import { clusterRole } from "./consortium.ts";
 import { fault } from "./fault.ts";
+import { isEmptyQuorum } from "./has-signed.ts";
 import type { Home } from "./home.ts";
 import type { Failure, Machine } from "./machine.ts";
 import { policyOf } from "./policies.ts";
 import { Table } from "./table.ts";
-import { type Data, type List, principal } from "./value.ts";
+import { type Data, principal } from "./value.ts";
 
 /** Enough for five million accounts of std/money, or for a relay with nine million signed commands that have not expired. */
 export const quotaBytesDefault: number = 512 * 1024 * 1024;
@@ -71,7 +72,7 @@ export function quotaPolicy(bytes: number): Data {
 
 /** The inverse of `quotaPolicy`; undefined for any other principal. */
 export function bytesOfQuota(policy: Data | undefined): number | undefined {
-  return policy?.[0] === principal.atLeast && (policy[2] as List).items.length === 0 ? Number(policy[1]) : undefined;
+  return policy !== undefined && isEmptyQuorum(policy) ? Number(policy[1]) : undefined;
 }
 
 /** The client's own quota, or else that of all clients. */

@@ -4,7 +4,7 @@ import { equal, weight } from "./compare.ts";
 import { consortium } from "./consortium.ts";
 import type { Circumstances, Execution } from "./execution.ts";
 import { fault } from "./fault.ts";
-import { restsOn } from "./has-signed.ts";
+import { isEmptyQuorum, restsOn } from "./has-signed.ts";
 import { attempt, type Machine, type Outcome } from "./machine.ts";
 import { policyBytesPerGas, policyGasMax, policyOf, policyRow, policyWeightMax } from "./policies.ts";
 import { type Data, type List, principal } from "./value.ts";
@@ -14,7 +14,7 @@ import { type Data, type List, principal } from "./value.ts";
  * policy signs for itself again. Faults: NotSigned; BadArgument if `who` is neither key nor role, or if the policy refers back to it;
  * TooLarge; OutOfGas. From rules 3 on, a role that is its own policy has none again, and only changes of the admins set that of the consortium.
  * The consortium then also sets the policy of a `retired` key, whatever a thief has made of it. From rules 4 on it also revokes the roles
- * that such keys could grant.
+ * that such keys could grant, and an empty quorum ends a role too.
  */
 export function setPolicy(
   machine: Machine,
@@ -30,16 +30,22 @@ export function setPolicy(
     const isFrom3 = machine.rules.number >= 3;
     if (isFrom3 && equal(who, consortium(machine.sha256))) fault("BadArgument", "PolicyOfAdmins");
     const isFrom4 = machine.rules.number >= 4;
-    const mayReclaim = (isRole ? isFrom4 && equal(policy, who) : isFrom3) && restsOn(who, retired);
-    const isReclaimed = mayReclaim && execution.hasSigned(consortium(machine.sha256));
+    const isOfAdmins = isRole && equal(organisation as Data, consortium(machine.sha256));
+    // A long role cannot be its own policy, which would be too large. The admins' roles differ: everybody has one without a policy.
+    const isEmptied = isFrom4 && isRole && !isOfAdmins && isEmptyQuorum(policy);
+    const isEnded = isEmptied || ((isFrom3 || !isRole) && equal(policy, who));
+    const haveAdminsSigned = (): boolean => execution.hasSigned(consortium(machine.sha256));
+    const isReclaimed = isRole
+      ? isFrom4 && isEnded && haveAdminsSigned() && restsOn(who, retired)
+      : isFrom3 && restsOn(who, retired) && haveAdminsSigned();
     if (!isReclaimed && !execution.hasSigned(isRole ? (organisation as Data) : who)) fault("NotSigned");
     // The admins must be able to raise a quota through a client that has reached it.
-    machine.usage.isExempt = isReclaimed || (isRole && equal(organisation as Data, consortium(machine.sha256)));
+    machine.usage.isExempt = isReclaimed || isOfAdmins;
     const size = weight(policy);
     if (size > policyWeightMax) fault("TooLarge");
     const row = execution.journal.find(machine.own.policies, who);
     execution.spend(execution.costs.write + Math.ceil((row.bytes.length + size) / execution.costs.writeBytesPerGas));
-    if ((isFrom3 || !isRole) && equal(policy, who)) {
+    if (isEnded) {
       execution.journal.set(row, who, undefined, 0);
     } else {
       if (isFrom4) refuseCircle(machine, who, policy, execution);

@@ -125,10 +125,13 @@ test.serial("reclaim lists the roles that a thief has granted, and revoke ends t
     (await runJunoHere(["contract", "policy", `role(${role}, "probe")`, "atLeast(1, [])", "--dir", dir])).code === 0;
   await juno(t, 0, "contract", "policy", "--client", "1", treasury, thief);
   await juno(t, 0, "contract", "policy", `role(${treasury}, "deputy")`, thief);
+  await juno(t, 0, "contract", "policy", "--client", "1", `role(${owner}, "\u3164${"x".repeat(40_000)}")`, thief);
   await juno(t, 0, "keys", "rotate", "client1", "--stolen");
   const listed = await juno(t, 0, "keys", "reclaim", "client1");
   t.true(listed.includes(`${thief} speaks for ${treasury}\n`), listed);
   t.regex(listed, /"deputy".*all of them as the admins: .*keys revoke client1/s);
+  t.regex(listed, /"treasury"\)' 'atLeast\(1, \[\]\)' --client 1$/m);
+  t.notRegex(listed, /[^\n -~]/);
   t.true(await signs(treasury));
   t.notRegex(await juno(t, 0, "keys", "revoke", "client1"), /still hold/);
   t.deepEqual([await signs(treasury), await signs(`role(${treasury}, "deputy")`)], [false, false]);
@@ -152,6 +155,9 @@ test.serial("admins set a quota, and the verb and the status show its use", asyn
   t.regex(await grow(1, "b"), /^Fault QuotaExceeded.*\nNothing has changed/);
   t.regex(await juno(t, 0, "quota"), /^client1 +1 +58\.\d KiB +68\.4 KiB$/m);
   t.regex(await juno(t, 0, "status", "--timeout", "0"), /WARNING: client 1 uses 58\.\d KiB of its quota of 68\.4 KiB/);
-  await juno(t, 0, "quota", "default", "client1");
+  await juno(t, 0, "contract", "policy", "--client", "1", `role(${me}, "${"a".repeat(60_000)}")`, "atLeast(1, [])");
   await grow(0, "b");
+  await grow(1, "c");
+  await juno(t, 0, "quota", "default", "client1");
+  await grow(0, "c");
 });

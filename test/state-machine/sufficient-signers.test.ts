@@ -121,6 +121,22 @@ test("a signature costs the same after 1 rotation and after 60", (t) => {
   t.is(gas[1], gas[0]);
 });
 
+test("the admins end the roles of retired keys, but grant none, and end no others", (t) => {
+  const ledger = keyedLedger(4);
+  const shared: Data = [principal.role, atLeast(2, [keyOf("ann"), keyOf("bob")]), "r"];
+  const roles = [role("ann", "r"), role("bob", "r"), shared];
+  for (const who of roles) sendAs(ledger, ["ann", "bob"], { kind: "policy", who, policy: keyOf("eve") });
+  ledger.machine.changeMembers(
+    { ...membersWith(admins, 2), retired: new Set([textOfBytes(publicKeyNamed("ann"))]) },
+    [],
+  );
+  const maySet = (policy: Data, by: string[]) =>
+    roles.map((who) => sendAs(ledger, by, { kind: "policy", who, policy }).startsWith("Policy set"));
+  t.deepEqual(maySet(keyOf("ada"), ["ada", "ben"]), [false, false, false]);
+  t.deepEqual(maySet(atLeast(1, []), ["ada"]), [false, false, false]);
+  t.deepEqual(maySet(atLeast(1, []), ["ada", "ben"]), [true, false, false]);
+});
+
 test("a policy of nine keys on each of three levels signs, and one that names its own principal is refused", (t) => {
   const ledger = keyedLedger(4);
   ledger.send("bank", publish(door));
