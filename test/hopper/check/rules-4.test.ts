@@ -130,7 +130,7 @@ for (const code of [
   "fn int (find : Maybe(List(Nat))) -> Nat = abs(-1) + size(find else None)",
   "command f (or : Nat) =\n  let a = or\n  or",
 ]) {
-  test(`keeps its hash: ${code}`, (t) => t.is(accepted(head + code, 4).hash, accepted(head + code, 3).hash));
+  test(`keeps its hash: ${code}`, (t) => t.is(accepted(head + code, 4).codeHash, accepted(head + code, 3).codeHash));
 }
 
 test("the hash covers the direction of a scan, and not the way an `if` is written", (t) => {
