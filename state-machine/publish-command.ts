@@ -7,9 +7,10 @@ import { checkUpgrade } from "../hopper/check/upgrade.ts";
 import type { Meter } from "../hopper/core/budget.ts";
 import type { Stages } from "../hopper/core/stages.ts";
 import type { IrModule } from "../hopper/ir/ir.ts";
+import type { Rules } from "../hopper/ir/rules.ts";
 import { lowerWithinBudget } from "../hopper/lower/lower-module.ts";
 import type { Circumstances } from "../hopper/run/execution.ts";
-import type { Machine } from "../hopper/run/machine.ts";
+import type { Machine, Published } from "../hopper/run/machine.ts";
 import { continueUpgrade, gasOfSource, type Publishing, publish, tryPermission } from "../hopper/run/publish.ts";
 import { decodeContractCommand, mayPublish, type PlainCommand } from "./contract-command.ts";
 import type { CommandContext, Contracts } from "./contracts.ts";
@@ -51,7 +52,7 @@ export function checkAhead(
   const command = whole?.kind === "signed" ? whole.inner : whole;
   if (command?.kind !== "publish") return false;
   const { rules, modules, upgrades } = contracts.machine;
-  if (upgrades.get(command.path)?.source === command.source) return false;
+  if (hasText(rules, upgrades.get(command.path), command.source)) return false;
   const begun = aheadOf(contracts, command);
   // Validators refuse such commands quickly, so a flood of them would leave the caller behind.
   if (begun === undefined && whole?.kind === "signed" && !mayRun(contracts, whole, index)) return false;
@@ -94,9 +95,9 @@ export function applyPublish(contracts: Contracts, command: Publish, { signers, 
   checkedAhead.delete(contracts);
   const underWay = machine.upgrades.get(path);
   // Do not compile it again: the modules that it imports may have newer versions by now.
-  if (underWay?.source === source) {
+  if (underWay !== undefined && hasText(machine.rules, underWay, source)) {
     const { ir } = underWay.linked;
-    const ran = continueUpgrade(machine, underWay, circumstances, quotaBytesOf(source, checked.get(ir.hash)));
+    const ran = continueUpgrade(machine, underWay, circumstances, quotaBytesOf(underWay.source, checked.get(ir.hash)));
     if (ran.failure !== undefined && ran.upgrade !== undefined) checked.delete(ir.hash);
     return outcomeOf(machine, ir, ran);
   }
@@ -131,13 +132,21 @@ export function applyPublish(contracts: Contracts, command: Publish, { signers, 
   return outcomeOf(machine, ir, ran);
 }
 
+/** From rules 4 on, a file also counts as the source that `juno contract publish` has made of it by pinning its imports. */
+function hasText(rules: Rules, published: Published | undefined, text: string): boolean {
+  if (published === undefined) return false;
+  return (
+    published.source === text || (rules.number >= 4 && published.source.replaceAll(/ #"[\da-f]{64}"/g, "") === text)
+  );
+}
+
 /** From rules 4 on: the outcome if it needs no check, since the text is that of the current version, or the signers may not publish it. */
 function outcomeUnchecked(contracts: Contracts, command: Publish, circumstances: Circumstances): Outcome | undefined {
   const { machine } = contracts;
   if (machine.rules.number < 4) return undefined;
   const { path, source } = command;
   const current = machine.modules.get(machine.names.get(path)?.current ?? "");
-  if (current?.source === source) {
+  if (current !== undefined && hasText(machine.rules, current, source)) {
     const { ir, modules } = current.linked;
     const { uses } = parseModule(source).tree;
     // With a newer version of an import, the same text is another module.

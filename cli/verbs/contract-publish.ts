@@ -8,7 +8,7 @@ import type { CheckedModule } from "../../hopper/check/checked-module.ts";
 import { checkModule } from "../../hopper/check/module.ts";
 import { checkUpgrade } from "../../hopper/check/upgrade.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
-import { renewsStandard } from "../../hopper/ir/standard-versions.ts";
+import { isRenewable, renewsStandard } from "../../hopper/ir/standard-versions.ts";
 import { createLibrary, loadModule, pathOf } from "../../hopper/tools/load-modules.ts";
 import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
 import { standardForRules } from "../../hopper/tools/standard-for-rules.ts";
@@ -106,7 +106,7 @@ async function publishOne(
   const same = "ok" in sent && !sent.ok ? alreadyPublished(binder, module) : undefined;
   items.push(same ?? sent);
   if (same !== undefined || !("ok" in sent)) return undefined;
-  if (!sent.ok) return whyRulesRefuse(binder, module);
+  if (!sent.ok) return whyOnlyAdmins(binder, module) ?? whyRulesRefuse(binder, module);
   loadPaths(binder, [path]);
   context.process.stderr.write(openProcs(binder, path));
   const versions = added.filter((one) => one.path === path);
@@ -236,6 +236,15 @@ function openProcs(binder: Binder, path: string): string {
     `Modules that import an older version of ${path}${users} keep its ${listOf([...procs])}. ` +
     "A migration closes a table to them, even `migrate table t (old : T) = old`.\n"
   );
+}
+
+/** Undefined unless the module is a standard one, of which the cluster has an earlier version. */
+function whyOnlyAdmins({ known }: Binder, { path, text }: ModuleFile): string | undefined {
+  const current = known.versions.get(path)?.at(-1);
+  if (current === undefined || !isRenewable(current, known.rules.number) || standardSource(path)?.text !== text)
+    return undefined;
+  const next = commandLine("contract", "publish", path, "--keys", "ADMIN_KEYS", "--until", "INDEX", "--out", "FILE");
+  return `the cluster has the ${path} of an earlier release, which only the admins can replace: ${next}`;
 }
 
 /** Undefined unless a module was refused only because of the cluster's rules. */

@@ -37,15 +37,23 @@ function columnBytes({ tables }: CoreModule): Uint8Array {
  */
 export function hashesOfRules3(modules: Iterable<CheckedModule>): ReadonlyMap<string, string> {
   const older = new Map<string, string>();
-  for (const { hash, codeHash, bytes, core } of modules) {
-    const code = hash === codeHash ? bytes : bytes.subarray(0, bytes.length - columnBytes(core).length);
-    // A hash is a CBOR text of 64 letters, whose head reads "x@".
-    const replace = (text: string): string => text.replaceAll(/(?<=x@)[\da-f]{64}/g, (one) => older.get(one) ?? one);
-    const isAffected = core.imports.some((one) => older.has(one));
-    const former = isAffected ? bytesToHex(sha256(bytesOfText(replace(textOfBytes(code))))) : codeHash;
-    if (former !== hash) older.set(hash, former);
+  for (const module of modules) {
+    const former = formerHashes.get(module) ?? hashOfRules3(module, older);
+    formerHashes.set(module, former);
+    if (former !== module.hash) older.set(module.hash, former);
   }
   return older;
+}
+
+/** Any client can ask a node for these hashes, which must not make it hash all modules each time. */
+const formerHashes = new WeakMap<CheckedModule, string>();
+
+function hashOfRules3({ hash, codeHash, bytes, core }: CheckedModule, older: ReadonlyMap<string, string>): string {
+  if (!core.imports.some((one) => older.has(one))) return codeHash;
+  const code = hash === codeHash ? bytes : bytes.subarray(0, bytes.length - columnBytes(core).length);
+  // A hash is a CBOR text of 64 letters, whose head reads "x@".
+  const replaced = textOfBytes(code).replaceAll(/(?<=x@)[\da-f]{64}/g, (one) => older.get(one) ?? one);
+  return bytesToHex(sha256(bytesOfText(replaced)));
 }
 
 /** Whether a published module is this one, with the same imports. It may have its hash from older rules. */

@@ -104,6 +104,7 @@ test.serial("under rules 3, the eighth rotation warns", async (t) => {
 test.serial("under rules 4 the same set-up is still there, and new modules import it", async (t) => {
   t.regex(await juno(t, 1, "quota"), /need rules 4/);
   await juno(t, 0, "rules", "4");
+  t.regex(await juno(t, 1, "contract", "publish", "std/account"), /of an earlier release, which only the admins/);
   const again = setUp().filter((one) => one !== "std/account");
   t.is((await juno(t, 0, "contract", "publish", ...again)).match(/^Published already: /gm)?.length, 3);
   await juno(

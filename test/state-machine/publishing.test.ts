@@ -70,6 +70,23 @@ test("publishing the same code again succeeds and changes nothing, also if it ha
   }
 });
 
+test("a file counts as the source that was published with pins, also to continue an upgrade", (t) => {
+  const { send } = keyedLedger(4);
+  const head = "module user upgrade by @bank\nuse debts (one)\ntable t : Nat => Nat\n";
+  const first = `${head}command fill (from : Nat) = for i in range(2500), a = () { put t[from + i] = i }\n`;
+  const second = `${first}migrate table t (n : Nat) = n + one()\n`;
+  const pinned = (source: string) => publish(source.replace("use debts", `use debts #"${hashOf(named, 4)}"`));
+  for (const command of [publish(named), pinned(first)]) t.true(send("bank", command).ok);
+  t.regex(send("eve", publish(first)).text, /^Published already/);
+  const fill = (from: number) => ({
+    ...call("module user\ncommand fill (from : Nat) = ()\n", `fill(${from})`),
+    gasLimit: 1e7,
+  });
+  for (const from of [0, 2500]) t.true(send("bank", fill(from)).ok);
+  t.regex(send("bank", pinned(second)).text, /^Turned/);
+  t.regex(send("eve", publish(second)).text, /^Published user/);
+});
+
 test("the permission to publish is checked before the module", (t) => {
   const texts = [3, 4].map((rules) => {
     const { send } = keyedLedger(rules);
