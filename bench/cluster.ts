@@ -6,7 +6,6 @@ import { exitCodes } from "../cli/exit-codes.ts";
 import { openClientOf } from "../client/open-client.ts";
 import { readClientConfig } from "../cluster/client-config.ts";
 import { findMembers } from "../cluster/files/cluster-layout.ts";
-import { readKeyFile } from "../cluster/files/key-file.ts";
 import { readGatewayConfig } from "../cluster/gateway-config.ts";
 import { readClientIdentity } from "../cluster/identity.ts";
 import { mustHave } from "./harness/bench-cluster.ts";
@@ -109,7 +108,7 @@ async function measurePlan({ files, name, urls, workload, sizes }: Plan, session
   for (const file of files) {
     session.signal.throwIfAborted();
     const client = opened.use(mustHave(await openClientOf(file, {})).client);
-    const { publicKey } = mustHave(readKeyFile(mustHave(readClientConfig(file, {}, {})).client.key));
+    const publicKey = client.publicKey();
     senders.push({ client, owner: ownerOf(publicKey) });
   }
   const signal = AbortSignal.any([session.signal, AbortSignal.timeout(answerWithinMs)]);

@@ -99,7 +99,7 @@ export const changeRoutes: RouteMap<Context> = buildRouteMap<"show" | "sign" | "
     show: buildCommand<ShowFlags, [string], Context>({
       loader: async () => (await import("./verbs/change.ts")).changeShow,
       parameters: {
-        flags: { dir: changeFlags.dir, output: outputFlag },
+        flags: { dir: changeFlags.dir, signer: changeFlags.signer, output: outputFlag },
         aliases,
         positional: oneArgument("The change", "file"),
       },
@@ -108,9 +108,12 @@ export const changeRoutes: RouteMap<Context> = buildRouteMap<"show" | "sign" | "
         customUsage: [{ input: "change-0.json", brief: "" }],
       },
     }),
-    sign: buildCommand<Pick<ChangeFlags, "dir">, [string], Context>({
+    sign: buildCommand<Pick<ChangeFlags, "dir" | "signer">, [string], Context>({
       loader: async () => (await import("./verbs/change.ts")).changeSign,
-      parameters: { flags: { dir: changeFlags.dir }, positional: oneArgument("The change", "file") },
+      parameters: {
+        flags: { dir: changeFlags.dir, signer: changeFlags.signer },
+        positional: oneArgument("The change", "file"),
+      },
       docs: {
         brief: "Approve a change with the keys in --dir",
         customUsage: [{ input: "change-0.json", brief: "adds to the file" }],

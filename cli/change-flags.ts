@@ -17,7 +17,13 @@ import type { CardFlags } from "./verbs/card.ts";
 
 type Toggle = { readonly kind: "boolean"; readonly brief: string; readonly default: false };
 
+export const signerFlag: Flag<string> & Optional = optionalText(
+  "A command that signs in place of a key file, as with a hardware module",
+  "program",
+);
+
 export const changeFlags: {
+  readonly signer: typeof signerFlag;
   readonly dir: typeof dirFlag;
   readonly force: Toggle;
   readonly file: Flag<string> & Optional;
@@ -25,6 +31,7 @@ export const changeFlags: {
   readonly output: typeof outputFlag;
 } = {
   dir: { ...dirFlag, brief: "The folder with genesis.json and an admin's folder" },
+  signer: signerFlag,
   force: { kind: "boolean", brief: "Change the cluster although too few nodes may remain", default: false },
   file: {
     kind: "parsed",
@@ -99,9 +106,9 @@ export function cardCommand(
   load: () => Promise<(this: Context, flags: CardFlags) => Promise<void>>,
   kind: string,
 ): Command<Context> {
-  return buildCommand<CardFlags, [], Context>({
+  return buildCommand<Omit<CardFlags, "signer">, [], Context>({
     loader: load,
-    parameters: { flags: cardFlags },
+    parameters: { flags: { ...cardFlags, ...(kind === "admin" && { signer: signerFlag }) } },
     docs: {
       brief: `Make the key and the folder of a new ${kind}, and its card for an admin`,
       customUsage: [{ input: "--name shop", brief: "writes juno-data/shop and juno-data/shop.card" }],

@@ -17,6 +17,7 @@ import {
   textOf,
   wholeNumberIn,
 } from "./flags.ts";
+import { encryptCommand, renewAuthorityCommand } from "./key-commands.ts";
 import { reclaimCommand, revokeCommand } from "./role-commands.ts";
 import type { ConfigFlags } from "./verbs/config.ts";
 import type { GatewayFlags } from "./verbs/gateway.ts";
@@ -298,7 +299,7 @@ export const configRoutes: RouteMap<Context> = buildRouteMap<"check" | "print", 
 });
 
 export const keysRoutes: RouteMap<Context> = buildRouteMap<
-  "new" | "show" | "rotate" | "reclaim" | "revoke" | "certify",
+  "new" | "show" | "rotate" | "reclaim" | "revoke" | "certify" | "encrypt" | "renew-authority",
   Context
 >({
   routes: {
@@ -332,7 +333,9 @@ export const keysRoutes: RouteMap<Context> = buildRouteMap<
     rotate: rotateCommand,
     reclaim: reclaimCommand,
     revoke: revokeCommand,
+    encrypt: encryptCommand,
     certify: certifyCommand,
+    "renew-authority": renewAuthorityCommand,
   },
   docs: { brief: "Make, show and replace keys" },
 });

@@ -2,6 +2,7 @@
 
 import { buildCommand, buildRouteMap, type RouteMap } from "@stricli/core";
 import { rowsCommand } from "./application-commands.ts";
+import { signerFlag } from "./change-flags.ts";
 import type { Context } from "./context.ts";
 import {
   clientFlags,
@@ -190,6 +191,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
         flags: {
           ...clientFlags,
           key: keyFlag,
+          signer: signerFlag,
           yes: { kind: "boolean", brief: "Sign without asking, as without a terminal", default: false },
         },
         positional: oneArgument("A command that was written for several keys to sign", "file"),
@@ -280,7 +282,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
     rows: rowsCommand,
     who: buildCommand<WhichKey, [], Context>({
       loader: async () => (await import("./verbs/contract-sign.ts")).contractWho,
-      parameters: { flags: { ...clientFlags, key: keyFlag } },
+      parameters: { flags: { ...clientFlags, key: keyFlag, signer: signerFlag } },
       docs: {
         brief: "Print this client's principal, as contracts name it",
         customUsage: [{ input: "--client 1", brief: "for another client" }],

@@ -26,6 +26,11 @@ const card = buildCommand<FounderOptions, [], Context>({
         placeholder: "file",
         optional: true,
       },
+      tls: {
+        kind: "boolean",
+        brief: "Encrypt the links; one card with --no-tls turns that off for all",
+        optional: true,
+      },
       dir: dirFlag,
     },
   },

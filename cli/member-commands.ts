@@ -24,6 +24,7 @@ const memberListCommand = buildCommand<MemberListFlags, [], Context>({
   parameters: {
     flags: {
       dir: changeFlags.dir,
+      signer: changeFlags.signer,
       output: outputFlag,
       wait: { kind: "boolean", brief: "Wait until new nodes have the log and are validators", default: false },
     },

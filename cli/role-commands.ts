@@ -7,6 +7,7 @@ import type { PublishersFlags, RoleFlags } from "./verbs/cluster-roles.ts";
 
 const flags = {
   ...clientFlags,
+  signer: changeFlags.signer,
   admins: {
     ...optionalText("The admins who sign besides those here; default: the first ones", "name,..."),
     variadic: ",",

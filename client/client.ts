@@ -25,8 +25,9 @@
 import { checksFor } from "../pools/change-checks.ts";
 import { type Engine, type EngineName, loadEngine } from "../pools/engine.ts";
 import { publicKeyOf } from "../pools/public-key.ts";
-import { loadCurve, saltedSigner } from "../pools/salted-signer.ts";
+import { type Curve, loadCurve, saltedSigner } from "../pools/salted-signer.ts";
 import { sha256 } from "../pools/sha256.ts";
+import type { OutsideKey } from "../pools/signing-key.ts";
 import { checkOptions, commandGuards, kinds, queryNames, type Warned, warned } from "../sdk/check-options.ts";
 import type { Receipt as ProvingReceipt } from "../sdk/check-receipt.ts";
 import type { Fits, Names } from "../sdk/stray-names.ts";
@@ -196,13 +197,26 @@ function clockMicros(): number {
 
 /** Starts to dial all validators, and does not wait for them. Rejects with one line if a URL or the engine cannot be used. */
 export async function connect(options: ConnectOptions): Promise<JunoClient> {
-  const { genesis, secretSeed } = options;
+  const { secretSeed } = options;
+  return connectWith(options, (curve) => ({
+    publicKey: publicKeyOf(secretSeed),
+    sign: saltedSigner(curve, secretSeed),
+  }));
+}
+
+/** Like `connect`, for a key that may be outside of this process. Its signatures need not be salted, so such a client only reads. */
+export async function connectWith(
+  options: Omit<ConnectOptions, "secretSeed">,
+  keyOf: (curve: Curve) => OutsideKey,
+): Promise<JunoClient> {
+  const { genesis } = options;
   const warnings = [...checkOptions(options, connectNames), ...checkOptions(options.limits, limitNames, "limits.")];
   const [engine, curve] = await Promise.all([engineNamed(options.engine ?? "simd"), loadCurve()]);
   const cluster = clusterIdOf(sha256, genesis);
   // The one place where a member's id becomes a client's.
   const client = options.client as ClientId;
-  const identity = createIdentity(cluster, client, sha256, saltedSigner(curve, secretSeed));
+  const key = keyOf(curve);
+  const identity = createIdentity(cluster, client, sha256, key.sign);
   const session = openSession(sessionConfigOf(options, { cluster, client, verify: engine.verify }, identity));
   const { pending } = session.core;
   let lastReceipt: Promise<unknown> = Promise.resolve();
@@ -215,7 +229,7 @@ export async function connect(options: ConnectOptions): Promise<JunoClient> {
   return {
     ...warned({}, warnings),
     id: client,
-    publicKey: () => publicKeyOf(secretSeed),
+    publicKey: () => key.publicKey.slice(),
     async send(payload, sendOptions) {
       const receipt = await sendEach([payload], false, sendOptions)[0];
       if (receipt === undefined) throw new Error("a command without receipt");
@@ -258,7 +272,7 @@ export async function connect(options: ConnectOptions): Promise<JunoClient> {
 
 /** Throws one line if too few validators are listed. */
 function sessionConfigOf(
-  options: ConnectOptions,
+  options: Omit<ConnectOptions, "secretSeed">,
   members: Pick<Config, "cluster" | "client" | "verify">,
   identity: Identity,
 ): SessionConfig {

@@ -8,8 +8,8 @@
  */
 
 import { checksFor } from "../pools/change-checks.ts";
-import { opensslEngine } from "../pools/openssl.ts";
 import { sha256 } from "../pools/sha256.ts";
+import { type SigningKey, signWith } from "../pools/signing-key.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
 import type { InForce } from "../wire/configuration.ts";
 import type { NodeReport } from "../wire/configuration-poll.ts";
@@ -27,7 +27,7 @@ import { createIdentity } from "./core/identity.ts";
 import { closeSession, dispatch, openSession, runJob } from "./session.ts";
 
 /** Under which client id a member signs, and its secret key. */
-export type Signer = { readonly client: ClientId; readonly secretSeed: Uint8Array };
+export type Signer = { readonly client: ClientId; readonly key: SigningKey };
 
 export type OperatorOptions = {
   readonly cluster: Digest;
@@ -80,7 +80,7 @@ const busyMs = 20_000;
 
 export function connectOperator(options: OperatorOptions): Operator {
   const { cluster, signer, inForce } = options;
-  const sign = (message: Uint8Array) => opensslEngine.sign(message, signer.secretSeed);
+  const sign = (message: Uint8Array) => signWith(signer.key, message);
   const identity = createIdentity(cluster, signer.client, sha256, sign);
   /** Nodes to which a connection was open at some time. */
   const reached = new Set<number>();
@@ -167,8 +167,8 @@ export function connectOperator(options: OperatorOptions): Operator {
       });
       return { inForce: follower.newest, nodes: new Map(entries) };
     },
-    async submit({ client, secretSeed }, payload, signal) {
-      const writer = createIdentity(cluster, client, sha256, (message) => opensslEngine.sign(message, secretSeed));
+    async submit({ client, key }, payload, signal) {
+      const writer = createIdentity(cluster, client, sha256, (message) => signWith(key, message));
       const request = (Date.now() * 1000) as RequestId;
       const command = writer.command(request, payload);
       const before = follower.newest;

@@ -7,13 +7,19 @@ import type { Environment, Overrides } from "./settings/layers.ts";
 import { idMax } from "./settings/node-keys.ts";
 import { type Contradiction, readSettings } from "./settings/read-settings.ts";
 import { renderSettings } from "./settings/render-settings.ts";
-import { path, type SectionsOf, shortName, wholeNumber } from "./settings/setting.ts";
+import { passphraseCommand, path, type SectionsOf, shortName, wholeNumber } from "./settings/setting.ts";
 import { type TlsPaths, tlsSection } from "./settings/tls-setting.ts";
 import { contradictoryTargets, dialUrl } from "./settings/url-setting.ts";
 
 /** As in the file; what each key means stands below. */
 export type AdminConfig = {
-  readonly admin: { readonly id: number; readonly name: string; readonly genesis: string; readonly key: string };
+  readonly admin: {
+    readonly id: number;
+    readonly name: string;
+    readonly genesis: string;
+    readonly key: string;
+    readonly passphraseCommand?: string;
+  };
   readonly node: readonly { readonly id: number; readonly url: string; readonly peers?: string }[];
   readonly tls?: TlsPaths;
 };
@@ -29,6 +35,7 @@ const sections: SectionsOf<AdminConfig> = {
         fallback: "../genesis.json",
       }),
       key: path("Its private key; only its owner may read the file.", { fallback: "key.pem" }),
+      passphraseCommand,
     },
   },
   node: {

@@ -5,7 +5,7 @@ import { type Checked, type Genesis, type Member, sameBytes } from "../wire/type
 import type { AdminConfig } from "./admin-config.ts";
 import type { ClientConfig } from "./client-config.ts";
 import { type Founding, readGenesisFile } from "./files/genesis-file.ts";
-import { readKeyFile } from "./files/key-file.ts";
+import { type KeyPlace, readKeyFile } from "./files/key-file.ts";
 import { newestKnown } from "./files/known-configuration.ts";
 import { readNextKey } from "./files/next-key.ts";
 import type { NodeConfig } from "./node-config.ts";
@@ -32,7 +32,7 @@ export function readNodeIdentity(config: NodeConfig): Checked<Identity> {
 /** Undefined if the genesis knows the node's id or key. */
 function readLaterIdentity({ node, peers }: NodeConfig): Checked<Identity> | undefined {
   const founding = readGenesisFile(node.genesis);
-  const pair = readKeyFile(node.key);
+  const pair = readKeyFile(node.key, node.passphraseCommand);
   if (!founding.ok || !pair.ok) return undefined;
   const { validators } = founding.value.genesis;
   if (validators.some(({ id, publicKey }) => id === node.id || sameBytes(publicKey, pair.value.publicKey)))
@@ -71,7 +71,7 @@ function membersIn(group: Listed, self: Self): (genesis: Genesis) => readonly Me
 /** A member whose id and key are both unknown here was added after the genesis. Undefined for others. */
 function readLater(self: Self, group: Listed): Checked<Identity> | undefined {
   const founding = readGenesisFile(self.genesis);
-  const pair = readKeyFile(self.key);
+  const pair = readKeyFile(self.key, self.passphraseCommand);
   if (!founding.ok || !pair.ok) return undefined;
   const members = membersIn(group, self)(founding.value.genesis);
   if (members.some(({ id, publicKey }) => id === self.id || sameBytes(publicKey, pair.value.publicKey)))
@@ -79,7 +79,7 @@ function readLater(self: Self, group: Listed): Checked<Identity> | undefined {
   return { ok: true, value: { ...founding.value, ...pair.value } };
 }
 
-type Self = { readonly id: number; readonly name: string; readonly genesis: string; readonly key: string };
+type Self = KeyPlace & { readonly id: number; readonly name: string; readonly genesis: string };
 
 function readIdentity(
   section: string,
@@ -88,7 +88,7 @@ function readIdentity(
 ): Checked<Identity> {
   const founding = readGenesisFile(self.genesis);
   if (!founding.ok) return founding;
-  const pair = readKeyFile(self.key);
+  const pair = readKeyFile(self.key, self.passphraseCommand);
   if (!pair.ok) return pair;
   const members = membersOf(founding.value.genesis);
   const member = members.find(({ id }) => id === self.id);
@@ -100,7 +100,7 @@ function readIdentity(
     return refuse(`[${section}] name: must be "${member.name}" as in ${self.genesis}; is "${self.name}"`);
   }
   if (!sameBytes(member.publicKey, pair.value.publicKey)) {
-    const next = readNextKey(self.key, member.publicKey);
+    const next = readNextKey(self, member.publicKey);
     if (next !== undefined) return { ok: true, value: { ...founding.value, ...next } };
     const [have, want] = [pair.value.publicKey, member.publicKey].map((key) => Buffer.from(key).toString("hex"));
     return refuse(

@@ -14,6 +14,7 @@ import { setFlagsFromString } from "node:v8";
 import type { Logger } from "pino";
 import { lockFolder } from "../ledger/store/lock.ts";
 import type { Checked } from "../wire/types.ts";
+import { isTemporary } from "./files/encrypted-key.ts";
 import { endFirstStart } from "./files/first-start.ts";
 import { flawOfOldStore, noteReached } from "./files/reached.ts";
 import { stuckMs } from "./http/limits.ts";
@@ -58,7 +59,7 @@ const reachedEveryMs = 60_000;
 export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<NodeStart> {
   const logger = await loggerOf(config);
   const setup = setUpNode(config);
-  if (!setup.ok) return { ok: false, reason: setup.reason, configuration: true };
+  if (!setup.ok) return { ok: false, reason: setup.reason, configuration: !isTemporary(setup) };
   const lock = lockFolder(config.node.data);
   if (!lock.ok) return { ok: false, reason: lock.reason, configuration: false };
   let node: RunningNode | undefined;

@@ -19,12 +19,12 @@ export function watchClientKey(
   newest: () => InForce,
   onKey: () => void,
 ): () => void {
-  const { id, key } = config.client;
+  const { id, key, passphraseCommand } = config.client;
   const timer = setInterval(() => {
     const listed = newest().configuration.clients.find((one) => one.id === id)?.publicKey ?? own.publicKey;
     const isReplaced = !sameBytes(listed, own.publicKey);
     if (isReplaced) rememberConfiguration(key, own.clusterId, newest());
-    const inFile = readKeyFile(key);
+    const inFile = readKeyFile(key, passphraseCommand);
     if (!isReplaced && inFile.ok && sameBytes(inFile.value.publicKey, own.publicKey)) return;
     const identity = readClientIdentity(config);
     if (!identity.ok || sameBytes(identity.value.publicKey, own.publicKey)) return;

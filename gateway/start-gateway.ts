@@ -15,6 +15,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { JunoClient } from "../client/client.ts";
 import { openClientOf } from "../client/open-client.ts";
 import { because } from "../cluster/files/because.ts";
+import { isTemporary } from "../cluster/files/encrypted-key.ts";
 import { type GatewayConfig, keyDefaults } from "../cluster/gateway-config.ts";
 import { formatHttpAddress, parseHttpAddress } from "../cluster/http/address.ts";
 import { type ReadyCheck, sickHelp } from "../cluster/http/readiness.ts";
@@ -137,7 +138,7 @@ async function startOnce(
   { env, onNote }: Surroundings,
 ): Promise<{ readonly ok: true; readonly value: StartedGateway } | Refused> {
   const files = readFiles(config, env);
-  if (!files.ok) return { ...files, configuration: true };
+  if (!files.ok) return { ...files, configuration: !isTemporary(files) };
   // Closes everything in reverse order if a step fails, and otherwise in `stop`.
   await using opened = new AsyncDisposableStack();
   const keys = openFolder(config.gateway, opened);

@@ -265,7 +265,7 @@ export async function connectSenders(
   return Promise.all(
     layout.clients.slice(0, count).map(async ({ config }) => {
       const { client, nodes: urls } = mustHave(readClientConfig(config, {}, {}));
-      const { publicKey, secretSeed } = mustHave(readKeyFile(client.key));
+      const { publicKey, secretSeed } = mustHave(readKeyFile(client.key, client.passphraseCommand));
       return {
         client: await connect({ genesis, client: client.id, secretSeed, urls, limits }),
         owner: ownerOf(publicKey),

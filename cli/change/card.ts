@@ -12,8 +12,7 @@ import { juno } from "../../cluster/juno-command.ts";
 import { isTable } from "../../cluster/settings/layers.ts";
 import { idMax } from "../../cluster/settings/node-keys.ts";
 import { parseExactJson } from "../../hopper/json/exact-json.ts";
-import { opensslEngine } from "../../pools/openssl.ts";
-import type { KeyPair } from "../../pools/public-key.ts";
+import { type SigningKey, signWith } from "../../pools/signing-key.ts";
 import { consentInput, type Put, possessionInput, type Role } from "../../wire/change.ts";
 import { type Checked, type Digest, sameBytes } from "../../wire/types.ts";
 import type { Node } from "./steps.ts";
@@ -25,14 +24,14 @@ export function signCard(
   cluster: Digest,
   role: Role,
   member: Omit<Node, "publicKey">,
-  key: KeyPair,
-  old?: KeyPair,
+  key: SigningKey,
+  old?: SigningKey,
 ): Put {
-  const { publicKey, secretSeed } = key;
-  const possession = opensslEngine.sign(possessionInput(cluster, publicKey), secretSeed);
+  const { publicKey } = key;
+  const possession = signWith(key, possessionInput(cluster, publicKey));
   const put: Put = { role, member: { ...member, publicKey }, possession, consent: noBytes };
   if (old === undefined) return put;
-  return { ...put, consent: opensslEngine.sign(consentInput(cluster, put), old.secretSeed) };
+  return { ...put, consent: signWith(old, consentInput(cluster, put)) };
 }
 
 /** With the flag "wx" it refuses to overwrite a file. */

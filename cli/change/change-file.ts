@@ -10,13 +10,13 @@ import { readTextFile } from "../../cluster/files/text-file.ts";
 import { juno } from "../../cluster/juno-command.ts";
 import { isTable } from "../../cluster/settings/layers.ts";
 import { parseExactJson } from "../../hopper/json/exact-json.ts";
-import { opensslEngine } from "../../pools/openssl.ts";
+import { type SigningKey, signWith } from "../../pools/signing-key.ts";
 import { approvalInput, type Change, decodeChange, encodeChange } from "../../wire/change.ts";
 import { approversOf } from "../../wire/configuration.ts";
 import { type Checked, type Configuration, type Digest, sameBytes } from "../../wire/types.ts";
 
 /** A member's key that may approve changes. */
-export type Approver = { readonly id: number; readonly name: string; readonly secretSeed: Uint8Array };
+export type Approver = { readonly id: number; readonly name: string; readonly key: SigningKey };
 
 /** With the flag "wx" it refuses to overwrite a file. */
 export function writeChange(file: string, cluster: Digest, change: Change, flag: "w" | "wx"): Checked<void> {
@@ -51,7 +51,7 @@ export function readChange(file: string, cluster: Digest): Checked<Change> {
 /** The change with the approvals of these members added. */
 export function approve(cluster: Digest, change: Change, approvers: readonly Approver[]): Change {
   const input = approvalInput(cluster, change);
-  const added = approvers.map(({ id, secretSeed }) => ({ node: id, signature: opensslEngine.sign(input, secretSeed) }));
+  const added = approvers.map(({ id, key }) => ({ node: id, signature: signWith(key, input) }));
   const kept = change.approvals.filter(({ node }) => !approvers.some(({ id }) => id === node));
   return { ...change, approvals: [...kept, ...added].sort((a, b) => a.node - b.node) };
 }

@@ -25,10 +25,12 @@ export async function confirmChange(
   const expected = checkSteps(checksFor(folders.clusterId), survey.inForce.configuration, steps);
   if (!expected.ok) throw new Error(expected.reason);
   const keys = keysOf(expected.value);
-  const isLeft = keysIn(folders).some(({ key }) => {
-    const pair = readKeyFile(key);
-    return pair.ok && keys.has(textOfBytes(pair.value.publicKey));
-  });
+  const isLeft =
+    (folders.outside !== undefined && keys.has(textOfBytes(folders.outside.publicKey))) ||
+    keysIn(folders).some(({ key, passphraseCommand }) => {
+      const pair = readKeyFile(key, passphraseCommand);
+      return pair.ok && keys.has(textOfBytes(pair.value.publicKey));
+    });
   if (!isLeft) return undefined;
   const ask = () => withOperator(context, folders, async (opened) => opened.survey.inForce);
   let found = await ask();

@@ -1,9 +1,9 @@
 /** Opens a cluster for a verb that shows or changes its members: finds keys and addresses in files, and asks the nodes. */
 
 import { existsSync } from "node:fs";
-import { connect, type JunoClient } from "../../client/client.ts";
+import { connectWith, type JunoClient } from "../../client/client.ts";
 import { connectOperator, type Operator, type Signer, type Survey } from "../../client/operator.ts";
-import { readKeyFile } from "../../cluster/files/key-file.ts";
+import { type KeyPlace, readKeyFile } from "../../cluster/files/key-file.ts";
 import {
   configurationIn,
   readKnownConfiguration,
@@ -20,26 +20,30 @@ import { commandLine } from "../../cluster/juno-command.ts";
 import { readTls } from "../../cluster/settings/tls-setting.ts";
 import { expiryOf, expiryWarning } from "../../cluster/tls/expiry.ts";
 import { tlsPathsIn } from "../../cluster/tls/member-tls.ts";
+import { type OutsideKey, signWith } from "../../pools/signing-key.ts";
 import type { TlsOptions } from "../../transport/credentials.ts";
 import { clientIdOf } from "../../wire/commanders.ts";
 import { approversOf, changerIdOf, type InForce, inForceAtFirst } from "../../wire/configuration.ts";
 import { type Checked, type ClientId, type Configuration, type NodeId, sameBytes } from "../../wire/types.ts";
 import type { Context } from "../context.ts";
+import { openSigner } from "../open-key.ts";
 import type { Approver } from "./change-file.ts";
 import { type Kind, membersOf } from "./steps.ts";
 
-export type OperatorFlags = { readonly dir: string };
+export type OperatorFlags = { readonly dir: string; readonly signer?: string };
+
+/** The folders of this machine, and the admin's key that `--signer` names. */
+export type Keyring = MemberFolders & { readonly outside?: OutsideKey };
 
 /** A member's private key in the folder. */
-export type FoundKey = {
+export type FoundKey = KeyPlace & {
   readonly role: Kind;
   readonly id: number;
   readonly name: string;
-  readonly key: string;
 };
 
 export type Opened = {
-  readonly folders: MemberFolders;
+  readonly folders: Keyring;
   readonly addresses: ReadonlyMap<number, NodeAddresses>;
   readonly operator: Operator;
   readonly survey: Survey;
@@ -54,15 +58,16 @@ const signersMax = 8;
 /** Calls `act` with the answers of the nodes, and closes the connections in any case. Returns a reason if nobody can be asked. */
 export async function withOperator<T>(
   context: Context,
-  { dir, timeout = 0 }: OperatorFlags & { readonly timeout?: number },
+  flags: OperatorFlags & Pick<Keyring, "outside"> & { readonly timeout?: number },
   act: (opened: Opened) => Promise<T>,
 ): Promise<Checked<T>> {
-  const folders = readMemberFolders(dir, context.process.env);
+  const { dir, timeout = 0 } = flags;
+  const folders = openKeyring(context, flags);
   if (!folders.ok) return folders;
   const { genesis, clusterId } = folders.value;
   const known =
     readKnownConfiguration(configurationIn(folders.value.dir), clusterId) ?? inForceAtFirst(genesis, clusterId);
-  const signers = signersFor(known, keysIn(folders.value));
+  const signers = signersFor(known, folders.value);
   if (!signers.ok) return signers;
   const tls = tlsOf(folders.value);
   if (!tls.ok) return tls;
@@ -73,20 +78,27 @@ export async function withOperator<T>(
   try {
     // Members whose keys are here may have been removed since: the next one is tried then.
     for (const signer of signers.value) {
+      // A program that cannot sign is reported here, and not inside of a connection.
+      signWith(signer.key, Buffer.from("juno/signer-check"));
       const operator = connectAs(folders.value, known, signer, addresses, tls.value);
       try {
         const survey = await operator.survey(surveyMs);
         const connectReader = (): Promise<JunoClient> =>
-          connect({
-            genesis,
-            ...signer,
-            urls: [...addresses].flatMap(([id, { clients: url }]) => (url === "" ? [] : [{ id, url }])),
-            configuration: { newest: survey.inForce, onChange: () => undefined },
-            ...(tls.value === undefined ? {} : { tls: tls.value }),
-          });
+          connectWith(
+            {
+              genesis,
+              client: signer.client,
+              urls: [...addresses].flatMap(([id, { clients: url }]) => (url === "" ? [] : [{ id, url }])),
+              configuration: { newest: survey.inForce, onChange: () => undefined },
+              ...(tls.value === undefined ? {} : { tls: tls.value }),
+            },
+            () => ({ publicKey: signer.key.publicKey, sign: (message) => signWith(signer.key, message) }),
+          );
         const nodes = [...survey.nodes.values()];
-        if (nodes.some(({ report }) => report !== undefined))
+        if (nodes.some(({ report }) => report !== undefined)) {
+          checkApprovers(context, survey.inForce.configuration, folders.value);
           return { ok: true, value: await act({ folders: folders.value, addresses, operator, survey, connectReader }) };
+        }
         reason = whyNoAnswer(survey, dir, tls.value);
         if (!nodes.some(({ reached }) => reached) || performance.now() >= endAt) break;
       } finally {
@@ -97,6 +109,28 @@ export async function withOperator<T>(
   } catch (error) {
     return { ok: false, reason: error instanceof Error ? error.message : String(error) };
   }
+}
+
+function openKeyring(
+  context: Context,
+  { dir, signer, outside }: OperatorFlags & Pick<Keyring, "outside">,
+): Checked<Keyring> {
+  const folders = readMemberFolders(dir, context.process.env);
+  if (!folders.ok) return folders;
+  if (signer === undefined) return { ok: true, value: { ...folders.value, ...(outside && { outside }) } };
+  const opened = openSigner(signer);
+  return opened.ok ? { ok: true, value: { ...folders.value, outside: opened.value } } : opened;
+}
+
+/** A key that is here and approves nothing would look like a missing admin. Throws if it is that of `--signer`. */
+function checkApprovers(context: Context, current: Configuration, folders: Keyring): void {
+  for (const { role, key, passphraseCommand } of keysIn(folders)) {
+    const pair = role === "admin" && existsSync(key) ? readKeyFile(key, passphraseCommand) : undefined;
+    if (pair?.ok === false) context.process.stderr.write(`warning: ${pair.reason}\n`);
+  }
+  const { outside } = folders;
+  if (outside !== undefined && !approversOf(current).some(({ publicKey }) => sameBytes(publicKey, outside.publicKey)))
+    throw new Error(`--signer: its key is no admin's. First: ${commandLine("admin", "card", "--signer", "PROGRAM")}`);
 }
 
 function connectAs(
@@ -141,38 +175,49 @@ export function keysIn({ admins, nodes, clients }: MemberFolders): FoundKey[] {
 }
 
 /** The keys here that may approve changes of this configuration. */
-export function approversIn(current: Configuration, folders: MemberFolders): Approver[] {
+export function approversIn(current: Configuration, folders: Keyring): Approver[] {
   const role = current.admins.length > 0 ? "admin" : "node";
   const approvers = approversOf(current);
-  return keysIn(folders).flatMap((found) => {
-    const pair = found.role === role ? readKeyFile(found.key) : undefined;
-    if (pair?.ok !== true) return [];
-    const member = approvers.find(({ publicKey }) => sameBytes(publicKey, pair.value.publicKey));
-    return member === undefined ? [] : [{ id: member.id, name: member.name, secretSeed: pair.value.secretSeed }];
+  const stored = keysIn(folders).flatMap((found) => {
+    const pair = found.role === role ? readKeyFile(found.key, found.passphraseCommand) : undefined;
+    return pair?.ok ? [pair.value] : [];
   });
+  const here = [...(folders.outside === undefined ? [] : [folders.outside]), ...stored].flatMap((key) => {
+    const member = approvers.find(({ publicKey }) => sameBytes(publicKey, key.publicKey));
+    return member === undefined ? [] : [{ id: member.id, name: member.name, key }];
+  });
+  // The key of `--signer` may still have its file.
+  return here.filter(({ id }, i) => here.findIndex((one) => one.id === id) === i);
 }
 
 /**
  * The members as whom nodes can be asked: at first those of the known configuration, since others may have joined later or left. Clients
- * come last, since another program may be connected as one.
+ * come last, since another program may be connected as one. The key of `--signer` is used only after all of them: it is slow.
  */
-function signersFor({ configuration }: InForce, keys: readonly FoundKey[]): Checked<readonly Signer[]> {
-  const read = keys.map((found) => ({ found, pair: readKeyFile(found.key) }));
+function signersFor({ configuration }: InForce, folders: Keyring): Checked<readonly Signer[]> {
+  const read = keysIn(folders).map((found) => ({ found, pair: readKeyFile(found.key, found.passphraseCommand) }));
   const usable = read.flatMap(({ found, pair }) => (pair.ok ? [{ found, pair: pair.value }] : []));
   const leaving = configuration.joining?.leave ?? [];
   const isKnown = ({ found, pair }: (typeof usable)[number]) =>
     !(found.role === "node" && leaving.includes(found.id)) &&
     membersOf(configuration, found.role).some(({ member }) => sameBytes(member.publicKey, pair.publicKey));
   const ordered = [...usable.filter(isKnown), ...usable.filter((one) => !isKnown(one))];
-  if (ordered.length > 0) {
-    const value = ordered.map(({ found, pair }) => ({ client: clientOf(found), secretSeed: pair.secretSeed }));
-    return { ok: true, value: value.slice(0, signersMax) };
-  }
+  const stored = ordered.slice(0, signersMax).map(({ found, pair }) => ({ client: clientOf(found), key: pair }));
+  const signers = [...stored, ...outsideSigners(configuration, folders)];
+  if (signers.length > 0) return { ok: true, value: signers };
   const [flaw] = read.flatMap(({ pair }) => (pair.ok ? [] : [pair.reason]));
   return {
     ok: false,
     reason: flaw ?? "no member's key is here; copy the folder of an admin or client next to genesis.json",
   };
+}
+
+/** An admin who has joined after the known configuration has its id only in its folder, which has no key file. */
+function outsideSigners({ admins }: Configuration, { outside: key, ...folders }: Keyring): Signer[] {
+  if (key === undefined) return [];
+  const known = admins.filter(({ publicKey }) => sameBytes(publicKey, key.publicKey));
+  const keyless = folders.admins.map(({ admin }) => admin).filter((admin) => !existsSync(admin.key));
+  return (known.length > 0 ? known : keyless).map(({ id }) => ({ client: changerIdOf(id), key }));
 }
 
 function clientOf({ role, id }: FoundKey): ClientId {

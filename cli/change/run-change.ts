@@ -129,7 +129,7 @@ async function reportRemoved(
   );
   if (holders.length === 0) return;
   // The key that has asked the nodes so far may be the removed one.
-  const reported = await withOperator(context, { dir: opened.folders.dir, timeout: seconds }, (cluster) =>
+  const reported = await withOperator(context, { ...opened.folders, timeout: seconds }, (cluster) =>
     reportOpenGrants(context, cluster, next, holders, seconds),
   );
   if (reported.ok) return;
@@ -152,7 +152,7 @@ async function send(
   try {
     const payload = encodeChange({ ...change, approvals });
     const next = await operator
-      .submit({ client: changerIdOf(signer.id), secretSeed: signer.secretSeed }, payload, signal)
+      .submit({ client: changerIdOf(signer.id), key: signer.key }, payload, signal)
       .catch((error: unknown) =>
         error instanceof KeyRefused ? confirmChange(context, opened, change, signal) : Promise.reject(error),
       );

@@ -1,6 +1,7 @@
 /** `juno member card`, `client card`, `admin card`: make a key, its folder, and the card that an admin needs. */
 
 import { randomInt } from "node:crypto";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { because } from "../../cluster/files/because.ts";
 import { configurationIn, readKnownConfiguration } from "../../cluster/files/known-configuration.ts";
@@ -9,6 +10,7 @@ import { flawOfName } from "../../cluster/files/member-name.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
 import { type NewMember, newAdmin, newClient, newNode, removeFolder } from "../../cluster/ops/init/new-member.ts";
 import { findClusterTls, tlsPathsIn } from "../../cluster/tls/member-tls.ts";
+import type { SigningKey } from "../../pools/signing-key.ts";
 import type { Put } from "../../wire/change.ts";
 import { configurationOf, memberIdsMax } from "../../wire/configuration.ts";
 import type { Checked, Configuration } from "../../wire/types.ts";
@@ -17,9 +19,15 @@ import { approversIn, keysIn } from "../change/open-operator.ts";
 import { freeId, type Kind, membersOf, randomIdsFrom } from "../change/steps.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { openSigner } from "../open-key.ts";
 
-export type CardFlags = { readonly dir: string; readonly id?: number; readonly name?: string };
-export type NodeCardFlags = CardFlags & { readonly host: string; readonly basePort?: number };
+export type CardFlags = {
+  readonly dir: string;
+  readonly id?: number;
+  readonly name?: string;
+  readonly signer?: string;
+};
+export type NodeCardFlags = Omit<CardFlags, "signer"> & { readonly host: string; readonly basePort?: number };
 
 export async function memberCard(this: Context, flags: NodeCardFlags): Promise<void> {
   await makeCard(this, flags, "node");
@@ -44,16 +52,22 @@ export async function makeCard(
   if (!folders.ok) return fail(context, exitCodes.usage, folders.reason);
   const { genesis, clusterId, dir } = folders.value;
   const known = readKnownConfiguration(configurationIn(dir), clusterId)?.configuration ?? configurationOf(genesis);
+  const outside = flags.signer === undefined ? undefined : openSigner(flags.signer);
+  if (outside?.ok === false) return fail(context, exitCodes.usage, outside.reason);
   const made = await makeMember(folders.value, known, kind, flags);
   if (!made.ok) return fail(context, exitCodes.usage, made.reason);
+  let card: Put;
   try {
     fill?.(made.value);
+    card = cardOf(folders.value, kind, { ...made.value, ...(outside && { key: outside.value }) });
+    // The folder's own key has never signed.
+    if (outside !== undefined) rmSync(join(made.value.folder, "key.pem"));
   } catch (error) {
     removeFolder(folders.value, made.value);
     return fail(context, exitCodes.failed, because(error));
   }
   const file = join(flags.dir, `${made.value.member.name}.card`);
-  const written = writeCard(file, clusterId, cardOf(folders.value, kind, made.value));
+  const written = writeCard(file, clusterId, card);
   if (!written.ok) {
     removeFolder(folders.value, made.value);
     return fail(context, exitCodes.failed, written.reason);
@@ -109,6 +123,10 @@ function nextNumber(folders: MemberFolders, current: Configuration, kind: Kind):
   }
 }
 
-export function cardOf({ clusterId }: MemberFolders, kind: Kind, { member, key }: NewMember): Put {
+export function cardOf(
+  { clusterId }: MemberFolders,
+  kind: Kind,
+  { member, key }: Pick<NewMember, "member"> & { readonly key: SigningKey },
+): Put {
   return signCard(clusterId, kind === "node" ? "standby" : kind, member, key);
 }

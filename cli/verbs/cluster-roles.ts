@@ -5,9 +5,8 @@ import { commandLine } from "../../cluster/juno-command.ts";
 import { textOfBytes } from "../../hopper/run/canonical.ts";
 import { type ClusterRole, clusterRole } from "../../hopper/run/consortium.ts";
 import { type Data, principal } from "../../hopper/run/value.ts";
-import { opensslEngine } from "../../pools/openssl.ts";
-import { publicKeyOf } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { signWith } from "../../pools/signing-key.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { messageOf, type Proposal, signedCommandOf, withSignature } from "../../state-machine/proposal.ts";
 import { approversOf, thresholdOf } from "../../wire/configuration.ts";
@@ -21,7 +20,11 @@ import { writeProposal } from "../contract/proposal.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type SendFlags, sendPayloads } from "./send.ts";
 
-export type RoleFlags = SendFlags & { readonly admins?: readonly string[]; readonly file?: string };
+export type RoleFlags = SendFlags & {
+  readonly signer?: string;
+  readonly admins?: readonly string[];
+  readonly file?: string;
+};
 export type PublishersFlags = RoleFlags & { readonly everybody: boolean };
 
 /** Names of clients and admins. */
@@ -167,8 +170,7 @@ function prepare(opened: Opened, flags: RoleFlags, { who, policy, name }: Grant)
     signatures: keys.map(() => undefined),
   };
   const message = messageOf(opened.folders.clusterId, proposal);
-  for (const { secretSeed } of here)
-    proposal = withSignature(proposal, publicKeyOf(secretSeed), opensslEngine.sign(message, secretSeed));
+  for (const { key } of here) proposal = withSignature(proposal, key.publicKey, signWith(key, message));
   const missing = signers.value.filter((_, i) => proposal.signatures[i] === undefined).map(({ name }) => name);
   return { ok: true, value: { name, proposal, missing } };
 }

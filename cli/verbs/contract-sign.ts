@@ -3,12 +3,11 @@ import { join } from "node:path";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { sourceFinder } from "../../client/find-source.ts";
 import { readIdentity, type WhichClient } from "../../client/open-client.ts";
+import { because } from "../../cluster/files/because.ts";
 import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
-import { readKeyFile } from "../../cluster/files/key-file.ts";
 import { commandLine, juno } from "../../cluster/juno-command.ts";
-import { opensslEngine } from "../../pools/openssl.ts";
-import { publicKeyOf } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { type SigningKey, signWith } from "../../pools/signing-key.ts";
 import { encodeContractCommand, type PlainCommand } from "../../state-machine/contract-command.ts";
 import { demoPath } from "../../state-machine/demo/front.ts";
 import { isAskedOf, messageOf, signedCommandOf, withSignature } from "../../state-machine/proposal.ts";
@@ -19,6 +18,7 @@ import { askModules } from "../contract/ask-modules.ts";
 import { readProposal, writeProposal } from "../contract/proposal.ts";
 import { showCommand } from "../contract/show-command.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { openKeyFile, openSigner } from "../open-key.ts";
 import { type ReceiptFlag, type SendFlags, sendPayloads } from "./send.ts";
 
 /** With `keys`, a command is not sent, but written to a file that these keys sign. */
@@ -28,8 +28,8 @@ export type ForSigning = {
   readonly out?: string;
 };
 
-/** A client, or with `key` the file of any private key, such as an admin's or an end user's. */
-export type WhichKey = WhichClient & { readonly key?: string };
+/** A client, or with `key` the file of any private key, such as an admin's or an end user's, or the program that signs with one. */
+export type WhichKey = WhichClient & { readonly key?: string; readonly signer?: string };
 export type SignFlags = WhichKey & { readonly yes: boolean };
 export type SubmitFlags = SendFlags & ReceiptFlag & { readonly yes: boolean };
 
@@ -91,9 +91,8 @@ export async function contractSign(this: Context, flags: SignFlags, file: string
     fail(this, exitCodes.usage, read.ok ? (identity.ok ? "" : identity.reason) : read.reason);
     return;
   }
-  const { secretSeed, clusterId } = identity.value;
+  const { publicKey: key, clusterId } = identity.value;
   const proposal = read.value;
-  const key = publicKeyOf(secretSeed);
   if (!isAskedOf(proposal, key)) {
     fail(
       this,
@@ -108,7 +107,12 @@ export async function contractSign(this: Context, flags: SignFlags, file: string
     fail(this, exitCodes.failed, "not signed, as you answered");
     return;
   }
-  const signed = withSignature(proposal, key, opensslEngine.sign(messageOf(clusterId, proposal), secretSeed));
+  let signed: typeof proposal;
+  try {
+    signed = withSignature(proposal, key, signWith(identity.value, messageOf(clusterId, proposal)));
+  } catch (error) {
+    return fail(this, exitCodes.failed, because(error));
+  }
   const written = writeProposal(file, signed, "w");
   if (!written.ok) {
     fail(this, exitCodes.failed, written.reason);
@@ -120,9 +124,15 @@ export async function contractSign(this: Context, flags: SignFlags, file: string
   );
 }
 
-function readSigner(context: Context, flags: WhichKey): Checked<{ secretSeed: Uint8Array; clusterId: Uint8Array }> {
-  if (flags.key === undefined) return readIdentity(flags, context.process.env);
-  const pair = readKeyFile(flags.key);
+/** Undefined if the flags name none, and so a client's. */
+function namedKey({ process: { env } }: Context, { key, signer }: WhichKey): Checked<SigningKey> | undefined {
+  if (signer === undefined) return key === undefined ? undefined : openKeyFile(key, env);
+  return key === undefined ? openSigner(signer) : { ok: false, reason: "give either --key or --signer" };
+}
+
+function readSigner(context: Context, flags: WhichKey): Checked<SigningKey & { clusterId: Uint8Array }> {
+  const pair = namedKey(context, flags);
+  if (pair === undefined) return readIdentity(flags, context.process.env);
   if (!pair.ok) return pair;
   const founding =
     flags.config === undefined
@@ -162,11 +172,11 @@ async function maySubmit(context: Context, flags: SubmitFlags, command: PlainCom
 
 /** Prints the principal of a client or key. */
 export function contractWho(this: Context, flags: WhichKey): void {
-  const identity = flags.key === undefined ? readIdentity(flags, this.process.env) : readKeyFile(flags.key);
+  const identity = namedKey(this, flags) ?? readIdentity(flags, this.process.env);
   if (!identity.ok) {
     fail(this, exitCodes.usage, identity.reason);
     return;
   }
-  const hash = sha256(publicKeyOf(identity.value.secretSeed));
+  const hash = sha256(identity.value.publicKey);
   this.process.stdout.write(`key("${bytesToHex(hash)}")\n`);
 }

@@ -31,9 +31,13 @@ export async function foundJoin(this: Context, flags: JoinOptions, ...files: str
   if (!joined.ok) return fail(this, exitCodes.usage, joined.reason);
   const { genesis, own } = joined.value;
   this.process.stdout.write(`${bytesToHex(clusterIdOf(sha256, genesis))}\n`);
+  const plain = cards.filter(({ authority }) => authority === undefined).map(({ name }) => name);
   const lines = [
     `Cluster ${genesis.name} under rules ${genesis.rules}: ${genesis.validators.map(({ name }) => name).join(", ")}.`,
     `${validatorsText(cards.length)}; a change needs ${thresholdOf(configurationOf(genesis))} of the admins.`,
+    plain.length === 0
+      ? "Links use TLS."
+      : `warning: links are not encrypted, since these founders' cards have no certificate: ${plain.join(", ")}.`,
     "Compare this cluster id with every founder, by another channel than the cards took.",
     `If all are equal: ${commandLine("start", "--config", join(flags.dir, own, "config.toml"))}`,
   ];

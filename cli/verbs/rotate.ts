@@ -36,11 +36,13 @@ async function rotateHere(
   folders: MemberFolders,
   found: FoundKey,
 ): Promise<void> {
-  const [old, file] = [readKeyFile(found.key), nextKeyFile(found.key)];
+  const [old, file] = [readKeyFile(found.key, found.passphraseCommand), nextKeyFile(found.key)];
   if (!old.ok) return fail(context, exitCodes.usage, old.reason);
   // The file may be of a change that was sent before, and is in force by now.
   const isKept = existsSync(file);
-  const fresh = isKept ? readKeyFile(file) : generateKeyFile(file, found.name);
+  const fresh = isKept
+    ? readKeyFile(file, found.passphraseCommand)
+    : generateKeyFile(file, found.name, old.value.passphraseCommand);
   if (!fresh.ok) return fail(context, exitCodes.failed, fresh.reason);
   let card: Put | undefined;
   const next = await runChange(context, flags, (opened) => {

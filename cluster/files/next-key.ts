@@ -5,7 +5,7 @@ import { opensslEngine } from "../../pools/openssl.ts";
 import type { KeyPair } from "../../pools/public-key.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import { type Digest, sameBytes } from "../../wire/types.ts";
-import { readKeyFile } from "./key-file.ts";
+import { type KeyPlace, readKeyFile } from "./key-file.ts";
 import { configurationIn, readKnownConfiguration, writeKnownConfiguration } from "./known-configuration.ts";
 
 /** Where the new key is until it is in force and replaces the old file. */
@@ -23,18 +23,18 @@ export function adoptNextKey(keyFile: string): void {
 }
 
 /** The function returns undefined while there is no next key. */
-export function nextKeySigner(keyFile: string): (message: Uint8Array) => Uint8Array | undefined {
-  const file = nextKeyFile(keyFile);
+export function nextKeySigner({ key, passphraseCommand }: KeyPlace): (message: Uint8Array) => Uint8Array | undefined {
+  const file = nextKeyFile(key);
   return (message) => {
-    const pair = existsSync(file) ? readKeyFile(file) : undefined;
+    const pair = existsSync(file) ? readKeyFile(file, passphraseCommand) : undefined;
     return pair?.ok ? opensslEngine.sign(message, pair.value.secretSeed) : undefined;
   };
 }
 
 /** The next key, if it is this one. */
-export function readNextKey(keyFile: string, publicKey: Uint8Array): KeyPair | undefined {
-  const file = nextKeyFile(keyFile);
-  const pair = existsSync(file) ? readKeyFile(file) : undefined;
+export function readNextKey({ key, passphraseCommand }: KeyPlace, publicKey: Uint8Array): KeyPair | undefined {
+  const file = nextKeyFile(key);
+  const pair = existsSync(file) ? readKeyFile(file, passphraseCommand) : undefined;
   return pair?.ok && sameBytes(pair.value.publicKey, publicKey) ? pair.value : undefined;
 }
 

@@ -50,6 +50,7 @@ export function setUpNode(config: NodeConfig): Checked<NodeSetup> {
       verifierThreads: config.verifier.threads,
       layout: threads.layout === "auto" ? chooseLayout(placeOf(config)) : threads.layout,
       keyFile: config.node.key,
+      passphraseCommand: config.node.passphraseCommand,
       secretSeed,
       ...consensus,
       keepEntries: log.keepEntries,

@@ -19,24 +19,30 @@ const noteMs = 60_000;
 
 /** Returns a function that stops it. */
 export function watchOwnKey(
-  { keyFile, secretSeed, cluster }: Pick<NodeSetup, "keyFile" | "secretSeed" | "cluster">,
+  {
+    keyFile,
+    passphraseCommand,
+    secretSeed,
+    cluster,
+  }: Pick<NodeSetup, "keyFile" | "passphraseCommand" | "secretSeed" | "cluster">,
   { applier, log }: { applier: Pick<Controls["applier"], "ownKey">; log: Pick<Controls["log"], "inForce"> },
   { onNote, onKey }: Events,
 ): () => void {
   const own = publicKeyOf(secretSeed);
+  const place = { key: keyFile, passphraseCommand };
   let notedAt = Number.NEGATIVE_INFINITY;
   async function look(): Promise<void> {
     const wanted = await applier.ownKey();
     if (wanted === undefined) return;
     const isOwn = sameBytes(wanted, own);
-    if (isOwn && readNextKey(keyFile, own) === undefined) return;
+    if (isOwn && readNextKey(place, own) === undefined) return;
     rememberConfiguration(keyFile, cluster, await log.inForce());
     // The node has started with its next key.
     if (isOwn) return adoptNextKey(keyFile);
     // While the log is behind, it may name the key before the one that runs.
-    const files = readNextKey(keyFile, own) === undefined ? [keyFile, nextKeyFile(keyFile)] : [];
+    const files = readNextKey(place, own) === undefined ? [keyFile, nextKeyFile(keyFile)] : [];
     for (const file of files) {
-      const pair = readKeyFile(file);
+      const pair = readKeyFile(file, passphraseCommand);
       if (!pair.ok || !sameBytes(pair.value.publicKey, wanted)) continue;
       clearInterval(timer);
       if (file !== keyFile) adoptNextKey(keyFile);

@@ -10,7 +10,7 @@ import {
 } from "../../wire/limits.ts";
 import { httpOff, parseHttpAddress } from "../http/address.ts";
 import { type Layout, layouts } from "../threads/layout.ts";
-import { choice, numberRange, path, type SectionsOf, shortName, wholeNumber } from "./setting.ts";
+import { choice, numberRange, passphraseCommand, path, type SectionsOf, shortName, wholeNumber } from "./setting.ts";
 import { type TlsPaths, tlsSection } from "./tls-setting.ts";
 import { dialUrl, listenUrl } from "./url-setting.ts";
 
@@ -26,6 +26,7 @@ export type NodeConfigFile = {
     readonly data: string;
     readonly genesis: string;
     readonly key: string;
+    readonly passphraseCommand?: string;
   };
   readonly listen: {
     readonly peers: string;
@@ -88,6 +89,7 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         fallback: "../genesis.json",
       }),
       key: path("Its private key; only its owner may read the file.", { fallback: "key.pem" }),
+      passphraseCommand,
     },
   },
   listen: {

@@ -96,3 +96,12 @@ export const nameRule = "1 to 63 letters, digits, dots, dashes or underscores, w
 export function shortName(about: string, more: { readonly fallback?: string } = {}): Setting<string> {
   return { about, schema: { type: "string", pattern: namePattern }, expects: nameRule, ...more };
 }
+
+/** Shared by nodes, clients and admins. */
+export const passphraseCommand: Setting<string> = {
+  about: "A shell command that prints the passphrase, if the key is encrypted; it runs in the key's folder.",
+  schema: { type: "string", minLength: 1, pattern: "^[^\\u0000]*$" },
+  expects: "a command",
+  isOptional: true,
+  sample: "cat $CREDENTIALS_DIRECTORY/juno",
+};

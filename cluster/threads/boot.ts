@@ -37,6 +37,7 @@ export type NodeSetup = {
   readonly verifierThreads: number;
   readonly layout: Layout;
   readonly keyFile: string;
+  readonly passphraseCommand?: string | undefined;
   readonly secretSeed: Uint8Array;
   readonly tickMs: number;
   readonly heartbeatMs: number;

@@ -16,7 +16,7 @@ export async function askerOf(setup: NodeSetup): Promise<Asker> {
     genesis: genesis.value,
     client: askingIdOf(setup.self, configurationOf(genesis.value)),
     sign: (message) => engine.sign(message, setup.secretSeed),
-    signWithNextKey: nextKeySigner(setup.keyFile),
+    signWithNextKey: nextKeySigner({ key: setup.keyFile, passphraseCommand: setup.passphraseCommand }),
     verify: engine.verify,
     urls: setup.learnFrom,
     tls: setup.tls,

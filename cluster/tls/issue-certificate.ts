@@ -1,5 +1,13 @@
 /** Issues X.509 certificates (RFC 5280). Import it on demand: running nodes do not need its packages. */
-import { createPublicKey, generateKeyPairSync, type KeyObject, randomBytes, sign, X509Certificate } from "node:crypto";
+import {
+  createPublicKey,
+  generateKeyPairSync,
+  hash,
+  type KeyObject,
+  randomBytes,
+  sign,
+  X509Certificate,
+} from "node:crypto";
 import { isIP } from "node:net";
 import { AsnConvert, OctetString } from "@peculiar/asn1-schema";
 import * as x509 from "@peculiar/asn1-x509";
@@ -27,13 +35,20 @@ export function generateTlsKey(): KeyObject {
   return generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey;
 }
 
+const authorityName = "Juno authority";
+
 export function createAuthority(): Authority {
-  const key = generateTlsKey();
-  const subject = {
-    name: `Juno authority ${randomBytes(4).toString("hex")}`,
-    hosts: [],
-    publicKey: createPublicKey(key),
-  };
+  return signAuthority(generateTlsKey(), `${authorityName} ${randomBytes(4).toString("hex")}`);
+}
+
+/** With the same name and key, so that all that it has signed stays valid. Undefined for an authority that Juno has not made. */
+export function renewAuthority({ cert, key }: Authority): Authority | undefined {
+  const { name } = subjectOf(new X509Certificate(cert));
+  return name.startsWith(authorityName) ? signAuthority(key, name) : undefined;
+}
+
+function signAuthority(key: KeyObject, name: string): Authority {
+  const subject = { name, hosts: [], publicKey: createPublicKey(key) };
   const extensions = [
     extension(x509.id_ce_basicConstraints, new x509.BasicConstraints({ cA: true })),
     extension(x509.id_ce_keyUsage, new x509.KeyUsage(x509.KeyUsageFlags.keyCertSign)),
@@ -69,6 +84,30 @@ function extension(extnID: string, value: object, critical = true): x509.Extensi
   return new x509.Extension({ extnID, critical, extnValue: new OctetString(AsnConvert.serialize(value)) });
 }
 
+function keyInfoOf(publicKey: KeyObject): x509.SubjectPublicKeyInfo {
+  return AsnConvert.parse(publicKey.export({ type: "spki", format: "der" }), x509.SubjectPublicKeyInfo);
+}
+
+/** RFC 5280 §4.2.1.2, method 1. It only names a key, so the weakness of SHA-1 does no harm. */
+function identifierOf(publicKey: KeyObject): Buffer {
+  return hash("sha1", Buffer.from(keyInfoOf(publicKey).subjectPublicKey), "buffer");
+}
+
+/** Strict verifiers refuse a certificate without them. Another program may have computed the issuer's in another way. */
+function keyIdentifiers({ cert, key }: Issuer, publicKey: KeyObject): x509.Extension[] {
+  const { extensions = [] } = cert === undefined ? {} : fieldsOf(new X509Certificate(cert));
+  const stated = extensions.find(({ extnID }) => extnID === x509.id_ce_subjectKeyIdentifier);
+  const keyIdentifier = new x509.KeyIdentifier(
+    stated === undefined
+      ? identifierOf(createPublicKey(key))
+      : AsnConvert.parse(stated.extnValue, x509.SubjectKeyIdentifier).buffer,
+  );
+  return [
+    extension(x509.id_ce_subjectKeyIdentifier, new x509.SubjectKeyIdentifier(identifierOf(publicKey)), false),
+    extension(x509.id_ce_authorityKeyIdentifier, new x509.AuthorityKeyIdentifier({ keyIdentifier }), false),
+  ];
+}
+
 function signCertificate(
   issuer: Issuer,
   { name, publicKey }: Subject,
@@ -95,11 +134,8 @@ function signCertificate(
     // Other machines' clocks may be behind.
     validity: new x509.Validity({ notBefore: new Date(now - dayMs), notAfter: new Date(now + days * dayMs) }),
     subject,
-    subjectPublicKeyInfo: AsnConvert.parse(
-      publicKey.export({ type: "spki", format: "der" }),
-      x509.SubjectPublicKeyInfo,
-    ),
-    extensions: new x509.Extensions(extensions),
+    subjectPublicKeyInfo: keyInfoOf(publicKey),
+    extensions: new x509.Extensions([...extensions, ...keyIdentifiers(issuer, publicKey)]),
   });
   const signature = sign(
     keyType === "ed25519" ? null : "sha256",

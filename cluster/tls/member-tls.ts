@@ -21,7 +21,7 @@ type Holder = { readonly name: string; readonly url?: string | undefined; readon
 /** Relative to a member's folder. */
 export const tlsPaths: TlsPaths = { cert: "tls/cert.pem", key: "tls/key.pem", ca: "tls/ca.pem" };
 
-function authorityKeyFile(caFile: string): string {
+export function authorityKeyFile(caFile: string): string {
   return join(dirname(caFile), "ca-key.pem");
 }
 
@@ -75,7 +75,7 @@ export async function writeMemberTls(folder: string, { ca, authority }: ClusterT
   if (holder.keepsAuthority && authority !== undefined) writeKey(authorityKeyFile(caFile), authority.key);
 }
 
-function writeKey(file: string, key: KeyObject): void {
+export function writeKey(file: string, key: KeyObject): void {
   const written = writePrivateFile(file, key.export({ type: "pkcs8", format: "pem" }).toString());
   if (!written.ok) throw new Error(written.reason);
 }

@@ -43,7 +43,7 @@ export async function startReplica(
       genesis,
       client: config.client.id as ClientId,
       sign: (message: Uint8Array) => engine.sign(message, secretSeed),
-      signWithNextKey: nextKeySigner(config.client.key),
+      signWithNextKey: nextKeySigner(config.client),
       verify: engine.verify,
       urls: new Map(config.nodes.map(({ id, url }) => [id as NodeId, url])),
       ...(tls === undefined ? {} : { tls: tls.value }),

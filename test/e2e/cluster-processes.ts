@@ -12,6 +12,7 @@ import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
 import { readClientIdentity } from "../../cluster/identity.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
+import { readTls } from "../../cluster/settings/tls-setting.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { layouts } from "../../cluster/threads/layout.ts";
@@ -180,7 +181,9 @@ async function connectClient(layout: ClusterLayout, number: number): Promise<Jun
   const identity = readClientIdentity(config.value);
   if (!identity.ok) throw new Error(identity.reason);
   const { genesis, secretSeed } = identity.value;
-  return connect({ genesis, client: config.value.client.id, secretSeed, urls: config.value.nodes });
+  const tls = config.value.tls && readTls(config.value.tls);
+  const secured = tls?.ok ? { tls: tls.value } : {};
+  return connect({ genesis, client: config.value.client.id, secretSeed, urls: config.value.nodes, ...secured });
 }
 
 /** Asks again and again until there is an answer; throws after a generous time, since machines under test are slow. */

@@ -61,7 +61,14 @@ test.serial("wrong cards are refused, and a join can be corrected", async (t) =>
   const [impostor = ""] = await makeCards(join(root, "second"));
   const changed = join(root, "changed.card");
   writeFileSync(changed, readFileSync(other, "utf8").replace("127.0.0.1", "127.0.0.2"));
+  const withAuthority = (name: string, authority: string | undefined): string => {
+    writeFileSync(join(root, name), JSON.stringify({ ...JSON.parse(readFileSync(other, "utf8")), authority }));
+    return join(root, name);
+  };
   for (const [args, reason] of [
+    [[own, withAuthority("stripped.card", undefined)], /does not match/],
+    [[own, withAuthority("swapped.card", JSON.parse(readFileSync(impostor, "utf8")).authority)], /does not match/],
+    [[own, withAuthority("damaged.card", "AAAA")], /not the certificate of an authority/],
     [[other], /add your own card/],
     [[own, other, other], /both use "north"/],
     [[own, changed], /signatures.node does not match/],
@@ -74,6 +81,24 @@ test.serial("wrong cards are refused, and a join can be corrected", async (t) =>
     t.deepEqual([code, existsSync(join(dir, "genesis.json"))], [2, false]);
   }
   t.is((await joinIn(dir, own)).code, 0);
+  const config = () => readFileSync(join(dir, "east/config.toml"), "utf8");
+  t.regex(config(), /^peers = "tls\+tcp:/m);
+  const plain = join(root, "plain.card");
+  await runJunoHere([
+    "found",
+    "card",
+    "--name",
+    "plain",
+    "--host",
+    "a.example",
+    "--no-tls",
+    "--dir",
+    join(root, "plain"),
+    "--out",
+    plain,
+  ]);
+  t.regex((await joinIn(dir, own, plain)).stderr, /links are not encrypted.*: plain/);
+  t.regex(config(), /^peers = "tcp:/m);
   writeFileSync(other, `\ufeff${readFileSync(other, "utf8")}`, "utf16le");
   t.regex((await joinIn(dir, own, other, "--threshold", "1")).stderr, /east, north.*needs 1 of the admins/s);
   t.true(readGenesis(JSON.parse(readFileSync(join(dir, "genesis.json"), "utf8"))).ok);
@@ -89,7 +114,11 @@ test.serial(
       ids.add((await joinIn(join(root, name), ...cards.slice(i), ...cards.slice(0, i), "--name", "trade")).stdout);
       t.deepEqual(
         globSync("**/*.pem", { cwd: join(root, name) }).sort(),
-        ["-admin", "-client", "-gateway", ""].map((role) => `${name}${role}/key.pem`),
+        ["-admin", "-client", "-gateway", ""].flatMap((role) =>
+          ["key", ...(role === "-admin" ? ["tls/ca-key"] : []), "tls/ca", "tls/cert", "tls/key"].map(
+            (file) => `${name}${role}/${file}.pem`,
+          ),
+        ),
       );
     }
     t.regex([...ids].join(), /^[\da-f]{64}\n$/);

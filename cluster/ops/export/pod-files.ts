@@ -8,7 +8,7 @@ import type { Checked, Configuration, Member } from "../../../wire/types.ts";
 import { readClientConfig, renderClientConfig } from "../../client-config.ts";
 import type { ClusterLayout } from "../../files/cluster-layout.ts";
 import { mayStartEmpty, permitOf } from "../../files/first-start.ts";
-import { readKeyFile } from "../../files/key-file.ts";
+import { type KeyPlace, readKeyFile } from "../../files/key-file.ts";
 import { nextKeyFile, readNextKey } from "../../files/next-key.ts";
 import { readPrivateFile } from "../../files/private-file.ts";
 import { readTextFile } from "../../files/text-file.ts";
@@ -93,7 +93,7 @@ function filesOfNode(
   const keyFile = keyInForce(node, [...validators, ...standbys]);
   const key = readPrivateFile(keyFile);
   if (!key.ok) return key;
-  const token = tokenOf(keyFile);
+  const token = tokenOf(keyFile, node.passphraseCommand);
   if (!token.ok) return token;
   const config = renderNodeConfig({
     ...rest,
@@ -130,7 +130,7 @@ function filesOfGateway(
   const keyFile = keyInForce(member, clients);
   const key = readPrivateFile(keyFile);
   if (!key.ok) return key;
-  const token = tokenOf(keyFile);
+  const token = tokenOf(keyFile, member.passphraseCommand);
   if (!token.ok) return token;
   const config = renderGatewayConfig({
     gateway: {
@@ -159,9 +159,10 @@ function filesOfGateway(
 }
 
 /** After a rotation that other admins approved, the key in force can still be in the file of the next one. */
-function keyInForce({ id, key }: { readonly id: number; readonly key: string }, members: readonly Member[]): string {
+function keyInForce(own: KeyPlace & { readonly id: number }, members: readonly Member[]): string {
+  const { id, key } = own;
   const member = members.find((one) => one.id === id);
-  return member !== undefined && readNextKey(key, member.publicKey) !== undefined ? nextKeyFile(key) : key;
+  return member !== undefined && readNextKey(own, member.publicKey) !== undefined ? nextKeyFile(key) : key;
 }
 
 function refuseTls(file: string): Checked<never> {
@@ -172,8 +173,8 @@ function refuseTls(file: string): Checked<never> {
 }
 
 /** The token for a member's HTTP server. It follows from the private key without revealing it, so that each export gives the same. */
-function tokenOf(keyFile: string): Checked<string> {
-  const key = readKeyFile(keyFile);
+function tokenOf(keyFile: string, passphraseCommand: string | undefined): Checked<string> {
+  const key = readKeyFile(keyFile, passphraseCommand);
   if (!key.ok) return key;
   return { ok: true, value: `${createHmac("sha256", key.value.secretSeed).update("juno http token").digest("hex")}\n` };
 }

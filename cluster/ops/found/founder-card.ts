@@ -1,5 +1,6 @@
 /** A founder's card: the public keys and addresses that one organisation brings to a new cluster. JSON, with bytes in hex. */
 
+import { X509Certificate } from "node:crypto";
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { parseExactJson } from "../../../hopper/json/exact-json.ts";
 import { nobleEngine } from "../../../pools/noble.ts";
@@ -16,7 +17,8 @@ export const founderRoles = ["node", "admin", "client", "gateway"] as const;
 export type FounderRole = (typeof founderRoles)[number];
 type ByRole<T> = Readonly<Record<FounderRole, T>>;
 
-type Founder = { readonly name: string; readonly peers: string; readonly clients: string };
+/** `authority` is the certificate of its TLS authority, as DER in base64. Cards of version 0.3 have none. */
+type Founder = { readonly name: string; readonly peers: string; readonly clients: string; readonly authority?: string };
 export type FounderCard = Founder & { readonly publicKeys: ByRole<string>; readonly signatures: ByRole<string> };
 
 /** Leaves room for "-gateway" in a member's name. */
@@ -25,6 +27,7 @@ export const founderName: Field = {
   expects: "1 to 55 letters, digits, dots, dashes or underscores, with a letter or digit first",
 };
 const address: Field = { schema: { type: "string", pattern: "^tcp://[!-~]+$" }, expects: "tcp://host:port" };
+const base64: Field = { schema: { type: "string", pattern: "^[A-Za-z0-9+/]+=*$" }, expects: "a certificate in base64" };
 const table: Field = { schema: { type: "object" }, expects: "an object" };
 const cardFields = { name: founderName, peers: address, clients: address, publicKeys: table, signatures: table };
 
@@ -38,9 +41,16 @@ export function memberName(founder: string, role: FounderRole): string {
 }
 
 /** Has no cluster id, since none exists yet. No field can contain a line end. */
-function signedBytes({ name, peers, clients }: Founder, publicKeys: ByRole<string>): Uint8Array {
+function signedBytes({ name, peers, clients, authority }: Founder, publicKeys: ByRole<string>): Uint8Array {
   return utf8ToBytes(
-    ["juno/founding", name, peers, clients, ...founderRoles.map((role) => publicKeys[role])].join("\n"),
+    [
+      "juno/founding",
+      name,
+      peers,
+      clients,
+      ...founderRoles.map((role) => publicKeys[role]),
+      ...(authority === undefined ? [] : [authority]),
+    ].join("\n"),
   );
 }
 
@@ -60,7 +70,7 @@ export function readFounderCard(file: string): Checked<FounderCard> {
   try {
     const card: FounderCard = parseExactJson(readTextFile(file));
     const flaw =
-      flawOfFields("", cardFields, card) ??
+      flawOfFields("", { ...cardFields, ...(card?.authority !== undefined && { authority: base64 }) }, card) ??
       flawOfFields(
         "publicKeys",
         byRole(() => hexField(32)),
@@ -79,10 +89,22 @@ export function readFounderCard(file: string): Checked<FounderCard> {
   }
 }
 
+/** In PEM; undefined if the card has none. */
+export function authorityOf({ authority = "" }: Founder): string | undefined {
+  try {
+    const certificate = new X509Certificate(Buffer.from(authority, "base64"));
+    return certificate.ca ? certificate.toString() : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 function flawOfContent(card: FounderCard): string | undefined {
   for (const field of ["peers", "clients"] as const) {
     if (!parseAddress(card[field]).ok) return `${field} must be ${address.expects}`;
   }
+  if (card.authority !== undefined && authorityOf(card) === undefined)
+    return "authority is not the certificate of an authority";
   const message = signedBytes(card, card.publicKeys);
   const unsigned = founderRoles.find((role) => {
     const key = hexToBytes(card.publicKeys[role]);

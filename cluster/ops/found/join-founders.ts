@@ -15,10 +15,11 @@ import { readKeyFile } from "../../files/key-file.ts";
 import { httpOff, isLoopback } from "../../http/address.ts";
 import { juno } from "../../juno-command.ts";
 import { renderNodeConfig } from "../../node-config.ts";
+import { type ClusterTls, sectionWith, tlsPaths, urlWith } from "../../tls/member-tls.ts";
 import { gatewayUrl, writeGateway } from "../init/gateway-files.ts";
 import { httpUrls } from "../init/urls-of-nodes.ts";
 import { adminConfig, clientConfig, nodeConfig } from "../init/write-cluster.ts";
-import { type FounderCard, type FounderRole, founderRoles, memberName } from "./founder-card.ts";
+import { authorityOf, type FounderCard, type FounderRole, founderRoles, memberName } from "./founder-card.ts";
 
 export type JoinOptions = { readonly dir: string; readonly name: string; readonly threshold?: number };
 /** `own` is the name of this machine's founder. */
@@ -91,6 +92,8 @@ function flawOfFolder(dir: string, { name, publicKeys }: FounderCard): string | 
   for (const role of founderRoles) {
     const file = join(dir, memberName(name, role), "key.pem");
     const key = readKeyFile(file);
+    if (!key.ok && key.reason.includes("is encrypted"))
+      return `${file}: is encrypted; encrypt keys after the last join`;
     if (!key.ok) return key.reason;
     if (bytesToHex(key.value.publicKey) !== publicKeys[role])
       return `${file}: is not the key on the card of ${name}; all founders need the card that was made here`;
@@ -101,6 +104,12 @@ function flawOfFolder(dir: string, { name, publicKeys }: FounderCard): string | 
   return isForeign ? `${dir}: has another cluster; move the folders of ${name} to a new --dir` : undefined;
 }
 
+/** Members trust the authorities of all founders. Undefined if a card has none: its members could not connect. */
+function tlsOf(cards: readonly FounderCard[]): ClusterTls | undefined {
+  const authorities = cards.map(authorityOf);
+  return authorities.includes(undefined) ? undefined : { ca: authorities.join(""), authority: undefined };
+}
+
 async function writeOwnFiles(
   dir: string,
   genesis: Genesis,
@@ -108,20 +117,29 @@ async function writeOwnFiles(
   own: FounderCard,
 ): Promise<void> {
   const position = cards.indexOf(own);
+  const tls = tlsOf(cards);
   const addresses = cards.map(({ peers, clients }, id) => ({
     id,
-    peers,
-    clients,
-    listen: { peers: listenUrl(peers), clients: listenUrl(clients) },
+    peers: urlWith(tls, peers),
+    clients: urlWith(tls, clients),
+    listen: { peers: urlWith(tls, listenUrl(peers)), clients: urlWith(tls, listenUrl(clients)) },
   }));
   const { port } = tcpAddress(own.peers);
   const [http = httpOff] = await httpUrls([own], port);
   const configOf = (role: FounderRole): string => join(dir, memberName(own.name, role), "config.toml");
-  const node = nodeConfig({ dir, nodes: 1 }, addresses, http, memberOf(own, position, "node"));
+  const node = nodeConfig({ dir, nodes: 1, tls }, addresses, http, memberOf(own, position, "node"));
   writeFileSync(configOf("node"), renderNodeConfig(node));
-  writeFileSync(configOf("admin"), renderAdminConfig(adminConfig(addresses, memberOf(own, position, "admin"))));
+  writeFileSync(
+    configOf("admin"),
+    renderAdminConfig({ ...adminConfig(addresses, memberOf(own, position, "admin")), ...sectionWith(tls) }),
+  );
   for (const role of ["client", "gateway"] as const)
-    writeFileSync(configOf(role), renderClientConfig(clientConfig(addresses, memberOf(own, position, role))));
+    writeFileSync(
+      configOf(role),
+      renderClientConfig({ ...clientConfig(addresses, memberOf(own, position, role)), ...sectionWith(tls) }),
+    );
+  if (tls !== undefined)
+    for (const role of founderRoles) writeFileSync(join(dir, memberName(own.name, role), tlsPaths.ca), tls.ca);
   const layout = layoutOf(dir, genesis);
   const settings = { listen: await gatewayUrl(port), unsigned: true, flood: false };
   writeGateway(layout, configOf("gateway"), settings, [[position, http]], "w");

@@ -1,4 +1,5 @@
 /** Makes one organisation's keys for a cluster that does not exist yet, and its card. */
+import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { KeyPair } from "../../../pools/public-key.ts";
@@ -7,6 +8,7 @@ import { because } from "../../files/because.ts";
 import { permitFirstStart } from "../../files/first-start.ts";
 import { flawOfFields } from "../../files/json-fields.ts";
 import { generateKeyFile } from "../../files/key-file.ts";
+import { newClusterTls, writeMemberTls } from "../../tls/member-tls.ts";
 import { basePortDefault, urlsOfNodes } from "../init/urls-of-nodes.ts";
 import { byRole, founderName, founderRoles, memberName, signFounderCard } from "./founder-card.ts";
 
@@ -17,6 +19,8 @@ export type FounderOptions = {
   readonly basePort?: number;
   /** The card's file; default: NAME.card in the working folder. */
   readonly out?: string;
+  /** Default: true. */
+  readonly tls?: boolean;
 };
 
 /** A cluster's folder needs these names for itself. */
@@ -41,13 +45,28 @@ export async function newFounder(options: FounderOptions): Promise<Checked<strin
     mkdirSync(dir, { recursive: true });
     const keys = byRole((role) => newKey(dir, memberName(name, role)));
     permitFirstStart(join(dir, name, "key.pem"));
-    const card = signFounderCard({ name, ...addresses }, keys);
+    const authority = options.tls === false ? {} : { authority: await newAuthority(dir, name, addresses.peers) };
+    const card = signFounderCard({ name, ...addresses, ...authority }, keys);
     writeFileSync(out, `${JSON.stringify(card, undefined, 2)}\n`, { flag: "wx" });
     return { ok: true, value: out };
   } catch (error) {
     for (const path of paths) if (existsSync(path)) rmSync(path, { recursive: true });
     return { ok: false, reason: because(error) };
   }
+}
+
+/** Each founder signs the certificates of its own members, so that no key has to travel. Returns the authority for the card. */
+async function newAuthority(dir: string, founder: string, peers: string): Promise<string> {
+  const tls = await newClusterTls();
+  for (const role of founderRoles) {
+    const name = memberName(founder, role);
+    await writeMemberTls(join(dir, name), tls, {
+      name,
+      url: role === "node" ? peers : undefined,
+      keepsAuthority: role === "admin",
+    });
+  }
+  return new X509Certificate(tls.ca).raw.toString("base64");
 }
 
 function newKey(dir: string, member: string): KeyPair {

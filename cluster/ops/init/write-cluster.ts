@@ -1,7 +1,6 @@
 /** Writes the files of a cluster whose members are known: the genesis, and a folder with a key and a configuration for each of them. */
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import type { KeyPair } from "../../../pools/public-key.ts";
 import { type Checked, type ConfigurationProof, type Genesis, sameBytes } from "../../../wire/types.ts";
 import { type AdminConfig, renderAdminConfig } from "../../admin-config.ts";
 import { type ClientConfig, renderClientConfig } from "../../client-config.ts";
@@ -9,7 +8,7 @@ import { because } from "../../files/because.ts";
 import { type ClusterLayout, layoutOf } from "../../files/cluster-layout.ts";
 import { permitFirstStart } from "../../files/first-start.ts";
 import { flawOfFounding, renderGenesis } from "../../files/genesis-file.ts";
-import { writeKeyFile } from "../../files/key-file.ts";
+import { type StoredKey, writeKeyFile } from "../../files/key-file.ts";
 import { httpOff } from "../../http/address.ts";
 import { type NodeConfig, nodeDefaults, renderNodeConfig } from "../../node-config.ts";
 import { verifierThreads } from "../../processors.ts";
@@ -36,7 +35,7 @@ type Member = Genesis["validators"][number];
 export async function writeCluster(
   options: Options,
   genesis: Genesis,
-  keys: readonly KeyPair[],
+  keys: readonly StoredKey[],
 ): Promise<Checked<ClusterLayout>> {
   const flaw = flawOfFounding(genesis);
   if (flaw !== undefined) return { ok: false, reason: flaw };
@@ -64,6 +63,8 @@ export async function writeCluster(
   const addresses = urls.value.map((one, i): Addresses => ({ id: validators[i]?.id ?? i, ...urlsWith(tls, one) }));
   const write = (folder: string | undefined, member: Member, config: string): string | undefined =>
     writeMember(folder, member, keys, config);
+  const commandOf = ({ publicKey }: Member): string | undefined =>
+    keys.find((one) => sameBytes(one.publicKey, publicKey))?.passphraseCommand;
   try {
     mkdirSync(dir, { recursive: true });
     for (const [i, member] of validators.entries()) {
@@ -75,13 +76,13 @@ export async function writeCluster(
       write(
         layout.clients[i]?.dir,
         member,
-        renderClientConfig({ ...clientConfig(addresses, member), ...sectionWith(tls) }),
+        renderClientConfig({ ...clientConfig(addresses, member, commandOf(member)), ...sectionWith(tls) }),
       );
     for (const [i, member] of admins.entries())
       write(
         layout.admins[i]?.dir,
         member,
-        renderAdminConfig({ ...adminConfig(addresses, member), ...sectionWith(tls) }),
+        renderAdminConfig({ ...adminConfig(addresses, member, commandOf(member)), ...sectionWith(tls) }),
       );
     if (tls !== undefined) await writeCertificates(layout, tls, addresses);
     // The nodes of other machines answer HTTP only there.
@@ -115,14 +116,14 @@ async function writeCertificates(
 function writeMember(
   folder: string | undefined,
   { name, publicKey }: Member,
-  keys: readonly KeyPair[],
+  keys: readonly StoredKey[],
   config: string,
 ): string | undefined {
   const pair = keys.find((one) => sameBytes(one.publicKey, publicKey));
   if (pair === undefined || folder === undefined) return undefined;
   mkdirSync(folder, { mode: 0o700 });
   const key = join(folder, "key.pem");
-  const written = writeKeyFile(key, pair.secretSeed, name);
+  const written = writeKeyFile(key, pair.secretSeed, name, pair.passphraseCommand);
   if (!written.ok) throw new Error(written.reason);
   writeFileSync(join(folder, "config.toml"), config, { flag: "wx" });
   return key;
@@ -159,16 +160,28 @@ export function nodeConfig(
   };
 }
 
-export function clientConfig(addresses: readonly Addresses[], { id, name }: Member): ClientConfig {
+export function clientConfig(addresses: readonly Addresses[], { id, name }: Member, command?: string): ClientConfig {
   return {
-    client: { id, name, genesis: "../genesis.json", key: "key.pem" },
+    client: {
+      id,
+      name,
+      genesis: "../genesis.json",
+      key: "key.pem",
+      ...(command === undefined ? {} : { passphraseCommand: command }),
+    },
     nodes: addresses.map(({ id: node, clients }) => ({ id: node, url: clients })),
   };
 }
 
-export function adminConfig(addresses: readonly Addresses[], { id, name }: Member): AdminConfig {
+export function adminConfig(addresses: readonly Addresses[], { id, name }: Member, command?: string): AdminConfig {
   return {
-    admin: { id, name, genesis: "../genesis.json", key: "key.pem" },
+    admin: {
+      id,
+      name,
+      genesis: "../genesis.json",
+      key: "key.pem",
+      ...(command === undefined ? {} : { passphraseCommand: command }),
+    },
     node: addresses.map(({ id: node, clients, peers }) => ({ id: node, url: clients, peers })),
   };
 }

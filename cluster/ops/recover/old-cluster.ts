@@ -119,8 +119,9 @@ function membersIn(
     );
   for (const { config } of more)
     flaws.push(`only one gateway carries over, and not the one with ${config.gateway.data}`);
-  const keys = [...clients.map(({ client }) => client.key), ...admins.map(({ admin }) => admin.key)]
-    .flatMap((file) => [file, nextKeyFile(file)].filter(existsSync))
-    .flatMap((file) => usable(readKeyFile(file)));
+  const keys = [...clients.map(({ client }) => client), ...admins.map(({ admin }) => admin)].flatMap(
+    ({ key, passphraseCommand }) =>
+      [key, nextKeyFile(key)].filter(existsSync).flatMap((file) => usable(readKeyFile(file, passphraseCommand))),
+  );
   return { keys, nodeConfigs: nodes, tlsPaths: tlsPathsIn({ admins, clients, nodes }), gateway, flaws };
 }

@@ -67,7 +67,7 @@ const bad: readonly (readonly [string, string, RegExp])[] = [
   ],
   ["a bare seed in hex", seed.toString("hex"), /holds 0 private keys/],
   ["two keys", good + good, /holds 2 private keys/],
-  ["an encrypted key", encrypted.toString(), /is encrypted.*run: openssl pkey/],
+  ["an encrypted key", encrypted.toString(), /is encrypted.*set passphraseCommand/],
   ["a key of another curve", other("x25519"), /the key is x25519; give/],
   ["a key of ed448", other("ed448"), /the key is ed448; give/],
   [
