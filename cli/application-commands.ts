@@ -26,6 +26,13 @@ const gatewayFlags = {
     placeholder: "file",
     optional: true,
   },
+  ca: {
+    kind: "parsed",
+    parse: pathOf,
+    brief: "The certificate of a private authority, for https",
+    placeholder: "file",
+    optional: true,
+  },
 } as const;
 
 function keyOf(text: string): NonNullable<RowsFlags["key"]> {

@@ -17,7 +17,6 @@ import { mirrorCommand, newCommand } from "./application-commands.ts";
 import { backupCommand } from "./backup-commands.ts";
 import {
   configRoutes,
-  gatewayCommand,
   initCommand,
   keysRoutes,
   recoverCommand,
@@ -32,6 +31,7 @@ import { contractRoutes } from "./contract-commands.ts";
 import { exitCodes } from "./exit-codes.ts";
 import { exportRoutes } from "./export-commands.ts";
 import { foundRoutes } from "./found-commands.ts";
+import { gatewayRoutes } from "./gateway-commands.ts";
 import { hopperRoutes } from "./hopper-commands.ts";
 import { auditCommand, replCommand, sendCommand, verifyCommand } from "./ledger-commands.ts";
 import { clientRoutes, memberRoutes, restoreCommand } from "./member-commands.ts";
@@ -100,7 +100,7 @@ const routes = buildRouteMap<
     found: foundRoutes,
     start: startCommand,
     rejoin: rejoinCommand,
-    gateway: gatewayCommand,
+    gateway: gatewayRoutes,
     member: memberRoutes,
     client: clientRoutes,
     admin: adminRoutes,

@@ -20,7 +20,6 @@ import {
 import { encryptCommand, renewAuthorityCommand } from "./key-commands.ts";
 import { reclaimCommand, revokeCommand } from "./role-commands.ts";
 import type { ConfigFlags } from "./verbs/config.ts";
-import type { GatewayFlags } from "./verbs/gateway.ts";
 import type { InitFlags } from "./verbs/init.ts";
 import type { KeysNewFlags } from "./verbs/keys.ts";
 import type { RecoverFlags } from "./verbs/recover.ts";
@@ -100,23 +99,6 @@ export const upCommand: Command<Context> = buildCommand<UpFlags, [], Context>({
       { input: "--dir /tmp/seven -n 7 --base-port 0", brief: "seven nodes elsewhere, on free ports" },
     ],
     fullDescription: "Starts a process for each node, shows their state, and restarts nodes that crash. Data is kept.",
-  },
-});
-
-export const gatewayCommand: Command<Context> = buildCommand<GatewayFlags, [], Context>({
-  loader: async () => (await import("./verbs/gateway.ts")).gateway,
-  parameters: {
-    flags: {
-      config: { kind: "parsed", parse: pathOf, brief: "The gateway's config.toml", placeholder: "file" },
-      set: { ...setFlag, brief: "A setting that overrides the file, as in gateway.flood=false" },
-    },
-  },
-  docs: {
-    brief: "Run the HTTP gateway",
-    customUsage: [
-      { input: "--config juno-data/gateway/config.toml", brief: "until SIGTERM or Ctrl-C; juno up runs it too" },
-    ],
-    fullDescription: "Answers HTTP for programs and browsers. Its log goes to stderr.",
   },
 });
 

@@ -1,4 +1,5 @@
 /** The gateway's configuration: where it answers HTTP, whose key it signs with, and where the nodes report their health. */
+import { hash } from "node:crypto";
 import type { Checked } from "../wire/types.ts";
 import { unreadable } from "./files/because.ts";
 import { readTextFile } from "./files/text-file.ts";
@@ -8,7 +9,23 @@ import type { Environment, Overrides } from "./settings/layers.ts";
 import { idMax } from "./settings/node-keys.ts";
 import { type Contradiction, readSettings } from "./settings/read-settings.ts";
 import { renderSettings } from "./settings/render-settings.ts";
-import { path, type SectionsOf, type Setting, texts, toggle, wholeNumber } from "./settings/setting.ts";
+import { path, type SectionsOf, type Setting, shortName, texts, toggle, wholeNumber } from "./settings/setting.ts";
+
+/** Without `hash`, the caller is revoked. */
+export type CallerConfig = {
+  readonly name: string;
+  readonly scopes: readonly string[];
+  readonly hash?: string;
+  readonly rate?: number;
+};
+
+export type OidcConfig = {
+  readonly issuer: string;
+  readonly audience: string;
+  readonly jwksUrl: string;
+  readonly scopeClaim: string;
+  readonly rate?: number;
+};
 
 /** As in the file; what each key means stands below. */
 export type GatewayConfig = {
@@ -24,9 +41,36 @@ export type GatewayConfig = {
     readonly tokenFile?: string;
     readonly hosts: readonly string[];
     readonly origins: readonly string[];
+    readonly idleSeconds?: number;
+    readonly accessLog?: boolean;
   };
   readonly node: readonly { readonly id: number; readonly http: string; readonly tokenFile?: string }[];
   readonly tls?: { readonly cert: string; readonly key: string };
+  readonly oidc?: OidcConfig;
+  readonly caller?: readonly CallerConfig[];
+};
+
+/** Requests a second of one caller. */
+export const rateDefault = 1_000;
+export const rateMax = 1_000_000;
+/** Above the 60 s for which nginx and the load balancers of AWS keep an idle connection. */
+export const idleSecondsDefault = 75;
+
+/** A token has 256 random bits, so a fast hash without salt protects it. */
+export function tokenHash(token: string): string {
+  return hash("sha256", token);
+}
+
+export function flawOfScope(scope: string): string | undefined {
+  return /^(read|relay|publish|policy|demo|call:\w+(\/\w+)*(\.\w+)?)$/.test(scope)
+    ? undefined
+    : "a scope is read, relay, publish, policy, demo, call:MODULE or call:MODULE.COMMAND";
+}
+
+const rate: Setting<number> = {
+  ...wholeNumber("Requests a second; each command of a batch counts as one.", { min: 1, max: rateMax }),
+  sample: rateDefault,
+  isOptional: true,
 };
 
 export const keyDefaults: { readonly keyHours: number; readonly keyBytesMax: number } = {
@@ -67,12 +111,28 @@ const sections: SectionsOf<GatewayConfig> = {
         fallback: keyDefaults.keyBytesMax,
       }),
       flood: toggle("Lets the console send thousands of transfers. Only on an address of this machine.", false),
-      tokenFile: path("The token that requests must have; required where other machines reach the gateway.", {
+      tokenFile: path("A token that allows everything. Named callers are safer: see juno gateway token.", {
         sample: "token",
         isOptional: true,
       }),
       hosts: texts("More host names by which it is called, such as that of a proxy; * stands for one label."),
       origins: texts('Web pages of other servers that may use it, as in ["https://books.example.org"].'),
+      // Without defaults here, so that a rendered file has only keys that version 0.3 knows.
+      idleSeconds: {
+        ...wholeNumber("How long an idle connection stays open; more than at the load balancer.", {
+          min: 1,
+          max: 7200,
+        }),
+        sample: idleSecondsDefault,
+        isOptional: true,
+      },
+      accessLog: {
+        about: "Logs each request. If it is left out: as soon as the gateway has named callers or [oidc].",
+        schema: { type: "boolean" },
+        expects: "true or false",
+        sample: true,
+        isOptional: true,
+      },
     },
   },
   node: {
@@ -95,7 +155,54 @@ const sections: SectionsOf<GatewayConfig> = {
       key: path("Its private key; only its owner may read the file.", { sample: "tls/key.pem" }),
     },
   },
+  oidc: {
+    kind: "optional",
+    about: "Accepts the access tokens of an OIDC provider.",
+    settings: {
+      issuer: text("Exactly as in the tokens' claim iss.", "https://login.example.org"),
+      audience: text("The gateway's name in the tokens' claim aud.", "https://ledger.example.org"),
+      jwksUrl: {
+        ...text("The address of the provider's public keys.", "https://login.example.org/jwks"),
+        check: flawOfKeysUrl,
+      },
+      scopeClaim: {
+        ...text("The claim that has the scopes, as a list or with blanks between.", ""),
+        fallback: "scope",
+      },
+      rate,
+    },
+  },
+  caller: {
+    kind: "list",
+    about: "The named callers; juno gateway token adds them. A running gateway follows changes of this list.",
+    settings: {
+      name: { ...shortName("Its name in the access log, and the owner of its idempotency keys."), sample: "shop" },
+      scopes: {
+        ...texts("What it may do."),
+        check: (scopes) => scopes.map(flawOfScope).find((flaw) => flaw !== undefined),
+      },
+      hash: {
+        about: "The SHA-256 of its token. Without it, the caller is revoked.",
+        schema: { type: "string", pattern: "^[0-9a-f]{64}$" },
+        expects: "64 hex digits",
+        sample: "",
+        isOptional: true,
+      },
+      rate,
+    },
+  },
 };
+
+function text(about: string, sample: string): Setting<string> {
+  return { about, schema: { type: "string", minLength: 1 }, expects: "a text", sample };
+}
+
+/** Anyone who can replace the keys on their way can sign tokens. */
+function flawOfKeysUrl(address: string): string | undefined {
+  const { protocol, hostname = "" } = URL.parse(address) ?? {};
+  const isSafe = protocol === "https:" || (protocol === "http:" && isLoopback(hostname.replace(/^\[|\]$/g, "")));
+  return isSafe ? undefined : "must be an address with https://, or with http:// on this machine";
+}
 
 function httpUrl(about: string, fallback: string | undefined, schemes: readonly string[]): Setting<string> {
   const expects = schemes.map((scheme) => `${scheme}://host:port`).join(" or ");
@@ -120,7 +227,12 @@ export function readGatewayConfig(file: string, env: Environment, overrides: Ove
   } catch (error) {
     return { ok: false, reason: unreadable(error, file, `correct the path, or make a cluster with ${juno} init`) };
   }
-  const read = readSettings<GatewayConfig>(sections, { file, text, env, overrides }, contradictions);
+  return parseGatewayConfig({ file, text, env, overrides });
+}
+
+/** The same for a text that is not yet in its file. */
+export function parseGatewayConfig(sources: Parameters<typeof readSettings>[1]): Checked<GatewayConfig> {
+  const read = readSettings<GatewayConfig>(sections, sources, contradictions);
   return read.ok ? { ok: true, value: read.value.settings } : read;
 }
 
@@ -132,7 +244,7 @@ export function renderGatewayConfig(config: GatewayConfig): string {
   });
 }
 
-function contradictions({ gateway, node, tls }: GatewayConfig): readonly Contradiction[] {
+function contradictions({ gateway, node, tls, oidc, caller = [] }: GatewayConfig): readonly Contradiction[] {
   const { listen, tokenFile, flood } = gateway;
   const found: Contradiction[] = [];
   const refuse = (key: string, reason: string) => found.push({ section: "gateway", key, reason });
@@ -144,13 +256,24 @@ function contradictions({ gateway, node, tls }: GatewayConfig): readonly Contrad
   }
   const parsed = parseHttpAddress(listen.replace(/^https:/, "http:"));
   const isOpen = parsed.ok && !isLoopback(parsed.address.host);
-  if (isOpen && tokenFile === undefined) {
-    refuse("listen", "other machines reach this address; add tokenFile, or listen on 127.0.0.1");
+  if (isOpen && tokenFile === undefined && oidc === undefined && caller.length === 0) {
+    refuse(
+      "listen",
+      `other machines reach this address; add tokenFile, name a caller with ${juno} gateway token, or listen on 127.0.0.1`,
+    );
   }
   if (isOpen && flood) refuse("flood", "must be false where other machines reach the gateway");
   for (const [item, { id }] of node.entries()) {
     if (node.findIndex((other) => other.id === id) === item) continue;
     found.push({ section: "node", item, key: "id", reason: "must have another id than the items before" });
+  }
+  for (const key of ["name", "hash"] as const) {
+    const seen = new Set<string | undefined>();
+    for (const [item, { [key]: value }] of caller.entries()) {
+      if (value !== undefined && seen.has(value))
+        found.push({ section: "caller", item, key, reason: `must have another ${key} than the items before` });
+      seen.add(value);
+    }
   }
   return found;
 }

@@ -14,7 +14,6 @@ export type Guards = {
   readonly hosts: readonly string[];
   /** Origins of foreign pages that may use it. */
   readonly origins: readonly string[];
-  readonly token: string | undefined;
 };
 
 /** Why a request to another name, or one of a foreign web page, is refused. */
@@ -45,7 +44,8 @@ export function corsHeaders({ origins }: Guards, { origin }: IncomingHttpHeaders
   if (origin === undefined || !isListed(origins, origin)) return {};
   return {
     "Access-Control-Allow-Origin": origin,
-    "Access-Control-Allow-Headers": "Authorization, Content-Type, Idempotency-Key, Last-Event-ID",
+    "Access-Control-Allow-Headers":
+      "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, traceparent, tracestate",
     "Access-Control-Allow-Methods": "GET, POST",
     "Access-Control-Expose-Headers": "Location, Retry-After, Juno-Warnings",
     "Access-Control-Max-Age": "600",

@@ -1,36 +1,52 @@
 /** Serves the gateway's routes behind its guards. Each refusal is `application/problem+json`. */
 import { because } from "../cluster/files/because.ts";
 import type { HttpAddress } from "../cluster/http/address.ts";
-import { hasToken } from "../cluster/http/guards.ts";
 import { gatewayDrainMs } from "../cluster/http/limits.ts";
 import { discard, type HttpRequest, type HttpServer, isWhole, listenHttp } from "../cluster/http/server.ts";
+import { type Access, indexesOf, traceOf } from "./access-log.ts";
+import { type Caller, endOf, hasEnded, type NoCaller, nobody } from "./callers/callers.ts";
+import { hasKind, lackOf } from "./callers/scopes.ts";
 import { corsHeaders, flawOfOrigin, type Guards } from "./guards.ts";
 import { bodyBytesMax, connectionsMax, headerBytesMax, requestMs, streamsMax } from "./limits.ts";
 import { createRouter, type Match, matchRoute } from "./routes/match-route.ts";
 import { problem } from "./routes/problems.ts";
-import { type Answer, plainText, type ServedRoute } from "./routes/route.ts";
+import { type Answer, plainText, type RawCall, type ServedRoute } from "./routes/route.ts";
 
 export type { HttpServer };
 
 export type ServerOptions = {
   readonly address: HttpAddress;
   readonly guards: Guards;
+  readonly identify: (headers: HttpRequest["headers"]) => Promise<Caller | NoCaller>;
+  readonly idleMs: number;
   readonly routes: readonly ServedRoute[];
   readonly tls: { readonly cert: string; readonly key: string } | undefined;
   /** Called after each request; `route` is its path in the table, or "" if none fits. */
-  readonly onAnswered: (answered: { readonly route: string; readonly code: number; readonly ms: number }) => void;
+  readonly onAnswered: (answered: Pick<Access, "route" | "status" | "ms">) => void;
+  /** Gets the lines of the access log, which leaves out the open routes. */
+  readonly onAccess: (access: Access) => void;
   /** A handler threw. */
   readonly onFailure: (error: unknown) => void;
 };
 
+/** Collects what the access log says about a request. */
+type Visit = Pick<RawCall, "onIndexes"> & { caller: Caller | undefined };
+type Indexes = ReturnType<typeof indexesOf>;
+
 /** Resolves once it listens. */
-export async function serve({ guards, routes, onAnswered, ...options }: ServerOptions): Promise<HttpServer> {
+export async function serve(options: ServerOptions): Promise<HttpServer> {
+  const { guards, routes, idleMs, onAnswered, onAccess } = options;
   const router = createRouter(routes);
   const respond = async (request: HttpRequest): Promise<Answer> => {
     const startedAt = performance.now();
     const matched = matchRoute(router, request.method, request.path);
     const route = matched.kind === "found" ? matched.route : undefined;
-    let answer = await answerOf(guards, matched, request).catch((error: unknown) => {
+    const visit: Visit = { caller: undefined, onIndexes: (indexes) => onIndexes(indexesOf(indexes)) };
+    let found: Indexes = {};
+    let onIndexes = (indexes: Indexes): void => {
+      found = indexes;
+    };
+    let answer = await answerOf(options, matched, request, visit).catch((error: unknown) => {
       if (!request.signal.aborted) options.onFailure(error);
       return problem("internal", because(error), route?.effectIfUnread && { effect: "unknown" });
     });
@@ -38,15 +54,33 @@ export async function serve({ guards, routes, onAnswered, ...options }: ServerOp
       await discard(answer.content);
       answer = problem("busy", `${streamsMax} streams are open; close some, or ask again later`);
     }
-    onAnswered({ route: route?.path ?? "", code: answer.status, ms: performance.now() - startedAt });
-    return { ...answer, headers: { ...corsHeaders(guards, request.headers), ...answer.headers } };
+    const { address, method, headers } = request;
+    const answered = { route: route?.path ?? "", status: answer.status, ms: performance.now() - startedAt };
+    onAnswered(answered);
+    const access = {
+      caller: visit.caller?.name ?? null,
+      address,
+      method,
+      ...answered,
+      ms: Math.round(answered.ms),
+      ...traceOf(headers),
+    };
+    if (route?.scope !== "open") onAccess({ ...access, ...found });
+    onIndexes = (late) => void (late.index !== undefined && onAccess({ ...access, ...late, late: true }));
+    const until = isWhole(answer.content) ? undefined : visit.caller && endOf(visit.caller);
+    return { ...answer, headers: { ...corsHeaders(guards, headers), ...answer.headers }, ...(until && { until }) };
   };
-  const limits = { connectionsMax, headerBytesMax, requestMs, drainMs: gatewayDrainMs };
+  const limits = { connectionsMax, headerBytesMax, requestMs, idleMs, drainMs: gatewayDrainMs };
   const server = await listenHttp({ ...options, limits, answer: respond });
   return server;
 }
 
-async function answerOf(guards: Guards, matched: Match, request: HttpRequest): Promise<Answer> {
+async function answerOf(
+  { guards, identify }: ServerOptions,
+  matched: Match,
+  request: HttpRequest,
+  visit: Visit,
+): Promise<Answer> {
   const { method, path, search, headers, signal } = request;
   const route = matched.kind === "found" ? matched.route : undefined;
   const unread = { effect: route?.effectIfUnread?.(headers) };
@@ -57,13 +91,25 @@ async function answerOf(guards: Guards, matched: Match, request: HttpRequest): P
   }
   const allow = matched.kind === "method" ? { Allow: matched.allowed.join(", ") } : undefined;
   if (method === "OPTIONS") return { ...plainText("", 204), headers: allow ?? {} };
-  if (!route?.isOpen && guards.token !== undefined && !hasToken(guards.token, headers)) {
-    const detail = "send Authorization: Bearer, with the token in the gateway's tokenFile";
-    return problem("no-token", detail, unread, { "WWW-Authenticate": "Bearer" });
-  }
+  const unknown = ({ code, detail }: NoCaller): Answer =>
+    problem(code, detail, unread, code === "no-token" ? { "WWW-Authenticate": "Bearer" } : {});
+  const caller = route?.scope === "open" ? nobody : await identify(headers);
+  if ("code" in caller) return unknown(caller);
+  visit.caller = caller;
+  const seconds = caller.spend(1);
+  if (seconds > 0)
+    return problem("too-fast", `${caller.name} is over its rate; wait ${seconds} s`, unread, {
+      "Retry-After": `${seconds}`,
+    });
   if (matched.kind === "none") return problem("not-found", "no route has this path; /openapi.json lists all");
   if (matched.kind === "method") return problem("method", `use ${matched.allowed[0]}`, {}, allow);
+  const { scope } = matched.route;
+  if (scope !== "open" && !hasKind(caller.scopes, scope))
+    return problem("no-scope", lackOf(scope.map((kind) => (kind === "call" ? "call:MODULE" : kind))), unread);
   const bytes = method === "POST" ? await request.readBody(bodyBytesMax) : new Uint8Array(0);
   if (bytes === undefined) return problem("too-large", `a body has at most ${bodyBytesMax} bytes; split it`, unread);
-  return matched.route.handle({ params: matched.params, search, headers, bytes, signal });
+  // A caller can hold a body back until after its token is revoked or has expired.
+  if (hasEnded(caller)) return unknown({ code: "no-token", detail: "the token is no longer valid" });
+  const { onIndexes } = visit;
+  return matched.route.handle({ params: matched.params, search, headers, bytes, signal, caller, onIndexes });
 }

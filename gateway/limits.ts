@@ -15,13 +15,25 @@ export const strayNamesMax = 256;
 /** Of the header `Juno-Warnings`: nginx refuses an answer whose headers have more than 4 KiB. */
 export const warningsHeaderBytesMax = 2_000;
 export const headerBytesMax: number = 16 * 1024;
-/** From a request's first byte to its last. */
+/** From a request's first byte to its last, unless `idleSeconds` is longer. */
 export const requestMs = 30_000;
 /** The pause after a failed start with a new key or state. An attempt may take half a second of a processor. */
 export const restartMs = 3_000;
 export const connectionsMax = 1024;
 /** Open streams, which are answers without an end. */
 export const streamsMax = 256;
+
+/** How often the configuration is looked at while no request comes. A revoked caller's streams end within this time. */
+export const callersLookMs = 250;
+/** The keys of an OIDC provider are fetched again after this time, so a key that it has withdrawn is accepted for at most as long. */
+export const providerKeysMs = 300_000;
+/** The least time between two fetches, and the longest that one may take. */
+export const providerPauseMs = 1_000;
+export const providerTimeoutMs = 5_000;
+/** How far the provider's clock may run ahead. */
+export const providerSkewSeconds = 60;
+/** How often the files of the certificate for https are checked. */
+export const certificateLookMs = 1_000;
 
 /** The largest `wait`, in seconds. */
 export const waitMax = 60;

@@ -6,6 +6,7 @@ import { readTokenFile } from "../cluster/http/guards.ts";
 import { type Identity, readClientIdentity } from "../cluster/identity.ts";
 import type { Environment } from "../cluster/settings/layers.ts";
 import type { Checked, Genesis } from "../wire/types.ts";
+import { httpsExpiryOf } from "./https-certificate.ts";
 import type { NodeSource } from "./node-status.ts";
 
 export type Files = {
@@ -17,7 +18,7 @@ export type Files = {
   readonly nodes: readonly NodeSource[];
 };
 
-export function readFiles({ gateway, node }: GatewayConfig, env: Environment): Checked<Files> {
+export function readFiles({ gateway, node, tls }: GatewayConfig, env: Environment): Checked<Files> {
   const client = readClientConfig(gateway.client, env, {});
   if (!client.ok) return client;
   const file = client.value.client.genesis;
@@ -25,6 +26,8 @@ export function readFiles({ gateway, node }: GatewayConfig, env: Environment): C
   if (!identity.ok) return identity;
   const token = readToken(gateway.tokenFile);
   if (!token.ok) return token;
+  const certificate = tls && httpsExpiryOf(tls);
+  if (certificate?.ok === false) return certificate;
   const nodes: NodeSource[] = [];
   for (const { id, http, tokenFile } of node) {
     const own = readToken(tokenFile);

@@ -16,7 +16,7 @@ import type { JunoClient } from "../client/client.ts";
 import { openClientOf } from "../client/open-client.ts";
 import { because } from "../cluster/files/because.ts";
 import { isTemporary } from "../cluster/files/encrypted-key.ts";
-import { type GatewayConfig, keyDefaults } from "../cluster/gateway-config.ts";
+import { type GatewayConfig, idleSecondsDefault, keyDefaults } from "../cluster/gateway-config.ts";
 import { formatHttpAddress, parseHttpAddress } from "../cluster/http/address.ts";
 import { type ReadyCheck, sickHelp } from "../cluster/http/readiness.ts";
 import type { Environment } from "../cluster/settings/layers.ts";
@@ -30,12 +30,15 @@ import { sha256 } from "../pools/sha256.ts";
 import { clusterIdOf } from "../wire/genesis.ts";
 import { quorumOf } from "../wire/quorum.ts";
 import type { Checked, ClientId, Configuration } from "../wire/types.ts";
+import type { Access } from "./access-log.ts";
+import { type Callers, type ConfigSource, closeCallers, hasNames, identify, openCallers } from "./callers/callers.ts";
 import { type Commands, createCommands } from "./commands/commands.ts";
 import { closeGuests, createGuests, type Guests, guestsConfig } from "./commands/guests.ts";
 import { recoverCommands } from "./commands/keyed-commands.ts";
-import { closeKeys, type Keys, openKeys } from "./commands/keys.ts";
+import { closeKeys, forgetOwners, type Keys, openKeys } from "./commands/keys.ts";
 import { resultProver } from "./commands/receipts.ts";
 import { type HttpServer, type ServerOptions, serve } from "./http-server.ts";
+import { watchHttpsCertificate } from "./https-certificate.ts";
 import { restartMs } from "./limits.ts";
 import { countRequest, createMetrics, type Metrics, metricsText } from "./metrics.ts";
 import { statusReader } from "./node-status.ts";
@@ -58,7 +61,14 @@ type Surroundings = {
   readonly env: Environment;
   /** Gets a line for people. */
   readonly onNote: (level: "info" | "warn", text: string) => void;
+  /** Gets a line of the access log. */
+  readonly onAccess?: (access: Access) => void;
+  /** With it, the gateway follows changes of its callers. */
+  readonly source?: ConfigSource;
 };
+
+/** The callers outlast the gateway's own restarts. */
+type Lasting = Surroundings & { readonly callers: Callers };
 
 export type RunningGateway = {
   /** With the real port. */
@@ -78,10 +88,15 @@ type Refused = {
 /** Does not wait for the cluster. Starts again by itself with a new key, after damage to its results, or with the state of nodes that no longer have the whole log. */
 export async function startGateway(
   config: GatewayConfig,
-  surroundings: Surroundings,
+  given: Surroundings,
 ): Promise<{ readonly ok: true; readonly value: RunningGateway } | Refused> {
+  const callers = await openCallers(config, given.source, (text) => given.onNote("warn", text));
+  const surroundings = { ...given, callers };
   const started = await startOnce(config, surroundings);
-  if (!started.ok) return started;
+  if (!started.ok) {
+    closeCallers(callers);
+    return started;
+  }
   const { url } = started.value;
   const stopping = new AbortController();
   const again = { ...config, gateway: { ...config.gateway, listen: url } };
@@ -102,6 +117,7 @@ export async function startGateway(
   void started.value.restart.then(onRestart);
   const stop = async (): Promise<void> => {
     stopping.abort();
+    closeCallers(callers);
     await (await current).stop();
   };
   return { ok: true, value: { url, stop, failure: () => newest.failure() } };
@@ -110,7 +126,7 @@ export async function startGateway(
 /** Undefined if the signal ends the attempts. Reports each new reason for which one fails. */
 async function startUntilItWorks(
   config: GatewayConfig,
-  surroundings: Surroundings,
+  surroundings: Lasting,
   signal: AbortSignal,
 ): Promise<StartedGateway | undefined> {
   for (let reported = ""; !signal.aborted; ) {
@@ -135,13 +151,13 @@ type StartedGateway = RunningGateway & { readonly restart: Promise<string> };
 
 async function startOnce(
   config: GatewayConfig,
-  { env, onNote }: Surroundings,
+  { env, onNote, onAccess, callers }: Lasting,
 ): Promise<{ readonly ok: true; readonly value: StartedGateway } | Refused> {
   const files = readFiles(config, env);
   if (!files.ok) return { ...files, configuration: !isTemporary(files) };
   // Closes everything in reverse order if a step fails, and otherwise in `stop`.
   await using opened = new AsyncDisposableStack();
-  const keys = openFolder(config.gateway, opened);
+  const keys = openFolder(config.gateway, hasNames(callers), opened);
   if (!keys.ok) return { ...keys, configuration: false };
   const client = await openClientOf(config.gateway.client, env);
   if (!client.ok) return { ...client, configuration: true };
@@ -174,12 +190,24 @@ async function startOnce(
   recoverCommands(commands);
   const server: { current?: HttpServer } = {};
   const streams = () => server.current?.streams() ?? 0;
-  const routes = routesOf({ config, files: files.value, commands, guests, replica: replica.value, metrics, streams });
+  const https = opened.use(config.tls && watchHttpsCertificate(config.tls, (text) => onNote("warn", text)));
+  const routes = routesOf({
+    config,
+    files: files.value,
+    commands,
+    guests,
+    replica: replica.value,
+    metrics,
+    streams,
+    https,
+  });
   try {
     server.current = await serve({
-      ...placeOf(config, files.value.token),
+      ...placeOf(config),
+      identify: (headers) => identify(callers, files.value.token, headers),
+      onAccess: (access) => void ((config.gateway.accessLog ?? hasNames(callers)) && onAccess?.(access)),
       routes: [...routes, ...replica.value.routes, openapiRoute(routes, replica.value.describe, junoVersion())],
-      onAnswered: ({ route, code, ms }) => countRequest(metrics, route, code, ms),
+      onAnswered: ({ route, status, ms }) => countRequest(metrics, route, status, ms),
       onFailure: (error) => onNote("warn", `a request failed: ${because(error)}`),
     });
   } catch (error) {
@@ -216,7 +244,11 @@ function watchCertificate({ client }: Files, onNote: Surroundings["onNote"]): ()
 }
 
 /** Locks the gateway's folder, and opens the commands that it has written there. */
-function openFolder(gateway: GatewayConfig["gateway"], opened: AsyncDisposableStack): Checked<Keys> {
+function openFolder(
+  gateway: GatewayConfig["gateway"],
+  hasCallers: boolean,
+  opened: AsyncDisposableStack,
+): Checked<Keys> {
   const { data: folder, keyHours, keyBytesMax } = { ...keyDefaults, ...gateway };
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -225,6 +257,7 @@ function openFolder(gateway: GatewayConfig["gateway"], opened: AsyncDisposableSt
     opened.defer(lock.release);
     const keys = openKeys(folder, { keyHours, keyBytesMax });
     opened.defer(() => closeKeys(keys));
+    if (!hasCallers) forgetOwners(keys);
     return { ok: true, value: keys };
   } catch (error) {
     return { ok: false, reason: explain(error, folder) };
@@ -232,16 +265,17 @@ function openFolder(gateway: GatewayConfig["gateway"], opened: AsyncDisposableSt
 }
 
 /** Where the server listens, and for whom. */
-function placeOf(
-  { gateway: { listen, hosts, origins }, tls }: GatewayConfig,
-  token: string | undefined,
-): Pick<ServerOptions, "address" | "guards" | "tls"> {
+function placeOf({
+  gateway: { listen, hosts, origins, idleSeconds = idleSecondsDefault },
+  tls,
+}: GatewayConfig): Pick<ServerOptions, "address" | "guards" | "tls" | "idleMs"> {
   const parsed = parseHttpAddress(listen.replace(/^https:/, "http:"));
   if (!parsed.ok) throw new Error(`assert: ${listen} was checked`);
   const { host } = parsed.address;
   return {
     address: parsed.address,
-    guards: { host, scheme: tls === undefined ? "http" : "https", hosts, origins, token },
+    guards: { host, scheme: tls === undefined ? "http" : "https", hosts, origins },
+    idleMs: idleSeconds * 1000,
     tls,
   };
 }
@@ -260,6 +294,7 @@ type Parts = {
   readonly metrics: Metrics;
   /** Number of open streams. */
   readonly streams: () => number;
+  readonly https: { readonly expiresMs: () => number } | undefined;
 };
 
 /** Each file of routes has its line here, or in `replicaRoutes` if it reads the ledger. */
@@ -271,6 +306,7 @@ function routesOf({
   replica,
   metrics,
   streams,
+  https,
 }: Parts): readonly Route[] {
   const {
     client: { client: self },
@@ -318,6 +354,12 @@ function routesOf({
             help: "The share of keyBytesMax that keys take. At 1, new commands are refused.",
             samples: [[{}, keys.bytes / keys.keyBytesMax]],
           },
+          ...(https && {
+            juno_tls_expiry_timestamp_seconds: {
+              help: "When the certificate for https expires.",
+              samples: [[{}, https.expiresMs() / 1000]],
+            },
+          }),
           juno_http_streams: { help: "Answers without end that are under way.", samples: [[{}, streams()]] },
         }),
     }),

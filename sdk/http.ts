@@ -16,14 +16,17 @@ export type RequestOptions = {
   readonly signal?: AbortSignal | undefined;
 };
 
+/** A function is called for each request, so it can renew a token that expires. */
+export type Token = string | (() => string | Promise<string>);
+
 /** Throws if `url` is not a URL. */
-export function openGateway(url: string, token: string | undefined): Gateway {
+export function openGateway(url: string, token: Token | undefined): Gateway {
   const base = new URL(url).href.replace(/\/+$/, "");
   const request: Gateway["request"] = async (path, { method = "GET", headers = {}, body, signal } = {}) => {
     const response = await fetch(base + path, {
       method,
       headers: {
-        ...(token === undefined ? {} : { Authorization: `Bearer ${token}` }),
+        ...(token === undefined ? {} : { Authorization: await authorizationOf(token) }),
         ...(body === undefined ? {} : { "Content-Type": "application/json" }),
         ...headers,
       },
@@ -39,6 +42,14 @@ export function openGateway(url: string, token: string | undefined): Gateway {
     request,
     json: async <T>(path: string, options?: RequestOptions) => (await (await request(path, options)).json()) as T,
   };
+}
+
+/** `fetch` would refuse such a token too, but quote it in its error. */
+async function authorizationOf(token: Token): Promise<string> {
+  const text = String(typeof token === "function" ? await token() : token).trim();
+  if (!/[^\t -~]/.test(text)) return `Bearer ${text}`;
+  const detail = "the token has several lines or characters outside ASCII, so it was not sent";
+  throw new GatewayError(401, { code: "no-token", detail }, undefined);
 }
 
 /** Browsers report a refusal by CORS like a broken connection. A gateway lets every page read its refusal of `/livez`. */

@@ -8,7 +8,7 @@ import { type Contract, type ContractTypes, type TypedContract, typedContract } 
 import { Refused, StillPending } from "./errors.ts";
 import { type EntryFilter, type EventOptions, eventsOf, queryOf } from "./events.ts";
 import type { GenesisFile } from "./genesis.ts";
-import { changesOf, openGateway } from "./http.ts";
+import { changesOf, openGateway, type Token } from "./http.ts";
 import { toJson } from "./native-values.ts";
 import { batchNames, eventNames, filterNames, ledgerNames, resultNames, rowNames, sendNames } from "./option-names.ts";
 import { type RowOptions, rowsOf } from "./rows.ts";
@@ -18,8 +18,8 @@ import { createSignedSender, sendSigned } from "./signed-sender.ts";
 import type { Account, CommandBody, Entry, Call as JsonCall, Pending, QueryResult, Result } from "./types.ts";
 
 export type LedgerOptions = {
-  /** For a gateway that is open to other machines. */
-  readonly token?: string;
+  /** For a gateway that asks for one. A function is called for each request, so it can renew a token that expires. */
+  readonly token?: Token;
   /** Signs the commands here, and checks the validators' signatures on their results: the gateway can lose a command, but not lie. */
   readonly signer?: Signer;
   /** Your own copy of the cluster's genesis, for `signer`. Without it, the gateway's is believed. */

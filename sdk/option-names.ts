@@ -12,7 +12,12 @@ const { text, number, object } = kinds;
 
 /** Without its `signer` or `genesis`, a ledger would trust the gateway unnoticed. */
 export const ledgerNames: Names = {
-  known: { token: text, signer: object, genesis: object, interface: object } satisfies Known<LedgerOptions>,
+  known: {
+    token: (value) => text(value) || kinds.function(value),
+    signer: object,
+    genesis: object,
+    interface: object,
+  } satisfies Known<LedgerOptions>,
   strict: ["signer", "genesis", "interface"],
   guarded: { key: commandGuards.key ?? "" },
 };

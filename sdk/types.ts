@@ -195,6 +195,7 @@ export type Problem = {
   readonly code:
     | "malformed"
     | "no-token"
+    | "no-scope"
     | "foreign"
     | "unsigned"
     | "off"
@@ -205,11 +206,13 @@ export type Problem = {
     | "too-large"
     | "refused"
     | "busy"
+    | "too-fast"
     | "internal"
     | "no-quorum"
     | "full"
     | "read-only"
-    | "behind";
+    | "behind"
+    | "no-provider";
   /** On the routes of commands. */
   readonly effect?: Effect;
   /** With `refused`. */

@@ -1,4 +1,5 @@
 /** TLS for links: both sides present a certificate of the same authority, so only members of the cluster can connect. */
+import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createSecureContext, type SecureContext, type Server } from "node:tls";
 import type { Address } from "./address.ts";
@@ -60,7 +61,9 @@ function reload(options: TlsOptions): Loaded {
     const credentials = { cert: readPem(files.cert), key: readPem(files.key), ca: readPem(files.ca) };
     const parts = ["cert", "key", "ca"] as const;
     const isWhole = parts.every((part) => credentials[part].includes("-----END "));
-    if (isWhole && parts.some((part) => credentials[part] !== before.credentials[part]))
+    const isNew = isWhole && parts.some((part) => credentials[part] !== before.credentials[part]);
+    // OpenSSL does not compare a certificate with a key of another type.
+    if (isNew && new X509Certificate(credentials.cert).checkPrivateKey(createPrivateKey(credentials.key)))
       next = { credentials, context: createSecureContext({ ...credentials, minVersion }), at };
   } catch {
     // The files are replaced one after the other: the old credentials serve until the new ones fit.

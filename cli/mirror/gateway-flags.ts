@@ -1,14 +1,22 @@
 /** Opens the gateway of a verb that reads the ledger over HTTP. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import tls from "node:tls";
 import { because, unreadable } from "../../cluster/files/because.ts";
 import { readTextFile } from "../../cluster/files/text-file.ts";
 import { readGatewayConfig } from "../../cluster/gateway-config.ts";
+import { flawOfToken } from "../../cluster/http/guards.ts";
+import { certificatesIn } from "../../cluster/tls/expiry.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import { type Gateway, openGateway } from "../../sdk/http.ts";
 import type { Checked } from "../../wire/types.ts";
 
-export type GatewayFlags = { readonly dir: string; readonly gateway?: string; readonly tokenFile?: string };
+export type GatewayFlags = {
+  readonly dir: string;
+  readonly gateway?: string;
+  readonly tokenFile?: string;
+  readonly ca?: string;
+};
 
 /** The gateway did not answer, or not yet: a later attempt may succeed. */
 export class Unavailable extends Error {}
@@ -16,7 +24,9 @@ export class Unavailable extends Error {}
 const answerMs = 60_000;
 
 /** Its `json` rejects with `Unavailable`, or with the `GatewayError` of a request that is wrong. */
-export function gatewayOf({ dir, gateway, tokenFile }: GatewayFlags, stop?: AbortSignal): Checked<Gateway> {
+export function gatewayOf({ dir, gateway, tokenFile, ca }: GatewayFlags, stop?: AbortSignal): Checked<Gateway> {
+  const flaw = ca === undefined ? undefined : trustOnly(ca);
+  if (flaw !== undefined) return { ok: false, reason: flaw };
   if (gateway !== undefined) return openAt(gateway, tokenFile, stop);
   const file = join(dir, "gateway", "config.toml");
   if (!existsSync(file))
@@ -28,17 +38,37 @@ export function gatewayOf({ dir, gateway, tokenFile }: GatewayFlags, stop?: Abor
   return config.ok ? openAt(config.value.gateway.listen, tokenFile ?? config.value.gateway.tokenFile, stop) : config;
 }
 
+/** Applies to the whole process, since `fetch` has no option for it. Returns why the file is of no use. */
+function trustOnly(file: string): string | undefined {
+  if (tls.setDefaultCACertificates === undefined) return "--ca needs Node 24.5; or set NODE_EXTRA_CA_CERTS to the file";
+  try {
+    const authorities = certificatesIn(readTextFile(file));
+    if (authorities.length === 0) return `${file}: has no certificate in PEM; correct --ca`;
+    tls.setDefaultCACertificates(authorities.map(String));
+    return undefined;
+  } catch (error) {
+    return unreadable(error, file, "correct --ca");
+  }
+}
+
 function openAt(url: string, tokenFile: string | undefined, stop: AbortSignal | undefined): Checked<Gateway> {
   if (!/^https?:$/.test(URL.parse(url)?.protocol ?? ""))
     return { ok: false, reason: "--gateway: expected an address such as http://localhost:10300" };
   try {
-    const gateway = openGateway(url, tokenFile === undefined ? undefined : readTextFile(tokenFile).trim());
+    const token = tokenFile === undefined ? undefined : readTextFile(tokenFile).trim();
+    const flaw = token ? flawOfToken(token) : undefined;
+    if (flaw !== undefined) return { ok: false, reason: `${tokenFile}: ${flaw}; correct --token-file` };
+    const gateway = openGateway(url, token);
     const json = <T>(path: string): Promise<T> => {
       const signal = AbortSignal.any([AbortSignal.timeout(answerMs), ...(stop === undefined ? [] : [stop])]);
       return gateway.json<T>(path, { signal }).catch((error: Error) => {
         if (error instanceof GatewayError && error.status >= 400 && error.status < 500 && error.status !== 429)
           throw error;
-        throw new Unavailable(`${url} is not available: ${because(error.cause ?? error)}`);
+        const cause = because(error.cause ?? error);
+        const hint = /self.signed|unable to (verify|get)/.test(cause)
+          ? "; name its authority's certificate by --ca"
+          : "";
+        throw new Unavailable(`${url} is not available: ${hint === "" ? cause : cause.split(";")[0]}${hint}`);
       });
     };
     return { ok: true, value: { ...gateway, json } };

@@ -19,7 +19,8 @@ export async function gateway(this: Context, flags: GatewayFlags): Promise<void>
   const signals = listenToStopSignals();
   signals.kill.addEventListener("abort", () => endProcess(exitCodes.failed), { once: true });
   const overrides = overridesOf(flags.set ?? []);
-  const config = overrides.ok ? readGatewayConfig(flags.config, this.process.env, overrides.value) : overrides;
+  const read = () => (overrides.ok ? readGatewayConfig(flags.config, this.process.env, overrides.value) : overrides);
+  const config = read();
   if (!config.ok) {
     signals.dispose();
     fail(this, exitCodes.usage, config.reason);
@@ -30,6 +31,8 @@ export async function gateway(this: Context, flags: GatewayFlags): Promise<void>
   const started = await startGateway(config.value, {
     env: this.process.env,
     onNote: (level, text) => logger[level](text),
+    onAccess: (access) => logger.info(access, "request"),
+    source: { file: flags.config, read },
   });
   if (!started.ok) {
     signals.dispose();

@@ -18,9 +18,13 @@ export function isSameOrigin({ host = "", origin }: IncomingHttpHeaders, scheme:
   );
 }
 
-export function hasToken(token: string, { authorization = "" }: IncomingHttpHeaders): boolean {
+export function bearerOf({ authorization = "" }: IncomingHttpHeaders): string | undefined {
+  return /^bearer +(.*)$/is.exec(authorization)?.[1];
+}
+
+export function hasToken(token: string, headers: IncomingHttpHeaders): boolean {
   const digest = (text: string): Uint8Array => createHash("sha256").update(text).digest();
-  const given = /^bearer +(.*)$/is.exec(authorization)?.[1];
+  const given = bearerOf(headers);
   return given !== undefined && timingSafeEqual(digest(token), digest(given));
 }
 
@@ -35,7 +39,8 @@ export function readTokenFile(file: string): Checked<string> {
     : { ok: false, reason: `${file}: ${flaw}; write a long random text into it, such as that of openssl rand -hex 32` };
 }
 
-function flawOfToken(token: string): string | undefined {
+/** Never quotes the token. */
+export function flawOfToken(token: string): string | undefined {
   if (token === "") return "is empty";
   if (/[\r\n]/.test(token)) return "has several lines, but a token is one";
   if (/[^\t -~]/.test(token)) return "has characters outside ASCII, which HTTP clients do not send alike";

@@ -6,8 +6,9 @@
  * Owns  the connections
  * Rule  a slow or absent reader costs one piece of its stream
  */
-import { once } from "node:events";
+import { addAbortListener, once } from "node:events";
 import type { IncomingHttpHeaders, IncomingMessage, Server, ServerOptions, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
 import { followRenewals } from "../../transport/credentials.ts";
 import { readTextFile } from "../files/text-file.ts";
 import type { HttpAddress } from "./address.ts";
@@ -21,6 +22,8 @@ export type HttpRequest = {
   readonly search: URLSearchParams;
   /** By names in lower case. */
   readonly headers: IncomingHttpHeaders;
+  /** Of the connection's other end. */
+  readonly address: string | undefined;
   /** Undefined if the body is longer: the rest is not read then. */
   readonly readBody: (bytesMax: number) => Promise<Uint8Array | undefined>;
   /** Aborts when the caller has gone, or when a closing server needs the answer now. */
@@ -37,6 +40,8 @@ export type Answer = {
   readonly type: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly content: Whole | AsyncIterable<string | Uint8Array>;
+  /** Cuts a stream short, even while its caller does not read. */
+  readonly until?: AbortSignal;
 };
 
 /** An array has the pieces of a document that is too large to encode in one turn. */
@@ -50,6 +55,8 @@ type Options = {
     readonly connectionsMax: number;
     readonly headerBytesMax: number;
     readonly requestMs: number;
+    /** How long a connection without a request stays open. Default: Node's 5 s after an answer, and `requestMs` before the first. */
+    readonly idleMs?: number;
     /** How long `close` lets requests go on. */
     readonly drainMs: number;
   };
@@ -95,19 +102,40 @@ export async function discard(content: Answer["content"]): Promise<void> {
 export async function listenHttp(options: Options): Promise<HttpServer> {
   const { address, tls, limits } = options;
   const state: State = { ...options, open: new Map(), streams: new Set(), onDrained: undefined };
+  // Node times a connection's first request from the connection's start, and load balancers connect in advance.
+  const requestMs = Math.max(limits.requestMs, limits.idleMs ?? 0);
   const settings = {
     maxHeaderSize: limits.headerBytesMax,
-    requestTimeout: limits.requestMs,
-    headersTimeout: limits.requestMs,
+    requestTimeout: requestMs,
+    headersTimeout: requestMs,
+    keepAliveTimeout: limits.idleMs,
   };
   const server: Server = tls === undefined ? createServer(settings) : await createHttpsServer(settings, tls);
   server.on("request", (request, response) => void respond(state, request, response));
   server.maxConnections = limits.connectionsMax;
+  if (limits.idleMs !== undefined) keepRoom(server);
   server.listen({ host: address.host, port: address.port });
   await once(server, "listening");
   const bound = server.address();
   const port = typeof bound === "object" && bound !== null ? bound.port : address.port;
   return { address: { ...address, port }, streams: () => state.streams.size, close: () => close(state, server) };
+}
+
+/** Idle connections must not keep new callers out: when the last place is taken, the one that has been idle longest is closed. */
+function keepRoom(server: Server): void {
+  const idle = new Set<Socket>();
+  const known = new WeakSet<Socket>();
+  server.on("request", ({ socket }, response) => {
+    if (!known.has(socket)) known.add(socket.once("close", () => idle.delete(socket)));
+    idle.delete(socket);
+    response.once("finish", () => socket.destroyed || idle.add(socket));
+  });
+  const closeOldest = (): void => {
+    const [oldest] = idle;
+    if (oldest !== undefined) idle.delete(oldest.destroy());
+  };
+  server.on("connection", () => server.getConnections((_, count) => count >= server.maxConnections && closeOldest()));
+  server.on("drop", closeOldest);
 }
 
 async function createHttpsServer(settings: ServerOptions, paths: NonNullable<Options["tls"]>): Promise<Server> {
@@ -158,6 +186,7 @@ function requestOf(request: IncomingMessage, signal: AbortSignal): HttpRequest {
     search: new URLSearchParams(search),
     // The host of an absolute target replaces the header (RFC 9112, 3.2.2).
     headers: host === undefined ? headers : { ...headers, host },
+    address: request.socket.remoteAddress,
     readBody: (bytesMax) => readBody(request, bytesMax),
     signal,
   };
@@ -178,7 +207,7 @@ async function readBody(request: IncomingMessage, bytesMax: number): Promise<Uin
 async function send(
   state: State,
   response: ServerResponse,
-  { status, type, headers, content }: Answer,
+  { status, type, headers, content, until }: Answer,
   signal: AbortSignal,
 ): Promise<void> {
   const isClosing = state.onDrained !== undefined;
@@ -202,6 +231,7 @@ async function send(
     return discard(content);
   }
   state.streams.add(response);
+  using _ = until && addAbortListener(until, () => response.destroy());
   try {
     response.flushHeaders();
     for await (const piece of content) {

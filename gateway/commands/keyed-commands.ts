@@ -10,6 +10,8 @@ import { ReadOnly } from "../../client/job.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { Effect } from "../../sdk/types.ts";
 import { sameBytes } from "../../wire/types.ts";
+import type { Caller } from "../callers/callers.ts";
+import { flawOfScopes } from "../callers/scopes.ts";
 import { recoverMs, signMs, slowMs, underWayMax } from "../limits.ts";
 import { waitForReplica } from "../replica/fresh-reads.ts";
 import type { ReplicaLink } from "../replica/replica-link.ts";
@@ -41,6 +43,7 @@ export type Sender = Reading & { readonly commands: Commands; readonly replica: 
 type Request = {
   readonly given: readonly GivenCommand[];
   readonly signal: AbortSignal;
+  readonly caller: Caller;
   /** The Idempotency-Key, with the request's body. */
   readonly keyed?: { readonly key: string; readonly bytes: Uint8Array } | undefined;
 };
@@ -87,19 +90,32 @@ export function effectOf(submission: Submission | undefined): Effect {
   return submission.sent.every(({ receipt }) => receipt !== undefined) ? "done" : "unknown";
 }
 
+/** For a request whose commands are unknown. They may be those of a key without an owner (key-owners.ts). */
+export function effectOfKey(commands: Commands, { keyPrefix }: Caller, key: string): Effect {
+  const own = submissionOf(commands, keyPrefix + key);
+  return own === undefined && submissionOf(commands, key) !== undefined ? "unknown" : effectOf(own);
+}
+
 /** Sends those of the request's commands that its key does not stand for yet. */
-export async function submit(sender: Sender, { given, signal, keyed }: Request): Promise<Submission | Failure> {
+export async function submit(sender: Sender, request: Request): Promise<Submission | Failure> {
+  const { given, signal, keyed, caller } = request;
   const { commands } = sender;
   const body = keyed === undefined ? noBody : await hashOfCommands(given);
-  const lookUp = (): Submission | undefined => keyed && submissionOf(commands, keyed.key);
   const isSame = (one: Submission): boolean =>
     sameBytes(one.body, body) || sameBytes(one.body, sha256(keyed?.bytes ?? noBody));
+  const lookUp = (): Submission | undefined => {
+    const own = keyed && submissionOf(commands, caller.keyPrefix + keyed.key);
+    if (own !== undefined || keyed === undefined || caller.keyPrefix === "") return own;
+    const ownerless = submissionOf(commands, keyed.key);
+    return ownerless !== undefined && isSame(ownerless) ? ownerless : undefined;
+  };
   const needsPayloads = (one: Submission | undefined): boolean =>
     one === undefined || (isSame(one) && isCutShort(commands, one, given.length));
   let known = lookUp();
   let payloads: readonly Uint8Array[] | Failure = [];
-  if (needsPayloads(known)) {
-    payloads = await prepare(sender, given, signal);
+  // A key without an owner does not show that this caller may send its commands.
+  if (needsPayloads(known) || known?.key.startsWith(caller.keyPrefix) === false) {
+    payloads = await prepare(sender, request);
     // Another request with this key may have come meanwhile.
     known = lookUp();
   }
@@ -110,13 +126,15 @@ export async function submit(sender: Sender, { given, signal, keyed }: Request):
       effect: effectOf(known),
     };
   }
-  if (known !== undefined && !needsPayloads(known)) return resume(commands, known);
+  const isForbidden = "code" in payloads && payloads.code === "no-scope";
+  if (known !== undefined && !needsPayloads(known) && !isForbidden) return resume(commands, known);
   const effect = known === undefined ? "never" : "unknown";
   if ("code" in payloads) return { ...payloads, effect };
   const refusal = lackOfRoom(commands, given.length, signal);
   if (refusal !== undefined) return { ...refusal, effect };
   // No header can contain a line feed.
-  const submission = known ?? createSubmission(keyed?.key ?? `\n${randomUUID()}`, body, keyed !== undefined);
+  const key = caller.keyPrefix + (keyed?.key ?? `\n${randomUUID()}`);
+  const submission = known ?? createSubmission(key, body, keyed !== undefined);
   sendPayloads(commands, submission, payloads.slice(submission.sent.length));
   return submission;
 }
@@ -136,11 +154,7 @@ function resume(commands: Commands, submission: Submission): Submission {
 }
 
 /** In read-only mode nothing is signed, so that the caller gets a certain answer. The replica may not have seen the mode's end yet. */
-async function prepare(
-  sender: Sender,
-  given: Request["given"],
-  signal: AbortSignal,
-): Promise<readonly Uint8Array[] | Failure> {
+async function prepare(sender: Sender, { given, signal, caller }: Request): Promise<readonly Uint8Array[] | Failure> {
   const { replica } = sender;
   const reason = (): string => replica.newest().configuration.readOnly;
   const isWritable = await waitForReplica(
@@ -149,7 +163,8 @@ async function prepare(
     signMs,
     signal,
   );
-  return isWritable ? encodeCommands(sender, given, signal) : notSent("read-only", new ReadOnly([], reason()).message);
+  if (!isWritable) return notSent("read-only", new ReadOnly([], reason()).message);
+  return encodeCommands(sender, given, signal, (payload) => flawOfScopes(caller.scopes, payload, "gateway"));
 }
 
 function lackOfRoom({ underWay, keys }: Commands, count: number, signal: AbortSignal): Failure | undefined {

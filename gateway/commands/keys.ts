@@ -23,6 +23,7 @@ import {
 import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
 import { applyMs, clockSaveMs, expireMs, keyGraceMs } from "../limits.ts";
 import { rowChecksum } from "../row-checksum.ts";
+import { disownKeys } from "./key-owners.ts";
 
 export type KeyedCommand = {
   readonly key: string;
@@ -39,6 +40,8 @@ export type KeyedCommand = {
 };
 
 export type KeyLimits = { readonly keyHours: number; readonly keyBytesMax: number };
+
+const unlimited: KeyLimits = { keyHours: Number.POSITIVE_INFINITY, keyBytesMax: Number.POSITIVE_INFINITY };
 
 /** Texts that are kept with a key: a guest's first envelope and its result, a receipt, and with an envelope's hash its first key. */
 type NoteName = "signed" | "result" | "receipt" | "key";
@@ -100,6 +103,15 @@ const clockMigration = `
   UPDATE age SET written_ms = (SELECT ms FROM clock) WHERE written_ms > (SELECT ms FROM clock);
 `;
 
+/**
+ * Version 0.3 would miss the keys of named callers, and take the times for the machine's. It checks no version number, so a view takes the
+ * place of a table that it needs: its start then fails with this text.
+ */
+const barrierMigration = `
+  ALTER TABLE note RENAME TO key_note;
+  CREATE VIEW note AS SELECT * FROM "note, since Juno 0.4 has used these keys. To go back, run juno gateway downgrade --config FILE with version 0.4";
+`;
+
 const queries = {
   saveClock: "UPDATE clock SET ms = ?",
   // SQLite reads a whole outcome to reach a column behind it.
@@ -118,11 +130,11 @@ const queries = {
   removeLast:
     "DELETE FROM command WHERE key = $key AND position = $position AND position = (SELECT max(position) FROM command WHERE key = $key)",
   touch: "INSERT OR REPLACE INTO age VALUES (?, ?)",
-  readNote: "SELECT text FROM note WHERE key = ? AND name = ?",
-  writeNote: "INSERT OR REPLACE INTO note VALUES (?, ?, ?)",
+  readNote: "SELECT text FROM key_note WHERE key = ? AND name = ?",
+  writeNote: "INSERT OR REPLACE INTO key_note VALUES (?, ?, ?)",
   expired: "SELECT key FROM age WHERE written_ms < ? ORDER BY written_ms LIMIT 1",
   removeCommands: "DELETE FROM command WHERE key = ?",
-  removeNotes: "DELETE FROM note WHERE key = ?",
+  removeNotes: "DELETE FROM key_note WHERE key = ?",
   removeAge: "DELETE FROM age WHERE key = ?",
   hasEnvelope: "SELECT 1 FROM command WHERE key = ? AND length(envelope) > 0",
   bytes:
@@ -143,6 +155,8 @@ export function openKeys(folder: string, limits: KeyLimits): Keys {
   // Results that earlier versions wrote have no checksum.
   if (db.prepare("SELECT 1 FROM pragma_table_info('command') WHERE name = 'sum'").get() === undefined)
     db.exec("ALTER TABLE command ADD COLUMN sum INTEGER");
+  if (db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'key_note'").get() === undefined)
+    db.exec(`BEGIN; ${barrierMigration} COMMIT`);
   const last = db.prepare("SELECT max(ms, coalesce((SELECT max(written_ms) FROM age), 0)) AS ms FROM clock").get();
   const savedMs = numberOf(last?.ms);
   const prepared = Object.entries(queries).map(([name, text]) => [name, db.prepare(text)]);
@@ -366,6 +380,28 @@ function removeOldest(keys: Keys): boolean {
   return true;
 }
 
+/** For a gateway without named callers, which would not find their keys. */
+export function forgetOwners(keys: Keys): void {
+  inWrite(keys, "FULL", () => disownKeys(keys.db));
+}
+
+/** Converts the file for version 0.3; each key keeps its age. Returns the number of keys that several callers have used. */
+export function downgradeKeys(folder: string): number {
+  const keys = openKeys(folder, unlimited);
+  let shared = 0;
+  try {
+    inWrite(keys, "FULL", () => {
+      shared = disownKeys(keys.db);
+      keys.db.prepare("UPDATE age SET written_ms = written_ms + ?").run(Date.now() - nowOf(keys));
+      keys.db.exec("DROP TABLE clock; DROP VIEW note; ALTER TABLE key_note RENAME TO note");
+    });
+    return shared;
+  } finally {
+    clearInterval(keys.ticker);
+    keys.db.close();
+  }
+}
+
 /** Copies the keys of a gateway, running or not, into a new file. Throws SQLite's errors. */
 export function backUpKeys(folder: string, target: string): void {
   using source = openDatabase(keysFileIn(folder), "read");
@@ -392,7 +428,7 @@ export function backUpKeys(folder: string, target: string): void {
  */
 export function carryKeysOver(from: string, to: string, lastIndex: number): number {
   backUpKeys(from, keysFileIn(to));
-  const keys = openKeys(to, { keyHours: Number.POSITIVE_INFINITY, keyBytesMax: Number.POSITIVE_INFINITY });
+  const keys = openKeys(to, unlimited);
   try {
     const lost = keys.db
       .prepare("SELECT * FROM command WHERE log_index > ? ORDER BY position DESC")

@@ -22,11 +22,12 @@ export type Reading = {
   readonly refusal: string | undefined;
 };
 
-/** A failure has the position of its `command`. */
+/** A failure has the position of its `command`. `forbids` says why the caller may not send a payload. */
 export async function encodeCommands(
   { replica, refusal }: Reading,
   given: readonly GivenCommand[],
   signal: AbortSignal,
+  forbids: (payload: Uint8Array) => string | undefined,
 ): Promise<readonly Uint8Array[] | Failure> {
   const read = given.map((one) => contractOrText(typeof one === "string" ? { command: one } : one, refusal));
   const bodies = read.filter((one) => typeof one !== "string" && "contract" in one).map((one) => one.contract);
@@ -39,6 +40,8 @@ export async function encodeCommands(
     if (payload === undefined) throw new Error("assert: each command before a failure has its payload");
     if ("code" in payload) return { ...payload, command: payloads.length };
     if (payload.length > payloadBytesMax) return { ...tooLong, command: payloads.length };
+    const lack = forbids(payload);
+    if (lack !== undefined) return { ...notSent("no-scope", lack), command: payloads.length };
     payloads.push(payload);
   }
   return payloads;

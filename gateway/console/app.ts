@@ -34,7 +34,7 @@ export function App(): ComponentChild {
     const { value } = cluster;
     if (value !== undefined) setHistory((old) => advance(old, viewOf(value, old.last), Date.now() / 1000));
   }, [cluster.value]);
-  if (cluster.error instanceof GatewayError && cluster.error.code === "no-token") {
+  if (cluster.error instanceof GatewayError && ["no-token", "no-scope"].includes(cluster.error.code)) {
     return h(TokenForm, {
       wasWrong: token !== undefined,
       onToken: (given: string) => {

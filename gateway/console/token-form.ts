@@ -1,4 +1,4 @@
-/** Asks for the token of a gateway that is open to other machines. */
+/** Asks for the token of a gateway that needs one. */
 import { type ComponentChild, h } from "preact";
 import { useState } from "preact/hooks";
 
@@ -16,11 +16,7 @@ export function TokenForm({ wasWrong, onToken }: Props): ComponentChild {
       },
     },
     h("h1", null, "Juno"),
-    h(
-      "p",
-      null,
-      "This gateway is open to other machines, so it asks for a token. Its operator has it in the gateway's tokenFile.",
-    ),
+    h("p", null, "This gateway asks for a token with the scope read. Its operator makes one with juno gateway token."),
     wasWrong ? h("p", { class: "said said-bad", role: "alert" }, "That token is not the right one.") : null,
     h("label", { for: "token" }, "Token"),
     h("input", {

@@ -19,6 +19,7 @@ import type { Receipt } from "../../sdk/check-receipt.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Checked } from "../../wire/types.ts";
+import { nobody } from "../callers/callers.ts";
 import type { Failure } from "../commands/command-answers.ts";
 import { type ContractBody, encodeContractBodies } from "../commands/contract-call.ts";
 import { type Found, logSearcher, type SearchLog, type Sought, searchBeforeKey } from "../commands/search-log.ts";
@@ -50,7 +51,7 @@ export type Host = {
 /** Identifies a piece of work for `abort`. `written` is the host's at the time of the request (fresh-reads.ts). */
 export type Job = { readonly id: number; readonly written: number };
 
-export type PostedCall = Omit<RawCall, "search" | "signal"> & { readonly search: string };
+export type PostedCall = Omit<RawCall, "search" | "signal" | "caller" | "onIndexes"> & { readonly search: string };
 /** A stream has no `content`: its pieces come from `nextPiece`. */
 export type PostedAnswer = Omit<Answer, "content"> & { readonly content: Answer["content"] | undefined };
 export type RouteHead = Omit<ServedRoute, "handle" | "effectIfUnread">;
@@ -104,7 +105,7 @@ async function open(): ReturnType<ReplicaService["open"]> {
   replica.onNews(sendStanding);
   setInterval(sendStanding, standingMs);
   void replica.restart.then((reason) => host.onRestart(reason));
-  const heads = routes.map(({ method, path, isOpen }) => ({ method, path, ...(isOpen && { isOpen }) }));
+  const heads = routes.map(({ method, path, scope }) => ({ method, path, scope }));
   return { ok: true, value: { routes: heads, progress: replica.progress(), newest: replica.newest() } };
 }
 
@@ -137,7 +138,9 @@ function answer(job: Job, position: number, call: PostedCall): Promise<PostedAns
   return runJob(job, async (signal) => {
     const route = opened().routes[position];
     if (route === undefined) throw new Error("assert: the host knows only these routes");
-    const found = await route.handle({ ...call, search: new URLSearchParams(call.search), signal });
+    // The host has checked the caller's scope, and these routes send no command.
+    const search = new URLSearchParams(call.search);
+    const found = await route.handle({ ...call, search, signal, caller: nobody, onIndexes: () => undefined });
     if (isWhole(found.content)) return found;
     if (!signal.aborted) streams.set(job.id, found.content[Symbol.asyncIterator]());
     return { ...found, content: undefined };

@@ -140,6 +140,14 @@ function migrate(db: Database, version: number): void {
   db.exec(`PRAGMA user_version = ${formatVersion}; COMMIT`);
 }
 
+/** Converts the file to format 2. Version 0.3 would otherwise discard it, with entries that the nodes may have pruned. */
+export function downgradeResults(file: string): void {
+  using db = openDatabase(file, "write");
+  if (integerOf(pragma(db, "user_version")) !== formatVersion) return;
+  const drops = Object.keys(summed).map((table) => `ALTER TABLE ${table} DROP COLUMN sum;`);
+  db.exec(`BEGIN; ${drops.join(" ")} PRAGMA user_version = 2; COMMIT`);
+}
+
 function own(value: unknown): Value {
   return value instanceof Uint8Array || value === null ? value : String(value);
 }

@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { signerScopes } from "../callers/scopes.ts";
 import type { Changes } from "../replica/changes.ts";
 import { json, type Route, route } from "./route.ts";
 import { base64 } from "./schemas.ts";
@@ -14,6 +15,7 @@ export function changesRoutes({ answers }: Changes): readonly Route[] {
       id: "listChanges",
       method: "GET",
       path: "/v1/changes",
+      scope: signerScopes,
       summary: "What nodes have signed about changes of the cluster's members",
       about:
         "Proofs of all changes since the genesis. docs/clients/other-languages.md, Following the members, says how to check them.",

@@ -1,9 +1,11 @@
 /** The state of the whole cluster, and its genesis. */
+
 import { z } from "zod";
 import type { ClientStatus } from "../../client/client-status.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { faultyMax, quorumOf } from "../../wire/quorum.ts";
 import type { Configuration } from "../../wire/types.ts";
+import { signerScopes } from "../callers/scopes.ts";
 import type { Statuses } from "../node-status.ts";
 import { json, type Route, route } from "./route.ts";
 import { anyObject } from "./schemas.ts";
@@ -90,6 +92,7 @@ export function clusterRoutes(parts: Parts): readonly Route[] {
       id: "getCluster",
       method: "GET",
       path: "/v1/cluster",
+      scope: ["read"],
       summary: "Every node's status, the leader, and how many more nodes may crash",
       answers: {
         200: {
@@ -103,6 +106,7 @@ export function clusterRoutes(parts: Parts): readonly Route[] {
       id: "getGenesis",
       method: "GET",
       path: "/v1/genesis",
+      scope: signerScopes,
       summary: "The members of the cluster and their keys",
       isFile: true,
       answers: { 200: { about: "The file genesis.json.", schema: genesisSchema } },

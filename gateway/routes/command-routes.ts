@@ -1,8 +1,11 @@
 /** Sending commands, and asking for their results. */
+
 import type { IncomingHttpHeaders } from "node:http";
 import { z } from "zod";
 import type { WithReceipt } from "../../client/receipts/with-receipt.ts";
 import type { Effect, Pending } from "../../sdk/types.ts";
+import type { Caller } from "../callers/callers.ts";
+import { hasKind, lackOf, resultScopes, sendingScopes } from "../callers/scopes.ts";
 import {
   commandAnswers,
   type Failure,
@@ -16,6 +19,7 @@ import {
 import { type Commands, isUnderWay, type Sent, type Submission } from "../commands/commands.ts";
 import {
   effectOf,
+  effectOfKey,
   findCommand,
   type Sender,
   submissionOf,
@@ -29,6 +33,7 @@ import { beforeShowing } from "../replica/fresh-reads.ts";
 import { waitFor } from "../wait-for.ts";
 import type { Flaw } from "./check-request.ts";
 import { keyOf } from "./key-of.ts";
+import { problem } from "./problems.ts";
 import { type Answer, type Call, json, type RawCall, type Route, route } from "./route.ts";
 import { batchResultSchema, commandSchema, receiptParameter, waitParameter } from "./schemas.ts";
 import { withList } from "./with-list.ts";
@@ -50,6 +55,7 @@ export function commandRoutes(parts: Parts): readonly Route[] {
       ...sending,
       id: "sendCommand",
       path: "/v1/commands",
+      scope: sendingScopes,
       summary: "Sends a command and waits for its result",
       about: "The result is what f+1 validators agree on.",
       query: { wait: waitParameter(waitDefault), receipt: receiptParameter() },
@@ -65,6 +71,7 @@ export function commandRoutes(parts: Parts): readonly Route[] {
       ...sending,
       id: "sendBatch",
       path: "/v1/batch",
+      scope: sendingScopes,
       summary: "Sends up to 1,000 commands at once",
       about: "They take effect in their order; each has its own result.",
       query: { wait: waitParameter(waitDefault) },
@@ -87,16 +94,22 @@ export function commandRoutes(parts: Parts): readonly Route[] {
       id: "getResult",
       method: "GET",
       path: "/v1/commands/{client}/{request}",
+      scope: resultScopes,
       summary: "The result of a command that was sent before",
       params: { client: z.int().min(0), request: z.int().min(0) },
       query: { wait: waitParameter(0), receipt: receiptParameter() },
       answers: commandAnswers,
       effectIfUnread: () => "unknown",
-      handle: async ({ params, query, signal }) => {
+      handle: async ({ params, query, signal, caller, onIndexes }) => {
         const sent = findCommand(commands, params.client, params.request);
         if (sent === undefined)
           return failureAnswer(undecided("not-found", "this gateway knows no such command, or not any more"));
+        if (!maySee(caller, sent))
+          return problem("no-scope", `another caller has sent this command, so ${lackOf(["read"])}`, {
+            effect: "unknown",
+          });
         if (isUnderWay(sent)) await waitFor(sent.submission.settled.promise, query.wait * 1000, signal);
+        onIndexes([sent.receipt?.index]);
         if (query.receipt === 0 || sent.receipt === undefined) return answerOf(parts, sent);
         return answerOf(parts, sent, await proveWhenSettled(parts, sent, commands.client.holdNumbers()));
       },
@@ -104,9 +117,13 @@ export function commandRoutes(parts: Parts): readonly Route[] {
   ];
 }
 
-function malformed(commands: Commands, { reason, path = [] }: Flaw, { headers }: RawCall): Answer {
+export function maySee({ scopes, keyPrefix }: Caller, { submission }: Sent): boolean {
+  return hasKind(scopes, ["read"]) || submission.key.startsWith(keyPrefix);
+}
+
+function malformed(commands: Commands, { reason, path = [] }: Flaw, { headers, caller }: RawCall): Answer {
   const key = keyOf(headers);
-  const effect = key === undefined ? "never" : effectOf(submissionOf(commands, key));
+  const effect = key === undefined ? "never" : effectOfKey(commands, caller, key);
   const [, command] = path;
   return failureAnswer({
     code: "malformed",
@@ -119,21 +136,30 @@ function malformed(commands: Commands, { reason, path = [] }: Flaw, { headers }:
 /** Sends the commands under the request's Idempotency-Key, if it has one. */
 export async function submitByKey(
   parts: Sender,
-  { headers, bytes, signal }: Call,
+  { headers, bytes, signal, caller, onIndexes }: Call,
   given: readonly GivenCommand[],
 ): Promise<Submission | Failure> {
   const key = keyOf(headers);
-  if (key === undefined) return submit(parts, { given, signal });
-  if (key === "" || key.length > keyCharactersMax)
+  if (key === "" || (key?.length ?? 0) > keyCharactersMax)
     return notSent("malformed", `an Idempotency-Key has 1 to ${keyCharactersMax} characters`);
-  return submit(parts, { given, signal, keyed: { key, bytes } });
+  caller.spend(given.length - 1, true);
+  const started = await submit(parts, { given, signal, caller, keyed: key === undefined ? undefined : { key, bytes } });
+  if ("code" in started) return started;
+  const report = (): void => onIndexes(started.sent.map(({ receipt }) => receipt?.index));
+  if (started.underWay === 0) report();
+  else void started.settled.promise.then(report);
+  return started;
 }
 
 /** Has the results of an earlier request with the same key. */
-async function refusalOf(parts: Parts, { headers }: Call, failure: Failure): Promise<Answer> {
+async function refusalOf(parts: Parts, { headers, caller }: Call, failure: Failure): Promise<Answer> {
   const answer = failureAnswer(failure);
   if (failure.effect === "never") return answer;
-  return withResults(answer, parts, submissionOf(parts.commands, keyOf(headers) ?? "")?.sent ?? []);
+  return withResults(
+    answer,
+    parts,
+    submissionOf(parts.commands, caller.keyPrefix + (keyOf(headers) ?? ""))?.sent ?? [],
+  );
 }
 
 async function sendOne(parts: Parts, call: Call<{ wait: number; receipt: number }, GivenCommand>): Promise<Answer> {

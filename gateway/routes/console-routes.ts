@@ -30,7 +30,7 @@ export function consoleRoutes(): readonly Route[] {
       path: "/",
       summary: "The console, a page for browsers",
       answers: { 200: { about: "The page.", type: "text/html" } },
-      isOpen: true,
+      scope: "open",
       handle: pageAnswer,
     }),
     route({
@@ -40,7 +40,7 @@ export function consoleRoutes(): readonly Route[] {
       params: { path: z.string() },
       summary: "The console's files",
       answers: { 200: { about: "The file.", type: "*/*" } },
-      isOpen: true,
+      scope: "open",
       handle: ({ params }) => assetAnswer(params.path ?? ""),
     }),
   ];

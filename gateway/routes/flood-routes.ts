@@ -24,6 +24,7 @@ export function floodRoutes({ client, refusal }: Parts): readonly Route[] {
       id: "flood",
       method: "POST",
       path: "/v1/flood",
+      scope: ["demo"],
       summary: `Sends many commands, each ${floodCommand}, and reports the rate`,
       about:
         "Both accounts must exist, and Acct1 must hold enough. The flood ends when the caller goes. For measurements and demonstrations only: it needs flood = true in [gateway].",
@@ -38,8 +39,9 @@ export function floodRoutes({ client, refusal }: Parts): readonly Route[] {
           type: "text/event-stream",
         },
       },
-      handle: async ({ body, signal }) => {
+      handle: async ({ body, signal, caller }) => {
         if (refusal !== undefined) return problem("off", refusal);
+        caller.spend(body.count - 1, true);
         return { status: 200, type: "text/event-stream", content: progressOf(client, body, signal) };
       },
     }),

@@ -69,6 +69,7 @@ export function logRoutes(parts: Parts): readonly Route[] {
       id: "followEntries",
       method: "GET",
       path: "/v1/events",
+      scope: ["read"],
       summary: "Committed entries with their results, without end",
       about:
         "Server-sent events, or JSON lines if you accept application/x-ndjson. Continue after the last `id` or `index` that you have, or from the `next` of a later line without an entry.",
@@ -81,6 +82,7 @@ export function logRoutes(parts: Parts): readonly Route[] {
       id: "listEntries",
       method: "GET",
       path: "/v1/entries",
+      scope: ["read"],
       summary: "A page of committed entries with their results",
       query: paging,
       answers: {
@@ -100,6 +102,7 @@ export function logRoutes(parts: Parts): readonly Route[] {
       id: "getProof",
       method: "GET",
       path: "/v1/entries/{index}/proof",
+      scope: ["read"],
       summary: "Proves that an entry is committed",
       about: "A quorum of validators signed the certificate. It does not prove the entry's result.",
       params: { index: z.int().min(1) },

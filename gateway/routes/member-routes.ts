@@ -19,6 +19,7 @@ export function memberRoutes({ newest }: Pick<Replica, "newest">): readonly Rout
       id: "listMembers",
       method: "GET",
       path: "/v1/members",
+      scope: ["read"],
       summary: "The members in force, by name and principal",
       answers: {
         200: {

@@ -1,5 +1,5 @@
 /**
- * The routes of the original Juno, for programs that were written for it. They always answer 200, and say in `status` whether a request
+ * The routes of the original Juno, for programs that were written for it. Once a caller is admitted they answer 200, and say in `status` whether a request
  * was understood. SWIFT messages and queries of the ledger are not among them.
  */
 import { z } from "zod";
@@ -11,7 +11,7 @@ import { inSlices } from "../in-slices.ts";
 import { bodyBytesMax, pollBytesMax, strayNamesMax, underWayMax, waitMax } from "../limits.ts";
 import { beforeShowing } from "../replica/fresh-reads.ts";
 import { checkText } from "./check-request.ts";
-import { submitByKey } from "./command-routes.ts";
+import { maySee, submitByKey } from "./command-routes.ts";
 import { type Answer, type Call, json, plainText, type Route, route } from "./route.ts";
 import { adviceOf } from "./warnings.ts";
 import { withList } from "./with-list.ts";
@@ -47,6 +47,7 @@ export function oldRoutes(sender: Sender): readonly Route[] {
       ...sending,
       id: "oldHopper",
       path: "/hopper",
+      scope: ["demo"],
       summary: "Sends a command and returns its text, as in the original Juno",
       body: {
         about: "The command.",
@@ -87,7 +88,7 @@ export function oldRoutes(sender: Sender): readonly Route[] {
         answer: z.union([z.object({ results: z.array(polled) }), submitted]),
       },
       z.object({ cmdids: z.array(z.union([z.string(), z.number()])) }),
-      ({ cmdids }) => pollAll(sender, cmdids),
+      ({ cmdids }, call) => pollAll(sender, cmdids, call),
     ),
   ];
 }
@@ -106,6 +107,7 @@ function oldRoute<Payload>(
     ...(rest.onlyReads ? { method: "POST" } : sending),
     ...rest,
     path: `/api/juno/v1/${path}`,
+    scope: rest.onlyReads ? ["read", "demo"] : ["demo"],
     summary: `${summary}, as in the original Juno`,
     body: {
       about: "`digest` is ignored.",
@@ -182,13 +184,14 @@ function malformed(reason: string): Submitted {
   return { status: "Failure", cmdid: "", message: `Malformed input, could not decode input JSON. ${reason}` };
 }
 
-async function pollAll(sender: Sender, ids: readonly (string | number)[]): Promise<Answer> {
+async function pollAll(sender: Sender, ids: readonly (string | number)[], { caller }: Call): Promise<Answer> {
   const texts: string[] = [];
   const shown: Sent["receipt"][] = [];
   let letters = 0;
   for await (const id of inSlices(ids.filter((one) => one !== ""))) {
     const [, client, request] = /^(\d+)-(\d+)$/.exec(String(id)) ?? [];
-    const sent = findCommand(sender.commands, Number(client), Number(request));
+    const found = findCommand(sender.commands, Number(client), Number(request));
+    const sent = found !== undefined && maySee(caller, found) ? found : undefined;
     const text = JSON.stringify(poll(sent, String(id)));
     shown.push(sent?.receipt);
     letters += text.length;

@@ -18,7 +18,7 @@ export function openapiRoute(routes: readonly Route[], describeOthers: () => Pro
     method: "GET",
     path: "/openapi.json",
     summary: "This description",
-    isOpen: true,
+    scope: "open",
     isFile: true,
     answers: { 200: { about: "An OpenAPI 3.1 document.", schema: anyObject } },
     handle: async () => {
@@ -41,7 +41,12 @@ export function describeRoutes(routes: readonly Route[]): ApiPart {
 }
 
 function openapi(others: ApiPart, own: ApiPart, version: string): object {
-  const token = { type: "http", scheme: "bearer", description: "Only if the gateway has a tokenFile." };
+  const token = {
+    type: "http",
+    scheme: "bearer",
+    description:
+      "Needed if the gateway has named callers, OIDC or a tokenFile. Each operation lists the scopes that admit to it.",
+  };
   return {
     openapi: "3.1.0",
     info: {
@@ -58,7 +63,7 @@ function openapi(others: ApiPart, own: ApiPart, version: string): object {
 }
 
 function operation(schemas: Components, described: Route, refusal: object): object {
-  const { id, summary, about, params = {}, query = {}, headers = {}, body, answers, isOpen } = described;
+  const { id, summary, about, params = {}, query = {}, headers = {}, body, answers, scope } = described;
   const parameters = [
     ...Object.entries(params).map(([name, schema]) => parameter(schemas, "path", name, schema)),
     ...Object.entries(query).map(([name, schema]) => parameter(schemas, "query", name, schema)),
@@ -74,7 +79,7 @@ function operation(schemas: Components, described: Route, refusal: object): obje
     parameters,
     requestBody: body && { required: true, ...response(schemas, body) },
     responses: { ...Object.fromEntries(responses), default: refusal },
-    security: isOpen ? [] : [{}, { token: [] }],
+    security: scope === "open" ? [] : [{}, ...scope.map((kind) => ({ token: [kind] }))],
   };
 }
 

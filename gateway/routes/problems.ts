@@ -4,6 +4,7 @@ import type { Answer } from "./route.ts";
 export type ProblemCode =
   | "malformed"
   | "no-token"
+  | "no-scope"
   | "foreign"
   | "unsigned"
   | "off"
@@ -14,16 +15,19 @@ export type ProblemCode =
   | "too-large"
   | "refused"
   | "busy"
+  | "too-fast"
   | "internal"
   | "no-quorum"
   | "full"
   | "read-only"
-  | "behind";
+  | "behind"
+  | "no-provider";
 
 /** Each with its status and title. */
 const problems: Readonly<Record<ProblemCode, readonly [number, string]>> = {
   malformed: [400, "The request is malformed"],
   "no-token": [401, "A token is needed"],
+  "no-scope": [403, "The token does not allow this"],
   foreign: [403, "The request comes from a foreign web page"],
   unsigned: [403, "Only signed commands are accepted"],
   off: [403, "This is turned off"],
@@ -34,11 +38,13 @@ const problems: Readonly<Record<ProblemCode, readonly [number, string]>> = {
   "too-large": [413, "The request is too large"],
   refused: [422, "The ledger refused the command"],
   busy: [429, "Too much is under way"],
+  "too-fast": [429, "The caller is over its rate"],
   internal: [500, "The gateway failed"],
   "no-quorum": [503, "Too few validators are connected"],
   full: [503, "The gateway has no room for more keys"],
   "read-only": [503, "The cluster accepts no commands now"],
   behind: [503, "The gateway still reads the log"],
+  "no-provider": [503, "The provider of tokens does not answer"],
 };
 
 /** `more` are further members of the document. */

@@ -7,6 +7,7 @@
  *       method: "GET",
  *       path: "/v1/greetings/{name}",
  *       summary: "Greets someone",
+ *       scope: ["read"],
  *       params: { name: z.string() },
  *       query: { times: z.int().min(1).max(9).default(1).describe("How often.") },
  *       answers: { 200: { about: "The greeting.", schema: z.object({ text: z.string() }) } },
@@ -18,6 +19,8 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import type { z } from "zod";
 import { type Answer, plainText } from "../../cluster/http/server.ts";
 import type { Effect } from "../../sdk/types.ts";
+import type { Caller } from "../callers/callers.ts";
+import type { RouteScope } from "../callers/scopes.ts";
 import { turnBytesMax } from "../limits.ts";
 import { type BodyForm, checkBody, type Flaw, parameterChecker, type Shape } from "./check-request.ts";
 import { keyOf } from "./key-of.ts";
@@ -37,6 +40,9 @@ export type RawCall = {
   readonly bytes: Uint8Array;
   /** Aborts when the caller has gone, or when a stopping gateway needs the answer now. */
   readonly signal: AbortSignal;
+  readonly caller: Caller;
+  /** Gives the access log the log indexes of the request's commands, also after the answer. */
+  readonly onIndexes: (indexes: readonly (number | undefined)[]) => void;
 };
 
 /** The values of parameters with these schemas. */
@@ -75,8 +81,7 @@ type Description<Query extends Shape, Body, Params extends Shape> = {
   readonly body?: Content & BodyForm<Body>;
   /** By status code; the server adds those of its own guards. */
   readonly answers: Readonly<Record<number, Content>>;
-  /** Needs no token: only for probes and for files that hold no secret. */
-  readonly isOpen?: true;
+  readonly scope: RouteScope;
   /** A POST that sends no command. Every other one refuses a key or a limit that it would ignore. */
   readonly onlyReads?: true;
   /** Its JSON is a file of a fixed form, so warnings go into the header alone. */
@@ -88,7 +93,7 @@ type Description<Query extends Shape, Body, Params extends Shape> = {
 export type Route = Description<Shape, unknown, Shape> & { readonly handle: (call: RawCall) => Promise<Answer> };
 
 /** The part of a route that the server needs. */
-export type ServedRoute = Pick<Route, "method" | "path" | "isOpen" | "effectIfUnread" | "handle">;
+export type ServedRoute = Pick<Route, "method" | "path" | "scope" | "effectIfUnread" | "handle">;
 
 type Handlers<Checked> = {
   readonly handle: (call: Checked) => Promise<Answer>;
@@ -106,7 +111,7 @@ export function route<Query extends Shape, Body, Params extends Shape>({
   const checkParams = parameterChecker(description.params);
   const checkQuery = parameterChecker(description.query);
   const answer = async (call: RawCall, warnings: string[]): Promise<Answer> => {
-    const { headers, bytes, signal } = call;
+    const { headers, bytes } = call;
     const advice = takesKey ? { ...ownAdvice, key: keyOf(headers) } : ownAdvice;
     const params = checkParams(Object.entries(call.params));
     if (!params.ok) return onMalformed(params, call);
@@ -119,7 +124,7 @@ export function route<Query extends Shape, Body, Params extends Shape>({
     if (!headed.ok) return onMalformed(headed, call);
     warnings.push(...(headed.warnings ?? []));
     if (bytes.length > turnBytesMax) await nextTurn();
-    return handle({ params: params.value, query: query.value, body: body.value, warnings, headers, bytes, signal });
+    return handle({ ...call, params: params.value, query: query.value, body: body.value, warnings });
   };
   return {
     ...description,

@@ -11,6 +11,8 @@ import { sha256 } from "../../pools/sha256.ts";
 import type { Pending, Result } from "../../sdk/types.ts";
 import { validatorsMax } from "../../wire/limits.ts";
 import { sameBytes } from "../../wire/types.ts";
+import type { Caller } from "../callers/callers.ts";
+import { flawOfScopes, relayingScopes } from "../callers/scopes.ts";
 import {
   commandAnswers,
   type Failure,
@@ -64,6 +66,7 @@ export function signedRoutes(parts: Parts): readonly Route[] {
       id: "sendSigned",
       method: "POST",
       path: "/v1/signed",
+      scope: relayingScopes,
       summary: "Passes on a command that its sender has signed",
       about:
         "Send the same bytes as often as you like: they take effect once. `answers` are what f+1 validators signed, so the sender can check the result.",
@@ -79,18 +82,24 @@ export function signedRoutes(parts: Parts): readonly Route[] {
 
 async function answerOf(
   parts: Parts,
-  { body, query, signal }: Call<{ wait: number; receipt: number }, z.output<typeof bodySchema>>,
+  { body, query, signal, caller, onIndexes }: Call<{ wait: number; receipt: number }, z.output<typeof bodySchema>>,
 ): Promise<Answer> {
   const { members, inForce } = parts.guests.config();
   const configuration = inForce.origin.index;
   const command = readSigned(members, body);
   // The sender may know only earlier members, under which these bytes were valid.
   if (!command.ok) return problem("malformed", command.reason, { effect: "unknown", configuration });
-  const { client, request, envelope } = command.value;
-  const key = keyOf(client, body.key ?? inBase64(sha256(envelope)));
-  const ending = passOnce(parts, key, { ...command.value, isExclusive: body.exclusive === true }).then(async (end) =>
-    query.receipt === 1 && end !== undefined && "ok" in end ? { ...end, ...(await parts.prove(key, end)) } : end,
-  );
+  const { client, request, envelope, payload } = command.value;
+  const lack = flawOfScopes(caller.scopes, payload, "sender");
+  if (lack !== undefined) return problem("no-scope", lack, { effect: "unknown" });
+  const key =
+    body.key === undefined
+      ? keyOf(client, inBase64(sha256(envelope)))
+      : ownKeyOf(parts, caller, keyOf(client, body.key), payload);
+  const ending = passOnce(parts, key, { ...command.value, isExclusive: body.exclusive === true }).then(async (end) => {
+    if (end !== undefined) onIndexes([("ok" in end ? end : end.result)?.index]);
+    return query.receipt === 1 && end !== undefined && "ok" in end ? { ...end, ...(await parts.prove(key, end)) } : end;
+  });
   await waitFor(ending, query.wait * 1000, signal);
   const end = await Promise.race([ending, undefined]);
   if (end === undefined) return json({ client, request, pending: true } satisfies Pending, 202);
@@ -102,6 +111,13 @@ async function answerOf(
 /** No header can contain a line feed, so these differ from the keys of other routes. */
 function keyOf(client: number, name: string): string {
   return `\n${client}\n${name}`;
+}
+
+/** The caller's own key, unless the same command came with this key before callers were named (key-owners.ts). */
+function ownKeyOf({ keys, cluster }: Parts, { keyPrefix }: Caller, key: string, payload: Uint8Array): string {
+  if (keyPrefix === "" || readNote(keys, keyPrefix + key, "signed") !== undefined) return keyPrefix + key;
+  const ownerless = readEnvelope(cluster, readNote(keys, key, "signed") ?? "");
+  return ownerless !== undefined && sameBytes(ownerless.payload, payload) ? key : keyPrefix + key;
 }
 
 type Given = SignedCommand & { readonly isExclusive: boolean };
@@ -129,7 +145,8 @@ async function passOnce(parts: Parts, key: string, given: Given): Promise<Result
   if (refusal !== undefined) return refusal;
   const signed = first ?? own;
   const command = readEnvelope(cluster, signed);
-  if (command === undefined) return undecided("gone", "this key was first sent to another cluster");
+  if (command === undefined)
+    return undecided("gone", "this key was first sent to another cluster, or by several callers");
   const stored = readNote(keys, key, "result");
   if (!sameBytes(command.payload, given.payload)) {
     return {

@@ -12,6 +12,7 @@ import type { Outcome } from "../../state-machine/outcome.ts";
 import { typedAnswer } from "../../state-machine/typed-outcome.ts";
 import { questionBytesMax } from "../../wire/limits.ts";
 import type { ClientId } from "../../wire/types.ts";
+import { signerScopes } from "../callers/scopes.ts";
 import { atLeastMs } from "../limits.ts";
 import { type Checker, queryInTurns } from "../replica/checker-link.ts";
 import { type Freshness, whenFresh } from "../replica/fresh-reads.ts";
@@ -48,6 +49,7 @@ export function stateRoutes(replica: Source, prover: Prover): readonly Route[] {
       id: "listAccounts",
       method: "GET",
       path: "/v1/accounts",
+      scope: ["read"],
       summary: "The demo's accounts, the first 256 by name",
       query: freshness,
       answers: {
@@ -65,6 +67,7 @@ export function stateRoutes(replica: Source, prover: Prover): readonly Route[] {
       id: "getAccount",
       method: "GET",
       path: "/v1/accounts/{name}",
+      scope: ["read"],
       params: { name: z.string() },
       query: freshness,
       summary: "One of the demo's accounts",
@@ -83,6 +86,7 @@ export function stateRoutes(replica: Source, prover: Prover): readonly Route[] {
       id: "query",
       method: "POST",
       path: "/v1/query",
+      scope: ["read"],
       onlyReads: true,
       summary: "Evaluates an expression over a contract's state",
       about:
@@ -105,6 +109,7 @@ function lastRequestRoute({ state }: Replica): Route {
     id: "getLastRequest",
     method: "GET",
     path: "/v1/clients/{client}",
+    scope: signerScopes,
     summary: "The highest request number that a client has used",
     about: "As far as this gateway has read the log. A program that signs its commands numbers them above it.",
     params: { client: z.int().min(0) },
@@ -120,6 +125,7 @@ function moduleRoutes(replica: Replica & Freshness): readonly Route[] {
       id: "listModules",
       method: "GET",
       path: "/v1/modules",
+      scope: ["read"],
       summary: "The published contracts",
       query: freshness,
       answers: {
@@ -144,6 +150,7 @@ function moduleRoutes(replica: Replica & Freshness): readonly Route[] {
       id: "getModule",
       method: "GET",
       path: "/v1/modules/{path*}",
+      scope: ["read"],
       params: { path: z.string() },
       query: freshness,
       summary: "A published contract with its source",

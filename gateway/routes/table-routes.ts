@@ -22,6 +22,7 @@ export function tableRoutes(replica: Replica & Freshness): readonly Route[] {
       id: "listRows",
       method: "GET",
       path: "/v1/tables/{table*}",
+      scope: ["read"],
       summary: "A page of the rows of a contract's table",
       about: `In the order of their keys' bytes. A request looks at ${rowsLookedMax} rows at most, so a page may be short.`,
       params: { table: z.string().describe("Such as std/money.purse.") },

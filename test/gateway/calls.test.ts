@@ -276,7 +276,7 @@ test.serial("a signed command whose answers were missed is not to be signed agai
     async () => (await other.send("ObserveAccounts")).request > request + 20_000 || undefined,
   );
   using keys = new DatabaseSync(join(dir, "gateway", "keys.sqlite"));
-  keys.exec("DELETE FROM note");
+  keys.exec("DELETE FROM key_note");
   t.like(await t.throwsAsync(one.send(call, { key: "missed" })), {
     code: "gone",
     effect: "done",

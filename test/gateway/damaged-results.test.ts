@@ -170,6 +170,6 @@ test("so is a damaged note with a result", (t) => {
   t.teardown(() => closeKeys(keys));
   writeNote(keys, "k", "result", "1234567");
   t.is(readNote(keys, "k", "result"), "1234567");
-  keys.db.exec("UPDATE note SET text = '9234567' WHERE name = 'result'");
+  keys.db.exec("UPDATE key_note SET text = '9234567' WHERE name = 'result'");
   t.throws(() => readNote(keys, "k", "result"), { message: /keys.sqlite is damaged/ });
 });

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import test, { type ExecutionContext } from "ava";
 import fc from "fast-check";
+import { nobody } from "../../gateway/callers/callers.ts";
 import { serve } from "../../gateway/http-server.ts";
 import { openResults } from "../../gateway/replica/results.ts";
 import { logRoutes } from "../../gateway/routes/log-routes.ts";
@@ -47,7 +48,10 @@ async function logOf(t: ExecutionContext, searchMs = 0) {
   });
   const server = await serve({
     address: { host: "127.0.0.1", port: 0 },
-    guards: { host: "127.0.0.1", scheme: "http", hosts: [], origins: [], token: undefined },
+    guards: { host: "127.0.0.1", scheme: "http", hosts: [], origins: [] },
+    identify: async () => ({ ...nobody, scopes: "all" }),
+    idleMs: 5_000,
+    onAccess: () => undefined,
     routes,
     tls: undefined,
     onAnswered: () => undefined,

@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import test, { type ExecutionContext } from "ava";
+import { nobody } from "../../gateway/callers/callers.ts";
 import { type HttpServer, serve } from "../../gateway/http-server.ts";
 import { streamsMax } from "../../gateway/limits.ts";
 import { plainText, type Route } from "../../gateway/routes/route.ts";
@@ -12,10 +13,13 @@ async function served(
   handle: Route["handle"],
   onFailure: (error: unknown) => void = () => undefined,
 ) {
-  const route: Route = { id: "any", method: "GET", path: "/{name}", summary: "", answers: {}, handle };
+  const route: Route = { id: "any", method: "GET", path: "/{name}", summary: "", scope: "open", answers: {}, handle };
   const server = await serve({
     address: { host: "127.0.0.1", port: 0 },
-    guards: { host: "127.0.0.1", scheme: "http", hosts: [], origins: [], token: undefined },
+    guards: { host: "127.0.0.1", scheme: "http", hosts: [], origins: [] },
+    identify: async () => nobody,
+    idleMs: 5_000,
+    onAccess: () => undefined,
     routes: [route],
     tls: undefined,
     onAnswered: () => undefined,

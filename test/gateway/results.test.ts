@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import test from "ava";
+import { nobody } from "../../gateway/callers/callers.ts";
 import type { Chunk } from "../../gateway/replica/chunk.ts";
 import { proofOf } from "../../gateway/replica/proof.ts";
 import { openResults } from "../../gateway/replica/results.ts";
@@ -82,7 +83,13 @@ test("entries before the first stored one are gone, and the answer names the fir
     entries: { write: async ({ first }) => [{ index: first, json: String(first) }] },
   });
   const ask = async (path: string, from: number) => {
-    const call = { params: { index: String(from) }, headers: {}, bytes: new Uint8Array(0) };
+    const call = {
+      params: { index: String(from) },
+      headers: {},
+      caller: nobody,
+      onIndexes: () => undefined,
+      bytes: new Uint8Array(0),
+    };
     const search = new URLSearchParams({ from: String(from) });
     const route = routes.find((one) => one.path === path);
     const answer = await route?.handle({ ...call, search, signal: AbortSignal.timeout(10_000) });
@@ -100,7 +107,14 @@ test("entries before the first stored one are gone, and the answer names the fir
   }
 
   for (const first of [10, 15, 20, 25]) results.write(chunkOf(first, 5));
-  const call = { params: {}, headers: {}, bytes: new Uint8Array(0), search: new URLSearchParams({ from: "5" }) };
+  const call = {
+    params: {},
+    headers: {},
+    caller: nobody,
+    onIndexes: () => undefined,
+    bytes: new Uint8Array(0),
+    search: new URLSearchParams({ from: "5" }),
+  };
   const stream = (await routes[0]?.handle({ ...call, signal: AbortSignal.timeout(10_000) }))?.content;
   const page = ask("/v1/entries", 5);
   await setImmediate();

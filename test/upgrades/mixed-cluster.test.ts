@@ -1,33 +1,16 @@
 /** Real processes of version 0.2 and of this version in one cluster. The old program comes from the git history. */
-import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import test from "ava";
 import { junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
+import { testWith, unpackReleased } from "./released.ts";
 
 const released = "2f4031a";
-const root = fileURLToPath(new URL("../..", import.meta.url));
-const hasHistory = spawnSync("git", ["cat-file", "-e", `${released}^{commit}`], { cwd: root }).status === 0;
-
-/** Unpacks the released program next to today's packages, and returns its entry. */
-function unpackReleased(folder: string): string {
-  mkdirSync(folder);
-  const archive = join(folder, "source.tar");
-  execFileSync("git", ["archive", "--output", archive, released, "--", ".", ":!test", ":!docs"], { cwd: root });
-  execFileSync("tar", ["-xf", archive], { cwd: folder });
-  symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
-  return join(folder, "cli/juno.ts");
-}
-
 const title = "nodes of 0.2 and new ones commit, catch up and agree on the state, under leaders of both versions";
-const skipped = `${title} (skipped: the git history lacks commit ${released}; run git fetch --unshallow)`;
 
-(hasHistory ? test : test.skip)(hasHistory ? title : skipped, async (t) => {
+testWith(released, title, async (t) => {
   t.timeout(300_000);
   const cluster = await makeCluster(4);
   t.teardown(() => cluster.dispose());
-  const oldEntry = unpackReleased(join(cluster.layout.dir, "released"));
+  const oldEntry = unpackReleased(released, join(cluster.layout.dir, "released"));
   const isOld = (node: number): boolean => node % 2 === 1;
   // In this layout, a node of 0.2 holds back its votes where it takes them for needless.
   const start = (node: number) =>

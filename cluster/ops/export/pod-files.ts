@@ -133,6 +133,7 @@ function filesOfGateway(
   const token = tokenOf(keyFile, member.passphraseCommand);
   if (!token.ok) return token;
   const config = renderGatewayConfig({
+    ...read.value,
     gateway: {
       ...gateway,
       listen: `http://${everywhere}:${ports.gateway}`,

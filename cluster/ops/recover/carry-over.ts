@@ -60,6 +60,7 @@ export async function writeOldGateway(
       : gateway.listen.replace(/\d+\/?$/, new URL(await gatewayUrl(basePort)).port);
   const token = gateway.tokenFile === undefined ? {} : { tokenFile: copy(gateway.tokenFile, "token") };
   const config: GatewayConfig = {
+    ...old.config,
     gateway: { ...gateway, ...token, listen, client: relative(folder, client.config), data: "data" },
     // The nodes of other machines answer HTTP only there.
     node: hosts === undefined ? httpOfNodes(layout) : [],
