@@ -269,3 +269,11 @@ test("a flipped bit in the write-ahead log reverts no commit that was synced aft
 function walSize(file: string): number {
   return readFileSync(`${file}-wal`).length;
 }
+
+test("a checkpoint's writer does not stay busy after a failure", async (t) => {
+  const writer = createCheckpointWriter("/no/such/folder/checkpoint", 1, 1);
+  for (let i = 0; i < 20; i++) writer.write(new Uint8Array(1024 * 1024));
+  t.true(writer.isBusy());
+  await t.throwsAsync(writer.end(new Uint8Array()), { code: "ENOENT" });
+  t.false(writer.isBusy());
+});

@@ -171,6 +171,9 @@ test.serial("its certificates connect a client and a node, and its authority ren
   await junoIn(folder, t, 0, "send", "CreateAccount A", "--timeout", "100");
   await junoIn(folder, t, 0, "keys", "certify", join(folder, "client0/tls/cert.pem"));
   await junoIn(folder, t, 0, "send", "CreateAccount B", "--timeout", "100");
+  // The node's certificate has no key identifiers, and the renewed authority has.
+  await junoIn(folder, t, 0, "keys", "renew-authority");
+  await junoIn(folder, t, 0, "send", "CreateAccount C", "--timeout", "100");
 });
 
 test.serial("nodes, gateway and mirror continue from its files, and serve the programs of its pages", async (t) => {
