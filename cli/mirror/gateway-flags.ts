@@ -62,6 +62,7 @@ function openAt(url: string, tokenFile: string | undefined, stop: AbortSignal | 
     const json = <T>(path: string): Promise<T> => {
       const signal = AbortSignal.any([AbortSignal.timeout(answerMs), ...(stop === undefined ? [] : [stop])]);
       return gateway.json<T>(path, { signal }).catch((error: Error) => {
+        if (error instanceof GatewayError && error.status === 401) error.message += "; name its file by --token-file";
         if (error instanceof GatewayError && error.status >= 400 && error.status < 500 && error.status !== 429)
           throw error;
         const cause = because(error.cause ?? error);
