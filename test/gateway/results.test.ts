@@ -90,7 +90,7 @@ test("entries before the first stored one are gone, and the answer names the fir
       onIndexes: () => undefined,
       bytes: new Uint8Array(0),
     };
-    const search = new URLSearchParams({ from: String(from) });
+    const search = new URLSearchParams(path.endsWith("proof") ? {} : { from: String(from) });
     const route = routes.find((one) => one.path === path);
     const answer = await route?.handle({ ...call, search, signal: AbortSignal.timeout(10_000) });
     return {
