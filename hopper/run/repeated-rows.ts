@@ -79,7 +79,7 @@ function repeatsAmong(bytes: Uint8Array, from: number, to: number): readonly Spa
 function search(bytes: Uint8Array, ascending: readonly number[], key: string): number {
   let [low, high] = [0, ascending.length];
   while (high - low > 1) {
-    const middle = (low + high) >>> 1;
+    const middle = Math.floor((low + high) / 2);
     if (keyAt(bytes, ascending[middle] ?? 0) <= key) low = middle;
     else high = middle;
   }
