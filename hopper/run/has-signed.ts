@@ -8,8 +8,7 @@
 import { encodePrincipal } from "./canonical.ts";
 import { weight } from "./compare.ts";
 import type { Execution } from "./execution.ts";
-import { policyBytesPerGas, policyGasMax, policyRow } from "./policies.ts";
-import type { Row } from "./row.ts";
+import { policyBytesPerGas, policyGasMax, policyRow, policyWithin, type WeighedPolicy } from "./policies.ts";
 import { type Bytes, type Data, type List, principal } from "./value.ts";
 
 /** The gas for one policy, with all that it leads to, in each round. */
@@ -42,8 +41,9 @@ function namedHasSigned(round: Round, who: Data, depth: number, share: number): 
   execution.spend(execution.costs.signer);
   if (depth > quorumDepthMax) return false;
   if (who[0] === principal.role) execution.spendPrincipal(who);
-  const row = policyRow(execution.ground.policies, who);
-  if (row !== undefined) return policyHasSigned(round, row, 0, Math.min(round.gas, Math.max(shareMin, share)));
+  const gas = Math.min(round.gas, Math.max(shareMin, share));
+  const policy = policyWithin(execution.ground.policies, who, gas);
+  if (policy !== undefined) return policyHasSigned(round, policy, 0, gas);
   if (who[0] !== principal.atLeast) return isSigner(execution, who);
   const { items } = who[2] as List;
   for (const one of items as readonly Data[]) if (one[0] !== principal.key) execution.spendPrincipal(one);
@@ -57,14 +57,14 @@ function namedHasSigned(round: Round, who: Data, depth: number, share: number): 
 }
 
 /** For a policy, or a part of one. It spends at most `share`. */
-function policyHasSigned(round: Round, first: Pick<Row, "value" | "weight">, depth: number, share: number): boolean {
+function policyHasSigned(round: Round, first: WeighedPolicy, depth: number, share: number): boolean {
   const { execution } = round;
   let left = share;
   let who = first.value as Data;
   for (
     let next: typeof first | undefined = first;
     next !== undefined;
-    next = policyRow(execution.ground.policies, who)
+    next = policyWithin(execution.ground.policies, who, left)
   ) {
     const gas = execution.costs.signer + Math.floor(next.weight / policyBytesPerGas);
     execution.spend(Math.min(gas, left));

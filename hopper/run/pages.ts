@@ -8,7 +8,7 @@
  * A freeze preserves the rows of one moment for a reader that takes one page at a time while commands go on: the first change of a row
  * that is still unread saves its value.
  */
-import { type Copy, copyOf } from "./byte-strings.ts";
+import { type Copy, copyOf, type Span } from "./byte-strings.ts";
 import type { Encoded } from "./decode.ts";
 import { hashOfRange } from "./key-hash.ts";
 import type { OpenRows } from "./open-rows.ts";
@@ -120,6 +120,16 @@ export class Pages {
     if (mayLend && this.#openRows.wantsLoan()) this.#lend(page, opened);
     else this.#takeOut(page, opened);
     return opened;
+  }
+
+  /** The bytes of a row's value, if `find` would have to decode them. */
+  packedValue(bytes: string): Span | undefined {
+    this.keepBorrowed();
+    const { packed } = this.#pageOf(bytes);
+    if (packed.left === 0) return undefined;
+    const key = copyOf(bytes);
+    const place = placeOf(packed, key, bytes.length, hashOfRange(key.view, 0, bytes.length));
+    return place < 0 ? undefined : valueSpanAt(packed, place);
   }
 
   #lend(page: Page, row: Row): void {

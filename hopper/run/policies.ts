@@ -3,6 +3,8 @@
  * principal that modules store stays the same. Policies are rows of one of the machine's own tables, so they are rolled back, reported
  * in diffs and exported like all rows.
  */
+import type { Span } from "./byte-strings.ts";
+import { afterHead, lengthAt, majorAt } from "./heads.ts";
 import { recentKey } from "./recent-keys.ts";
 import type { Row } from "./row.ts";
 import type { Table } from "./table.ts";
@@ -31,4 +33,32 @@ export function policyRow(policies: Table, who: Data): Row | undefined {
   const row = policies.row(who);
   if (row === undefined && recent !== undefined) recent.noPolicyAt = policies.rowsStamp;
   return row?.value === undefined ? undefined : row;
+}
+
+/** A policy and its weight. Without a value, it weighs at least that much. */
+export type WeighedPolicy = Pick<Row, "value" | "weight">;
+
+/**
+ * The same as `policyRow`, but it may leave out a value that costs more than `gas`. Otherwise a check could decode thousands of large
+ * policies for the few gas that are left for each.
+ */
+export function policyWithin(policies: Table, who: Data, gas: number): WeighedPolicy | undefined {
+  const weightMax = (gas + 1) * policyBytesPerGas;
+  const mayHaveOne = who[0] === principal.key || who[0] === principal.role;
+  const packed = mayHaveOne && weightMax < policyWeightMax ? policies.packedValue(who) : undefined;
+  if (packed !== undefined && weighsAtLeast(packed, weightMax)) return { value: undefined, weight: weightMax };
+  return policyRow(policies, who);
+}
+
+/** For the bytes of a principal. It counts no item for more than `weight` does, and reads no further than it has to. */
+function weighsAtLeast({ bytes, start, end }: Span, least: number): boolean {
+  let sum = 0;
+  for (let at = start; at < end && sum < least; ) {
+    const major = majorAt(bytes, at);
+    const length = major === 2 || major === 3 ? lengthAt(bytes, at) : 0;
+    // A tag (major type 6) belongs to the number that follows it.
+    if (major !== 6) sum += major === 0 ? 4 : 1 + length;
+    at = afterHead(bytes, at) + length;
+  }
+  return sum >= least;
 }

@@ -2,6 +2,7 @@
 
 import { limits } from "../ir/cost-table.ts";
 import type { IrTable, NamedShape, Shape } from "../ir/ir.ts";
+import type { Span } from "./byte-strings.ts";
 import { bytesOfText, type Encoder, encoderOf, textOfBytes, type Weigher, weigherFor } from "./canonical.ts";
 import { decodeBy, type Encoded, type Reader, readerOf } from "./decode.ts";
 import type { Home } from "./home.ts";
@@ -142,6 +143,11 @@ export class Table {
   /** Undefined if there is no row with this key. */
   row(key: Value): Row | undefined {
     return this.#rows.find(this.#bytesOf(key));
+  }
+
+  /** The bytes of a row's value, if `row` would have to decode them. That differs between nodes: no outcome may depend on it. */
+  packedValue(key: Value): Span | undefined {
+    return this.#rows.packedValue(this.#bytesOf(key));
   }
 
   /** Returns the place of a row, and creates it if it is missing. */

@@ -149,3 +149,52 @@ test("a policy of nine keys on each of three levels signs, and one that names it
   t.regex(set("bob", role("bob", "a"), role("bob", "b")), /^Policy set/);
   t.regex(set("bob", atLeast(1, [role("bob", "b")]), role("bob", "a")), /^Fault PolicyOfItself/);
 });
+
+test("an end user whose keys each name the next signs after 2,000 of them, and repairs a longer chain", (t) => {
+  const ledger = keyedLedger(4);
+  ledger.send("bank", publish(door));
+  const { policies } = ledger.machine.contracts.machine.own;
+  const link = (i: number): Data => [principal.key, { bytes: String(i).padStart(32) }];
+  policies.set(keyOf("ann"), link(1));
+  for (let i = 1; i < 2000; i++) policies.set(link(i), i === 1999 ? keyOf("bob") : link(i + 1));
+  t.regex(sendAs(ledger, ["bob"], alone), /^\(\) for/);
+  t.regex(sendAs(ledger, ["bob"], { kind: "policy", who: keyOf("bob"), policy: link(2000) }), /^Policy set/);
+  for (let i = 2000; i < 3000; i++) policies.set(link(i), i === 2999 ? keyOf("cy") : link(i + 1));
+  t.regex(sendAs(ledger, ["cy"], alone), /^Fault NotSigned/);
+  for (const who of [link(1500), keyOf("ann")])
+    t.regex(sendAs(ledger, ["cy"], { kind: "policy", who, policy: keyOf("cy") }), /^Policy set/);
+  t.true(gasOf(sendAs(ledger, ["cy"], alone)) < 500);
+});
+
+test("a check decodes no policy that it cannot pay for, and costs the same whether rows are open or packed", (t) => {
+  const part = fc.oneof(
+    fc
+      .bigInt(0n, 2n ** 80n)
+      .map((count): Data => [principal.atLeast, count < 2 ** 53 ? Number(count) : count, { items: [] }]),
+    fc.nat(40).map((letters) => role("ann", "é".repeat(letters))),
+    fc.constant(keyOf("eve")),
+  );
+  const policiesOfMembers = fc.array(fc.array(part, { maxLength: 30, size: "max" }), {
+    minLength: 1,
+    maxLength: 40,
+    size: "max",
+  });
+  const check = (members: readonly (readonly Data[])[]): number => {
+    const ledger = keyedLedger(4);
+    ledger.send("bank", publish(door));
+    const { policies } = ledger.machine.contracts.machine.own;
+    const roles = members.map((_, i) => role("eve", String(i)));
+    for (const [i, who] of roles.entries()) policies.set(who, atLeast(1, members[i] ?? []));
+    policies.set(keyOf("ann"), atLeast(1, roles));
+    const restored = ledger.restored();
+    const { openRows } = restored.machine.contracts.machine.home;
+    const before = openRows.weight;
+    t.deepEqual(restored.send("eve", alone), ledger.send("eve", alone));
+    return openRows.weight - before;
+  };
+  fc.assert(
+    fc.property(policiesOfMembers, (members) => void check(members)),
+    seededRuns(8),
+  );
+  t.true(check(Array(80).fill(Array(400).fill(atLeast(1, [])))) < 10_000);
+});
