@@ -7,6 +7,7 @@
  */
 import { bytesOfText, textOfBytes } from "../hopper/run/canonical.ts";
 import type { Signers } from "../hopper/run/execution.ts";
+import type { Machine } from "../hopper/run/machine.ts";
 import { chargeAhead, exceedsQuota, quotaExceeded } from "../hopper/run/quota.ts";
 import { recentKey } from "../hopper/run/recent-keys.ts";
 import { quotaBytesOf } from "../hopper/run/row.ts";
@@ -166,17 +167,33 @@ function runOnce(contracts: Contracts, signed: Signed, given: CommandContext, ru
   spent.write(row, given.index);
   if (until < (firstExpiry.get(spent) ?? 0)) firstExpiry.set(spent, until);
   const bytes = quotaBytesOf(row);
-  chargeAhead(machine.usage, spent.id, bytes - removeExpired(spent, given.index));
+  chargeAhead(machine.usage, accountOf(until), bytes);
+  removeExpired(machine, given.index);
   // Other commands may free the room for their marks.
   const isRefused = inner.kind === "publish" && exceedsQuota(machine);
-  const applied = isRefused ? noRoom : run(contracts, inner, { ...given, signers });
-  if (applied.ok || !exceedsQuota(machine)) return withMark(applied, { key: mark, value: given.index });
+  const applied = isRefused ? undefined : run(contracts, inner, { ...given, signers });
+  if (applied !== undefined && (applied.ok || !exceedsQuota(machine)))
+    return withMark(applied, { key: mark, value: given.index });
   spent.remove(row);
-  chargeAhead(machine.usage, spent.id, -bytes);
-  return noRoom;
+  chargeAhead(machine.usage, accountOf(until), -bytes);
+  // Anyone can send it again from the log, so signers who take this refusal as final and sign again may pay twice.
+  return failed(
+    `Fault ${quotaExceeded}, for 0 gas; the signed command is not spent, and can still run up to log index ${until}`,
+  );
 }
 
-const noRoom = failed(`Fault ${quotaExceeded}, for 0 gas`);
+/** For each doubling of `until`. A client thus has fewer than a thousand accounts of marks, which count against no quota. */
+const accountsPerDoubling = 16;
+
+/**
+ * Marks that expire at about the same index share an account of the quotas. With one account for all, a client could add marks that
+ * never expire, and get their bytes back from the expired marks of another, which would stay charged for them.
+ */
+function accountOf(until: number): string {
+  let width = 1;
+  while (2 * accountsPerDoubling * width <= until) width *= 2;
+  return `marks ${Math.floor(until / width) * width}`;
+}
 
 /** Most commands have one key. A `Set` would have to hash it. */
 function setOf(keys: readonly string[]): Signers {
@@ -223,16 +240,13 @@ function untilAt(bytes: string, start: number): number {
   return until;
 }
 
-/** Returns the bytes that it frees. */
-function removeExpired(spent: Table, index: number): number {
-  if (index <= (firstExpiry.get(spent) ?? 0)) return 0;
-  let freed = 0;
+function removeExpired({ own: { spent }, usage }: Machine, index: number): void {
+  if (index <= (firstExpiry.get(spent) ?? 0)) return;
   for (const row of Iterator.from(spent.rowsFrom(markHead)).take(marksRemovedMax).toArray()) {
     const until = untilAt(row.bytes, markHead.length);
     firstExpiry.set(spent, until);
     if (until >= index) break;
-    freed += quotaBytesOf(row);
+    chargeAhead(usage, accountOf(until), -quotaBytesOf(row));
     spent.remove(row);
   }
-  return freed;
 }

@@ -79,7 +79,7 @@ export function lacksEvents(text: string): boolean {
 }
 
 function faultOf(text: string): TypedOutcome {
-  const [, name, where, gas] = /^Fault ([^ ,]+)(?: in (.*))?, for (\d+) gas$/.exec(text) ?? [];
+  const [, name, where, gas] = /^Fault ([^ ,]+)(?: in (.*))?, for (\d+) gas(?:; .*)?$/.exec(text) ?? [];
   return name === undefined ? {} : { gas: Number(gas), fault: { name, ...(where === undefined ? {} : { where }) } };
 }
 

@@ -7,6 +7,7 @@ import { quotaBytesOf } from "../../hopper/run/row.ts";
 import { type Data, principal } from "../../hopper/run/value.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { PolicyListing } from "../../state-machine/authority-listing.ts";
+import { typedOutcome } from "../../state-machine/typed-outcome.ts";
 import { seededRuns } from "../search-size.ts";
 import { call, type KeyedLedger, keyedLedger, keyOf, publish, signedBy } from "./keyed-ledger.ts";
 
@@ -24,6 +25,7 @@ const ids = { bank: 0, eve: 1 } as const;
 const used = ({ machine }: KeyedLedger, name: keyof typeof ids): number =>
   useOf(machine.contracts.machine, ids[name]).usedBytes;
 const exceeded = /^Fault QuotaExceeded, for \d+ gas$/;
+const unspent = /^Fault QuotaExceeded, for 0 gas; the signed command is not spent, .* up to log index \d+$/;
 
 let until = 1_000_000;
 function setQuota(
@@ -96,12 +98,34 @@ test("a full relay passes on deletions and the admins' commands, and gets expire
   for (let index = 5; index < 15; index++) t.true(send("eve", signedBy(["ann"], drop(2), index)).ok);
   t.true(used(ledger, "eve") <= 2 * ofMark);
   t.regex(setQuota(ledger, ids.eve, 0), /^Policy set/);
-  t.regex(setQuota(ledger, ids.eve, 1e6, ["eve"], "eve"), exceeded);
+  t.regex(setQuota(ledger, ids.eve, 1e6, ["eve"], "eve"), unspent);
   t.regex(setQuota(ledger, ids.eve, 1e6, ["eve"]), /^Fault NotSigned/);
   t.regex(setQuota(ledger, ids.eve, 1e6, ["ada", "ben"], "eve"), /^Policy set/);
   t.regex(setQuota(ledger, undefined, 0), /^Policy set/);
   t.true(send("eve", write(1, 1000)).ok);
   t.regex(send("bank", write(2, 1)).text, exceeded);
+});
+
+test("a refusal for the quota says whether the signed command can still run", (t) => {
+  for (const [quota, text, canRun] of [
+    [53, unspent, true],
+    [54, exceeded, false],
+  ] as const) {
+    const { send } = withNotes(quota);
+    const signed = signedBy(["ann"], write(1, 1));
+    const refusal = send("eve", signed);
+    t.regex(refusal.text, text);
+    t.is(typedOutcome(refusal).fault?.name, "QuotaExceeded");
+    t.is(send("bank", signed).ok, canRun);
+  }
+});
+
+test("the expired marks of one client pay for no lasting marks of another", (t) => {
+  const ledger = withNotes(0);
+  const before = used(ledger, "bank");
+  for (let n = 0; n < 10; n++) t.true(ledger.send("bank", signedBy(["ann"], drop(n), 12)).ok);
+  for (let n = 0; n < 5; n++) t.regex(ledger.send("eve", signedBy(["eve"], drop(n), 2 ** 50)).text, unspent);
+  t.is(used(ledger, "bank"), before);
 });
 
 test("a long upgrade pays for the growth of its rows, and a client at its quota cannot end it", (t) => {
