@@ -189,7 +189,7 @@ test("a check decodes no policy that it cannot pay for, and costs the same wheth
     const restored = ledger.restored();
     const { openRows } = restored.machine.contracts.machine.home;
     const before = openRows.weight;
-    t.deepEqual(restored.send("eve", alone), ledger.send("eve", alone));
+    t.is(sendAs(restored, ["bob"], alone), sendAs(ledger, ["bob"], alone));
     return openRows.weight - before;
   };
   fc.assert(
