@@ -7,7 +7,7 @@ const advice: ReadonlyMap<string, string> = new Map([
   ["%", "a fraction is written without spaces, 1%3, and five per cent as 0.05; a remainder is `remainder(a, b)`"],
   ["^", "there is no operator for powers: docs/hopper/finance.md has a function"],
   ["&", "and is `&&`"],
-  ["|", "or is `||`"],
+  ["|", "or is `||`; in a `match`, `|` stands only between the alternatives of one case"],
   ["return", "the last expression of a body is its result"],
   ["const", "use `let`"],
   ["var", "use `let`"],

@@ -26,6 +26,7 @@ import {
   take,
   Unreadable,
 } from "./cursor.ts";
+import { refuseDanglingElse, refuseSecondLine } from "./indentation.ts";
 import { readNumber, readText, readTime } from "./literals.ts";
 import { isConstructor, readPattern } from "./patterns.ts";
 import { atEnd, declarationWords, isBehindCase, readOrSkip } from "./recover.ts";
@@ -118,9 +119,13 @@ function readStatement(cursor: Cursor, isBranch = false): Statement {
 
 /** A branch of an `if` or a `match`. From rules 4 on it may be one `put`, `emit` or `require`, without braces. */
 function readBranch(cursor: Cursor, read: () => Expr): Expr {
-  if (checkerRules() < 4 || !["put", "emit", "require"].some((word) => is(cursor, word))) return read();
+  if (!atBareStatement(cursor)) return read();
   const statement = readStatement(cursor, true);
   return { kind: "block", statements: [statement], result: null, span: statement.span };
+}
+
+function atBareStatement(cursor: Cursor): boolean {
+  return checkerRules() >= 4 && ["put", "emit", "require"].some((word) => is(cursor, word));
 }
 
 export function readExpr(cursor: Cursor): Expr {
@@ -284,12 +289,21 @@ function readSimple(cursor: Cursor): Expr {
 }
 
 function readIf(cursor: Cursor, start: number): Expr {
+  const ifAt = cursor.at - 1;
   const condition = readBinary(cursor, 0);
   expect(cursor, "then");
+  const yesAt = cursor.at;
   const yes = readBranch(cursor, () => readBinary(cursor, 0));
-  const hasElse = checkerRules() < 4 || is(cursor, "else");
-  if (hasElse) expect(cursor, "else");
-  const no = hasElse ? readBranch(cursor, () => readExpr(cursor)) : null;
+  let no: Expr | null = null;
+  if (checkerRules() < 4 || is(cursor, "else")) {
+    expect(cursor, "else");
+    const [noAt, isBare] = [cursor.at, atBareStatement(cursor)];
+    no = readBranch(cursor, () => readExpr(cursor));
+    if (isBare) refuseSecondLine(cursor, ifAt, noAt);
+  } else {
+    refuseDanglingElse(cursor, yesAt);
+    refuseSecondLine(cursor, ifAt, yesAt);
+  }
   return { kind: "if", condition, yes, no, span: { start, end: endOf(cursor) } };
 }
 

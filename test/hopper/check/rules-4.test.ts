@@ -83,6 +83,13 @@ const refused: readonly (readonly [code: string, error: RegExp])[] = [
   [`fn f (b : Bool) -> Nat = ${nestedCases(40)}`, /takes too long to check/],
   ["fn f (l : List(State)) -> () = for Sent(n) in l { () }", /not every value is matched/],
   ["fn f (l : List((Gem, Nat))) -> () = for (_, n) in l { () }", /never used up/],
+  ["command f (b : Bool) =\n if b then\n  put pairs[1, 1] = 1\n  put pairs[1, 2] = 1", /13:3: .*no part of the `if`/],
+  ["command f (b : Bool) =\n if b then ()\n else\n  emit Told { n = 1 }\n  emit Told { n = 2 }", /14:3: .*no part of/],
+  ["command f (b : Bool) =\n if b then\n  if !b then fail A\n else fail B", /13:2: .*belongs to the inner one/],
+  [
+    "fn f (s : State) -> Nat = match s { Sent(_) | Lost(_) => 1\n | Open => 2, _ => 0 }",
+    /hint: .*between the alternatives/,
+  ],
   ["fn f (b : Bool) -> Nat = if b then 1", /an `if` without `else` has no value, and this is Nat/],
   ["proc f (b : Bool, g : Gem) -> () = if b then put gems[0] = g", /used up in one branch only/],
   ["fn f (m : Maybe(Gem), g : Gem) -> Gem = m or g", /used up in one branch only/],
@@ -111,6 +118,8 @@ for (const [code, error] of refused) test(`refuses: ${code}`, (t) => t.regex(err
 
 for (const code of [
   `table t : (${wide(31, "Int")}) => Nat\ncommand f () = scan t limit 1`,
+  "command f (b : Bool) =\n if b then\n  if !b then fail A\n  else fail B\n emit Told { n = 1 }",
+  "command f (b : Bool) = for _ in [1] {\n  if b then\n  put pairs[1, 1] = 1\n  if b then\n   fail A\n   }",
   "table t : (price : Rat, n : Int) => Nat\ncommand f () = scan t[0.5] limit 1",
   "data Tag (n : Nat) = Tag\ntable t : (n : Nat, tag : Tag(n)) => Nat\ncommand f () = size(scan t[1] limit 1)",
   'test "a test lists imported rows" {\n check size(scan money.purse limit 1) == 0\n}',
