@@ -56,6 +56,18 @@ export const parts: readonly Part[] = [
     share: 2,
     command: (minutes, seed) => ["node", "test/operator/long-walk.ts", "--minutes", `${minutes}`, "--seed", `${seed}`],
   },
+  {
+    name: "history",
+    share: 2,
+    command: (minutes, seed) => [
+      "node",
+      "test/history/history.ts",
+      "--minutes",
+      `${Math.ceil(minutes)}`,
+      "--seed",
+      `${seed * 1_000}`,
+    ],
+  },
   { name: "faulty members", share: 1, command: () => ["node", "test/chaos/faulty-members.ts"] },
   {
     name: "liars",

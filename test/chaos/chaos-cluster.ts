@@ -43,7 +43,15 @@ export type ChaosCluster = {
   readonly dispose: () => Promise<void>;
 };
 
+/** `env` is added to the environment of each node. */
+export type ChaosOptions = {
+  readonly admins?: number;
+  readonly rules?: number;
+  readonly env?: Readonly<Record<string, string>>;
+};
+
 type State = {
+  readonly env: ChaosOptions["env"];
   readonly cluster: TestCluster;
   readonly reaper: Reaper;
   readonly links: ClusterLinks;
@@ -58,8 +66,13 @@ type State = {
 /** A node should end within two seconds. The limit is higher for busy machines, but still finds a node that hangs. */
 const endMsMax = 20_000;
 
-export async function makeChaosCluster(size: number, clients: number, random: Random): Promise<ChaosCluster> {
-  const cluster = await makeCluster(size, clients);
+export async function makeChaosCluster(
+  size: number,
+  clients: number,
+  random: Random,
+  { admins, rules, env }: ChaosOptions = {},
+): Promise<ChaosCluster> {
+  const cluster = await makeCluster(size, clients, admins, rules);
   const reaper = startReaper();
   // Where a run is ended by a signal, nothing can be waited for any more.
   const abandon = (): void => {
@@ -76,7 +89,10 @@ export async function makeChaosCluster(size: number, clients: number, random: Ra
   try {
     const links = await openClusterLinks(cluster.layout, random);
     const outputs = cluster.layout.nodes.map(() => "");
-    return controlsOf({ cluster, reaper, links, paused: new Set(), ending: new Set(), deaths: [], outputs }, dispose);
+    return controlsOf(
+      { env, cluster, reaper, links, paused: new Set(), ending: new Set(), deaths: [], outputs },
+      dispose,
+    );
   } catch (error) {
     await dispose([]);
     throw error;
@@ -130,9 +146,9 @@ function running({ cluster }: State, node: number): NodeProcess {
   return one;
 }
 
-function start({ cluster, reaper, ending, deaths, outputs }: State, node: number): void {
+function start({ env, cluster, reaper, ending, deaths, outputs }: State, node: number): void {
   // Few entries between checkpoints, so that nodes start from one and compare their states with the others'.
-  const started = cluster.start(node, { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100" });
+  const started = cluster.start(node, { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", ...env });
   reaper.watch(started.child);
   void started.exited.then((code) => {
     outputs[node] = `${outputs[node]}${started.output}\n-- ended with ${code}\n`;

@@ -11,6 +11,8 @@ export type Entrances = { readonly peers: string; readonly clients: string };
 
 type Side = keyof Entrances;
 
+const sides: readonly Side[] = ["peers", "clients"];
+
 export type ClusterLinks = {
   readonly entrances: readonly Entrances[];
   /** Links between nodes and from clients, by both ends: `linkOf` finds them. */
@@ -44,6 +46,9 @@ export async function openClusterLinks(layout: ClusterLayout, random: Random): P
     readdress(config, [...dialed, [own.peers, moved.peers], [own.clients, moved.clients]]);
   }
   for (const { config, id } of layout.clients) readdress(config, await linksFor(wiring, "clients", id, all));
+  // Admins reach the nodes without a link.
+  const moves = founded.flatMap((own, id) => sides.map((side) => [own[side], entrances[id]?.[side] ?? ""] as const));
+  for (const { config } of layout.admins) readdress(config, moves);
   return { entrances, ...links };
 }
 

@@ -1,0 +1,52 @@
+/** Reads the committed log from the nodes' files, and trusts only the genesis. */
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { decode } from "../../../hopper/run/decode.ts";
+import { auditFiles } from "../../../ledger/audit/audit-files.ts";
+import { loadEngine } from "../../../pools/engine.ts";
+import { decodeContractCommand } from "../../../state-machine/contract-command.ts";
+import type { Genesis } from "../../../wire/types.ts";
+import { type Entry, effective } from "../../chaos/read-ledger.ts";
+import type { Payment } from "../bank.ts";
+
+export type Command =
+  | { readonly kind: "pay"; readonly payment: Payment }
+  /** `other` is a validator's report or a change of the members. A `repeat` has a used request number, and no effect. */
+  | { readonly kind: "publish" | "open" | "other" | "repeat" };
+
+export type LogEntry = Omit<Entry, "payload"> & Command;
+
+/** Each node's store with its archives. A node that got a snapshot lacks some entries, which the next folder then adds. */
+export async function auditedLog(genesis: Genesis, dataFolders: readonly string[], last: number): Promise<LogEntry[]> {
+  const { verify } = await loadEngine("sodium");
+  const entries = new Map<number, Entry>();
+  const onCommitted = (entry: Entry): void => {
+    if (entry.index <= last) entries.set(entry.index, { ...entry, payload: Uint8Array.from(entry.payload) });
+  };
+  for (const folder of dataFolders) {
+    const names = readdirSync(folder).filter((name) => /^ledger(-\d+-\d+)?\.sqlite$/.test(name));
+    const report = auditFiles({ files: names.map((name) => join(folder, name)), genesis, verify, onCommitted });
+    if (!report.ok) throw new Error(`the audit of ${report.file} failed: ${report.reason}`);
+    if (entries.size < last) continue;
+    const log = [...entries.values()].sort((a, b) => a.index - b.index);
+    const first = new Set(effective(log));
+    return log.map((entry) => {
+      const { payload, ...place } = entry;
+      return { ...place, ...(first.has(entry) ? commandOf(payload) : { kind: "repeat" }) };
+    });
+  }
+  throw new Error(`all nodes together have only ${entries.size} of ${last} entries`);
+}
+
+function commandOf(payload: Uint8Array): Command {
+  const command = decodeContractCommand(payload);
+  if (command?.kind === "publish") return { kind: "publish" };
+  if (command?.kind !== "call") return { kind: "other" };
+  if (command.command === "open") return { kind: "open" };
+  const [memo, from, to, amount] = command.args.map((bytes, i) => {
+    const read = decode(bytes, { of: i === 0 ? "Text" : "Nat" }, []);
+    if (!read.ok) throw new Error("the log has a payment with unreadable arguments");
+    return read.value;
+  });
+  return { kind: "pay", payment: { memo: String(memo), from: Number(from), to: Number(to), amount: Number(amount) } };
+}

@@ -1,0 +1,20 @@
+/** The short form of the history test. `npm run history` is the long one. */
+import test from "ava";
+import { runHistory, tallyOf } from "./run-history.ts";
+
+test("all that payers, readers, feeds, exports and the mirror are told during faults is in the audited log", async (t) => {
+  t.timeout(15 * 60_000);
+  const { flaws, log, history, kept } = await runHistory({ seed: 1, lengthMs: 8_000, waveSize: 25 }, () => undefined);
+  t.log(`${log.length} entries; ${tallyOf(history)}`);
+  t.deepEqual(flaws.slice(0, 20), [], `kept in ${kept}`);
+
+  const seen = new Set(history.flatMap(({ kind, via }) => [kind, `${kind} via ${via.split(" ")[0]}`]));
+  const results = ["library", "sendAll", "gateway", "signer"].map((via) => `result via ${via}`);
+  const reads = ["balance via library", "balance via balancer", "entry via SDK", "entry via EventSource"];
+  const wanted = [...results, ...reads, "receipt", "balance via receipt", "proof", "rows", "export", "mirror"];
+  t.deepEqual(
+    wanted.filter((one) => !seen.has(one)),
+    [],
+  );
+  t.is(log.filter(({ kind }) => kind === "publish").length, 2);
+});

@@ -1,0 +1,43 @@
+/**
+ * A user's process: `user-process.ts SETUP LIFE`. When its input ends, each activity goes on until it gets one more answer, and then
+ * the process exits. So a run also shows that everything works again after the faults.
+ */
+import { readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { followingActivities } from "./following.ts";
+import { payingActivities } from "./paying.ts";
+import { readingActivities } from "./reading.ts";
+import { type Activity, openUser, recordIfDefect } from "./user.ts";
+
+const [setupFile = "", life] = process.argv.slice(2);
+const user = await openUser(JSON.parse(readFileSync(setupFile, "utf8")), Number(life));
+const activities = user.name.startsWith("payer")
+  ? payingActivities(user)
+  : { ...readingActivities(user), ...followingActivities(user) };
+const open = new Set(Object.keys(activities));
+const say = (line: string): void => void process.stdout.write(`${line}\n`);
+
+let isEnding = false;
+process.stdin.resume().once("end", () => {
+  isEnding = true;
+  setInterval(() => say(`waiting for ${[...open].join(", ")}`), 5_000);
+});
+
+async function repeat(name: string, { restMs, round }: Activity): Promise<void> {
+  for (;;) {
+    const began = performance.now();
+    const isAnswered = await round().catch((error: unknown) => {
+      say(`${name}: ${error}`);
+      recordIfDefect(user, name, error);
+      return false;
+    });
+    if (isAnswered && isEnding) break;
+    // On a busy machine the users ask for less, or the gateways would fall ever further behind.
+    await sleep(user.random.between(0, 2 * restMs) + Math.min(performance.now() - began, 10 * restMs));
+  }
+  open.delete(name);
+}
+
+say("started");
+await Promise.all(Object.entries(activities).map(([name, activity]) => repeat(name, activity)));
+process.exit(0);
