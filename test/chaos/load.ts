@@ -1,6 +1,6 @@
 /** Clients that use the accounts during a run, and record their requests, the answers, and the times of both. */
 import type { JunoClient } from "../../client/client.ts";
-import { StillPending } from "../../client/job.ts";
+import { type OnSigned, StillPending } from "../../client/job.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import type { Random } from "../sim/random.ts";
 import { type AccountsInput, type AccountsOutput, textOf } from "./linearizability/accounts-model.ts";
@@ -12,6 +12,8 @@ export type Recorded = Witnessed<AccountsInput, AccountsOutput> & {
   readonly request: number | undefined;
   /** In hex, as f+1 validators sent it; undefined where nobody knows. */
   readonly outcome: string | undefined;
+  /** In hex: the signed command that got this outcome. */
+  readonly envelope?: string;
 };
 
 export type LoadOptions = {
@@ -97,7 +99,12 @@ export async function ask(
 ): Promise<Recorded> {
   const calledAt = performance.now();
   try {
-    const receipt = await client.send(textOf(input), { signal: AbortSignal.timeout(patienceMs) });
+    let envelope = "";
+    const onSigned: OnSigned = ([one]) => {
+      envelope = Buffer.from(one?.envelope ?? []).toString("hex");
+      return undefined;
+    };
+    const receipt = await client.send(textOf(input), { signal: AbortSignal.timeout(patienceMs), onSigned });
     const returnedAt = performance.now();
     const { request, index, outcome } = receipt;
     return {
@@ -107,6 +114,7 @@ export async function ask(
       input,
       output: outputOf(input, outcome),
       outcome: Buffer.from(outcome).toString("hex"),
+      envelope,
       calledAt,
       returnedAt,
     };

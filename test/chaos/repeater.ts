@@ -3,7 +3,7 @@
  * take effect again, and each repeated answer must equal the first.
  */
 import type { JunoClient } from "../../client/client.ts";
-import { createIdentity, type Identity } from "../../client/core/identity.ts";
+import { createIdentity } from "../../client/core/identity.ts";
 import { readClientConfig } from "../../cluster/client-config.ts";
 import { readClientIdentity } from "../../cluster/identity.ts";
 import { openLinks } from "../../cluster/links.ts";
@@ -13,10 +13,9 @@ import { leafHash } from "../../wire/chain.ts";
 import { open } from "../../wire/envelope.ts";
 import { decodeRefusal } from "../../wire/refusal.ts";
 import { signatureInput } from "../../wire/signature-input.ts";
-import type { ClientId, Digest, Genesis, NodeId, RequestId, Result } from "../../wire/types.ts";
+import type { ClientId, Digest, Genesis, NodeId, Result } from "../../wire/types.ts";
 import type { TestCluster } from "../e2e/cluster-processes.ts";
 import type { Random } from "../sim/random.ts";
-import { textOf } from "./linearizability/accounts-model.ts";
 import type { Recorded } from "./load.ts";
 
 export type Repeater = {
@@ -39,7 +38,6 @@ type State = {
   readonly clusterId: Digest;
   readonly genesis: Genesis;
   readonly engine: Engine;
-  readonly identity: Identity;
   readonly known: Recorded[];
   /** The believed answers to commands that were sent again. */
   readonly answersByRequest: Map<number, Recorded>;
@@ -64,7 +62,6 @@ export async function openRepeater(cluster: TestCluster, client: number, random:
     clusterId,
     genesis,
     engine,
-    identity,
     known: [],
     answersByRequest: new Map(),
     flaws: [],
@@ -101,11 +98,12 @@ function commandToRepeat(state: State, one: Recorded): Uint8Array | undefined {
   if (one.request === undefined) return undefined;
   state.sent++;
   state.answersByRequest.set(one.request, one);
-  return signed(state, one);
+  return signed(one);
 }
 
-function signed({ identity }: State, one: Recorded): Uint8Array {
-  return identity.command(one.request as RequestId, Buffer.from(textOf(one.input)));
+/** A new signature would make it another command, since the client signs with nonces of its own. */
+function signed({ envelope = "" }: Recorded): Uint8Array {
+  return Buffer.from(envelope, "hex");
 }
 
 /** Compares a node's answers to repeated commands with the first ones. */
@@ -125,7 +123,7 @@ function compareAnswer(state: State, node: NodeId, { request, index, outcome }: 
   const one = state.answersByRequest.get(request);
   if (one === undefined) return;
   // Once the client's numbers have gone far beyond it, the answer is that it is too old to tell.
-  if (index === 0 && decodeRefusal(outcome, leafHash(sha256, signed(state, one))) === "old") return;
+  if (index === 0 && decodeRefusal(outcome, leafHash(sha256, signed(one))) === "old") return;
   state.answered++;
   if (one.index === index && one.outcome === Buffer.from(outcome).toString("hex")) return;
   if (flaws.length < flawsMax) flaws.push(`node ${node} now answers request ${request} of client ${client} otherwise`);
