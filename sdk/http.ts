@@ -60,9 +60,10 @@ async function refusalOfPage(base: string, signal: AbortSignal | undefined): Pro
 }
 
 /** What nodes signed about changes of the configuration. Gateways before version 0.2 have none. */
-export async function changesOf({ json }: Gateway, signal?: AbortSignal): Promise<readonly string[]> {
+export async function changesOf({ json }: Gateway, signal?: AbortSignal, atLeast?: number): Promise<readonly string[]> {
+  const path = atLeast === undefined ? "/v1/changes" : `/v1/changes?atLeast=${atLeast}`;
   try {
-    return (await json<{ answers: string[] }>("/v1/changes", { signal })).answers;
+    return (await json<{ answers: string[] }>(path, { signal })).answers;
   } catch (error) {
     if (error instanceof GatewayError && error.code === "not-found") return [];
     throw error;

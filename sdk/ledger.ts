@@ -143,7 +143,9 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
     },
     proof: async (index) => {
       const proof = await json<Proof>(`/v1/entries/${index}/proof`);
-      return proof.configuration === undefined ? proof : { ...proof, changes: await changesOf(gateway) };
+      if (proof.configuration === undefined) return proof;
+      // The next request may reach another gateway, which is late.
+      return { ...proof, changes: await changesOf(gateway, undefined, proof.configuration) };
     },
     genesis,
   };

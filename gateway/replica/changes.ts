@@ -17,12 +17,15 @@ import { encodeSigned } from "../../wire/envelope.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import { seal } from "../../wire/signature-input.ts";
-import type { Body, LogIndex, NodeId } from "../../wire/types.ts";
+import type { Body, Checked, LogIndex, NodeId } from "../../wire/types.ts";
 import { changesMaxAgeMs, changesMs } from "../limits.ts";
 
 export type Changes = {
-  /** Answers of nodes: the proofs of all changes since the genesis, and enough signatures for the newest one. */
-  readonly answers: () => Promise<readonly Uint8Array[]>;
+  /**
+   * Answers of nodes in base64: the proofs of all changes that the replica knows, and enough signatures for the newest one. Refuses
+   * if the nodes have not sent that much, since true receipts and proofs would fail their check with less.
+   */
+  readonly answers: () => Promise<Checked<string[]>>;
   readonly close: () => Promise<void>;
 };
 
@@ -32,9 +35,13 @@ type Own = {
   readonly members: Follower;
   /** The answers that brought new proofs, in order. */
   readonly proving: Uint8Array[];
-  /** The last signed answer of each node since the last request. */
+  /** The last signed answer of each node, and the nodes that have sent one since the last request. */
   readonly latest: Map<NodeId, Uint8Array>;
+  readonly answered: Set<NodeId>;
 };
+
+/** `index` is that of the newest configuration that the frames confirm. */
+type Shown = { readonly index: number; readonly frames: readonly Uint8Array[] };
 
 const lookMs = 10;
 
@@ -55,38 +62,48 @@ export function openChanges(asker: Asker, newest: () => InForce): Changes {
     onClose: (node) => removeNode(members, node, performance.now()),
     onFrame: (node, frame) => keepAnswer(own, node, frame),
   });
-  const own: Own = { asker, links, members, proving: [], latest: new Map() };
-  let underWay: Promise<readonly Uint8Array[]> | undefined;
-  const expire = async (): Promise<void> => {
-    await setTimeout(changesMaxAgeMs, undefined, { ref: false });
-    underWay = undefined;
+  const own: Own = { asker, links, members, proving: [], latest: new Map(), answered: new Set() };
+  let last: { readonly wanted: number; readonly shown: Promise<Shown>; expiresAt: number } | undefined;
+  const askFor = (known: InForce): Promise<Shown> => {
+    const wanted = known.origin.index;
+    if (last !== undefined && last.wanted >= wanted && performance.now() < last.expiresAt) return last.shown;
+    const asking = { wanted, shown: askAll(own, known), expiresAt: Number.POSITIVE_INFINITY };
+    last = asking;
+    return asking.shown.finally(() => {
+      asking.expiresAt = performance.now() + changesMaxAgeMs;
+    });
   };
   return {
-    answers: () => {
-      underWay ??= askAll(own, newest()).finally(() => void expire());
-      return underWay;
+    answers: async () => {
+      const known = newest();
+      const { index, frames } = await askFor(known);
+      return index < known.origin.index
+        ? { ok: false, reason: `too few validators have confirmed the members of entry ${known.origin.index}` }
+        : { ok: true, value: frames.map((frame) => Buffer.from(frame).toString("base64")) };
     },
     close: () => links.close(0),
   };
 }
 
-function keepAnswer({ members, proving, latest }: Own, node: NodeId, frame: Uint8Array): void {
+function keepAnswer({ members, proving, latest, answered }: Own, node: NodeId, frame: Uint8Array): void {
   const { changes, reports } = members;
   const [known, before] = [changes.all.size, reports.get(node)];
   receiveConfiguration(members, node, frame, performance.now());
   if (changes.all.size > known) proving.push(frame);
   const isSigned = reports.get(node) !== before;
-  if (isSigned) latest.set(node, frame);
+  if (!isSigned) return;
+  latest.set(node, frame);
+  answered.add(node);
 }
 
 /** Waits until n-f validators have answered, or for `changesMs`. */
-async function askAll({ asker, links, members, proving, latest }: Own, known: InForce): Promise<readonly Uint8Array[]> {
+async function askAll({ asker, links, members, proving, latest, answered }: Own, known: InForce): Promise<Shown> {
   const { configuration } = known;
   const { length } = configuration.validators;
   links.follow(urlsOf(asker, logSources(configuration, configuration, asker.urls.keys()), [configuration]));
-  latest.clear();
+  answered.clear();
   const isEnough = (): boolean =>
-    latest.size >= length - faultyMax(length) && members.confirmed.inForce.origin.index >= known.origin.index;
+    answered.size >= length - faultyMax(length) && members.confirmed.inForce.origin.index >= known.origin.index;
   const deadline = performance.now() + changesMs;
   for (let now = performance.now(); now < deadline && !isEnough(); now = performance.now()) {
     for (const node of members.connected) {
@@ -95,5 +112,9 @@ async function askAll({ asker, links, members, proving, latest }: Own, known: In
     }
     await setTimeout(lookMs);
   }
-  return [...new Set([...proving, ...latest.values()])];
+  // A silent validator's earlier answer still confirms the members.
+  const { origin, configuration: confirmed } = members.confirmed.inForce;
+  const confirming = confirmed.validators.flatMap(({ id }) => latest.get(id as NodeId) ?? []);
+  const fresh = [...answered].flatMap((node) => latest.get(node) ?? []);
+  return { index: origin.index, frames: [...new Set([...proving, ...confirming, ...fresh])] };
 }

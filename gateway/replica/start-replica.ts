@@ -73,7 +73,7 @@ export function replicaRoutes(replica: StartedReplica, prover: Prover): readonly
   return [
     ...logRoutes({ origin: genesis.origin?.index, replica, entries, contracts }),
     ...tableRoutes(replica),
-    ...changesRoutes(replica.changes),
+    ...changesRoutes(replica),
     ...stateRoutes(replica, prover),
   ];
 }

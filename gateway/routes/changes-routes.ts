@@ -5,11 +5,15 @@
 
 import { z } from "zod";
 import { signerScopes } from "../callers/scopes.ts";
+import { atLeastMs } from "../limits.ts";
 import type { Changes } from "../replica/changes.ts";
+import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
+import { behind } from "../replica/progress.ts";
+import { problem } from "./problems.ts";
 import { json, type Route, route } from "./route.ts";
-import { base64 } from "./schemas.ts";
+import { atLeastParameter, base64 } from "./schemas.ts";
 
-export function changesRoutes({ answers }: Changes): readonly Route[] {
+export function changesRoutes(replica: Freshness & { readonly changes: Changes }): readonly Route[] {
   return [
     route({
       id: "listChanges",
@@ -19,13 +23,19 @@ export function changesRoutes({ answers }: Changes): readonly Route[] {
       summary: "What nodes have signed about changes of the cluster's members",
       about:
         "Proofs of all changes since the genesis. docs/clients/other-languages.md, Following the members, says how to check them.",
+      query: { atLeast: atLeastParameter() },
       answers: {
         200: {
           about: "Nodes' answers in base64.",
           schema: z.object({ answers: z.array(base64) }),
         },
       },
-      handle: async () => json({ answers: (await answers()).map((frame) => Buffer.from(frame).toString("base64")) }),
+      handle: async ({ query, signal }) => {
+        const hasEntry = (): boolean => replica.results.last >= query.atLeast;
+        if (!(await waitForReplica(replica, hasEntry, atLeastMs, signal))) return behind(replica.progress());
+        const answers = await replica.changes.answers();
+        return answers.ok ? json({ answers: answers.value }) : problem("no-quorum", answers.reason);
+      },
     }),
   ];
 }

@@ -1,9 +1,12 @@
 /** Reads through the gateway, of four real nodes: entries, events, proofs and the state. All tests share one cluster. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
 import { readClientConfig } from "../../cluster/client-config.ts";
 import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
+import { changesMaxAgeMs } from "../../gateway/limits.ts";
+import { completeReceipt } from "../../gateway/replica/complete-receipt.ts";
 import { startReplica } from "../../gateway/replica/start-replica.ts";
 import { type RunningGateway, startGateway } from "../../gateway/start-gateway.ts";
 import { sha256 } from "../../pools/sha256.ts";
@@ -15,6 +18,7 @@ import { clusterIdOf } from "../../wire/genesis.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { Body, Digest, LogIndex, NodeId } from "../../wire/types.ts";
+import { accepted } from "../cluster/reason-of.ts";
 import { eventually, makeCluster, oneThread, type TestCluster } from "../e2e/cluster-processes.ts";
 import { sendChange } from "../e2e/member-changes.ts";
 
@@ -286,4 +290,26 @@ test.serial("after a change and a restart the gateway continues from its own fil
   const { changes, ...bare } = await ledger.proof(index);
   t.true((changes?.length ?? 0) >= 3);
   t.false(checkProof(await ledger.genesis(), bare).ok);
+});
+
+test.serial("no proof or receipt leaves without the changes of the members that its check needs", async (t) => {
+  const genesis = await ledger.genesis();
+  const { index, receipt } = await ledger.send("CreateAccount Acct5", { receipt: true });
+  if (!receipt) return t.fail("no receipt");
+  t.like(await read(`/v1/changes?atLeast=${index}`), { status: 200 });
+  for (const node of cluster.layout.nodes.keys()) await cluster.end(node, "SIGKILL");
+  // The nodes' earlier answers still count, also after the gateway has asked again in vain.
+  await sleep(changesMaxAgeMs + 100);
+  t.like(checkProof({ ...genesis }, await ledger.proof(index)), { ok: true });
+
+  await gateway.stop();
+  await start(t);
+  const reason = /too few validators have confirmed the members of entry/;
+  t.like(await t.throwsAsync(ledger.proof(index), { message: reason }), { code: "no-quorum" });
+  await gateway.stop();
+  const config = accepted(readClientConfig(cluster.layout.clients[0]?.config ?? "", {}, {}));
+  const replica = accepted(await startReplica(config, { data: join(cluster.layout.dir, "gateway") }, () => undefined));
+  t.teardown(replica.close);
+  const completed = await completeReceipt(replica, { ...receipt, changes: [] }, { index });
+  return t.regex(completed.ok ? "a receipt" : completed.reason, reason);
 });
