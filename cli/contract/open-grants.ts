@@ -3,6 +3,8 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
 import { bytesOfHex, encodePrincipal, textOfBytes } from "../../hopper/run/canonical.ts";
+import { equal } from "../../hopper/run/compare.ts";
+import { consortium } from "../../hopper/run/consortium.ts";
 import { decode } from "../../hopper/run/decode.ts";
 import { isEmptyQuorum, isQuorum, membersOf, restsOn } from "../../hopper/run/has-signed.ts";
 import { type Bytes, type Data, principal } from "../../hopper/run/value.ts";
@@ -13,7 +15,7 @@ import { payloadBytesMax } from "../../wire/limits.ts";
 import type { Checked, Configuration, Member } from "../../wire/types.ts";
 import type { Opened } from "../change/open-operator.ts";
 import type { Context } from "../context.ts";
-import { showPrincipal } from "./show-command.ts";
+import { showCommand, showPrincipal } from "./show-command.ts";
 
 export type Policy = { readonly who: Data; readonly policy: Data };
 
@@ -23,6 +25,7 @@ export type KeyHolder = {
   readonly argument: string;
   /** Its id, if it is a client now. */
   readonly client: number | undefined;
+  readonly isAdmin: boolean;
   readonly present: string | undefined;
   readonly former: ReadonlySet<string>;
 };
@@ -34,7 +37,8 @@ export function holderOf({ clients, admins, retired }: Configuration, role: stri
   const former = retired.filter((one) => one.role === role && one.id === id);
   const argument = member?.name ?? bytesToHex(sha256(former[0]?.publicKey ?? new Uint8Array()));
   const client = role === "client" ? member?.id : undefined;
-  return { argument, client, present: member && hashOf(member), former: new Set(former.map(hashOf)) };
+  const isAdmin = role === "admin";
+  return { argument, client, isAdmin, present: member && hashOf(member), former: new Set(former.map(hashOf)) };
 }
 
 /** `given` is a member's name, or a retired key: its principal, that hash alone, or its public key in hex. */
@@ -123,6 +127,7 @@ export async function reportOpenGrants(
       continue;
     }
     const open = openGrants(policies.value, holder);
+    if (holder.isAdmin) stderr.write(describeGrantsOfAdmins(configuration, policies.value, open));
     if (open.length > 0) stderr.write("warning: these policies still hold, and a retired key may have set them:\n");
     for (const one of open) stderr.write(describeGrant(one, holder));
     const revocable = open.filter(({ who }) => restsOn(who, holder.former));
@@ -134,6 +139,44 @@ export async function reportOpenGrants(
     const which = revocable.length === open.length ? "all of them" : "those of the retired keys and their roles";
     stderr.write(`To end ${which} as the admins: ${first}${revoke}\n`);
   }
+}
+
+/** An admin's key may also have signed for all admins: for their roles, and for the retired keys of every member. */
+function describeGrantsOfAdmins(
+  configuration: Configuration,
+  policies: readonly Policy[],
+  listed: readonly Policy[],
+): string {
+  const owners = new Map(configuration.retired.filter(({ role }) => role !== "node").map((one) => [hashOf(one), one]));
+  const admins = new Set([(consortium(sha256)[1] as Bytes).bytes]);
+  const nextStep = ({ who, policy }: Policy): string | undefined => {
+    if (who[0] === principal.role) return restsOn(who, admins) ? changeOfAdminsRole({ who, policy }) : undefined;
+    const owner = owners.get((who[1] as Bytes).bytes);
+    if (owner === undefined) return undefined;
+    const holder = holderOf(configuration, owner.role, owner.id);
+    return openGrants([{ who, policy }], holder).length > 0
+      ? commandLine("keys", "revoke", holder.argument)
+      : undefined;
+  };
+  const known = new Set(listed);
+  const lines = policies.flatMap((one) => {
+    const step = known.has(one) ? undefined : nextStep(one);
+    if (step === undefined) return [];
+    return `  ${showCommand({ kind: "policy", ...one }, () => undefined)}\n    to change it: ${step}\n`;
+  });
+  if (lines.length === 0) return "";
+  return `warning: if a retired key was enough to sign for the admins, it may have set these policies:\n${lines.join("")}`;
+}
+
+/** Undefined for a role that gives nobody anything. */
+function changeOfAdminsRole({ who, policy }: Policy): string | undefined {
+  const name = equal(who[1] as Data, consortium(sha256)) ? String(who[2]) : "";
+  if (name === "publisher") return commandLine("publishers", "NAMES");
+  if (name === "demo") return `${commandLine("demo", "off")}, or ${commandLine("demo", "on", "NAMES")}`;
+  if (/^quota( \d+)?$/.test(name)) return commandLine("quota", "SIZE", ...(name === "quota" ? [] : ["NAME"]));
+  if (isEmptyQuorum(policy)) return undefined;
+  const signing = ["--keys", "ADMIN_KEYS", "--until", "INDEX", "--out", "FILE"];
+  return commandLine("contract", "policy", "ROLE", "atLeast(1, [])", ...signing);
 }
 
 function describeGrant({ who, policy }: Policy, { client }: KeyHolder): string {

@@ -1,4 +1,5 @@
 /** The verbs that publish, sign, answer a theft and set quotas, on a running node that begins under rules 3. */
+import { createHash } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import test, { type ExecutionContext } from "ava";
@@ -161,4 +162,42 @@ test.serial("admins set a quota, and the verb and the status show its use", asyn
   await grow(1, "c");
   await juno(t, 0, "quota", "default", "client1");
   await grow(0, "c");
+});
+
+test.serial("admin remove lists what its key has granted, also in the name of all admins", async (t) => {
+  const thief = await who(t, 0);
+  await juno(t, 0, "admin", "add", "boss");
+  await juno(t, 0, "admin", "threshold", "1");
+  const pem = join(dir, "boss/key.pem");
+  const key = (await runJunoHere(["keys", "show", pem])).stdout.trim();
+  const principalOf = (hex: string) => `key("${createHash("sha256").update(Buffer.from(hex, "hex")).digest("hex")}")`;
+  const formerKey = /key of client 1 \(client1\) (\w{64}): from index 1 to/.exec(
+    (await runJunoHere(["audit", join(dir, "node0/data"), "--dir", dir])).stdout,
+  );
+  const roles = ["publisher", "auditor"].map((name) => `role(key("consortium"), "${name}")`);
+  for (const [i, whom] of [...roles, principalOf(formerKey?.[1] ?? ""), principalOf(key)].entries()) {
+    const out = join(dir, `stolen-${i}.json`);
+    await runJunoHere([
+      "contract",
+      "policy",
+      whom,
+      thief,
+      "--keys",
+      key,
+      "--until",
+      "99999",
+      "--out",
+      out,
+      "--dir",
+      dir,
+    ]);
+    await juno(t, 0, "contract", "sign", out, "--key", pem);
+    await juno(t, 0, "contract", "submit", out);
+  }
+  const listed = await juno(t, 0, "admin", "remove", "boss");
+  t.regex(listed, /"publisher"\)\n +to change it: .*publishers NAMES/);
+  t.regex(listed, /"auditor"\)\n +to change it: .*contract policy ROLE/);
+  t.regex(listed, /to change it: .*keys revoke client1$/m);
+  t.true(listed.includes(`${thief} speaks for ${principalOf(key)}\n`), listed);
+  t.notRegex(await juno(t, 0, "keys", "revoke", key), /still hold/);
 });
