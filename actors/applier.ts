@@ -1,7 +1,7 @@
 /**
  * Applier: runs the committed commands on the state machine, in order, each request at most once.
  *
- * In    `apply`, `repeat` from consensus; `replay` from log; `query` from receiver; `later`, `hashState`, `hashed`
+ * In    `apply`, `repeat` from consensus; `replay` and `apply` from log; `query` from receiver; `later`, `hashState`, `hashed`
  *       from its host; `drained` from its shell
  * Out   `results` to sender, for many clients together; `queryResponse` to sender and `queried` to receiver for each
  *       query; `charge` to receiver for repeats; `applied` to consensus, if it asks for progress

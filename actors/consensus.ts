@@ -4,7 +4,7 @@
  * In    every event of consensus/protocol.ts: votes, AEs, commands from receiver; own votes, `refused` from sender; certificates
  *       from the commit tracker; ticks from its clock; `replayed` from log and `restored` from applier at the start;
  *       `configured` from receiver, sender and commit tracker
- * Out   `write`, `serve` to log; `send`, `leader` to sender; `apply`, `repeat` to applier; `committedUpTo` to commit tracker and
+ * Out   `write`, `serve`, `applyStored` to log; `send`, `leader` to sender; `apply`, `repeat` to applier; `committedUpTo` to commit tracker and
  *       receiver; `credit`, `term` to receiver; `configured` to receiver and sender
  * Owns  term, vote, lock, role, the uncommitted log, the leader's batches and windows
  * Rule  docs/internals/consensus.md, and the pages that it lists under Rules
@@ -152,6 +152,7 @@ function carryOut(state: State, effect: Effect, posts: Post[]): void {
       if (!hold(state.held, effect)) posts.push(...toLog([...releaseBefore(state.held, effect), effect]));
       return;
     case "serve":
+    case "applyStored":
       posts.push(...releaseHeld(state), { to: "log", mail: effect });
       return;
     case "apply":

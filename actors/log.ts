@@ -1,9 +1,9 @@
 /**
  * Log: makes writes durable, and only then releases the messages that depend on them.
  *
- * In    `write`, `serve` from consensus; `write` of evidence from commit tracker; `drained` from its shell
+ * In    `write`, `serve`, `applyStored` from consensus; `write` of evidence from commit tracker; `drained` from its shell
  * Out   `send` to sender: votes once they are durable, and committed entries for nodes that catch up; `configured` to
- *       sender; at the start of the node its host sends `replay` to applier and `replayed` to consensus
+ *       sender; `apply` to applier, with entries that it had no room for at their commit; at the start of the node its host sends `replay` to applier and `replayed` to consensus
  * Owns  the SQLite file
  * Rule  docs/internals/consensus.md, Rules: written and synced before any message that depends on it leaves
  *
@@ -11,7 +11,7 @@
  */
 import type { Outgoing } from "../consensus/protocol.ts";
 import type { Write } from "../wire/durable.ts";
-import type { Segment } from "../wire/entries.ts";
+import { lastOf, type Segment, sliceSegment } from "../wire/entries.ts";
 import type { Certificate, Digest, LogIndex, NodeId } from "../wire/types.ts";
 import { type Counters, type Post, tally, unreachable } from "./mailbox.ts";
 
@@ -20,12 +20,14 @@ export type Config = { readonly chunkCommandsMax: number };
 export type Mail =
   | { readonly kind: "write"; readonly write: Write; readonly release: readonly Outgoing[] }
   | { readonly kind: "serve"; readonly to: NodeId; readonly fromIndex: LogIndex }
+  | { readonly kind: "applyStored"; readonly first: LogIndex; readonly last: LogIndex }
   /** No more mail waits: writes are synced now. */
   | { readonly kind: "drained" };
 
 /** The part of ledger/store/store.ts that this actor uses. `write` returns when everything is durable. */
 export type Store = {
   readonly write: (writes: readonly Write[]) => void;
+  readonly read: (from: LogIndex, to: LogIndex) => readonly Segment[];
   readonly committedChunk: (
     from: LogIndex,
     commandsMax: number,
@@ -50,6 +52,9 @@ export type State = {
 /** The most writes in one sync; then they are synced even if more mail waits. */
 const writesPerSyncMax = 64;
 
+/** Entries in one piece of mail to the applier: a few seconds of the most expensive commands. */
+const sliceEntriesMax = 64;
+
 export function start(config: Config, io: Io): State {
   return { config, io, counters: {}, writes: [], release: [], asked: new Map() };
 }
@@ -64,11 +69,29 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     case "serve":
       state.asked.set(mail.to, mail.fromIndex);
       return [];
+    case "applyStored": {
+      const synced = sync(state);
+      tally(state.counters, "reads for the applier");
+      const slices = state.io.store.read(mail.first, mail.last).flatMap(slicesOf);
+      return [
+        ...synced,
+        ...slices.map((slice): Post => ({ to: "applier", mail: { kind: "apply", segments: [slice] } })),
+        { to: "applier", mail: { kind: "apply", segments: [], tell: true } },
+      ];
+    }
     case "drained":
       return [...sync(state), ...serveAll(state)];
     default:
       return unreachable(mail);
   }
+}
+
+function slicesOf(segment: Segment): Segment[] {
+  const slices: Segment[] = [];
+  const last = lastOf(segment);
+  for (let from: number = segment.first; from <= last; from += sliceEntriesMax)
+    slices.push(sliceSegment(segment, from as LogIndex, Math.min(from + sliceEntriesMax - 1, last) as LogIndex));
+  return slices;
 }
 
 function sync(state: State): Post[] {

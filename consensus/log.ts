@@ -136,9 +136,7 @@ export function commitTo(state: State, certificate: Certificate): Effect[] {
   resetTimeouts(state);
   return [
     { kind: "write", write, release: [] },
-    addCommitted(state.backlog, state.pool, segments, state.acknowledged)
-      ? { kind: "apply", segments, tell: true }
-      : { kind: "apply", segments },
+    ...addCommitted(state.backlog, state.pool, segments, state.acknowledged),
     { kind: "committedUpTo", index: certificate.index, bytes: bytesOf(segments) },
     ...(configured === undefined ? [] : [{ kind: "configured", ...configured } as const]),
   ];

@@ -31,8 +31,7 @@ export function stepPassively(state: State, event: Event): Effect[] {
       return [...repeated, ...relayed];
     }
     case "applied":
-      removeApplied(state.backlog, state.pool, event.index, event.spent);
-      return [];
+      return removeApplied(state.backlog, state.pool, event.index, event.spent);
     case "tick":
       state.tick++;
       return isClosed ? [] : answerHeld(state);

@@ -121,6 +121,8 @@ export type Effect =
   | { readonly kind: "write"; readonly write: Write; readonly release: readonly Outgoing[] }
   /** Apply committed entries, which follow the ones applied before. With `tell`, an `applied` event must follow. */
   | { readonly kind: "apply"; readonly segments: readonly Segment[]; readonly tell?: true }
+  /** Read these committed entries from the ledger, after all earlier writes, and apply them. An `applied` event must follow. */
+  | { readonly kind: "applyStored"; readonly first: LogIndex; readonly last: LogIndex }
   /**
    * Requests that were sent again after they took effect: answer with the stored results, or report that the number
    * belongs to another command.

@@ -52,6 +52,8 @@ export type Config = {
   readonly batchBytesMax: number;
   /** The default is `wireBounds`; tests use smaller ones. */
   readonly bounds?: Bounds;
+  /** The default is that of pacing/applier-gate.ts; tests use less. */
+  readonly applierBytesMax?: number;
   readonly hash: Hash;
   /** Computes the same as `rowChainer(hash)`, which is the default, but faster. */
   readonly chain?: ChainRows;
@@ -229,9 +231,9 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
   return state;
 }
 
-function nothingKept({ workOf, seed }: Config): Kept {
+function nothingKept({ workOf, seed, applierBytesMax }: Config): Kept {
   const pool = createCommandPool(workOf ?? (() => 0));
-  return { pool, backlog: createBacklog(), tick: 0, random: seed >>> 0 };
+  return { pool, backlog: createBacklog(applierBytesMax), tick: 0, random: seed >>> 0 };
 }
 
 /**

@@ -18,7 +18,7 @@
  *   what was written. The caller need not wait for the disk before it feeds the next event;
  * - `send`: sign and send the message at once, since it promises nothing. A message to "everyone" also comes back to this
  *   node, whose votes count like any other's;
- * - `apply`: hand the committed entries to the state machine. `serve`: send committed entries from the ledger;
+ * - `apply`, `applyStored`: hand committed entries to the state machine. `serve`: send committed entries from the ledger;
  * - `repeat`, `credit`, `note` and the new commit index are for those who answer clients, admit commands, and count votes;
  * - `halt`: stop the node.
  *
@@ -113,8 +113,11 @@ function react(state: State, event: Event): Effect[] {
     case "committed":
       return onCommitted(state, event.certificate);
     case "applied":
-      removeApplied(state.backlog, state.pool, event.index, event.spent);
-      return [...propose(state), ...acknowledgeDeferred(state)];
+      return [
+        ...removeApplied(state.backlog, state.pool, event.index, event.spent),
+        ...propose(state),
+        ...acknowledgeDeferred(state),
+      ];
   }
 }
 

@@ -4,14 +4,15 @@ import { type LogIndex, type Query, sameBytes } from "../../wire/types.ts";
 import { encodeUsedNumbers, numbersQuestion } from "../../wire/used-numbers.ts";
 import { type Post, tally } from "../mailbox.ts";
 import type { State } from "./applier-state.ts";
-import { addQuery, pauseAfter, removeDue, removeReady } from "./queries.ts";
+import { addQuery, isPaused, pauseAfter, removeDue, removeReady } from "./queries.ts";
 import { keptResult } from "./results-kept.ts";
 
-/** Answers the queries for this index. If there is no time now, they are answered at a later index. */
+/** Answers the queries for this index. Those of a client that pauses, and those that find no time now, are answered at a later index. */
 export function answerDue(state: State, index: LogIndex): void {
   const { queries, io } = state;
+  const end = io.now() + queriesMs;
   for (const query of removeDue(queries, index)) {
-    if (io.now() < queries.freeAt) queries.ready.push(query);
+    if (io.now() >= end || isPaused(queries, query.client, io.now())) queries.ready.push(query);
     else answerQuery(state, query);
   }
 }
@@ -36,7 +37,7 @@ function answerQuery(state: State, { client, request, question }: Query): void {
   const { io, appliedIndex: index } = state;
   const startedAt = io.now();
   const outcome = outcomeOf(state, question);
-  pauseAfter(state.queries, startedAt, io.now());
+  pauseAfter(state.queries, client, startedAt, io.now());
   tally(state.counters, "queries answered");
   state.answered.push(
     { to: "sender", mail: { kind: "queryResponse", client, request, index, outcome } },

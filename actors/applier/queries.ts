@@ -14,8 +14,8 @@ export type Queries = {
   later: Waiting[];
   /** The lowest index that one of them waits for; 0 if there is none. */
   next: LogIndex;
-  /** No query is started before this time. */
-  freeAt: number;
+  /** The clients whose last query took long, each with the time until which its queries wait. */
+  readonly pausedUntil: Map<ClientId, number>;
   /** Each client's highest numbers, in ascending order. Processes that share a key send theirs slightly out of order. */
   readonly highestOf: Map<ClientId, RequestId[]>;
 };
@@ -30,12 +30,12 @@ const laterMax = [64, queryWindow] as const;
 export const numbersMax = 64;
 /** Milliseconds after which a query is answered even if its index is not applied. */
 export const waitMs = 400;
-/** After a query that took longer than `shortMs`, none is started for this many times its duration. */
+/** After a query that took longer than `shortMs`, its client pauses for this many times its duration. */
 const pauseFactor = 3;
 const shortMs = 1;
 
 export function createQueries(): Queries {
-  return { ready: [], later: [], next: 0 as LogIndex, freeAt: 0, highestOf: new Map() };
+  return { ready: [], later: [], next: 0 as LogIndex, pausedUntil: new Map(), highestOf: new Map() };
 }
 
 /** Queues a query with a valid signature; returns a word for the reason if it was not queued. */
@@ -90,19 +90,29 @@ export function removeReady(queries: Queries, now: number): Query | undefined {
     queries.later = queries.later.filter(({ until }) => until > now);
     setNext(queries);
   }
-  return now < queries.freeAt ? undefined : queries.ready.shift();
+  const at = queries.ready.findIndex(({ client }) => !isPaused(queries, client, now));
+  return at < 0 ? undefined : queries.ready.splice(at, 1)[0];
 }
 
-/** Starts a pause if the last query took long. */
-export function pauseAfter(queries: Queries, startedAt: number, endedAt: number): void {
+export function isPaused({ pausedUntil }: Queries, client: ClientId, now: number): boolean {
+  return now < (pausedUntil.get(client) ?? 0);
+}
+
+/**
+ * Starts a pause for a client whose last query took long, so that clients take turns by cost. With more such clients each pause is
+ * longer: together they get no more of the applier's time than one does.
+ */
+export function pauseAfter({ pausedUntil }: Queries, client: ClientId, startedAt: number, endedAt: number): void {
   const took = endedAt - startedAt;
-  if (took > shortMs) queries.freeAt = endedAt + pauseFactor * took;
+  if (took <= shortMs) return;
+  for (const [other, until] of pausedUntil) if (until <= startedAt || other === client) pausedUntil.delete(other);
+  pausedUntil.set(client, endedAt + ((pauseFactor + 1) * (pausedUntil.size + 1) - 1) * took);
 }
 
 /** Milliseconds until a query is due; undefined if none waits. */
 export function msUntilDue(queries: Queries, now: number): number | undefined {
   const times = queries.later.map(({ until }) => until);
-  if (queries.ready.length > 0) times.push(queries.freeAt);
+  for (const { client } of queries.ready) times.push(queries.pausedUntil.get(client) ?? 0);
   return times.length === 0 ? undefined : Math.max(0, Math.min(...times) - now);
 }
 

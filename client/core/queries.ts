@@ -28,6 +28,8 @@ export type Query = {
   /** How far ahead the next round asks. */
   margin: number;
   round: Round | undefined;
+  /** The last rounds that ended while answers were missing. These still count when they come. */
+  readonly earlier: Round[];
 };
 
 /** An answer that f+1 validators agree on. */
@@ -65,6 +67,8 @@ export type Queries = QueryParts & {
   /** The first bytes of an answer's frame. */
   readonly prefix: Uint8Array;
   readonly rounds: Map<RequestId, Round>;
+  /** The earlier rounds of all queries. */
+  readonly late: Map<RequestId, Round>;
   /** Queries beyond the window, the oldest first. */
   readonly waiting: Set<Query>;
   /** The f+1 validators that agreed first when all were last asked. */
@@ -85,23 +89,49 @@ const narrowMs = 200;
 const widePauseMs = 5000;
 /** Old validators cost one more round in this time; by then they may have been upgraded. */
 const plainMs = 60_000;
+/** So an answer counts if it takes up to half a minute. */
+const earlierMax = 30;
 /** More entries than a cluster applies while a validator lets a query wait. */
 const marginMax = 65_536;
 
 export function createQueries(parts: QueryParts): Queries {
   const never = Number.NEGATIVE_INFINITY;
   const prefix = signedPrefix("queryResponse", parts.config.cluster);
-  return { ...parts, prefix, rounds: new Map(), waiting: new Set(), quickest: [], wideUntil: never, plainUntil: never };
+  return {
+    ...parts,
+    prefix,
+    rounds: new Map(),
+    late: new Map(),
+    waiting: new Set(),
+    quickest: [],
+    wideUntil: never,
+    plainUntil: never,
+  };
 }
 
 export function createQuery(question: Uint8Array, atLeast = 0, withFrames = false): Query {
-  return { question, atLeast, withFrames, margin: 0, round: undefined };
+  return { question, atLeast, withFrames, margin: 0, round: undefined, earlier: [] };
 }
 
-export function forgetQuery({ rounds, waiting }: Queries, query: Query): void {
-  waiting.delete(query);
-  if (query.round !== undefined) rounds.delete(query.round.request);
+export function forgetQuery(queries: Queries, query: Query): void {
+  endRound(queries, query);
+  forgetEarlier(queries, query, 0);
+}
+
+function endRound(queries: Queries, query: Query): void {
+  const { round } = query;
+  queries.waiting.delete(query);
   query.round = undefined;
+  if (round === undefined) return;
+  queries.rounds.delete(round.request);
+  if (round.said.size >= queries.config.validators.size) return;
+  queries.late.set(round.request, round);
+  query.earlier.push(round);
+  forgetEarlier(queries, query, earlierMax);
+}
+
+function forgetEarlier({ late }: Queries, { earlier }: Query, keptMax: number): void {
+  for (const { request } of earlier.splice(0, earlier.length - keptMax)) late.delete(request);
 }
 
 /** Returns whether the frame is an answer to a query, valid or not. */
@@ -112,7 +142,7 @@ export function receiveAnswer(queries: Queries, from: NodeId, frame: Uint8Array,
   if (!opened.ok || opened.value.body.$case !== "queryResponse") return true;
   const { body, signed, signature } = opened.value;
   const { node, client, request, index, outcome } = body.value;
-  const round = rounds.get(request);
+  const round = rounds.get(request) ?? queries.late.get(request);
   const key = config.validators.get(from);
   if (key === undefined || node !== from || client !== config.client) return true;
   if (round === undefined ? !numbering.asked.has(request) : round.said.has(from) || isForeign(round, outcome))
@@ -146,6 +176,7 @@ export function askNewcomer({ rounds, numbering }: Queries, node: NodeId): void 
 export function askAgain(queries: Queries, now: number): void {
   queries.quickest = [];
   for (const { query } of [...queries.rounds.values()]) beginRound(queries, query, query.atLeast, now);
+  for (const { query } of queries.late.values()) forgetEarlier(queries, query, 0);
 }
 
 /** Begins the queries that wait. Validators drop the queries of a client beyond its window. */
@@ -166,7 +197,7 @@ export function continueQueries(queries: Queries, now: number): void {
 
 function beginRound(queries: Queries, query: Query, index: number, now: number, isNarrow = false): void {
   const { rounds, numbering } = queries;
-  forgetQuery(queries, query);
+  endRound(queries, query);
   const isBindable = innerQuestionOf(query.question) === undefined && query.question.length < questionBytesMax;
   const question = isBindable && now >= queries.plainUntil ? bindQuestion(query.question) : query.question;
   const inner = innerQuestionOf(question);
@@ -196,7 +227,7 @@ function replaceRound(queries: Queries, round: Round, now: number): void {
   if (isUnheard && numbering.isReady) renewNumbers(numbering, now);
   // If its index never comes, it must give its place to the others.
   if (isUnheard || (reached < query.atLeast && waiting.size > 0)) {
-    forgetQuery(queries, query);
+    endRound(queries, query);
     waiting.add(query);
     return;
   }
@@ -218,6 +249,7 @@ function settleRound(queries: Queries, round: Round, newest: Said, now: number):
   // Where none may lie, one may still have crashed.
   const enough = needed > faulty + 1 ? needed : validators - faulty;
   if (equal.length >= needed && newest.index >= round.query.atLeast) finishRound(queries, round, equal, newest, now);
+  else if (round !== round.query.round) return;
   else if (round.said.size >= (round.isNarrow ? faulty + 1 : validators)) replaceRound(queries, round, now);
   else if (!round.isNarrow && round.said.size >= enough) {
     round.end = now + stragglerMs;
@@ -236,7 +268,8 @@ function finishRound(
   const added = innerQuestionOf(query.question) === undefined ? head : undefined;
   if (added !== undefined && !beginsWithBytes(outcome, added)) {
     queries.plainUntil = now + plainMs;
-    beginRound(queries, query, query.atLeast, now);
+    forgetQuery(queries, query);
+    queries.waiting.add(query);
     return;
   }
   forgetQuery(queries, query);

@@ -29,7 +29,7 @@ export function stuckText(parts: readonly string[]): string {
 }
 
 export function readyChecks(status: NodeStatus): ReadyCheck[] {
-  const { starting, leader, left, catchUp, commitIndex, stuck } = status;
+  const { starting, leader, left, catchUp, commitIndex, appliedIndex, stuck } = status;
   const { validators, quorum, connected } = connectedValidators(status);
   return [
     ...(stuck === undefined ? [] : [{ name: "actors", ok: false, detail: stuckText(stuck) }]),
@@ -40,7 +40,13 @@ export function readyChecks(status: NodeStatus): ReadyCheck[] {
       detail: starting === undefined ? "replayed" : `${starting.applied} of ${starting.total} entries replayed`,
     },
     ...(catchUp?.isBehind === true
-      ? [{ name: "behind", ok: false, detail: `at index ${commitIndex} of ${catchUp.knownIndex} (${catchUp.stage})` }]
+      ? [
+          {
+            name: "behind",
+            ok: false,
+            detail: `at index ${appliedIndex} of ${catchUp.knownIndex ?? commitIndex}, fetched up to ${commitIndex} (${catchUp.stage})`,
+          },
+        ]
       : []),
     { name: "leader", ok: leader !== null, detail: leader === null ? "none is known" : `node ${leader}` },
     { name: "quorum", ok: connected >= quorum, detail: `${connected} of ${validators} connected, ${quorum} needed` },

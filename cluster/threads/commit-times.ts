@@ -24,9 +24,8 @@ export function watchCommits(times: CommitTimes, posts: readonly Post[], now: nu
       // These entries were replaced and will not be committed.
       while ((open.at(-1)?.index ?? 0) >= index) open.pop();
       if (open.length < openMax) open.push({ index, at: now });
-    } else if (mail.kind === "apply") {
-      const last = mail.segments.at(-1);
-      while (last !== undefined && open[0] !== undefined && open[0].index <= lastOf(last)) {
+    } else if (mail.kind === "committedUpTo") {
+      while (open[0] !== undefined && open[0].index <= mail.index) {
         observe(times.histogram, now - open[0].at);
         open.shift();
       }

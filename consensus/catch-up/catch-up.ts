@@ -46,13 +46,8 @@ export type Stage =
   | { readonly kind: "fetchingSnapshot"; readonly session: Session; readonly transfer: Transfer }
   | { readonly kind: "installing"; readonly session: Session; readonly why: Need["why"] };
 
-/** The oldest commit index that the replica knows of and has not applied. */
-type Lag = {
-  readonly index: number;
-  readonly since: number;
-  /** The part of the time since then in which it had room for entries. */
-  waitedMs: number;
-};
+/** The oldest commit index that the replica knows of and has not reached, and for how long. */
+type Lag = { readonly index: number; readonly ms: number };
 
 export type CatchUp = {
   readonly config: Config;
@@ -62,7 +57,9 @@ export type CatchUp = {
   /** True if the replica started without any entry, until it has caught up or asked for a snapshot. */
   isNew: boolean;
   knownIndex: number | undefined;
+  /** Of fetching, which counts only the time with room for entries, and of applying. */
   lag: Lag | undefined;
+  unapplied: Lag | undefined;
   isBehind: boolean;
   /** The index of the snapshot whose chunks may be on the disk. */
   begun: number | undefined;
@@ -87,6 +84,7 @@ export function createCatchUp(config: Config): CatchUp {
     isNew: false,
     knownIndex: undefined,
     lag: undefined,
+    unapplied: undefined,
     isBehind: false,
     begun: config.begun,
     failures: 0,
@@ -158,8 +156,8 @@ function onTick(state: CatchUp, position: Position, now: number): void {
   // The first entry may have come with the node's folder.
   if (state.tickedAt === undefined) state.isNew = position.committed.index <= 1;
   const waitedMs = position.hasRoom ? Math.min(now - (state.tickedAt ?? now), tickMsMax) : 0;
-  state.tickedAt = now;
   measureLag(state, position, now, waitedMs);
+  state.tickedAt = now;
   if (state.stage.kind === "installing") return;
   chooseWay(state, position, now);
   const { stage } = state;
@@ -184,30 +182,38 @@ function onTick(state: CatchUp, position: Position, now: number): void {
   state.stage = { kind: "fetchingSnapshot", session, transfer: beginTransfer(session, need, state.begun) };
 }
 
-function measureLag(state: CatchUp, { appliedIndex, syncIndex }: Position, now: number, waitedMs: number): void {
+function measureLag(state: CatchUp, position: Position, now: number, waitedMs: number): void {
+  const { appliedIndex, fetchedIndex = appliedIndex, syncIndex } = position;
   const session = sessionOf(state);
   // The word of f+1 validators counts more than that of the leader alone.
   state.knownIndex = (session && knownIndexOf(session)) ?? syncIndex;
-  const known = state.knownIndex ?? 0;
-  if (state.lag !== undefined && appliedIndex < Math.min(state.lag.index, known)) state.lag.waitedMs += waitedMs;
-  else state.lag = appliedIndex < known ? { index: known, since: now, waitedMs: 0 } : undefined;
-  if (appliedIndex > 1 && appliedIndex === known) state.isNew = false;
-  const isLate = state.lag !== undefined && now >= state.lag.since + behindMs;
-  const isBehind = isLate || (state.isBehind && known > appliedIndex + nearEntriesMax);
+  const known = Math.max(state.knownIndex ?? 0, position.fetchedIndex ?? 0);
+  state.lag = lagAfter(state.lag, fetchedIndex, known, waitedMs);
+  state.unapplied = lagAfter(state.unapplied, appliedIndex, known, now - (state.tickedAt ?? now));
+  if (fetchedIndex > 1 && fetchedIndex === state.knownIndex) state.isNew = false;
+  const isFar = known > fetchedIndex + nearEntriesMax || appliedIndex < fetchedIndex;
+  const isBehind = (state.unapplied?.ms ?? 0) >= behindMs || (state.isBehind && isFar);
   if (isBehind === state.isBehind) return;
   state.isBehind = isBehind;
+  const fetched =
+    fetchedIndex > appliedIndex ? `; entries up to ${fetchedIndex} are fetched and wait to be applied` : "";
   const text = isBehind
-    ? `behind the cluster: at index ${appliedIndex} of ${known}`
+    ? `behind the cluster: at index ${appliedIndex} of ${known}${fetched}`
     : `caught up at index ${appliedIndex}`;
   state.effects.push({ kind: "note", level: isBehind ? "warn" : "info", text });
+}
+
+function lagAfter(lag: Lag | undefined, reached: number, known: number, passedMs: number): Lag | undefined {
+  if (lag !== undefined && reached < Math.min(lag.index, known)) return { index: lag.index, ms: lag.ms + passedMs };
+  return reached < known ? { index: known, ms: 0 } : undefined;
 }
 
 /** Opens or closes the session. */
 function chooseWay(state: CatchUp, position: Position, now: number): void {
   const { stage, lag, knownIndex = 0, effects } = state;
   const session = sessionOf(state);
-  const isFar = session !== undefined && knownIndex > position.appliedIndex + nearEntriesMax;
-  const isSyncSlow = lag !== undefined && lag.waitedMs >= syncMs;
+  const isFar = session !== undefined && knownIndex > (position.fetchedIndex ?? position.appliedIndex) + nearEntriesMax;
+  const isSyncSlow = lag !== undefined && lag.ms >= syncMs;
   const isDownloading = stage.kind === "fetchingSnapshot" && stage.transfer.chosen !== undefined;
   const needsSession = position.needsLearner || isSyncSlow || isFar || isDownloading;
   // SYNC has brought a change that the learner has not seen.

@@ -8,6 +8,7 @@ import { standbyClientOf, whyUnchangeable } from "../../wire/configuration.ts";
 import { quorumOf } from "../../wire/quorum.ts";
 import type { ClientId, Configuration, NodeId, RequestId } from "../../wire/types.ts";
 import { isActive } from "../change.ts";
+import { appliedIndexOf } from "../pacing/backlog.ts";
 import type { Event as CoreEvent } from "../protocol.ts";
 import { type State as Core, commitIndexOf } from "../state.ts";
 import { type CatchUp, catchUp, createCatchUp, sessionOf } from "./catch-up.ts";
@@ -39,8 +40,7 @@ export type NodeCatchUp = {
   noted: { readonly text: string; readonly at: number } | undefined;
 };
 
-/** No more entries are requested while the state machine has so much work ahead, in microseconds, or so many answers wait. */
-const aheadWorkMax = 1_000_000;
+/** No more entries are requested while so many answers wait for the core. */
 const waitingMax = 4;
 /** After so many SYNC requests without a useful answer, a validator also asks as a learner: its peers may all have been replaced. */
 const failuresMin = 3;
@@ -87,8 +87,9 @@ function positionOf({ state, waiting, farewell }: NodeCatchUp, core: Core): Posi
   return {
     committed: { index: tail.base, hash: tail.baseHash },
     inForce: { configuration, origin },
-    appliedIndex: tail.base,
-    hasRoom: backlog.committedWork < aheadWorkMax && waiting.length < waitingMax,
+    appliedIndex: appliedIndexOf(backlog, tail.base),
+    fetchedIndex: tail.base,
+    hasRoom: waiting.length < waitingMax,
     needsLearner: !isActive(core) || isLost,
     syncIndex: knownIndex(core),
     isRetired: farewell !== undefined,
@@ -102,7 +103,8 @@ function sayReady(node: NodeCatchUp, core: Core, now: number, isReachedBy: IsRea
   const session = sessionOf(node.state);
   if (session === undefined || joining?.join.includes(self) !== true || joining.ready.includes(self)) return [];
   const reported = reportedCommitIndex(session.members.reports, core);
-  if (reported === undefined || commitIndexOf(core) + nearEntriesMax < reported) return [];
+  if (reported === undefined || appliedIndexOf(core.backlog, commitIndexOf(core)) + nearEntriesMax < reported)
+    return [];
   if (!isReachable(core.configuration, (id) => id === self || isReachedBy(id))) return [];
   if (node.ready?.base === base && now < node.ready.at + session.config.reportMs) return [];
   node.ready = { base, at: now };

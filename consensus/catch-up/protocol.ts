@@ -65,6 +65,8 @@ export type Position = {
   readonly committed: ChainPoint;
   readonly inForce: InForce;
   readonly appliedIndex: LogIndex;
+  /** For a node, which fetches ahead of its state machine: the last committed entry that it has. Default: `appliedIndex`. */
+  readonly fetchedIndex?: LogIndex;
   /** False stops further requests for entries. */
   readonly hasRoom: boolean;
   /** True if it gets no entries as a validator. */

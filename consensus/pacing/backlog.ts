@@ -8,6 +8,8 @@
  */
 import type { Segment } from "../../wire/entries.ts";
 import type { ClientId, LogIndex } from "../../wire/types.ts";
+import type { Effect } from "../protocol.ts";
+import { type ApplierGate, createApplierGate, passCommitted, passMore } from "./applier-gate.ts";
 import { type CommandPool, clientOf } from "./command-pool.ts";
 import { acknowledgedWorkMax, aheadWorkMax, overloadWorkMin, paceMax, paceMin } from "./limits.ts";
 import { workIn } from "./log-work.ts";
@@ -24,6 +26,7 @@ type Run = {
 };
 
 export type Backlog = {
+  readonly gate: ApplierGate;
   /** Committed entries that are not reported as applied. */
   committed: Run[];
   committedWork: number;
@@ -36,8 +39,8 @@ const reportedWorkMin = 5000;
 /** With at least this much work ahead, the node's state machine counts as behind. */
 const behindWorkMin = 25_000;
 
-export function createBacklog(): Backlog {
-  return { committed: [], committedWork: 0, proposed: [] };
+export function createBacklog(applierBytesMax?: number): Backlog {
+  return { gate: createApplierGate(applierBytesMax), committed: [], committedWork: 0, proposed: [] };
 }
 
 /** Adds a batch that this node has proposed as leader. */
@@ -45,16 +48,16 @@ export function addProposed({ proposed }: Backlog, end: LogIndex, work: number):
   proposed.push({ end, work });
 }
 
-/** Adds entries that go to the applier now. Returns true if it should report when it has applied them. */
+/** Adds entries that were just committed, and returns the effects that pass them to the applier. */
 export function addCommitted(
   backlog: Backlog,
   pool: CommandPool,
   segments: readonly Segment[],
   acknowledged: LogIndex,
-): boolean {
+): Effect[] {
   const first = segments[0]?.first;
   const last = segments.at(-1);
-  if (first === undefined || last === undefined) return false;
+  if (first === undefined || last === undefined) return [];
   const expected = new Map<number, number>();
   for (const { entries } of segments) {
     for (const [client, work] of workIn(pool, entries).byClient)
@@ -66,19 +69,19 @@ export function addCommitted(
   backlog.committed.push({ first, end, work, expected, isAcknowledged: first <= acknowledged });
   backlog.committedWork += work;
   backlog.proposed = backlog.proposed.filter((batch) => batch.end > end);
-  return backlog.committedWork >= reportedWorkMin;
+  return passCommitted(backlog.gate, segments, { work, wantsReport: backlog.committedWork >= reportedWorkMin });
 }
 
 /**
  * Removes the entries up to `index`, which the applier has applied. `spent` is the time that each client's commands
- * took since its last report.
+ * took since its last report. Returns the effects that give it more.
  */
 export function removeApplied(
   backlog: Backlog,
   pool: CommandPool,
   index: LogIndex,
   spent: readonly (readonly [ClientId, number])[],
-): void {
+): Effect[] {
   const done = backlog.committed.filter(({ end }) => end <= index);
   backlog.committed = backlog.committed.filter(({ end }) => end > index);
   backlog.committedWork = backlog.committed.reduce((sum, { work }) => sum + work, 0);
@@ -86,6 +89,7 @@ export function removeApplied(
     const expected = done.reduce((sum, run) => sum + (run.expected.get(id) ?? 0), 0);
     if (expected > 0) learnPace(clientOf(pool, id), took, expected);
   }
+  return passMore(backlog.gate, index);
 }
 
 /** After so much work, a new measurement counts as much as the earlier ones. */
@@ -121,6 +125,12 @@ export function mustWait({ committedWork, proposed }: Backlog): boolean {
 /** True while this node's own state machine is busy. */
 export function applierIsBehind({ committedWork }: Backlog): boolean {
   return committedWork > behindWorkMin;
+}
+
+/** How far the state machine has come, apart from a few milliseconds of work. */
+export function appliedIndexOf(backlog: Backlog, commitIndex: LogIndex): LogIndex {
+  const [oldest] = backlog.committed;
+  return oldest !== undefined && applierIsBehind(backlog) ? ((oldest.first - 1) as LogIndex) : commitIndex;
 }
 
 /**

@@ -155,9 +155,10 @@ test("the pause also applies to queries that wait for an index", (t) => {
   for (let client = 1; client <= 5; client++) ask(state, client, 1, 3);
   apply(state, 1, 6);
   t.is(clock.now, 1010);
-  t.deepEqual(answers(state), ["sender: 1 1 at 3: 3,1"]);
-  clock.now += 30;
-  t.deepEqual(answers(state), ["sender: 2 1 at 6: 6,1"]);
+  ask(state, 1, 2, 7);
+  apply(state, 7, 2);
+  t.is(clock.now, 1010);
+  t.deepEqual(answers(state), ["sender: 1 1 at 3: 3,1", "sender: 2 1 at 8: 8,1"]);
 });
 
 test("a query for a client's used request numbers is answered at once, even if its own number is used", (t) => {
@@ -175,3 +176,29 @@ test("a query for a client's used request numbers is answered at once, even if i
     t.deepEqual(done, { to: "receiver", mail: { kind: "queried", client: client as ClientId } });
   }
 });
+
+for (const heavy of [1, 5]) {
+  test(`next to ${heavy} clients with expensive queries, a cheap one waits for one turn, and commands keep most of the time`, (t) => {
+    const echo = echoMachine();
+    let [now, spentMs, longestMs, askedAt] = [0, 0, 0, 0];
+    const query = (question: Uint8Array): Uint8Array => {
+      if (question[0] === 1) [now, spentMs] = [now + 55, spentMs + 55];
+      return echo.query(question);
+    };
+    const state = start({ checkpointEvery: 1_000_000 }, { ...idleIo, machine: { ...echo, query }, now: () => now });
+    let request = 0;
+    const post = (client: number, cost: number): void => {
+      const asked = { client: client as ClientId, request: ++request as RequestId, index: 0 as LogIndex };
+      receive(state, { kind: "query", query: { ...asked, question: Uint8Array.of(cost) } });
+    };
+    for (post(0, 0); now < 24_000; now += 5) {
+      for (let client = 1; client <= heavy; client++) post(client, 1);
+      if (!answers(state).some((text) => text.startsWith("sender: 0 "))) continue;
+      longestMs = Math.max(longestMs, now - askedAt);
+      askedAt = now;
+      post(0, 0);
+    }
+    t.true(askedAt > 23_000 && longestMs <= 65 * (heavy + 1), `${longestMs} ms`);
+    t.true(spentMs > 0.15 * now && spentMs < 0.3 * now, `${spentMs} ms`);
+  });
+}

@@ -80,7 +80,11 @@ test("the sender signs for a configuration only once the log has it, and consens
 
 test("the log passes a configuration on after its sync, behind the votes that waited for it", (t) => {
   const written: Write[] = [];
-  const store = { write: (writes: readonly Write[]) => written.push(...writes), committedChunk: () => undefined };
+  const store = {
+    write: (writes: readonly Write[]) => written.push(...writes),
+    read: () => [],
+    committedChunk: () => undefined,
+  };
   const state = log.start({ chunkCommandsMax: 10 }, { store });
   const release = [{ kind: "body", to: "everyone", body: vote(0, 5) }] as const;
   t.deepEqual(log.receive(state, { kind: "write", write: { term: 2 as Term }, release }), []);

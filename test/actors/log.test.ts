@@ -27,6 +27,7 @@ function logBench(t: Parameters<typeof folderFor>[0], chunkCommandsMax = 100): B
         store.write(writes);
         events.push("durable");
       },
+      read: () => [],
       committedChunk: (from, commandsMax) => {
         events.push(`chunk from ${from}`);
         return store.committedChunk(from, commandsMax);

@@ -35,6 +35,7 @@ type Validator = {
   readonly node?: number;
   /** Like a node before 0.3, it does not know bound questions. */
   readonly isOld?: boolean;
+  readonly delayMs?: number;
   /** It first sends the answer to another process's question with the same number. */
   readonly answersOthers?: boolean;
 };
@@ -65,7 +66,7 @@ function setUp(t: ExecutionContext, validators: readonly Validator[]): { queries
     const { request, index, question: given } = opened.value.body.value;
     if (sameBytes(given, numbersQuestion)) return;
     asked[id]?.push(index);
-    await undefined;
+    await (validator.delayMs && delay(validator.delayMs));
     const isAhead = index > validator.at();
     const until = performance.now() + 100;
     while (validator.at() < index && performance.now() < until) await delay(1);
@@ -182,6 +183,16 @@ test("answers to another process's question with the same number do not count", 
     four(() => 42).map((one) => ({ ...one, answersOthers: true })),
   );
   t.deepEqual([...(await ask(queries, question, {})).outcome], [42]);
+});
+
+test("answers count although later rounds have begun", async (t) => {
+  const { queries, asked } = setUp(
+    t,
+    four(() => 42).map((one) => ({ ...one, delayMs: 1500 })),
+  );
+  t.is((await ask(queries, question, { signal: AbortSignal.timeout(60_000) })).index, 42);
+  t.true((asked[0]?.length ?? 0) >= 2);
+  t.is(queries.rounds.size + queries.late.size + queries.waiting.size, 0);
 });
 
 test("validators before 0.3 are asked again in the plain form, which later queries use at once", async (t) => {

@@ -89,6 +89,7 @@ export function createDisk({ configuration, origin }: InForce, atomicity: Atomic
     write: (writes) => {
       for (const write of writes) take(disk, write);
     },
+    read: (from, to) => slice(disk, from, to),
     committedChunk: (from, commandsMax) => committedChunk(disk, from, commandsMax),
     durable: () => {
       const { kept, displaced, base } = disk;

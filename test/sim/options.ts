@@ -21,6 +21,9 @@ export type Options = {
   readonly batchCommandsMax: number;
   readonly chunkCommandsMax: number;
 
+  /** Bytes of commands that an applier may have; more wait on the disk. Default: as in real nodes, which no run reaches. */
+  readonly applierBytesMax?: number;
+
   /** N01: of frames. */
   readonly loss: number;
   /** How long each frame is on its way at least. */

@@ -3,6 +3,7 @@ import test from "ava";
 import { calm } from "./options.ts";
 import { runSchedules, sum } from "./run-schedules.ts";
 import { simulate } from "./simulation.ts";
+import type { Invariant } from "./world.ts";
 
 test("25 schedules keep every invariant and heal", async (t) => {
   const reports = await runSchedules(1, 25);
@@ -13,6 +14,21 @@ test("25 schedules keep every invariant and heal", async (t) => {
   t.true(sum(reports, (report) => report.commands) > 900);
   t.true(sum(reports, (report) => report.clients.restarts) > 20);
   t.true(sum(reports, (report) => report.clients.tooOld) > 0);
+});
+
+test("entries that an applier has no room for reach it from the disk, in order", (t) => {
+  let reads = 0;
+  const watch = [
+    {
+      name: "reads",
+      onStep: (_, __, ___, mail) => {
+        reads += Number(mail.kind === "applyStored");
+      },
+    } satisfies Invariant,
+  ];
+  for (const seed of [1, 2, 3, 5, 8])
+    t.is(simulate({ seed, options: { applierBytesMax: 16, burst: 60 }, watch }).failure, undefined);
+  t.true(reads > 50, `${reads}`);
 });
 
 test("a validator in an earlier configuration catches up, although the next certificate is many messages away", (t) => {

@@ -105,6 +105,7 @@ type TimingOrSize =
   | "electionTimeoutTicksMax"
   | "candidateDelayTicks"
   | "fairnessTimeoutTicks"
+  | "applierBytesMax"
   | "windowBatches"
   | "batchDelayTicks"
   | "batchCommandsMax";

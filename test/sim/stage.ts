@@ -238,6 +238,7 @@ function coreOf(options: Options): Surroundings["core"] {
     fairnessTimeoutTicks: options.fairnessTicks,
     windowBatches: options.windowBatches,
     batchDelayTicks: 1,
+    ...(options.applierBytesMax !== undefined && { applierBytesMax: options.applierBytesMax }),
     batchCommandsMax: options.batchCommandsMax,
   };
 }
