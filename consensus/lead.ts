@@ -168,7 +168,10 @@ export function onNack(state: State, nack: Nack): Effect[] {
   if (!wants(state, role, nack) || !mayAnswer(state, nack.node)) return [];
   chargeAnswer(state, nack.node);
   if (nack.commitIndex < tail.base && !isOnItsWay) {
-    return [{ kind: "serve", to: nack.node, fromIndex: (nack.commitIndex + 1) as LogIndex }];
+    const serve: Effect = { kind: "serve", to: nack.node, fromIndex: (nack.commitIndex + 1) as LogIndex };
+    if (nack.commitIndex >= tail.recent.from) return [serve];
+    // Only a proven leader can show it how far the log goes, so that it asks for the rest by itself.
+    return [serve, sendAppend(state, [nack.node], lastIndex(tail), lastHash(tail), undefined, role.proof)];
   }
   const from = agrees ? nack.lastIndex : (Math.min(nack.commitIndex, lastIndex(tail)) as LogIndex);
   return resume(state, nack.node, from, role.proof);
