@@ -250,10 +250,9 @@ test("a follower that is far behind gets heartbeats only, and entries again once
     const value = { term: 4 as Term, node: 3 as NodeId, lastIndex: index, lastHash, commitIndex: index };
     return step(state, { kind: "nack", value });
   };
-  t.deepEqual(
-    complain(5 as LogIndex).map(({ kind }) => kind),
-    ["serve"],
-  );
+  const help = complain(5 as LogIndex);
+  t.is(help[0]?.kind, "serve");
+  t.deepEqual(messages(help.slice(1)), ["AE(4, 20000+0, EP) to 3"], "so that it asks for the rest by itself");
   t.deepEqual(propose(1000), ["AE(4, 20000+1000) to 1,2"]);
   ticks(state, 3);
   propose(1000);
