@@ -39,6 +39,8 @@ export type NodeProcess = {
   readonly failed: Promise<string>;
   /** The reason as soon as the node has failed, also during a stop, or was stopped while it was stuck. */
   readonly failure: () => string | undefined;
+  /** Whether the store is in the middle of a write. */
+  readonly waitsForDisk: () => boolean;
 };
 
 /**
@@ -69,6 +71,7 @@ export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<N
   let control: Closable | undefined;
   let http: Closable | undefined;
   const showReplay = progressOf(logger);
+  const diskWait = new Int32Array(new SharedArrayBuffer(4));
   try {
     control = await serveControl(controlPath(config.node.data), status);
     http = await openHttp(config, setup.value, () => status("brief"), logger);
@@ -85,7 +88,7 @@ export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<N
         showReplay(applied, total);
       },
     };
-    node = await startLastingNode(setup.value, events, stop);
+    node = await startLastingNode({ ...setup.value, diskWait }, events, stop);
   } catch (error) {
     await Promise.all([control?.close(), http?.close()]);
     lock.value.release();
@@ -133,7 +136,11 @@ export async function runNode(config: NodeConfig, stop?: AbortSignal): Promise<N
     await stopNode();
     return error.message;
   });
-  return { ok: true, value: { addresses: running.addresses, stop: stopNode, failed, failure: () => failure } };
+  const waitsForDisk = (): boolean => Atomics.load(diskWait, 0) === 1;
+  return {
+    ok: true,
+    value: { addresses: running.addresses, stop: stopNode, failed, failure: () => failure, waitsForDisk },
+  };
 }
 
 /** The node, the reason why it did not start, or "stopped" if it was stopped during its start. */

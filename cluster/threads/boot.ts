@@ -24,6 +24,8 @@ export type NodeSetup = {
   readonly storeFile: string;
   /** The store may be new: this node's key was never used. */
   readonly createStore: boolean;
+  /** Shared between threads: its one number is 1 while the store waits for the disk. */
+  readonly diskWait?: Int32Array;
   /** The committed entry with which an empty log begins (files/first-start.ts). */
   readonly firstWrite: Write | undefined;
   readonly listenPeers: string;

@@ -35,6 +35,13 @@ function measuredWrite(store: Store, durations: Histogram, onDurable: (write: Wr
   };
 }
 
+/** A thread cannot answer while it waits for the disk, so it says so beforehand. */
+function withDiskWait(diskWait: Int32Array | undefined, work: () => void): void {
+  if (diskWait !== undefined) Atomics.store(diskWait, 0, 1);
+  work();
+  if (diskWait !== undefined) Atomics.store(diskWait, 0, 0);
+}
+
 /** What a write makes durable (see cluster/files/reached.ts). */
 function reachedAfter(before: Required<Reached>, { term, commit, base, configured }: Write): Required<Reached> {
   const origin = configured?.origin;
@@ -91,9 +98,10 @@ export function host({ setup, ports, notes }: Boot): LogControl {
       store = opened.value;
       if (setup.firstWrite !== undefined && store.lastIndex === (setup.origin?.index ?? 0))
         store.write([setup.firstWrite]);
-      const write = measuredWrite(store, syncs, (written) => {
+      const measured = measuredWrite(store, syncs, (written) => {
         durable = reachedAfter(durable, written);
       });
+      const write: Store["write"] = (writes) => withDiskWait(setup.diskWait, () => measured(writes));
       state = start({ chunkCommandsMax }, { store: { ...store, write } });
       return loadStore(store);
     },
@@ -134,8 +142,10 @@ export function host({ setup, ports, notes }: Boot): LogControl {
       // The last writes of consensus may still be in the mailbox.
       if (state !== undefined) shell.drain();
       shell.close();
-      store?.flush();
-      store?.close();
+      withDiskWait(setup.diskWait, () => {
+        store?.flush();
+        store?.close();
+      });
     },
   };
 }

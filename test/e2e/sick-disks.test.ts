@@ -30,6 +30,7 @@ const table: Readonly<Record<"node" | "gateway", readonly Row[]>> = {
     ["ledger.sqlite*", "full", "ends"],
     ["ledger.sqlite*", "failing", "ends"],
     ["ledger.sqlite", "failing", "ends", "stop"],
+    ["ledger.sqlite", "hung", "ends", "stop"],
   ],
   gateway: [
     ["text.log", "full", "works", "start"],
