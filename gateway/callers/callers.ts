@@ -49,6 +49,8 @@ export type Callers = {
   byHash: ReadonlyMap<string, Named>;
   /** Of the file when it was last read. */
   stamp: string;
+  /** That read failed, perhaps by a passing fault of the disk. It is repeated, so that no revocation is missed. */
+  isUnread: boolean;
 };
 
 const never = endOfStreams().signal;
@@ -75,6 +77,7 @@ export async function openCallers(
     timer: setInterval(() => tick(callers), callersLookMs).unref(),
     byHash: new Map(),
     stamp: "",
+    isUnread: false,
   };
   if (oidc !== undefined) callers.unnamed.abort();
   setNamed(callers, caller);
@@ -156,20 +159,22 @@ function setNamed(callers: Callers, settings: readonly CallerConfig[]): void {
 }
 
 function tick(callers: Callers): void {
-  followFile(callers);
+  followFile(callers, callers.isUnread);
   const now = performance.now();
   for (const [name, at] of callers.restedAt) if (at <= now) callers.restedAt.delete(name);
 }
 
 /** Runs before each request, so that a token is valid, or revoked, as soon as the file says so. */
-function followFile(callers: Callers): void {
+function followFile(callers: Callers, isRetry = false): void {
   const { source } = callers;
   const stamp = source === undefined ? "" : stampOf(source.file);
-  if (source === undefined || stamp === callers.stamp) return;
+  const isNew = stamp !== callers.stamp;
+  if (source === undefined || !(isNew || isRetry)) return;
   callers.stamp = stamp;
   const read = source.read();
+  callers.isUnread = !read.ok;
   if (read.ok) setNamed(callers, read.value.caller ?? []);
-  else callers.warn(`the callers stay as they were, since the configuration cannot be used: ${read.reason}`);
+  else if (isNew) callers.warn(`the callers stay as they were, since the configuration cannot be used: ${read.reason}`);
 }
 
 function stampOf(file: string): string {

@@ -6,7 +6,9 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { connect } from "../../client/index.ts";
+import { readGatewayConfig } from "../../cluster/gateway-config.ts";
 import { indexesOf } from "../../gateway/access-log.ts";
+import { closeCallers, identify, openCallers } from "../../gateway/callers/callers.ts";
 import { readGenesis } from "../../sdk/genesis.ts";
 import { openLedger, signCall } from "../../sdk/index.ts";
 import { signCommand, signGreeting } from "../../sdk/sign.ts";
@@ -221,6 +223,21 @@ test.serial(
     for (const given of [token, undefined]) t.is((await ask("/v1/accounts", { token: given })).status, 401);
   },
 );
+
+test.serial("a revocation holds although the first reads of the file fail", async (t) => {
+  const own = writeConfig(join(dir, "flaky"), join(dir, "client1/config.toml"));
+  const headers = { authorization: `Bearer ${await tokenFor(own, "gone", "--scope", "read")}` };
+  const config = () => readGatewayConfig(own, {}, {});
+  let failures = 2;
+  const read = () => (failures-- > 0 ? ({ ok: false, reason: "EIO" } as const) : config());
+  const before = accepted(config());
+  t.is((await runJunoHere(["gateway", "revoke", "gone", "--config", own])).code, 0);
+  const warnings: string[] = [];
+  const callers = await openCallers(before, { file: own, read }, (text) => warnings.push(text));
+  t.teardown(() => closeCallers(callers));
+  await eventually("the refusal", async () => "code" in (await identify(callers, undefined, headers)) || undefined);
+  t.is(warnings.length, 1);
+});
 
 test.serial("each caller has its own rate, and a batch counts with all its commands", async (t) => {
   const [slow, other] = [await name("slow", "demo", "--rate", "1"), await name("fast", "read")];
