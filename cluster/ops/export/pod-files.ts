@@ -122,7 +122,7 @@ function filesOfGateway(
 ): Checked<Files> {
   const read = readGatewayConfig(file, {}, {});
   if (!read.ok) return read;
-  const { gateway } = read.value;
+  const { gateway, oidc, caller = [] } = read.value;
   const client = readClientConfig(gateway.client, {}, {});
   if (!client.ok) return client;
   const { client: member, tls } = client.value;
@@ -132,6 +132,8 @@ function filesOfGateway(
   if (!key.ok) return key;
   const token = tokenOf(keyFile, member.passphraseCommand);
   if (!token.ok) return token;
+  // The shared token allows everything, so a gateway that names its callers gets one only if it has one already.
+  const isShared = gateway.tokenFile !== undefined || (oidc === undefined && caller.length === 0);
   const config = renderGatewayConfig({
     ...read.value,
     gateway: {
@@ -140,7 +142,7 @@ function filesOfGateway(
       client: "client.toml",
       data: "data",
       flood: false,
-      tokenFile: "token",
+      ...(isShared && { tokenFile: "token" }),
       hosts: [...new Set([...gateway.hosts, ...serviceHosts])],
     },
     node: nodes.map(({ id }) => ({ id, http: `http://${hostOf(id)}:${ports.http}`, tokenFile: `node${id}-token` })),
@@ -153,7 +155,7 @@ function filesOfGateway(
     }),
     ...shared,
     "key.pem": key.value,
-    token: token.value,
+    ...(isShared && { token: token.value }),
   };
   const tokens = nodes.map(({ id, files: own }) => [`node${id}-token`, own["http-token"] ?? ""] as const);
   return { ok: true, value: { ...files, ...Object.fromEntries(tokens) } };
@@ -169,7 +171,7 @@ function keyInForce(own: KeyPlace & { readonly id: number }, members: readonly M
 function refuseTls(file: string): Checked<never> {
   return {
     ok: false,
-    reason: `${file}: has a section [tls], whose certificate names the member's present host; export a cluster without it`,
+    reason: `${file}: has a section [tls], whose certificate names the member's present host; export a cluster without it, as init makes by default and found card with --no-tls`,
   };
 }
 

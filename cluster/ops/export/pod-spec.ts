@@ -21,7 +21,8 @@ const folder = "/juno";
  * A node refuses a key that others can read, and Kubernetes mounts Secrets readable for the pod's group, so the files are copied with their
  * own rights. The permit counts for an empty volume only. Paths are relative to the working folder.
  *
- * The key may have been rotated in the volume. So it and the known members are replaced only by a key that no Secret had before.
+ * The key may have been rotated in the volume. So it and the known members are replaced only by a key that no Secret had before,
+ * or by a new file of the same key. Encrypting a key changes its file, but not the line with its public key.
  */
 export const copyScript: string = `set -e
 if [ ! -e ${volumeName}/key.pem ] && [ -e first-start/key.pem.unused ]; then
@@ -29,8 +30,11 @@ if [ ! -e ${volumeName}/key.pem ] && [ -e first-start/key.pem.unused ]; then
 fi
 seen=${volumeName}/copied-keys
 sum=$(sha256sum < secret/key.pem)
+public=$(grep '^Public key' secret/key.pem || echo "$sum")
 is_new_key=false
-if [ -e $seen ] && ! grep -qxF "$sum" $seen; then is_new_key=true; fi
+if [ -e $seen ] && ! grep -qxF "$sum" $seen; then
+  if ! grep -qxF "$public" $seen || grep -qsxF "$public" ${volumeName}/key.pem; then is_new_key=true; fi
+fi
 for file in secret/*; do
   name=$(basename "$file")
   case $name in key.pem | configuration.json)
@@ -38,7 +42,7 @@ for file in secret/*; do
   esac
   install -m 600 "$file" ${volumeName}/
 done
-grep -qsxF "$sum" $seen || echo "$sum" >> $seen
+for line in "$sum" "$public"; do grep -qsxF "$line" $seen || echo "$line" >> $seen; done
 `;
 
 export function podSpec({ image, verb, secretName, httpPort, firstStart, claimName }: Pod): object {

@@ -86,6 +86,29 @@ test("a key that was rotated in the volume stays, until a Secret brings a new on
   for (const _ of [1, 2]) t.deepEqual(startWith("first"), ["rotated", "rotated", "first"]);
   t.deepEqual(startWith("third"), ["third", "third", "third"]);
   t.deepEqual(startWith("first"), ["third", "third", "first"]);
+
+  const [clear, encrypted, again] = ["clear", "encrypted", "again"].map((form) => `Public key: fourth\n${form}`) as [
+    string,
+    string,
+    string,
+  ];
+  for (const form of [clear, encrypted]) t.is(startWith(form)[0], form);
+  write(join(pod, "files"), filesOf("Public key: fifth"));
+  t.is(startWith(again)[0], "Public key: fifth", "a new file of a former key");
+});
+
+test("a gateway with named callers gets no token that allows everything", async (t) => {
+  const layout = await newCluster(t);
+  const text = readFileSync(layout.gateway, "utf8");
+  const oidc = '[oidc]\nissuer = "https://a.example"\naudience = "b"\njwksUrl = "https://a.example/keys"';
+  for (const more of ["", oidc, '[[caller]]\nname = "shop"\nscopes = ["read"]']) {
+    writeFileSync(layout.gateway, `${text}\n${more}\n`);
+    const { gateway = {} } = accepted(podFiles(layout));
+    const pod = temporaryFolder(t);
+    write(pod, gateway);
+    const { tokenFile } = accepted(readGatewayConfig(join(pod, "config.toml"), {}, {})).gateway;
+    t.deepEqual([tokenFile !== undefined, "token" in gateway], [more === "", more === ""]);
+  }
 });
 
 test("the pods are those of the present members, and each passes the checks of a start", async (t) => {
