@@ -12,6 +12,7 @@ import { newestRules } from "../../hopper/ir/rules.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { isInPath } from "../cluster/ops/export/exported-cluster.ts";
 import { accepted, reasonOf } from "../cluster/reason-of.ts";
+import { temporaryFolder } from "../cluster/temporary-folder.ts";
 import { clusterOf, oneThread } from "./cluster-processes.ts";
 
 const softHsm = "/usr/lib/softhsm/libsofthsm2.so";
@@ -69,6 +70,21 @@ test.serial("members run with encrypted keys, and rotation keeps them encrypted"
     t.regex(read(`${name}/key.pem`), /BEGIN ENCRYPTED PRIVATE KEY/);
   }
   await inCluster(t, 0, "send", "CreateAccount a", "--timeout", "60");
+});
+
+test.serial("a recovery keeps the keys of clients and admins encrypted, and warns of the nodes'", async (t) => {
+  t.timeout(120_000);
+  const successor = join(temporaryFolder(t), "successor");
+  await inCluster(t, 0, "backup", "node0", at("backup.sqlite"));
+  const recover = ["recover", at("backup.sqlite"), "--genesis", at("genesis.json"), "--dir", successor, "-n", "1"];
+  t.regex(await juno(t, 1, ...recover), /passphraseCommand ended .* absolute paths/);
+  writeFileSync(join(successor, "passphrase"), read("passphrase"));
+  t.regex(await juno(t, 0, ...recover), /the new nodes' keys are not encrypted/);
+  for (const name of ["client0", "admin0"]) {
+    const [old, carried] = [at(`${name}/key.pem`), join(successor, name, "key.pem")];
+    t.regex(readFileSync(carried, "utf8"), /BEGIN ENCRYPTED PRIVATE KEY/);
+    t.is(await juno(t, 0, "keys", "show", carried), await juno(t, 0, "keys", "show", old));
+  }
 });
 
 withOpenssl("OpenSSL opens the keys, and accepts the certificates in its strict mode", (t) => {

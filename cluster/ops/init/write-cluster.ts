@@ -6,6 +6,7 @@ import { type AdminConfig, renderAdminConfig } from "../../admin-config.ts";
 import { type ClientConfig, renderClientConfig } from "../../client-config.ts";
 import { because } from "../../files/because.ts";
 import { type ClusterLayout, layoutOf } from "../../files/cluster-layout.ts";
+import { isTemporary } from "../../files/encrypted-key.ts";
 import { permitFirstStart } from "../../files/first-start.ts";
 import { flawOfFounding, renderGenesis } from "../../files/genesis-file.ts";
 import { type StoredKey, writeKeyFile } from "../../files/key-file.ts";
@@ -93,9 +94,14 @@ export async function writeCluster(
     return { ok: true, value: layout };
   } catch (error) {
     for (const path of [layout.genesis, ...targets]) rmSync(path, { recursive: true, force: true });
-    return { ok: false, reason: `${because(error)}; choose another folder` };
+    return {
+      ok: false,
+      reason: error instanceof NoPassphrase ? error.message : `${because(error)}; choose another folder`,
+    };
   }
 }
+
+class NoPassphrase extends Error {}
 
 type Addresses = NodeUrls & { readonly id: number };
 
@@ -124,6 +130,8 @@ function writeMember(
   mkdirSync(folder, { mode: 0o700 });
   const key = join(folder, "key.pem");
   const written = writeKeyFile(key, pair.secretSeed, name, pair.passphraseCommand);
+  if (isTemporary(written) && !written.ok)
+    throw new NoPassphrase(`${written.reason}. It runs in this new folder, so let it name files by absolute paths`);
   if (!written.ok) throw new Error(written.reason);
   writeFileSync(join(folder, "config.toml"), config, { flag: "wx" });
   return key;

@@ -152,6 +152,8 @@ async function writeSuccessor(options: RecoverOptions, plan: Plan): Promise<Chec
   for (const flaw of options.flaws) onWarning(flaw);
   if (nodeConfigs.length === 0)
     onWarning("no node's config.toml is here: set keepEntries and other settings again, and add --tls if it was on");
+  if (nodeConfigs.some(({ node }) => node.passphraseCommand !== undefined))
+    onWarning(`the new nodes' keys are not encrypted: set passphraseCommand for each, and run ${juno} keys encrypt`);
   const settings = {
     ...options,
     gateway: false,
