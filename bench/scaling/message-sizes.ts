@@ -1,6 +1,8 @@
 /** Sizes of the messages that carry a command, measured on real messages. */
+
+import { encodeTrailer } from "../../wire/answer-trailer.ts";
 import { encodeEnvelope, encodeSigned } from "../../wire/envelope.ts";
-import { encodeResponse, putResult, resultBytesOver } from "../../wire/results.ts";
+import { putResult, responseToSeal, resultBytesOver } from "../../wire/results.ts";
 import type { Body, ClientId, Digest, LogIndex, NodeId, RequestId, Signature, Term } from "../../wire/types.ts";
 import { startBenchMachine } from "../harness/bench-machine.ts";
 import { benchCluster, signedCommand } from "../harness/signed-commands.ts";
@@ -64,7 +66,8 @@ function responseBytes(count: number): number {
   const results = new Uint8Array(count * (outcome.length + resultBytesOver));
   let at = 0;
   for (let row = 0; row < count; row++) at = putResult(results, at, request, index, outcome);
-  const signed = encodeResponse(benchCluster, node, client, results.subarray(0, at), true);
+  const trailer = encodeTrailer(node, Array(count).fill(0));
+  const signed = responseToSeal(benchCluster, node, client, results.subarray(0, at), true, trailer).signed;
   return 8 + encodeEnvelope(signed, signature).length;
 }
 

@@ -159,7 +159,11 @@ function bodyText(words: State, { $case, value }: Body): string {
       return `SYNC ${chain(prevIndex, prevHash)} + ${listed(entries)}, ${certificate} ${point(end?.value)}`;
     }
     case "commandResponse":
-      return value.results.map(({ request, index }) => `request ${request} took effect at #${index}`).join(", ");
+      // The last row is the trailer.
+      return value.results
+        .slice(0, -1)
+        .map(({ request, index }) => `request ${request} took effect at #${index}`)
+        .join(", ");
     default:
       return $case;
   }
