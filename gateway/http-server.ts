@@ -8,6 +8,7 @@ import { type Caller, endOf, hasEnded, type NoCaller, nobody } from "./callers/c
 import { hasKind, lackOf } from "./callers/scopes.ts";
 import { corsHeaders, flawOfOrigin, type Guards } from "./guards.ts";
 import { bodyBytesMax, connectionsMax, headerBytesMax, requestMs, streamsMax } from "./limits.ts";
+import { forEventSource, serverSent } from "./routes/event-stream.ts";
 import { createRouter, type Match, matchRoute } from "./routes/match-route.ts";
 import { problem } from "./routes/problems.ts";
 import { type Answer, plainText, type RawCall, type ServedRoute } from "./routes/route.ts";
@@ -67,6 +68,7 @@ export async function serve(options: ServerOptions): Promise<HttpServer> {
     };
     if (route?.scope !== "open") onAccess({ ...access, ...found });
     onIndexes = (late) => void (late.index !== undefined && onAccess({ ...access, ...late, late: true }));
+    if (method === "GET" && headers.accept === serverSent.type) answer = forEventSource(answer);
     const until = isWhole(answer.content) ? undefined : visit.caller && endOf(visit.caller);
     return { ...answer, headers: { ...corsHeaders(guards, headers), ...answer.headers }, ...(until && { until }) };
   };

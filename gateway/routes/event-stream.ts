@@ -50,8 +50,10 @@ export function gone(first: LogIndex): Answer {
   return problem("gone", `the first entry here is ${first}`, { first });
 }
 
-/** An EventSource gives up forever at any status but 200. After a stream that ends, it connects again. */
-export function tryAgain({ content }: Answer): Answer {
+/** An EventSource gives up forever at any status but 200. So a passing problem becomes a stream that ends, and it connects again. */
+export function forEventSource(answer: Answer): Answer {
+  const { status, content } = answer;
+  if (status < 500 && status !== 429) return answer;
   return { status: 200, type: serverSent.type, content: `: ${String(content).trim()}\nretry: 1000\n\n` };
 }
 

@@ -12,7 +12,7 @@ import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
 import { behind } from "../replica/progress.ts";
 import { waitForProof } from "../replica/proof.ts";
 import { findTable, namesOfRow } from "../replica/table-pages.ts";
-import { chunkFrom, eventStream, gone, jsonLines, serverSent, tryAgain } from "./event-stream.ts";
+import { chunkFrom, eventStream, gone, jsonLines, serverSent } from "./event-stream.ts";
 import { problem } from "./problems.ts";
 import { type Answer, type Call, json, type Route, route, type Values } from "./route.ts";
 import { base64, entrySchema, problemAnswer } from "./schemas.ts";
@@ -235,11 +235,6 @@ async function readPage(
 }
 
 async function eventsAnswer(parts: Parts, call: Call<Selection>): Promise<Answer> {
-  const answer = await streamAnswer(parts, call);
-  return answer.status >= 500 && call.headers.accept === serverSent.type ? tryAgain(answer) : answer;
-}
-
-async function streamAnswer(parts: Parts, call: Call<Selection>): Promise<Answer> {
   const { replica, entries } = parts;
   const { headers, query, signal } = call;
   const seen = headers["last-event-id"]?.toString();

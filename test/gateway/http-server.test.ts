@@ -29,8 +29,8 @@ async function served(
   return server;
 }
 
-async function ask({ address }: HttpServer): Promise<IncomingMessage> {
-  const asked = get({ host: address.host, port: address.port, path: "/x" });
+async function ask({ address }: HttpServer, headers = {}): Promise<IncomingMessage> {
+  const asked = get({ host: address.host, port: address.port, path: "/x", headers });
   asked.on("error", () => undefined);
   const [response] = (await once(asked, "response")) as [IncomingMessage];
   response.on("error", () => undefined);
@@ -78,6 +78,10 @@ test("more streams than the limit are refused; a handler that throws is a 500 an
   const open = await Promise.all(Array.from({ length: streamsMax }, () => ask(server)));
   t.true(open.every(({ statusCode }) => statusCode === 200));
   t.is((await ask(server)).statusCode, 429);
+  // An EventSource would give up at that status.
+  const forBrowser = await ask(server, { Accept: "text/event-stream" });
+  t.like(forBrowser, { statusCode: 200, headers: { "content-type": "text/event-stream" } });
+  t.regex((await forBrowser.toArray()).join(""), /^: .*streams are open.*\nretry: \d+\n\n$/);
   for (const response of open) response.destroy();
   await waitUntil("all streams' ends", () => server.streams() === 0);
   t.is((await ask(server)).statusCode, 200);
