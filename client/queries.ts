@@ -20,7 +20,10 @@ export async function ask(
 ): Promise<Answer> {
   if (session.closeReason !== undefined) throw session.closeReason;
   signal?.throwIfAborted();
-  const query = createQuery(question, atLeast, withFrames);
+  // The core would throw in the middle of a step, perhaps during another caller's event.
+  const index = Number(atLeast ?? 0);
+  if (!Number.isSafeInteger(index)) throw new TypeError(`atLeast: expected a log index; is ${atLeast}`);
+  const query = createQuery(question, Math.max(index, 0), withFrames);
   const waiting = Promise.withResolvers<Answer>();
   const onAbort = (): void => {
     dispatch(session, { kind: "forget", query });

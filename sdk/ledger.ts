@@ -118,8 +118,8 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
     },
     query: async (module, expression, options) => {
       const given: QueryOptions = typeof options === "number" ? { atLeast: options } : (options ?? {});
-      const warnings = checkOptions(given, queryNames);
       const { atLeast, receipt, signal } = given;
+      const warnings = [...checkOptions(given, queryNames), ...lostInJson("atLeast", atLeast)];
       const answer = await json<QueryResult>(`/v1/query${receipt ? "?receipt=1" : ""}`, {
         method: "POST",
         body: { module, expression, atLeast },
@@ -155,5 +155,11 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
 function bodyOf(command: Command): { readonly body: CommandBody; readonly warnings: string[] } {
   if (typeof command === "string") return { body: { command }, warnings: [] };
   const { known, warnings } = checkCommand(command);
-  return { body: "signed" in known ? known : { call: toJson(known) as JsonCall }, warnings };
+  if ("signed" in known) return { body: known, warnings };
+  return { body: { call: toJson(known) as JsonCall }, warnings: [...warnings, ...lostInJson("gas", known.gas)] };
+}
+
+/** JSON writes NaN and Infinity as null, which the gateway reads as an absent field. */
+function lostInJson(name: string, value: unknown): string[] {
+  return typeof value === "number" && !Number.isFinite(value) ? [`${name} was ignored; it is ${value}`] : [];
 }

@@ -274,3 +274,18 @@ test.serial("both clients refuse a wish whose loss would change the answer", asy
         await t.throwsAsync(async () => use(wish), { instanceOf: TypeError }, `${use} ${JSON.stringify(wish)}`);
   }
 });
+
+test.serial("a number that is no index or limit is refused or named, and the client goes on", async (t) => {
+  for (const wrong of [Number.NaN, Number.POSITIVE_INFINITY]) {
+    t.deepEqual((await ledger.send({ ...call, gas: wrong })).warnings, [`gas was ignored; it is ${wrong}`]);
+    t.deepEqual((await ledger.query("std/money", "1", wrong)).warnings, [`atLeast was ignored; it is ${wrong}`]);
+  }
+  // More than are asked at once, so that some begin during the answer to another.
+  const given: Loose[] = [...Array(20).fill(1), Number.NaN, 1.5, "x", 2 ** 64, -1, "1", 1n, null];
+  const ends = given.map((atLeast) => client.query("std/money", "7", { atLeast }).then(({ value }) => value, String));
+  t.deepEqual((await Promise.all(ends)).slice(19), [
+    "7",
+    ...given.slice(20, 24).map((one) => `TypeError: atLeast: expected a log index; is ${one}`),
+    ...["7", "7", "7", "7"],
+  ]);
+});
