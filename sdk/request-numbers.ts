@@ -16,6 +16,9 @@ const leadMax: number = 2 ** 40;
 /** The first leap after a refusal; as microseconds, 65 ms. */
 const leapMin: number = 2 ** 16;
 
+/** Consecutive numbers between two questions for the highest used one. */
+const checkEvery = 32;
+
 /** Shared by all ledgers of this program. */
 const byClient = new Map<string, RequestNumbers>();
 
@@ -31,6 +34,11 @@ export function openNumber(numbers: RequestNumbers): number {
   numbers.last = Math.max(numbers.last + 1, numbers.open.size > 0 ? 0 : clockMicros());
   numbers.open.add(numbers.last);
   return numbers.last;
+}
+
+/** True now and then while numbers follow each other: they may be running into those that another program has used. */
+export function isCheckDue({ last, open }: RequestNumbers): boolean {
+  return open.size > 0 && last % checkEvery === 0;
 }
 
 /** `used` is the highest number in the log, by the gateway's word. */

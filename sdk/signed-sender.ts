@@ -15,7 +15,7 @@ import type { GenesisFile } from "./genesis.ts";
 import { changesOf, type Gateway } from "./http.ts";
 import { type Members, membersOf, validatorsOf } from "./members.ts";
 import { payloadOf } from "./payloads.ts";
-import { numbersOf, openNumber, type RequestNumbers, skipRefused, skipUsed } from "./request-numbers.ts";
+import { isCheckDue, numbersOf, openNumber, type RequestNumbers, skipRefused, skipUsed } from "./request-numbers.ts";
 import { persist, refusedResult, type Sending, type SendOptions, sendOnce, stillPending } from "./send.ts";
 import { type Signer, signCommand, signGreeting } from "./sign.ts";
 import type { CommandBody, PublishedModule, Result } from "./types.ts";
@@ -135,7 +135,7 @@ function keyedOf({ open, settled }: SignedSender, key: string, payload: Uint8Arr
 async function sendKeyed(sender: SignedSender, keyed: Keyed, sending: Sending): Promise<Result> {
   let known = sender.known ?? (await refresh(sender, sending));
   const { numbers, members } = known;
-  if (performance.now() - sender.busyAt > restMs) await askForNumbers(sender, numbers, sending);
+  if (performance.now() - sender.busyAt > restMs || isCheckDue(numbers)) await askForNumbers(sender, numbers, sending);
   for (let refusals = 0; ; refusals++) {
     if (keyed.signed === undefined) {
       const request = openNumber(numbers);

@@ -1,13 +1,21 @@
 /** Two programs with one client's key send signed commands under the same number through a gateway. */
+import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { renderGenesis } from "../../cluster/files/genesis-file.ts";
+import { startGateway } from "../../gateway/start-gateway.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { base64Of } from "../../sdk/base64.ts";
 import { checkAnswers } from "../../sdk/check-answers.ts";
+import { readGenesis } from "../../sdk/genesis.ts";
+import { openLedger } from "../../sdk/index.ts";
+import { numbersOf } from "../../sdk/request-numbers.ts";
 import { signCommand, signGreeting } from "../../sdk/sign.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import { testClient } from "../client/test-cluster.ts";
+import { accepted } from "../cluster/reason-of.ts";
+import { eventually, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { bankOf } from "./bank.ts";
 import { gatewayTo, jsonIn } from "./running-gateway.ts";
 
 async function setUp(t: ExecutionContext) {
@@ -44,4 +52,29 @@ test("equal envelopes with two keys are one command, which a sender can ask to h
     t.like(await post({ signed: envelope, key: "first", exclusive: true }), { ok: true, index: 1 });
   t.like(await post({ signed: envelope, key: "second", exclusive: true }), { code: "key-reused", effect: "never" });
   t.like(await post({ signed: envelope, key: "third" }), { ok: true, index: 1 });
+});
+
+test("a busy signer does not run into the numbers that another program has used at another gateway", async (t) => {
+  const cluster = await makeCluster(1, 3, 1, 3);
+  t.teardown(() => cluster.dispose());
+  cluster.start(0, oneThread);
+  const urlOf = async (name: string): Promise<string> => {
+    const files = { client: join(cluster.layout.dir, "client1/config.toml"), data: join(cluster.layout.dir, name) };
+    const gateway = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
+    const { url, stop } = accepted(await startGateway({ gateway, node: [] }, { env: {}, onNote: () => undefined }));
+    t.teardown(() => stop());
+    await eventually("the replica", async () => (await fetch(`${url}/readyz`)).ok || undefined);
+    return url;
+  };
+  const [own, other, { genesis, signer }] = await Promise.all([urlOf("own"), urlOf("other"), bankOf(cluster)]);
+  const ledger = openLedger(own, { signer: signer(2), genesis });
+  const { request } = await ledger.send("CreateAccount a");
+  // Stands for a command under way, during which numbers follow each other.
+  numbersOf(genesis.clusterId, 2).open.add(request);
+  const [id, payment] = [accepted(readGenesis(genesis)).cluster, "AdjustAccount a 1%1"];
+  const signed = base64Of(await signCommand(id, signer(2), request + 36, Buffer.from(payment)));
+  const body = JSON.stringify({ signed, greetings: [base64Of(await signGreeting(id, signer(2), 0))] });
+  t.is((await fetch(`${other}/v1/signed?wait=30`, { method: "POST", body })).status, 200);
+  const results = await ledger.batch(Array(36).fill(payment));
+  t.is(results.at(-1)?.changes[0]?.after, "37%1");
 });
