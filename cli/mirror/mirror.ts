@@ -109,7 +109,11 @@ async function readEntries(round: Round): Promise<number> {
     if (round.allReadAt < page.lost) await readAllTables(round, page.lost);
     return round.until;
   }
-  for (const entry of page.entries) await readEntry(round, entry);
+  for (const entry of page.entries) {
+    // The round is complete here, and a further entry could make it read all tables once more.
+    if (round.allReadAt > 0 && round.position >= round.until) break;
+    await readEntry(round, entry);
+  }
   flush(round);
   return page.last;
 }
@@ -168,23 +172,31 @@ async function describe({ gateway, modules }: Mirror, path: string, atLeast: num
 async function readAllTables(round: Round, atLeast: number): Promise<void> {
   type Answer = { index: number; modules: { path: string }[] };
   const { index, modules } = await readAtLeast<Answer>(round.gateway, "/v1/modules", atLeast);
-  for (const { path } of modules) if (path !== demoPath) await readTables(round, path, index);
+  // Pages of later states extend the round, so a steady stream of shortened outcomes would never let it end.
+  const at = round.allReadAt > 0 ? index : undefined;
+  for (const { path } of modules.filter((one) => one.path !== demoPath)) {
+    await readTables(round, path, index, at).catch((error: unknown) => {
+      if (at === undefined || !(error instanceof GatewayError) || error.code !== "gone") throw error;
+      return readTables(round, path, index);
+    });
+  }
   round.allReadAt = index;
   round.until = Math.max(round.until, index);
 }
 
-async function readTables(round: Round, path: string, atLeast: number): Promise<void> {
+/** With `at`, the rows are of that index. Rejects with `gone` if the gateway does not know them. */
+async function readTables(round: Round, path: string, atLeast: number, at?: number): Promise<void> {
   const { gateway, steps } = round;
   flush(round);
   if (round.readAt.has(path)) round.spool.drop(path);
   round.modules.delete(path);
   const described = await describe(round, path, atLeast);
   const namesOf = (fields: readonly { readonly name: string }[]): string[] => fields.map(({ name }) => name);
-  round.readAt.set(path, described.index);
+  round.readAt.set(path, at ?? described.index);
   for (const [table, columns] of described.columns) {
     const name = `${path}.${table}`;
     steps.push({ do: "reset", table: { kind: "table", name }, fields: namesOf(columns) });
-    for await (const { index, rows } of pagesOf(gateway, name, { limit: pageSize, atLeast: described.index })) {
+    for await (const { index, rows } of pagesOf(gateway, name, { limit: pageSize, atLeast: described.index, at })) {
       steps.push(...rows.map((row) => rowStep(described, table, index, row)));
       flush(round, path);
       round.until = Math.max(round.until, index);

@@ -168,6 +168,23 @@ test.serial(
   },
 );
 
+test.serial("the mirror finishes its round in a steady stream of shortened outcomes", async (t) => {
+  const command = "command set (n : Nat, text : Text) =\n  put t[n] = n\n  [text, text, text]";
+  await publish("long", `table t : (n : Nat) => Nat\n${command}`);
+  const indexes: number[] = [];
+  const url = await proxy(t, async ({ pathname }) => {
+    if (/^\/v1\/(tables\/long|entries)/.test(pathname) && indexes.length < 30)
+      indexes.push(await run("long", "set", { n: indexes.length, text: "x".repeat(40_000) }));
+    return undefined;
+  });
+  const file = at("long.sqlite");
+  const { code, stderr } = await mirror(file, url);
+  t.regex(stderr, /is shortened/);
+  t.true(code === 0 && indexes.length < 30, `${indexes.length} entries`);
+  const position = Number(select(file, "SELECT position FROM juno_mirror"));
+  t.deepEqual(select(file, 'SELECT count(*) FROM "long.t"'), [[indexes.filter((one) => one <= position).length]]);
+});
+
 const unpacked = (name: string) =>
   brotliDecompressSync(readFileSync(new URL(`../upgrades/0.3/cluster/${name}.sqlite.br`, import.meta.url)));
 
