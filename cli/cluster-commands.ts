@@ -35,7 +35,7 @@ const foundingFlags = {
   clients: {
     kind: "parsed",
     parse: wholeNumberIn(0, 1000),
-    brief: "Number of clients; programs that run at the same time need one each (2)",
+    brief: "Number of clients; programs may share one, and are faster with their own (2)",
     placeholder: "count",
     optional: true,
   },

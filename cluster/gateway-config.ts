@@ -87,7 +87,7 @@ const sections: SectionsOf<GatewayConfig> = {
         "http",
         "https",
       ]),
-      client: path("The client's config.toml. Its key signs commands, so no other program should use it.", {
+      client: path("The client's config.toml. Its key signs commands, which is faster if no other program uses it.", {
         sample: "../client2/config.toml",
       }),
       unsigned: toggle(
