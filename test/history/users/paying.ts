@@ -54,8 +54,8 @@ export function payingActivities(user: User): Record<string, Activity> {
     repeat: {
       restMs: 100,
       round: async () => {
-        await Promise.all(repeats.splice(0, 4).map((keyed) => payWithKey(user, keyed, repeats)));
-        return repeats.length === 0;
+        const areDone = await Promise.all(repeats.splice(0, 4).map((keyed) => payWithKey(user, keyed, repeats)));
+        return areDone.length === 0 || areDone.includes(true);
       },
     },
   };
@@ -69,8 +69,9 @@ function paymentOf(random: Random, memo: string): Payment {
 
 /** Waits for the next multiple of `everyMs`. All processes that do so go on at the same moment, with the same payments. */
 async function equalPayments({ seed }: User, everyMs: number, count: number): Promise<Payment[]> {
-  const moment = (Math.floor(Date.now() / everyMs) + 1) * everyMs;
-  await sleep(moment - Date.now());
+  const now = performance.timeOrigin + performance.now();
+  const moment = (Math.floor(now / everyMs) + 1) * everyMs;
+  await sleep(moment - now);
   const memo = `equal ${moment}`;
   const random = seeded(seed, memo);
   return Array.from({ length: count }, () => paymentOf(random, memo));

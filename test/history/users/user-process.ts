@@ -11,6 +11,12 @@ import { type Activity, openUser, recordIfDefect } from "./user.ts";
 
 const [setupFile = "", life] = process.argv.slice(2);
 const user = await openUser(JSON.parse(readFileSync(setupFile, "utf8")), Number(life));
+if (user.name.startsWith("payer")) {
+  // Request numbers come from the clocks. With coarse ones, processes choose equal numbers even if a busy machine wakes them apart.
+  const [date, elapsed] = [Date.now, performance.now.bind(performance)];
+  Date.now = () => Math.floor(date() / 1_000) * 1_000;
+  performance.now = () => Math.floor(elapsed());
+}
 const activities = user.name.startsWith("payer")
   ? payingActivities(user)
   : { ...readingActivities(user), ...followingActivities(user) };
