@@ -1,4 +1,4 @@
-/** The engine of libsodium, through the native add-on sodium-native: the fastest for single signatures. */
+/** The engine of libsodium, through the native add-on sodium-native. */
 import sodium from "sodium-native";
 import type { FastEngine } from "./one-verdict.ts";
 
