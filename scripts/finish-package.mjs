@@ -1,38 +1,55 @@
 /**
- * Adapts the tarball that `npm pack` has just written to life outside a checkout. npm packs files as they are, but the pages link to
- * sources and tests, and package.json names scripts, that the package does not have. The checkout stays untouched.
+ * Adapts the package to life outside a checkout. npm packs files as they are, but the pages link to sources and tests, and package.json
+ * names scripts, that the package does not have. It changes the tarball that `npm pack` has just written, or the temporary clone of an
+ * install from a git URL, for which npm runs only `prepare`. A checkout stays untouched.
  */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, relative, resolve } from "node:path";
+import { basename, dirname, join, posix, resolve } from "node:path";
 
-const { INIT_CWD = ".", npm_config_pack_destination = ".", npm_config_dry_run, npm_execpath } = process.env;
-if (npm_config_dry_run === "true") process.exit(0);
-
+const { env } = process;
 const { scripts, devDependencies, allowScripts, ...manifest } = JSON.parse(readFileSync("package.json", "utf8"));
-const destination = resolve(INIT_CWD, npm_config_pack_destination);
-const root = mkdtempSync(join(tmpdir(), "juno-pack-"));
-try {
-  const tarball = join(destination, `${manifest.name}-${manifest.version}.tgz`);
-  execFileSync("tar", ["-xzf", tarball, "-C", root, "--strip-components=1"]);
+const isClone = env._PACOTE_NO_PREPARE_ !== undefined && basename(process.cwd()).startsWith("git-clone");
+
+if (isClone) adapt(".");
+else if (env.npm_lifecycle_event === "postpack" && env.npm_config_dry_run !== "true") packAgain();
+
+function packAgain() {
+  const destination = resolve(env.INIT_CWD ?? ".", env.npm_config_pack_destination ?? ".");
+  const root = mkdtempSync(join(tmpdir(), "juno-pack-"));
+  try {
+    const tarball = join(destination, `${manifest.name}-${manifest.version}.tgz`);
+    execFileSync("tar", ["-xzf", tarball, "-C", root, "--strip-components=1"]);
+    adapt(root);
+    pack(root, "--pack-destination", destination);
+    console.error("The tarball was packed again for use outside a checkout: npm's checksums are of the first one.");
+  } finally {
+    rmSync(root, { recursive: true });
+  }
+}
+
+function pack(cwd, ...flags) {
+  return execFileSync(process.execPath, [env.npm_execpath, "pack", "--silent", ...flags], { cwd, encoding: "utf8" });
+}
+
+function adapt(root) {
   writeFileSync(join(root, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
-  for (const page of readdirSync(root, { recursive: true }).filter((file) => file.endsWith(".md")))
-    writeFileSync(join(root, page), withPackedLinks(page));
-  execFileSync(process.execPath, [npm_execpath, "pack", "--silent", "--pack-destination", destination], { cwd: root });
-  console.error("The tarball was packed again for use outside a checkout: npm's checksums are of the first one.");
-} finally {
-  rmSync(root, { recursive: true });
+  const [{ files }] = Object.values(JSON.parse(pack(root, "--dry-run", "--json")));
+  const paths = files.map(({ path }) => path);
+  const isPacked = (target) => paths.some((path) => `${path}/`.startsWith(posix.join(target, "/")));
+  for (const page of paths.filter((path) => path.endsWith(".md")))
+    writeFileSync(join(root, page), withPackedLinks(readFileSync(join(root, page), "utf8"), dirname(page), isPacked));
 }
 
 /** A link to a source leads to its compiled file. Any other link that leaves the package becomes its text. */
-function withPackedLinks(page) {
+function withPackedLinks(page, folder, isPacked) {
   const codeOrLink = /^```[\s\S]*?^```|`[^`\n]*`|!?\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^)#:\s]+)(#[^)\s]*)?\)/gm;
-  return readFileSync(join(root, page), "utf8").replace(codeOrLink, (whole, text, path) => {
+  return page.replace(codeOrLink, (whole, text, path) => {
     if (path === undefined) return whole;
-    const target = join(dirname(page), path);
-    if (existsSync(join(root, target))) return whole;
-    const compiled = join("dist", target.replace(/\.ts$/, ".js"));
-    return existsSync(join(root, compiled)) ? `[${text}](${relative(dirname(page), compiled)})` : text;
+    const target = posix.join(folder, path);
+    if (isPacked(target)) return whole;
+    const compiled = posix.join("dist", target.replace(/\.ts$/, ".js"));
+    return isPacked(compiled) ? `[${text}](${posix.relative(folder, compiled)})` : text;
   });
 }
