@@ -14,7 +14,7 @@ import { bearerOf, hasToken } from "../../cluster/http/guards.ts";
 import type { Checked } from "../../wire/types.ts";
 import { keyPrefixOf } from "../commands/key-owners.ts";
 import { callersLookMs } from "../limits.ts";
-import type { VerifyToken } from "./oidc.ts";
+import type { NoCaller, VerifyToken } from "./oidc.ts";
 import type { Scopes } from "./scopes.ts";
 
 export type Caller = {
@@ -29,8 +29,6 @@ export type Caller = {
   /** Of a provider's token, in milliseconds since 1970. */
   readonly expiresMs?: number;
 };
-
-export type NoCaller = { readonly code: "no-token" | "no-provider"; readonly detail: string };
 
 /** The file of the configuration, and how to read it again. */
 export type ConfigSource = { readonly file: string; readonly read: () => Checked<GatewayConfig> };

@@ -1,15 +1,5 @@
 /** Changes one `[[caller]]` in a gateway's configuration. The rest of the file stays as it is, with its comments. */
-import {
-  chmodSync,
-  chownSync,
-  closeSync,
-  fsyncSync,
-  openSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  statSync,
-} from "node:fs";
+import { chmodSync, chownSync, realpathSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "smol-toml";
@@ -19,6 +9,7 @@ import { readTextFile } from "../../cluster/files/text-file.ts";
 import { type CallerConfig, parseGatewayConfig } from "../../cluster/gateway-config.ts";
 import { type Environment, isTable } from "../../cluster/settings/layers.ts";
 import { parseToml } from "../../cluster/settings/read-settings.ts";
+import { syncFolder } from "../../ledger/sync-folder.ts";
 import type { Checked } from "../../wire/types.ts";
 
 /** Gets the caller's present settings, if the file has any, and returns the new ones. */
@@ -87,19 +78,10 @@ function replaceFile(file: string, text: string): Checked<void> {
     chownSync(next, uid, gid);
     chmodSync(next, mode);
     renameSync(next, file);
-    if (process.platform !== "win32") syncFolder(dirname(file));
+    syncFolder(dirname(file));
     return written;
   } catch (error) {
     rmSync(next, { force: true });
     return { ok: false, reason: `cannot replace ${file}: ${because(error)}; run this as the file's owner` };
-  }
-}
-
-function syncFolder(path: string): void {
-  const folder = openSync(path, "r");
-  try {
-    fsyncSync(folder);
-  } finally {
-    closeSync(folder);
   }
 }

@@ -7,9 +7,9 @@ import { providerKeysMs, providerPauseMs, providerSkewSeconds, providerTimeoutMs
 
 type Claims = { readonly subject: string; readonly scopes: readonly string[]; readonly expiresMs: number };
 
-type Refusal = { readonly code: "no-token" | "no-provider"; readonly detail: string };
+export type NoCaller = { readonly code: "no-token" | "no-provider"; readonly detail: string };
 
-export type VerifyToken = (token: string) => Promise<Claims | Refusal>;
+export type VerifyToken = (token: string) => Promise<Claims | NoCaller>;
 
 /** A token does not choose its algorithm freely: with `none` or HMAC, anyone who has the public keys could sign. */
 const algorithms = [
@@ -32,7 +32,7 @@ export function tokenVerifier(config: OidcConfig, warn: (text: string) => void):
   const { issuer, audience, scopeClaim } = config;
   const keyOf = keyFinder(config.jwksUrl, warn);
   const options = { issuer, audience, algorithms, requiredClaims: ["exp", "sub"], clockTolerance: providerSkewSeconds };
-  const refuse = (reason: string): Refusal => ({ code: "no-token", detail: `the token is not valid: ${reason}` });
+  const refuse = (reason: string): NoCaller => ({ code: "no-token", detail: `the token is not valid: ${reason}` });
   return async (token) => {
     try {
       const { sub: subject, exp = 0, [scopeClaim]: claim } = (await jwtVerify(token, keyOf, options)).payload;

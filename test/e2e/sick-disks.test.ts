@@ -14,8 +14,8 @@ import { clusterOf, eventually, junoEntry, oneThread, rareTicks } from "./cluste
 const shim = builtShim("failing-calls.c");
 const withShim = shim === undefined ? test.skip : test;
 
-/** `works`: commands go on. `sick`: /readyz fails and `juno_sick` is 1. `silent`: no probe answers. `ends`: exit code 1. */
-type Expected = "works" | "sick" | "silent" | "ends";
+/** `works`: commands go on. `warns`: so they do, after a warning. `sick`: /readyz fails and `juno_sick` is 1. `silent`: no probe answers. `ends`: exit code 1. */
+type Expected = "works" | "warns" | "sick" | "silent" | "ends";
 type Row = readonly [files: string, disk: "hung" | "full" | "failing", expected: Expected, when?: "stop" | "start"];
 
 const table: Readonly<Record<"node" | "gateway", readonly Row[]>> = {
@@ -26,6 +26,7 @@ const table: Readonly<Record<"node" | "gateway", readonly Row[]>> = {
     ["checkpoint.*", "full", "works"],
     ["checkpoint.*", "failing", "works"],
     ["checkpoint.*", "hung", "works"],
+    ["ledger-*", "full", "warns"],
     ["ledger.sqlite*", "hung", "sick"],
     ["ledger.sqlite*", "full", "ends"],
     ["ledger.sqlite*", "failing", "ends"],
@@ -59,7 +60,8 @@ async function patient(t: ExecutionContext, kind: keyof typeof table) {
   const config = kind === "node" ? (layout.nodes[0]?.config ?? "") : layout.gateway;
   const url = /^(?:http|listen) = "(.*)"/m.exec(readFileSync(config, "utf8"))?.[1] ?? "";
   const [fault, log] = [join(dir, "fault"), join(dir, "text.log")];
-  const settings = kind === "node" ? { ...oneThread, ...rareTicks, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100" } : {};
+  const pruning = { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", JUNO_LOG_KEEP_ENTRIES: "100" };
+  const settings = kind === "node" ? { ...oneThread, ...rareTicks, ...pruning } : {};
   const start = () => {
     const file = openSync(log, "a");
     const child = spawn(process.execPath, [junoEntry, kind === "node" ? "start" : kind, "--config", config], {
@@ -101,7 +103,9 @@ for (const kind of ["node", "gateway"] as const)
       if (kind === "node" && files === "text.log") running.child.kill("SIGUSR2");
       if (when === "stop") running.child.kill("SIGTERM");
       const written = when === "stop" ? undefined : write();
-      if (expected === "works") t.true((await written) && (await isReady()), row);
+      if (expected === "warns")
+        await until(row, async () => (await write()) && readFileSync(log, "utf8").includes("old entries stay"));
+      if (expected === "works" || expected === "warns") t.true((await written) && (await isReady()), row);
       if (expected === "silent") await until(row, async () => (await ask(`${url}/livez`, {}, 500)) === undefined);
       if (expected === "sick") {
         let metrics = "";
