@@ -15,7 +15,7 @@ import type { ClientId } from "../../wire/types.ts";
 import { signerScopes } from "../callers/scopes.ts";
 import { atLeastMs } from "../limits.ts";
 import { type Checker, queryInTurns } from "../replica/checker-link.ts";
-import { type Freshness, whenFresh } from "../replica/fresh-reads.ts";
+import { type Freshness, waitForEntry, whenFresh } from "../replica/fresh-reads.ts";
 import { behind } from "../replica/progress.ts";
 import { publishedSources } from "../replica/published-sources.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -104,7 +104,7 @@ export function stateRoutes(replica: Source, prover: Prover): readonly Route[] {
   ];
 }
 
-function lastRequestRoute({ state }: Replica): Route {
+function lastRequestRoute(replica: Replica & Freshness): Route {
   return route({
     id: "getLastRequest",
     method: "GET",
@@ -114,7 +114,11 @@ function lastRequestRoute({ state }: Replica): Route {
     about: "As far as this gateway has read the log. A program that signs its commands numbers them above it.",
     params: { client: z.int().min(0) },
     answers: { 200: { about: "0 if it has used none.", schema: z.object({ request: z.int() }) } },
-    handle: async ({ params }) => json({ request: state.highestRequest(params.client as ClientId) }),
+    handle: async ({ params }) => {
+      // No 503 after the wait: an outdated number is still a useful hint.
+      await waitForEntry(replica, replica.written.index);
+      return json({ request: replica.state.highestRequest(params.client as ClientId) });
+    },
   });
 }
 

@@ -58,15 +58,16 @@ test("a busy signer does not run into the numbers that another program has used 
   const cluster = await makeCluster(1, 3, 1, 3);
   t.teardown(() => cluster.dispose());
   cluster.start(0, oneThread);
-  const urlOf = async (name: string): Promise<string> => {
-    const files = { client: join(cluster.layout.dir, "client1/config.toml"), data: join(cluster.layout.dir, name) };
+  const urlOf = async (client: string): Promise<string> => {
+    const folder = join(cluster.layout.dir, client);
+    const files = { client: join(folder, "config.toml"), data: join(folder, "gateway") };
     const gateway = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
     const { url, stop } = accepted(await startGateway({ gateway, node: [] }, { env: {}, onNote: () => undefined }));
     t.teardown(() => stop());
     await eventually("the replica", async () => (await fetch(`${url}/readyz`)).ok || undefined);
     return url;
   };
-  const [own, other, { genesis, signer }] = await Promise.all([urlOf("own"), urlOf("other"), bankOf(cluster)]);
+  const [own, other, { genesis, signer }] = await Promise.all([urlOf("client0"), urlOf("client1"), bankOf(cluster)]);
   const ledger = openLedger(own, { signer: signer(2), genesis });
   const { request } = await ledger.send("CreateAccount a");
   // Stands for a command under way, during which numbers follow each other.
