@@ -1,4 +1,5 @@
 /** The gateway's own metrics, for Prometheus. */
+import type { Gauges } from "../cluster/http/catch-up-gauges.ts";
 import { histogram, type Labels, metric, type Sample } from "../cluster/http/metrics-text.ts";
 import { createHistogram, durationsOf, type Histogram, observe } from "../cluster/status/histogram.ts";
 
@@ -21,6 +22,15 @@ export function countRequest({ routes }: Metrics, route: string, code: number, m
   routes.set(key, known);
   known.requests++;
   observe(known.durations, ms);
+}
+
+export function keyGauges({ bytes, keyBytesMax }: { readonly bytes: number; readonly keyBytesMax: number }): Gauges {
+  return {
+    juno_gateway_keys_used_ratio: {
+      help: "The share of keyBytesMax that keys take. At 1, new commands are refused.",
+      samples: [[{}, bytes / keyBytesMax]],
+    },
+  };
 }
 
 /** Facts that do not change; `cluster` is the cluster's id in hex, shortened as the nodes show it. */

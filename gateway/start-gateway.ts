@@ -40,7 +40,7 @@ import { resultProver } from "./commands/receipts.ts";
 import { type HttpServer, type ServerOptions, serve } from "./http-server.ts";
 import { watchHttpsCertificate } from "./https-certificate.ts";
 import { restartMs } from "./limits.ts";
-import { countRequest, createMetrics, type Metrics, metricsText } from "./metrics.ts";
+import { countRequest, createMetrics, keyGauges, type Metrics, metricsText } from "./metrics.ts";
 import { statusReader } from "./node-status.ts";
 import { settleOldCommands, watchClientKey } from "./own-key.ts";
 import { type Files, readFiles } from "./read-files.ts";
@@ -350,10 +350,7 @@ function routesOf({
         metricsText(metrics, facts, {
           ...progressGauges(replica.progress()),
           juno_sick: { help: sickHelp, samples: [[{}, Number(failureOf(keys, replica) !== undefined)]] },
-          juno_gateway_keys_used_ratio: {
-            help: "The share of keyBytesMax that keys take. At 1, new commands are refused.",
-            samples: [[{}, keys.bytes / keys.keyBytesMax]],
-          },
+          ...keyGauges(keys),
           ...(https && {
             juno_tls_expiry_timestamp_seconds: {
               help: "When the certificate for https expires.",

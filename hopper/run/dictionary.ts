@@ -56,7 +56,12 @@ export function entriesOf({ entries }: Dictionary): List {
   return { items: entries.map(pairOf) };
 }
 
+const pairs = new WeakMap<MapEntry, Value>();
+
 function pairOf(entry: MapEntry): Value {
-  entry.pair ??= [0, entry.key, entry.value];
-  return entry.pair;
+  const known = pairs.get(entry);
+  if (known !== undefined) return known;
+  const pair: Value = [0, entry.key, entry.value];
+  pairs.set(entry, pair);
+  return pair;
 }

@@ -17,14 +17,8 @@ export type List = { readonly items: readonly Value[] };
 
 /** Sorted by the canonical bytes of the keys; each key occurs once. */
 export type Dictionary = { readonly entries: readonly MapEntry[] };
-/** `nesting` is the depth of the key, including the keys of maps inside it. `pair` is key and value as a tuple, once `entries` has made one. */
-export type MapEntry = {
-  readonly order: string;
-  readonly nesting: number;
-  readonly key: Value;
-  readonly value: Value;
-  pair?: Data;
-};
+/** `nesting` is the depth of the key, including the keys of maps inside it. */
+export type MapEntry = { readonly order: string; readonly nesting: number; readonly key: Value; readonly value: Value };
 
 /** A function with its captured values. It always runs in the version of the module that created it. */
 export type Closure = { readonly module: Linked; readonly index: number; readonly captured: readonly Value[] };

@@ -6,7 +6,7 @@ import test from "ava";
 import { metricsText } from "../../cluster/http/metrics.ts";
 import { commandLine, commandOf, juno, shellWord } from "../../cluster/juno-command.ts";
 import { expandHome } from "../../cluster/settings/home-path.ts";
-import { countRequest, createMetrics, metricsText as gatewayMetricsText } from "../../gateway/metrics.ts";
+import { countRequest, createMetrics, keyGauges, metricsText as gatewayMetricsText } from "../../gateway/metrics.ts";
 import { sampleStatus } from "./sample-status.ts";
 
 test("hints name the command as this person can type it", (t) => {
@@ -40,11 +40,13 @@ const durations = { commit_duration: took, log_sync_duration: took };
 const facts = { version: "1", cluster: "a", validators: 4, quorum: 3 };
 const gateway = createMetrics();
 countRequest(gateway, "/", 200, 1);
-const shown =
-  metricsText(
-    sampleStatus({ durations, tlsExpiresMs: 1, catchUp: { stage: "learning", isBehind: false, knownIndex: 1 } }),
-    facts,
-  ) + gatewayMetricsText(gateway, { version: "1", cluster: "a" }, {});
+const status = sampleStatus({
+  durations,
+  tlsExpiresMs: 1,
+  catchUp: { stage: "learning", isBehind: false, knownIndex: 1 },
+  quotas: [{ client: 0, usedBytes: 1, quotaBytes: 2 }],
+});
+const shown = metricsText(status, facts) + gatewayMetricsText(gateway, facts, keyGauges({ bytes: 1, keyBytesMax: 2 }));
 const known = new Set(shown.match(/^[a-z_]+/gm));
 
 for (const name of ["grafana.json", "alerts.yml"]) {

@@ -38,7 +38,7 @@ command many (n : Nat) = for i in range(n), _ = () { emit Noted { memo = "", aga
 `;
 const module = accepted(checkSource({ file: "b.hop", text: source }));
 const shown = JSON.parse(JSON.stringify(interfaceOfModule(module)));
-const ledger = keyedLedger(3);
+const ledger = keyedLedger(4);
 ledger.send("bank", publish(source));
 const key = `key:${"ab".repeat(32)}`;
 const odd = JSON.parse('{"__proto__":"1","constructor":""}');
