@@ -6,7 +6,7 @@ import test from "ava";
 import { metricsText } from "../../cluster/http/metrics.ts";
 import { commandLine, commandOf, juno, shellWord } from "../../cluster/juno-command.ts";
 import { expandHome } from "../../cluster/settings/home-path.ts";
-import { countRequest, createMetrics, keyGauges, metricsText as gatewayMetricsText } from "../../gateway/metrics.ts";
+import { countRequest, createMetrics, metricsText as gatewayMetricsText, keyGauges } from "../../gateway/metrics.ts";
 import { sampleStatus } from "./sample-status.ts";
 
 test("hints name the command as this person can type it", (t) => {
