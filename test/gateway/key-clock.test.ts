@@ -55,7 +55,6 @@ test.serial(
     const keys = openKeys(folder, { ...limits, keyHours: 0.1 / 3600 });
     t.teardown(() => closeKeys(keys));
     shiftClock(-2);
-    await waitUntil("the expiry", () => readNote(keys, "old", "result") === undefined);
-    t.pass();
+    await t.notThrowsAsync(waitUntil("the expiry", () => readNote(keys, "old", "result") === undefined));
   },
 );

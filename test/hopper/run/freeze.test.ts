@@ -89,8 +89,7 @@ test("a freeze equals the state of its moment, whatever changes, inserts, remova
       changeSome();
       // The next freeze ends one that nobody has read.
       if (random.between(0, 5) === 0) continue;
-      if (!Buffer.concat([...pieces]).equals(expected)) return t.fail(`seed ${seed}, freeze ${round}`);
+      t.true(Buffer.concat([...pieces]).equals(expected), `seed ${seed}, freeze ${round}`);
     }
   }
-  t.pass();
 });
