@@ -60,6 +60,8 @@ export type Operator = {
    * signal's reason: the change may still take effect then.
    */
   submit(signer: Signer, payload: Uint8Array, signal: AbortSignal): Promise<InForce>;
+  /** Waits, for a few seconds at most, until `onChange` has got the newest configuration. */
+  untilConfirmed(): Promise<void>;
   close(): Promise<void>;
 };
 
@@ -186,6 +188,7 @@ export function connectOperator(options: OperatorOptions): Operator {
       if (committed.some((one) => sameBytes(one, command))) return follower.newest;
       throw new Overtaken("another change was first");
     },
+    untilConfirmed,
     close: () => closeSession(session),
   };
 }

@@ -65,6 +65,8 @@ async function untilJoined({ process: { stderr, env } }: Context, { operator, su
     now = await operator.survey(waitPollMs);
   }
   progress.finish();
+  // `juno verify` checks receipts against the stored configuration, so that must have the new validators.
+  await operator.untilConfirmed();
   return now;
 }
 
