@@ -19,11 +19,12 @@ import { sha256 } from "../../pools/sha256.ts";
 import type { TlsOptions } from "../../transport/credentials.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
+import { faultyMax } from "../../wire/quorum.ts";
 import { type ClientId, type Genesis, type NodeId, textOfBytes } from "../../wire/types.ts";
 import { guestIdleMs, guestRequestsMax, guestsMax } from "../limits.ts";
 import type { Members, SignedCommand } from "./read-signed.ts";
 
-type GuestsSource = { readonly client: ClientConfig; readonly genesis: Genesis };
+type GuestsSource = { readonly client: Pick<ClientConfig, "nodes" | "tls">; readonly genesis: Genesis };
 
 /** Of the configuration in force. */
 export type GuestsConfig = {
@@ -42,6 +43,8 @@ type Waiting = { readonly agreed: Promise<Agreement | undefined>; readonly expir
 type Guest = {
   readonly config: GuestsConfig;
   readonly session: Session;
+  /** How many validators it can greet. */
+  readonly greetings: number;
   /** By the command's signature. */
   readonly waiting: Map<string, Waiting>;
   readonly expiry: NodeJS.Timeout;
@@ -83,9 +86,13 @@ export async function sendForGuest(guests: Guests, command: SignedCommand): Prom
   const { connected } = guests;
   const { client, envelope } = command;
   const config = guests.config();
+  const greetings = greetingsIn(config, command);
+  // The validators have changed since the command was read. Its repeat is refused with the new configuration.
+  if (greetings <= faultyMax(config.members.validators.size)) return undefined;
   const known = connected.get(client);
   // Its callers get no result, and send their commands again.
-  if (known !== undefined && known.config !== config) void disconnect(connected, client, known);
+  if (known !== undefined && (known.config !== config || known.greetings < greetings))
+    void disconnect(connected, client, known);
   const guest = connected.get(client) ?? connect(connected, config, command);
   if (guest === undefined) return "busy";
   const name = textOfBytes(envelope.subarray(-64));
@@ -100,12 +107,13 @@ export async function closeGuests({ connected }: Guests): Promise<void> {
   await Promise.all([...connected].map(([client, guest]) => disconnect(connected, client, guest)));
 }
 
-function connect(
-  connected: Guests["connected"],
-  config: GuestsConfig,
-  { client, greetings }: SignedCommand,
-): Guest | undefined {
+function greetingsIn({ members }: GuestsConfig, { greetings }: SignedCommand): number {
+  return [...greetings.keys()].filter((node) => members.validators.has(node)).length;
+}
+
+function connect(connected: Guests["connected"], config: GuestsConfig, command: SignedCommand): Guest | undefined {
   if (connected.size >= guestsMax) return undefined;
+  const { client, greetings } = command;
   const { members, inForce, urls, tls } = config;
   const greeting = (node: NodeId): Uint8Array => greetings.get(node) ?? new Uint8Array(0);
   const session = openSession({
@@ -116,7 +124,7 @@ function connect(
     hello: greeting,
   });
   const expiry = setTimeout(() => void disconnect(connected, client, guest), guestIdleMs);
-  const guest: Guest = { config, session, waiting: new Map(), expiry };
+  const guest: Guest = { config, session, greetings: greetingsIn(config, command), waiting: new Map(), expiry };
   connected.set(client, guest);
   return guest;
 }

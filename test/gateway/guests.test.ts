@@ -1,0 +1,40 @@
+/** A guest's connections follow the present validators, whatever greetings its first command had. */
+import test from "ava";
+import { closeGuests, createGuests, guestsConfig, sendForGuest } from "../../gateway/commands/guests.ts";
+import { readEnvelope } from "../../gateway/commands/read-signed.ts";
+import { loadEngine } from "../../pools/engine.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import { signCommand, signGreeting } from "../../sdk/sign.ts";
+import { inForceAtFirst } from "../../wire/configuration.ts";
+import { clusterIdOf } from "../../wire/genesis.ts";
+import type { NodeId } from "../../wire/types.ts";
+import { testClient } from "../client/test-cluster.ts";
+import { gatewayTo } from "./running-gateway.ts";
+
+const engine = await loadEngine("openssl");
+
+test("greetings to former or silent validators do not hold up a client's later commands", async (t) => {
+  const { cluster } = await gatewayTo(t, ["silent", "silent", "honest", "honest"]);
+  const { genesis, clientKey, urls } = cluster;
+  const id = clusterIdOf(sha256, genesis);
+  const client = { nodes: urls.map((url, i) => (typeof url === "string" ? { id: i + 1, url } : url)) };
+  const guests = createGuests(await guestsConfig({ client, genesis }, () => inForceAtFirst(genesis, id)));
+  t.teardown(() => closeGuests(guests));
+  const signer = {
+    client: testClient,
+    sign: async (message: Uint8Array) => engine.sign(message, clientKey.secretSeed),
+  };
+  const envelope = await signCommand(id, signer, Date.now() * 1000, Buffer.from("CreateAccount A"));
+  const command = readEnvelope(id, Buffer.from(envelope).toString("base64"));
+  if (command === undefined) return t.fail("not a command");
+  const greeting = async (node: number) => [node as NodeId, await signGreeting(id, signer, node as NodeId)] as const;
+  const greeted = async (nodes: number[]) => ({
+    ...command,
+    greetings: new Map(await Promise.all(nodes.map(greeting))),
+  });
+
+  t.is(await sendForGuest(guests, await greeted([4, 8, 9])), undefined);
+  const unanswered = sendForGuest(guests, await greeted([1, 2]));
+  t.like(await sendForGuest(guests, await greeted([1, 2, 3, 4])), { index: 1 });
+  t.is(await unanswered, undefined);
+});
