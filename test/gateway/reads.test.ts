@@ -103,12 +103,14 @@ test.serial("pages of entries, and the proof that one is committed", async (t) =
 test.serial("readers that are cut at random while nodes are killed see each index exactly once", async (t) => {
   let sent = 0;
   let ended = false;
+  let isWritten = false;
   const writing = (async () => {
     for (; !ended; sent++) await ledger.send("transfer(Acct1->Acct2, 1%1000000)");
+    isWritten = true;
   })();
   const readers = [serverSent, jsonLines].map(async (readOnce) => {
     let last = 0;
-    while (!ended || last < sent) last = await readOnce(t, last, 300 * Math.random());
+    while (!isWritten || last < sent) last = await readOnce(t, last, 300 * Math.random());
     return last;
   });
   for (const node of [0, 2]) {
