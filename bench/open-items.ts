@@ -6,7 +6,7 @@ import { sourceFinder, standardSource } from "../client/find-source.ts";
 import { newestRules, rulesOf } from "../hopper/ir/rules.ts";
 import { lowerModule } from "../hopper/lower/lower-module.ts";
 import { createMachine, execute, type Machine } from "../hopper/run/machine.ts";
-import { keyOfName } from "../hopper/run/primitives.ts";
+import { keyOfName } from "../hopper/run/primitives/primitives.ts";
 import { install } from "../hopper/run/run-tests.ts";
 import type { Value } from "../hopper/run/value.ts";
 import { createLibrary, loadModule } from "../hopper/tools/load-modules.ts";

@@ -11,7 +11,7 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import type { ModuleInterface } from "../hopper/json/interface.ts";
-import { bytesOfText } from "../hopper/run/canonical.ts";
+import { bytesOfText } from "../hopper/run/codec/canonical.ts";
 import { decodeContractCommand, signingBytes } from "../state-machine/contract-command.ts";
 import { type ShownCall, showTypedCall } from "../state-machine/typed-call.ts";
 import { chainer, leafHash } from "../wire/chain.ts";

@@ -4,7 +4,7 @@
  *
  * Rule   docs/decisions/0020-checkpoints.md
  */
-import type { Table } from "../hopper/run/table.ts";
+import type { Table } from "../hopper/run/tables/table.ts";
 import type { Bytes, Data } from "../hopper/run/value.ts";
 
 /** `format` is the number of the encoding that was hashed, which versions of Juno may change. `hash` is a string of 32 characters below 256. */

@@ -6,7 +6,7 @@
  * Rule   docs/decisions/0013-agreed-time.md
  */
 import type { IrModule } from "../hopper/ir/ir.ts";
-import type { Table } from "../hopper/run/table.ts";
+import type { Table } from "../hopper/run/tables/table.ts";
 
 /** The row with the time reached at the last change of the validators. Their own rows are named by their ids, which are below. */
 const reachedRow = 2 ** 32;

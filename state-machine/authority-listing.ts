@@ -4,11 +4,11 @@
  *   juno/policies SKIP [FROM]    the policies in the order of the principals' bytes: from these bytes in hex on, without the first SKIP
  *   juno/quotas CLIENT...        what these clients use, and may use
  */
-import { bytesOfHex, encodePrincipal } from "../hopper/run/canonical.ts";
+import { bytesOfHex, encodePrincipal } from "../hopper/run/codec/canonical.ts";
+import { decodeUtf8 } from "../hopper/run/codec/utf8.ts";
 import type { Machine } from "../hopper/run/machine.ts";
+import { hexOf } from "../hopper/run/print/show.ts";
 import { type ClientUse, quotaOf, useOf } from "../hopper/run/quota.ts";
-import { hexOf } from "../hopper/run/show.ts";
-import { decodeUtf8 } from "../hopper/run/utf8.ts";
 import type { Data } from "../hopper/run/value.ts";
 import type { Outcome } from "./outcome.ts";
 

@@ -2,7 +2,7 @@
  * The encoding of outcomes: counts as LEB128 in their shortest form, and texts as a count of bytes followed by UTF-8. Every value has
  * exactly one encoding, and the reader accepts no other.
  */
-import { decodeUtf8, utf8Size, writeUtf8 } from "../hopper/run/utf8.ts";
+import { decodeUtf8, utf8Size, writeUtf8 } from "../hopper/run/codec/utf8.ts";
 
 /** Bytes being written; only the first `length` of `bytes` count. */
 export type Sink = { bytes: Uint8Array; length: number };

@@ -4,13 +4,13 @@
  * Rule   docs/internals/reconfiguration.md
  */
 
-import { textOfBytes } from "../hopper/run/canonical.ts";
+import { textOfBytes } from "../hopper/run/codec/canonical.ts";
 import { consortium } from "../hopper/run/consortium.ts";
 import type { Machine } from "../hopper/run/machine.ts";
-import type { OwnTables } from "../hopper/run/own-tables.ts";
 import { policyOf } from "../hopper/run/policies.ts";
 import { setPolicy } from "../hopper/run/set-policy.ts";
-import type { Table } from "../hopper/run/table.ts";
+import type { OwnTables } from "../hopper/run/tables/own-tables.ts";
+import type { Table } from "../hopper/run/tables/table.ts";
 import { type Bytes, type Data, principal } from "../hopper/run/value.ts";
 import { keepReachedTime } from "./agreed-time.ts";
 

@@ -12,9 +12,9 @@
  *   expectation   [table: path.name, account, unit, least]: the account's rows in the table have to change by at least `least` of the
  *                 unit. Account and unit are the canonical bytes of parts of the table's key; a key of one part has no unit, written ""
  */
-import { textOfRange } from "../hopper/run/byte-strings.ts";
-import { bytesOfText, encode, textOfBytes } from "../hopper/run/canonical.ts";
-import { decode } from "../hopper/run/decode.ts";
+import { textOfRange } from "../hopper/run/codec/byte-strings.ts";
+import { bytesOfText, encode, textOfBytes } from "../hopper/run/codec/canonical.ts";
+import { decode } from "../hopper/run/codec/decode.ts";
 import type { Bytes, Data, List, Value } from "../hopper/run/value.ts";
 import type { ReportedState } from "./agreed-state.ts";
 import { type Call, type ContractExpectation, callTag, decodeCall } from "./decode-call.ts";

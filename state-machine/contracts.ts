@@ -7,7 +7,7 @@ import type { CheckedModule } from "../hopper/check/checked-module.ts";
 import { checkModule } from "../hopper/check/module.ts";
 import { type Rules, rules1 } from "../hopper/ir/rules.ts";
 import { lowerModule } from "../hopper/lower/lower-module.ts";
-import { decode } from "../hopper/run/decode.ts";
+import { decode } from "../hopper/run/codec/decode.ts";
 import type { Signers } from "../hopper/run/execution.ts";
 import {
   changeRules,
@@ -20,10 +20,10 @@ import {
   moduleNamed,
 } from "../hopper/run/machine.ts";
 import type { Expectation } from "../hopper/run/moves.ts";
+import { hexOf } from "../hopper/run/print/show.ts";
 import { setPolicy } from "../hopper/run/set-policy.ts";
-import { hexOf } from "../hopper/run/show.ts";
-import { exportState, importState, type Recompile } from "../hopper/run/state-bytes.ts";
-import { partsOfKey } from "../hopper/run/table.ts";
+import { exportState, importState, type Recompile } from "../hopper/run/tables/state-bytes.ts";
+import { partsOfKey } from "../hopper/run/tables/table.ts";
 import { giveUp } from "../hopper/run/upgrade.ts";
 import { type ReportedState, reportState } from "./agreed-state.ts";
 import { reportClock } from "./agreed-time.ts";

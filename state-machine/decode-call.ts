@@ -1,8 +1,7 @@
 /** Reads a call (contract-command.ts) without copying its arguments, which the machine decodes in their places. */
 import { limits } from "../hopper/ir/cost-table.ts";
-import { type Copy, newCopy, type Span, writeText } from "../hopper/run/byte-strings.ts";
-import type { Encoded } from "../hopper/run/decode.ts";
-import { Fault } from "../hopper/run/fault.ts";
+import { type Copy, newCopy, type Span, writeText } from "../hopper/run/codec/byte-strings.ts";
+import type { Encoded } from "../hopper/run/codec/decode.ts";
 import {
   type Input,
   Refused,
@@ -12,7 +11,8 @@ import {
   readNat,
   readText,
   refuse,
-} from "../hopper/run/read-scalars.ts";
+} from "../hopper/run/codec/read-scalars.ts";
+import { Fault } from "../hopper/run/fault.ts";
 import type { Int } from "../hopper/run/value.ts";
 
 export type ContractExpectation = {

@@ -5,8 +5,8 @@
  *   juno/modules FROM PATH     of those, the newest version of a path, and all that it imports
  */
 import { hashesOfRules3 } from "../hopper/check/module-hash.ts";
+import { decodeUtf8 } from "../hopper/run/codec/utf8.ts";
 import { moduleNamed, withImports } from "../hopper/run/machine.ts";
-import { decodeUtf8 } from "../hopper/run/utf8.ts";
 import type { Contracts } from "./contracts.ts";
 import type { Outcome } from "./outcome.ts";
 import { type PublishedSource, publishedSources } from "./recheck.ts";

@@ -4,7 +4,7 @@
  */
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import type { Encoded } from "../hopper/json/encode-json.ts";
-import { textOfBytes } from "../hopper/run/canonical.ts";
+import { textOfBytes } from "../hopper/run/codec/canonical.ts";
 import {
   decodeContractCommand,
   encodeContractCommand,

@@ -1,12 +1,12 @@
 /** Writes the result of a contract command as the text and the rows of its outcome. */
 
 import type { IrCommand, IrEvent, NamedShape, Shape } from "../hopper/ir/ir.ts";
-import { bytesOfText, encode, textOfBytes } from "../hopper/run/canonical.ts";
+import { bytesOfText, encode, textOfBytes } from "../hopper/run/codec/canonical.ts";
+import { utf8Size } from "../hopper/run/codec/utf8.ts";
 import type { Emitted } from "../hopper/run/execution.ts";
-import type { Change, Form } from "../hopper/run/journal.ts";
 import type { Machine, Outcome as Ran } from "../hopper/run/machine.ts";
-import { hexOf, showKeyUpTo, showUpTo } from "../hopper/run/show.ts";
-import { utf8Size } from "../hopper/run/utf8.ts";
+import { hexOf, showKeyUpTo, showUpTo } from "../hopper/run/print/show.ts";
+import type { Change, Form } from "../hopper/run/tables/journal.ts";
 import type { Bytes, Value } from "../hopper/run/value.ts";
 import { compareCodePoints } from "./code-points.ts";
 import type { Outcome } from "./outcome.ts";

@@ -5,13 +5,13 @@
  * Rules 3        only the listed keys count; a command with valid signatures is spent whatever its outcome; expired marks go
  * Rules 4        the mark counts against the quota of the submitting client; if there is no room for it, the command is not spent
  */
-import { bytesOfText, textOfBytes } from "../hopper/run/canonical.ts";
+import { bytesOfText, textOfBytes } from "../hopper/run/codec/canonical.ts";
+import { recentKey } from "../hopper/run/codec/recent-keys.ts";
 import type { Signers } from "../hopper/run/execution.ts";
 import type { Machine } from "../hopper/run/machine.ts";
 import { chargeAhead, exceedsQuota, quotaExceeded } from "../hopper/run/quota.ts";
-import { recentKey } from "../hopper/run/recent-keys.ts";
-import { quotaBytesOf } from "../hopper/run/row.ts";
-import type { Table } from "../hopper/run/table.ts";
+import { quotaBytesOf } from "../hopper/run/tables/row.ts";
+import type { Table } from "../hopper/run/tables/table.ts";
 import type { Bytes } from "../hopper/run/value.ts";
 import {
   beginsCall,

@@ -7,11 +7,11 @@
  */
 
 import type { Rules } from "../hopper/ir/rules.ts";
-import { bytesOfText, textOfBytes } from "../hopper/run/canonical.ts";
-import type { FrozenState } from "../hopper/run/freeze.ts";
+import { bytesOfText, textOfBytes } from "../hopper/run/codec/canonical.ts";
 import type { Evaluator } from "../hopper/run/machine.ts";
 import { type ClientUse, fullestClients, setPayer } from "../hopper/run/quota.ts";
-import { freezeMachine } from "../hopper/run/state-bytes.ts";
+import type { FrozenState } from "../hopper/run/tables/freeze.ts";
+import { freezeMachine } from "../hopper/run/tables/state-bytes.ts";
 import { agreedState, lastReport, type ReportedState } from "./agreed-state.ts";
 import { agreedTime, asksTime, keepReachedTime, lastReportedTime } from "./agreed-time.ts";
 import { answerAuthority } from "./authority-listing.ts";

@@ -9,9 +9,9 @@ import { type Encoded, encodeArguments, encodeJson } from "../hopper/json/encode
 import { type JsonFields, type JsonValue, keyColumnsOf, type ModuleInterface } from "../hopper/json/interface.ts";
 import { readValue } from "../hopper/json/read-value.ts";
 import { readInteger } from "../hopper/json/scalars.ts";
-import { decode } from "../hopper/run/decode.ts";
-import { canonical } from "../hopper/run/integer.ts";
-import { hexOf, showUpTo } from "../hopper/run/show.ts";
+import { decode } from "../hopper/run/codec/decode.ts";
+import { canonical } from "../hopper/run/primitives/integer.ts";
+import { hexOf, showUpTo } from "../hopper/run/print/show.ts";
 import type { ContractExpectation, PlainCommand } from "./contract-command.ts";
 
 export type CallCommand = Extract<PlainCommand, { kind: "call" }>;

@@ -4,10 +4,10 @@
  */
 import type { IrCommand, IrEvent, IrTable } from "../hopper/ir/ir.ts";
 import type { Emitted } from "../hopper/run/execution.ts";
-import type { Change } from "../hopper/run/journal.ts";
 import type { Machine } from "../hopper/run/machine.ts";
-import { compareRanges, full, putInteger, putWords, sheet, type Words, wordsOf } from "../hopper/run/sheet.ts";
-import { keyPutterOf, type Put, putByteString, putterOf } from "../hopper/run/show-on-sheet.ts";
+import { compareRanges, full, putInteger, putWords, sheet, type Words, wordsOf } from "../hopper/run/print/sheet.ts";
+import { keyPutterOf, type Put, putByteString, putterOf } from "../hopper/run/print/show-on-sheet.ts";
+import type { Change } from "../hopper/run/tables/journal.ts";
 import type { Value } from "../hopper/run/value.ts";
 import {
   fieldLettersMax,

@@ -2,7 +2,7 @@
 import { checkModule } from "../../hopper/check/module.ts";
 import { limits } from "../../hopper/ir/cost-table.ts";
 import { lowerModule } from "../../hopper/lower/lower-module.ts";
-import { encode } from "../../hopper/run/canonical.ts";
+import { encode } from "../../hopper/run/codec/canonical.ts";
 import { createMachine, execute, type Outcome } from "../../hopper/run/machine.ts";
 import { install } from "../../hopper/run/run-tests.ts";
 import { sha256 } from "../../pools/sha256.ts";

@@ -6,7 +6,7 @@ import { type ContractCall, encodeCall } from "../../client/contracts/encode-cal
 import { checkSource } from "../../client/contracts/known-modules.ts";
 import { withImports } from "../../client/contracts/written-call.ts";
 import type { CheckedModule } from "../../hopper/check/checked-module.ts";
-import { textOfBytes } from "../../hopper/run/canonical.ts";
+import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import type { Engine } from "../../pools/engine.ts";
 import type { KeyPair } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";

@@ -2,10 +2,10 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
-import { bytesOfHex, encodePrincipal, textOfBytes } from "../../hopper/run/canonical.ts";
+import { bytesOfHex, encodePrincipal, textOfBytes } from "../../hopper/run/codec/canonical.ts";
+import { decode } from "../../hopper/run/codec/decode.ts";
 import { equal } from "../../hopper/run/compare.ts";
 import { consortium } from "../../hopper/run/consortium.ts";
-import { decode } from "../../hopper/run/decode.ts";
 import { isEmptyQuorum, isQuorum, membersOf, restsOn } from "../../hopper/run/has-signed.ts";
 import { type Bytes, type Data, principal } from "../../hopper/run/value.ts";
 import { sha256 } from "../../pools/sha256.ts";

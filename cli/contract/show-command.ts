@@ -3,13 +3,13 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { IrModule, Shape } from "../../hopper/ir/ir.ts";
 import { lowerModule } from "../../hopper/lower/lower-module.ts";
-import { bytesOfText } from "../../hopper/run/canonical.ts";
+import { bytesOfText } from "../../hopper/run/codec/canonical.ts";
+import { decode } from "../../hopper/run/codec/decode.ts";
 import { equal } from "../../hopper/run/compare.ts";
 import { consortium } from "../../hopper/run/consortium.ts";
-import { decode } from "../../hopper/run/decode.ts";
+import { showUpTo } from "../../hopper/run/print/show.ts";
 import { bytesOfQuota } from "../../hopper/run/quota.ts";
-import { showUpTo } from "../../hopper/run/show.ts";
-import { partsOfKey } from "../../hopper/run/table.ts";
+import { partsOfKey } from "../../hopper/run/tables/table.ts";
 import { type Data, principal as tags } from "../../hopper/run/value.ts";
 import { createLibrary, type FindSource, loadModule } from "../../hopper/tools/load-modules.ts";
 import { sha256 } from "../../pools/sha256.ts";

@@ -2,7 +2,7 @@
 import { randomInt } from "node:crypto";
 import { readIdentity } from "../../client/open-client.ts";
 import { commandLine } from "../../cluster/juno-command.ts";
-import { textOfBytes } from "../../hopper/run/canonical.ts";
+import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { type ClusterRole, clusterRole } from "../../hopper/run/consortium.ts";
 import { type Data, principal } from "../../hopper/run/value.ts";
 import { sha256 } from "../../pools/sha256.ts";

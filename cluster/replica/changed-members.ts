@@ -1,5 +1,5 @@
 /** What a committed change of the configuration means for the state machine. */
-import { textOfBytes } from "../../hopper/run/canonical.ts";
+import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { KeyChange, Members } from "../../state-machine/change-members.ts";
 import { decodeChange } from "../../wire/change.ts";

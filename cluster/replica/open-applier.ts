@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import { decodeSnapshot, type ReadSnapshot } from "../../actors/applier/snapshot.ts";
 import { type Config, type Io, receive, type State, start } from "../../actors/applier.ts";
-import { withoutRepeatedRows } from "../../hopper/run/repeated-rows.ts";
+import { withoutRepeatedRows } from "../../hopper/run/tables/repeated-rows.ts";
 import { snapshotFile, snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
 import { inForceAt } from "../../ledger/store/configuration-rows.ts";
 import { sha256 } from "../../pools/sha256.ts";

@@ -1,10 +1,10 @@
 /** Writes logged commands for people: the demo's are texts, those for contracts are bytes. */
 
 import type { NamedShape, Shape } from "../../hopper/ir/ir.ts";
-import { bytesOfText } from "../../hopper/run/canonical.ts";
-import { decode } from "../../hopper/run/decode.ts";
+import { bytesOfText } from "../../hopper/run/codec/canonical.ts";
+import { decode } from "../../hopper/run/codec/decode.ts";
 import { type Machine, moduleNamed } from "../../hopper/run/machine.ts";
-import { showUpTo } from "../../hopper/run/show.ts";
+import { showUpTo } from "../../hopper/run/print/show.ts";
 import { stepText } from "../../ledger/audit/audited-changes.ts";
 import {
   type ContractCommand,

@@ -3,7 +3,7 @@
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import type { Stages } from "../../hopper/core/stages.ts";
-import { bytesOfText } from "../../hopper/run/canonical.ts";
+import { bytesOfText } from "../../hopper/run/codec/canonical.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import { principalOf } from "../../sdk/sign-call.ts";
 import {

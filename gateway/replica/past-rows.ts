@@ -6,8 +6,8 @@
  */
 import { hash } from "node:crypto";
 import type { Stages } from "../../hopper/core/stages.ts";
-import type { Home } from "../../hopper/run/home.ts";
-import type { Table } from "../../hopper/run/table.ts";
+import type { Home } from "../../hopper/run/tables/home.ts";
+import type { Table } from "../../hopper/run/tables/table.ts";
 import type { Value } from "../../hopper/run/value.ts";
 import { pastBytesMax, viewBytesMax, viewIdleMs, viewsMax } from "../limits.ts";
 

@@ -15,11 +15,11 @@ import {
   type TableInterface,
 } from "../../hopper/json/interface.ts";
 import { readColumns, readValue } from "../../hopper/json/read-value.ts";
-import { bytesOfText, head } from "../../hopper/run/canonical.ts";
-import { decode } from "../../hopper/run/decode.ts";
+import { bytesOfText, head } from "../../hopper/run/codec/canonical.ts";
+import { decode } from "../../hopper/run/codec/decode.ts";
 import type { Machine } from "../../hopper/run/machine.ts";
-import { showKeyUpTo, showUpTo } from "../../hopper/run/show.ts";
-import type { Table } from "../../hopper/run/table.ts";
+import { showKeyUpTo, showUpTo } from "../../hopper/run/print/show.ts";
+import type { Table } from "../../hopper/run/tables/table.ts";
 import type { Contracts } from "../../state-machine/contracts.ts";
 import { jsonOfBytes, splitTable } from "../../state-machine/typed-call.ts";
 import type { Checked } from "../../wire/types.ts";

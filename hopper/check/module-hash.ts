@@ -8,7 +8,7 @@ import { encodePlain } from "../core/cbor.ts";
 import { encodeModule } from "../core/encode.ts";
 import type { CoreModule, Migration } from "../core/module.ts";
 import { isStandard, standardColumns } from "../ir/standard-versions.ts";
-import { bytesOfText, textOfBytes } from "../run/canonical.ts";
+import { bytesOfText, textOfBytes } from "../run/codec/canonical.ts";
 import type { CheckedModule } from "./checked-module.ts";
 
 export function hashModule(

@@ -6,9 +6,9 @@
  */
 import { limits } from "../ir/cost-table.ts";
 import type { Shape } from "../ir/ir.ts";
-import { bytesOfHex, encodeInt, encodeText, head } from "../run/canonical.ts";
-import { canonical } from "../run/integer.ts";
-import { cutAfter } from "../run/show.ts";
+import { bytesOfHex, encodeInt, encodeText, head } from "../run/codec/canonical.ts";
+import { canonical } from "../run/primitives/integer.ts";
+import { cutAfter } from "../run/print/show.ts";
 import { principal } from "../run/value.ts";
 import { type Field, fieldsOf, type ModuleInterface, type NamedShapes } from "./interface.ts";
 import { fractionLettersMax, otherReadingOf, readFraction, readInteger, readTime } from "./scalars.ts";

@@ -4,7 +4,7 @@
  *     parseExactJson('{"n":1,"n":2}');               // SyntaxError: n is given twice, with different values
  *     parseExactJson('{"n":4503599627370497.5}');    // SyntaxError: n would be rounded to 4503599627370498; …
  */
-import { cutAfter } from "../run/show.ts";
+import { cutAfter } from "../run/print/show.ts";
 
 export type JsonPath = readonly (string | number)[];
 

@@ -1,7 +1,7 @@
 /** Reads numbers and times as programs write them in JSON. Each function returns undefined for anything else. */
 import { daysSince1970, isDate } from "../core/calendar.ts";
 import { limits } from "../ir/cost-table.ts";
-import { canonical, gcd } from "../run/integer.ts";
+import { canonical, gcd } from "../run/primitives/integer.ts";
 
 /** Checked before a conversion, whose time grows faster than the length. */
 const digitsMax = Math.ceil(limits.integerBits * Math.log10(2));

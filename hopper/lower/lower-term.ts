@@ -8,8 +8,8 @@ import type { Pattern as CorePattern, Literal, Term } from "../core/term.ts";
 import { authData, type DataType, type Owner, wrong } from "../core/type.ts";
 import type { CostTable } from "../ir/cost-table.ts";
 import type { Code, IrFunction, Pattern, Ref, StoredFunction } from "../ir/ir.ts";
-import { textOfBytes } from "../run/canonical.ts";
-import { canonical } from "../run/integer.ts";
+import { textOfBytes } from "../run/codec/canonical.ts";
+import { canonical } from "../run/primitives/integer.ts";
 import type { Value } from "../run/value.ts";
 import { type Shapes, storedFunction } from "./shapes.ts";
 

@@ -1,8 +1,8 @@
 /** Equality and order of values. Both depend on the values alone, never on the platform. */
 import { limits } from "../ir/cost-table.ts";
+import { isSurrogate, utf8Size } from "./codec/utf8.ts";
 import { fault } from "./fault.ts";
-import { bytesOf, compareInt } from "./integer.ts";
-import { isSurrogate, utf8Size } from "./utf8.ts";
+import { bytesOf, compareInt } from "./primitives/integer.ts";
 import type { Bytes, Data, Dictionary, Int, List, Rat, Value } from "./value.ts";
 
 /** Both values were weighed. Each value has one form, so values are equal if their parts are. A migration compares two types. */

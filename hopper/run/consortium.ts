@@ -2,7 +2,7 @@
 import type { Execution } from "./execution.ts";
 import type { Machine } from "./machine.ts";
 import { policyOf } from "./policies.ts";
-import { keyOfName } from "./primitives.ts";
+import { keyOfName } from "./primitives/primitives.ts";
 import { type Data, principal } from "./value.ts";
 
 export type ClusterRole = "publisher" | "demo";

@@ -4,14 +4,14 @@ import { type CostTable, limits } from "../ir/cost-table.ts";
 import type { IrModule } from "../ir/ir.ts";
 import type { Rules } from "../ir/rules.ts";
 import { Assets } from "./assets.ts";
-import { encodePrincipal } from "./canonical.ts";
+import { encodePrincipal } from "./codec/canonical.ts";
 import { weight } from "./compare.ts";
 import { fault } from "./fault.ts";
 import { hasSigned } from "./has-signed.ts";
-import { Journal } from "./journal.ts";
 import type { Expectation } from "./moves.ts";
 import { policyLooksMax, policyOf } from "./policies.ts";
-import type { Seen, Table } from "./table.ts";
+import { Journal } from "./tables/journal.ts";
+import type { Seen, Table } from "./tables/table.ts";
 import { type Bytes, type Data, type List, principal, type Value } from "./value.ts";
 
 /** A module with its references resolved. */

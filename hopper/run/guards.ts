@@ -14,8 +14,8 @@ import {
 import { unknown, visitGas } from "./assets.ts";
 import type { Execution, Linked } from "./execution.ts";
 import { fault } from "./fault.ts";
-import { isNegative } from "./integer.ts";
-import { primitives } from "./primitives.ts";
+import { isNegative } from "./primitives/integer.ts";
+import { primitives } from "./primitives/primitives.ts";
 import { moduleOf } from "./steps.ts";
 import type { Data, Int, List, Value } from "./value.ts";
 

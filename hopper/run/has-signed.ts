@@ -5,7 +5,7 @@
  * that needs more has not signed. The shares start small and grow only while the answer is no, so signers who suffice pay about as much
  * for each other member of their quorum as for themselves.
  */
-import { encodePrincipal } from "./canonical.ts";
+import { encodePrincipal } from "./codec/canonical.ts";
 import { weight } from "./compare.ts";
 import type { Execution } from "./execution.ts";
 import { policyBytesPerGas, policyGasMax, policyRow, policyWithin, type WeighedPolicy } from "./policies.ts";

@@ -6,8 +6,7 @@ import type { Execution, Linked } from "./execution.ts";
 import { Fault, fault } from "./fault.ts";
 import { applyGuard, guardArguments, guardRow } from "./guards.ts";
 import { nestingOf } from "./nesting.ts";
-import { primitives } from "./primitives.ts";
-import { scanKeys } from "./scan.ts";
+import { primitives } from "./primitives/primitives.ts";
 import {
   actorOf,
   emit,
@@ -21,6 +20,7 @@ import {
   takeRow,
   valuesFor,
 } from "./steps.ts";
+import { scanKeys } from "./tables/scan.ts";
 import { type Closure, type Data, just, type List, unit, type Value } from "./value.ts";
 
 /** Runs a function on captured values and arguments. */

@@ -5,9 +5,10 @@
 import { limits } from "../ir/cost-table.ts";
 import type { IrCommand, IrModule } from "../ir/ir.ts";
 import { type Rules, rules1 } from "../ir/rules.ts";
+import { decodeBy, type Encoded, type Reader, readerOf } from "./codec/decode.ts";
+import { limitGeneration } from "./codec/straight.ts";
 import { weight } from "./compare.ts";
-import { compile, runCompiled } from "./compile.ts";
-import { decodeBy, type Encoded, type Reader, readerOf } from "./decode.ts";
+import { compile, runCompiled } from "./compiler/compile.ts";
 import {
   type Circumstances,
   type Emitted,
@@ -17,15 +18,14 @@ import {
   type LinkedTable,
 } from "./execution.ts";
 import { Fault, type FaultKind, fault, faultNumbers } from "./fault.ts";
-import { type Home, homeOf } from "./home.ts";
 import { interpret } from "./interpret.ts";
-import type { Change } from "./journal.ts";
 import { checkExpectations, checkMoves } from "./moves.ts";
-import { createOwnTables, type OwnTables } from "./own-tables.ts";
 import { charge, createUsage, type Usage } from "./quota.ts";
 import { eventWeigher, refuseUnstorable } from "./steps.ts";
-import { limitGeneration } from "./straight.ts";
-import { Table } from "./table.ts";
+import { type Home, homeOf } from "./tables/home.ts";
+import type { Change } from "./tables/journal.ts";
+import { createOwnTables, type OwnTables } from "./tables/own-tables.ts";
+import { Table } from "./tables/table.ts";
 import type { Upgrade } from "./upgrade.ts";
 import type { Data, Value } from "./value.ts";
 

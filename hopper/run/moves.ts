@@ -1,13 +1,13 @@
 /** Sums what a command's diff moves. Amounts are found in values by their shapes, so coins inside other assets count. */
 import type { NamedShape, Shape } from "../ir/ir.ts";
 import type { Rules } from "../ir/rules.ts";
-import { encodeFree } from "./canonical.ts";
+import { encodeFree } from "./codec/canonical.ts";
 import { equal } from "./compare.ts";
 import type { Promised } from "./execution.ts";
 import { fault } from "./fault.ts";
-import { add, subtract } from "./integer.ts";
-import type { Change } from "./journal.ts";
-import type { Table } from "./table.ts";
+import { add, subtract } from "./primitives/integer.ts";
+import type { Change } from "./tables/journal.ts";
+import type { Table } from "./tables/table.ts";
 import type { Data, Int, List, Value } from "./value.ts";
 
 /**

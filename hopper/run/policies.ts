@@ -3,11 +3,11 @@
  * principal that modules store stays the same. Policies are rows of one of the machine's own tables, so they are rolled back, reported
  * in diffs and exported like all rows.
  */
-import type { Span } from "./byte-strings.ts";
-import { afterHead, lengthAt, majorAt } from "./heads.ts";
-import { recentKey } from "./recent-keys.ts";
-import type { Row } from "./row.ts";
-import type { Table } from "./table.ts";
+import type { Span } from "./codec/byte-strings.ts";
+import { afterHead, lengthAt, majorAt } from "./codec/heads.ts";
+import { recentKey } from "./codec/recent-keys.ts";
+import type { Row } from "./tables/row.ts";
+import type { Table } from "./tables/table.ts";
 import { type Bytes, type Data, principal } from "./value.ts";
 
 /** Before rules 4: the most principals visited for one policy, ten on each of three levels. */

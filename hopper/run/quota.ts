@@ -8,10 +8,10 @@
 import { clusterRole } from "./consortium.ts";
 import { fault } from "./fault.ts";
 import { isEmptyQuorum } from "./has-signed.ts";
-import type { Home } from "./home.ts";
 import type { Failure, Machine } from "./machine.ts";
 import { policyOf } from "./policies.ts";
-import { Table } from "./table.ts";
+import type { Home } from "./tables/home.ts";
+import { Table } from "./tables/table.ts";
 import { type Data, principal } from "./value.ts";
 
 /** Enough for five million accounts of std/money, or for a relay with nine million signed commands that have not expired. */

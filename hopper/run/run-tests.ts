@@ -5,10 +5,10 @@ import { rulesOf } from "../ir/rules.ts";
 import type { ModuleTest, StepOf, TestStep } from "../ir/tests.ts";
 import { equal } from "./compare.ts";
 import type { Emitted, Linked } from "./execution.ts";
-import type { Change } from "./journal.ts";
 import { addVersion, createMachine, type Evaluator, type Failure, link, type Machine, moduleNamed } from "./machine.ts";
+import { showUpTo } from "./print/show.ts";
 import { continueUpgrade, publish } from "./publish.ts";
-import { showUpTo } from "./show.ts";
+import type { Change } from "./tables/journal.ts";
 import {
   type Called,
   callOf,

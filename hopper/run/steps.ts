@@ -1,12 +1,12 @@
 /** Operations that both evaluators share: finding modules and tables, reading and writing rows, emitting events. */
 import { limits } from "../ir/cost-table.ts";
 import type { IrEvent, IrFunction, NamedShape, Ref, Shape } from "../ir/ir.ts";
-import { bytesOfHex, encoderOf, weigherForAll } from "./canonical.ts";
+import { bytesOfHex, encoderOf, weigherForAll } from "./codec/canonical.ts";
 import { weight } from "./compare.ts";
 import type { Execution, Linked } from "./execution.ts";
 import { fault } from "./fault.ts";
-import type { Row } from "./row.ts";
-import type { Seen, Table } from "./table.ts";
+import type { Row } from "./tables/row.ts";
+import type { Seen, Table } from "./tables/table.ts";
 import { type Closure, type Data, principal, unit, type Value } from "./value.ts";
 
 export function moduleOf(module: Linked, hash: string | null): Linked {

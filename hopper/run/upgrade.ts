@@ -6,18 +6,18 @@
 
 import { limits } from "../ir/cost-table.ts";
 import type { IrModule, IrTable } from "../ir/ir.ts";
-import { type Weigher, weigherFor } from "./canonical.ts";
+import { type Weigher, weigherFor } from "./codec/canonical.ts";
 import { equal } from "./compare.ts";
 import type { Execution, Linked } from "./execution.ts";
 import { guardRow } from "./guards.ts";
 import { interpret } from "./interpret.ts";
-import type { Change } from "./journal.ts";
 import { addVersion, attempt, type Machine, type Published, run } from "./machine.ts";
-import type { NewValue } from "./page.ts";
 import { bytesIn, charge, record } from "./quota.ts";
-import type { Row } from "./row.ts";
 import { refuseUnstorable } from "./steps.ts";
-import type { Table } from "./table.ts";
+import type { Change } from "./tables/journal.ts";
+import type { NewValue } from "./tables/page.ts";
+import type { Row } from "./tables/row.ts";
+import type { Table } from "./tables/table.ts";
 import type { Value } from "./value.ts";
 
 /** A version that is not in force yet. Its rows are migrated in the order of the migrations, then of their key bytes. */

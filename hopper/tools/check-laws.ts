@@ -1,7 +1,7 @@
 /** Checks the laws of a module as property tests: generates arguments, and simplifies those that break a law. */
 import type { IrModule, NamedShape, Shape } from "../ir/ir.ts";
 import { type Evaluator, type Machine, query } from "../run/machine.ts";
-import { showUpTo } from "../run/show.ts";
+import { showUpTo } from "../run/print/show.ts";
 import type { Value } from "../run/value.ts";
 import { type Choices, chooseAgain, chooseBySeed, seedOfRun, shrink } from "./choices.ts";
 import { makeValue } from "./make-value.ts";

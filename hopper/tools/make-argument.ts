@@ -11,8 +11,8 @@ import {
   substitute,
   type Type,
 } from "../core/type.ts";
-import { emptyDictionary } from "../run/dictionary.ts";
-import { rat } from "../run/rational.ts";
+import { emptyDictionary } from "../run/primitives/dictionary.ts";
+import { rat } from "../run/primitives/rational.ts";
 import type { Value } from "../run/value.ts";
 import type { Choices } from "./choices.ts";
 

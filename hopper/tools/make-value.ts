@@ -1,8 +1,8 @@
 /** Generates a value of a shape from choices: small and simple values, values at limits, and equal values. */
 import type { NamedShape, Shape } from "../ir/ir.ts";
-import { emptyDictionary, insert } from "../run/dictionary.ts";
-import { add, negate } from "../run/integer.ts";
-import { rat } from "../run/rational.ts";
+import { emptyDictionary, insert } from "../run/primitives/dictionary.ts";
+import { add, negate } from "../run/primitives/integer.ts";
+import { rat } from "../run/primitives/rational.ts";
 import { type Data, type Int, principal, type Value } from "../run/value.ts";
 import type { Choices } from "./choices.ts";
 

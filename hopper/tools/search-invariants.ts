@@ -8,7 +8,7 @@ import { base, substitute, type Type, wrong } from "../core/type.ts";
 import type { Ref } from "../ir/ir.ts";
 import type { ModuleTest } from "../ir/tests.ts";
 import { equal } from "../run/compare.ts";
-import { keyOfName } from "../run/primitives.ts";
+import { keyOfName } from "../run/primitives/primitives.ts";
 import { orReason, runSteps } from "../run/run-tests.ts";
 import { evaluate, type Flaw, lastGiven, makeCall, signedBy, type TestRun, watchInvariants } from "../run/test-run.ts";
 import { principal } from "../run/value.ts";

@@ -4,9 +4,9 @@ import { parseModule } from "../check/reader/parse.ts";
 import type { CoreCommand } from "../core/module.ts";
 import { newestRules, rulesOf } from "../ir/rules.ts";
 import { lowerModule } from "../lower/lower-module.ts";
-import type { Change } from "../run/journal.ts";
 import { addVersion, createMachine, link, type Machine } from "../run/machine.ts";
 import { install } from "../run/run-tests.ts";
+import type { Change } from "../run/tables/journal.ts";
 import {
   createLibrary,
   type FindSource,

@@ -1,7 +1,7 @@
 /** Shows the result of a line, at the prompt and in `juno hopper run`. */
 
 import type { Machine } from "../run/machine.ts";
-import { showUpTo } from "../run/show.ts";
+import { showUpTo } from "../run/print/show.ts";
 import type { Called } from "../run/test-run.ts";
 import { type KeyNames, showChanges, showEvents, withNames } from "./show-effects.ts";
 

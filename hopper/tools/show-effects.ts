@@ -1,9 +1,9 @@
 /** Shows the effects of a command to people: rows before and after, events, and keys by name. */
 import type { Emitted } from "../run/execution.ts";
-import type { Change } from "../run/journal.ts";
 import type { Machine } from "../run/machine.ts";
-import { keyOfName } from "../run/primitives.ts";
-import { hexOf, showKeyUpTo, showUpTo } from "../run/show.ts";
+import { keyOfName } from "../run/primitives/primitives.ts";
+import { hexOf, showKeyUpTo, showUpTo } from "../run/print/show.ts";
+import type { Change } from "../run/tables/journal.ts";
 import type { Value } from "../run/value.ts";
 
 /** The most letters shown of a value. */

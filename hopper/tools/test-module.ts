@@ -4,7 +4,7 @@ import type { CheckedModule } from "../check/checked-module.ts";
 import { checkUpgrade } from "../check/upgrade.ts";
 import { newestRules, rulesOf } from "../ir/rules.ts";
 import { lowerModule, lowerTests } from "../lower/lower-module.ts";
-import { encodeFree } from "../run/canonical.ts";
+import { encodeFree } from "../run/codec/canonical.ts";
 import { createMachine, type Evaluator, type Machine } from "../run/machine.ts";
 import { type Installable, install, runTests, startTest, type TestResult } from "../run/run-tests.ts";
 import type { TestRun } from "../run/test-run.ts";

@@ -2,10 +2,10 @@
  * Runs usual transfers from the bytes of the command to the bytes of the outcome, without texts in between. The outcome is the same as that
  * of front.ts, which runs all other commands.
  */
-import { bytesOfText } from "../../hopper/run/canonical.ts";
+import { bytesOfText } from "../../hopper/run/codec/canonical.ts";
 import type { Circumstances } from "../../hopper/run/execution.ts";
 import { execute, type Machine } from "../../hopper/run/machine.ts";
-import { rat } from "../../hopper/run/rational.ts";
+import { rat } from "../../hopper/run/primitives/rational.ts";
 import type { Data, Rat } from "../../hopper/run/value.ts";
 import type { Sink } from "../canonical-bytes.ts";
 import { createLedgerBytes, heading, ledgerBytesMax, putAccounts } from "./ledger-bytes.ts";

@@ -5,9 +5,10 @@
  * Out   an outcome: its text, and the change of each account
  * Rule  total, and the same on every node. Nothing else calls the module, since only this parser checks names.
  */
+
+import { decodeUtf8 } from "../../hopper/run/codec/utf8.ts";
 import { execute, type Machine, type Published } from "../../hopper/run/machine.ts";
-import type { Table } from "../../hopper/run/table.ts";
-import { decodeUtf8 } from "../../hopper/run/utf8.ts";
+import type { Table } from "../../hopper/run/tables/table.ts";
 import type { Data, List, Rat, Value } from "../../hopper/run/value.ts";
 import { failed, type Outcome } from "../outcome.ts";
 import { encodeOutcomeInPlace } from "../outcome-bytes.ts";

@@ -1,6 +1,7 @@
 /** Writes the printed ledger of an outcome like printed-ledger.ts, but as bytes. */
-import type { Row } from "../../hopper/run/row.ts";
-import { encodeUtf8 } from "../../hopper/run/utf8.ts";
+
+import { encodeUtf8 } from "../../hopper/run/codec/utf8.ts";
+import type { Row } from "../../hopper/run/tables/row.ts";
 import type { List, Rat, Value } from "../../hopper/run/value.ts";
 import type { Sink } from "../canonical-bytes.ts";
 import { nameCodePointsMax, wholeLedgerAccountsMax } from "./limits.ts";

@@ -1,7 +1,7 @@
 /** Finds accounts by the bytes of their names in a command, so that a usual transfer creates no strings for them. */
-import { textOfBytes } from "../../hopper/run/canonical.ts";
-import type { Row } from "../../hopper/run/row.ts";
-import type { Table } from "../../hopper/run/table.ts";
+import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
+import type { Row } from "../../hopper/run/tables/row.ts";
+import type { Table } from "../../hopper/run/tables/table.ts";
 
 export type NamedAccount = {
   readonly name: string;

@@ -3,8 +3,8 @@
  *
  * Decimals are refused with a hint at fractions: 0.1 has no exact double, and `1%10` is exact.
  */
-import { canonical } from "../../hopper/run/integer.ts";
-import { rat } from "../../hopper/run/rational.ts";
+import { canonical } from "../../hopper/run/primitives/integer.ts";
+import { rat } from "../../hopper/run/primitives/rational.ts";
 import type { Rat } from "../../hopper/run/value.ts";
 import { amountDigitsMax } from "./limits.ts";
 import { type Cursor, failAt, isFailure, type ParseFailure, skipBlanks, takeSymbol } from "./scanner.ts";

@@ -4,7 +4,7 @@
  *   CreateAccount NAME          ObserveAccount NAME          ObserveAccounts
  *   AdjustAccount NAME AMOUNT   transfer(NAME -> NAME -> ..., AMOUNT)
  */
-import { utf8Size } from "../../hopper/run/utf8.ts";
+import { utf8Size } from "../../hopper/run/codec/utf8.ts";
 import type { Rat } from "../../hopper/run/value.ts";
 import { isNameCodePoint } from "./account-name.ts";
 import { type CommandWord, commandExamples, commandWords, isCommandWord, nearestCommandWord } from "./command-words.ts";

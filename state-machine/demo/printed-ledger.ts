@@ -1,7 +1,7 @@
 /** Prints the rows of the module demo/juno. Each printed balance is cached until it changes. */
-import type { Change as RowChange } from "../../hopper/run/journal.ts";
-import type { Row } from "../../hopper/run/row.ts";
-import type { Table } from "../../hopper/run/table.ts";
+import type { Change as RowChange } from "../../hopper/run/tables/journal.ts";
+import type { Row } from "../../hopper/run/tables/row.ts";
+import type { Table } from "../../hopper/run/tables/table.ts";
 import type { List, Rat, Value } from "../../hopper/run/value.ts";
 import { compareCodePoints } from "../code-points.ts";
 import type { Change } from "../outcome.ts";

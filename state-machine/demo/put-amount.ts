@@ -1,5 +1,5 @@
 /** Writes amounts into outcomes as show-double.ts and printed-ledger.ts print them, mostly without making a text. */
-import { putDigits } from "../../hopper/run/put-digits.ts";
+import { putDigits } from "../../hopper/run/print/put-digits.ts";
 import type { Rat } from "../../hopper/run/value.ts";
 import { putText, type Sink } from "../canonical-bytes.ts";
 import { amountOf } from "./printed-ledger.ts";

@@ -4,7 +4,7 @@ import type { Post } from "../../actors/mailbox.ts";
 import type { Question } from "../../actors/reader.ts";
 import type { Entrance, LaneName } from "../../actors/receiver/admission.ts";
 import { type Config, type Mail, receive, type State, start } from "../../actors/receiver.ts";
-import { textOfRange } from "../../hopper/run/byte-strings.ts";
+import { textOfRange } from "../../hopper/run/codec/byte-strings.ts";
 import type { SignatureBatch } from "../../pools/signature-batch.ts";
 import { open } from "../../wire/envelope.ts";
 import type { LogIndex, NodeId } from "../../wire/types.ts";

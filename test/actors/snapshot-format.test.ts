@@ -7,7 +7,7 @@ import test from "ava";
 import { snapshotFormat } from "../../actors/applier/snapshot.ts";
 import { receive, start } from "../../actors/applier.ts";
 import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
-import { encodeInt } from "../../hopper/run/canonical.ts";
+import { encodeInt } from "../../hopper/run/codec/canonical.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import type { Digest, LogIndex } from "../../wire/types.ts";

@@ -15,7 +15,7 @@ import { readSource, sourceFinder } from "../../client/find-source.ts";
 import { readCall } from "../../client/read-call.ts";
 import { readNodeConfig } from "../../cluster/node-config.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
-import { encode } from "../../hopper/run/canonical.ts";
+import { encode } from "../../hopper/run/codec/canonical.ts";
 import { accountExists, invalidAccounts, sourceTooSmall } from "../../state-machine/demo/texts.ts";
 import { accepted } from "../cluster/reason-of.ts";
 

@@ -6,7 +6,7 @@ import { checkSource } from "../../client/contracts/known-modules.ts";
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
 import { encodeArguments } from "../../hopper/json/encode-json.ts";
 import { readValue } from "../../hopper/json/read-value.ts";
-import { hexOf } from "../../hopper/run/show.ts";
+import { hexOf } from "../../hopper/run/print/show.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { checkReceipt, signCall } from "../../sdk/index.ts";
 import { messageOf, readSignedFile } from "../../state-machine/proposal.ts";

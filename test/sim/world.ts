@@ -2,7 +2,7 @@
 
 import type { ActorName, Mailbox } from "../../actors/mailbox.ts";
 import type { Members } from "../../actors/receiver/members.ts";
-import { textOfRange } from "../../hopper/run/byte-strings.ts";
+import { textOfRange } from "../../hopper/run/codec/byte-strings.ts";
 import type { Refusal } from "../../wire/refusal.ts";
 import type { Body, ClientId, NodeId, RequestId } from "../../wire/types.ts";
 import type { SimCrypto } from "./crypto.ts";

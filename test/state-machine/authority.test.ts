@@ -1,7 +1,7 @@
 /** Authority: commands signed by several keys, changed keys, granted roles, and signers' expectations. */
 import { readFileSync } from "node:fs";
 import test from "ava";
-import { encode, textOfBytes } from "../../hopper/run/canonical.ts";
+import { encode, textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import type { Data, Value } from "../../hopper/run/value.ts";
 import { nobleEngine } from "../../pools/noble.ts";

@@ -1,6 +1,6 @@
 /** A change of the members keeps the agreed time and what keys own, and removed keys sign nothing any more. */
 import test from "ava";
-import { encode, textOfBytes } from "../../hopper/run/canonical.ts";
+import { encode, textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { nobleEngine } from "../../pools/noble.ts";
 import { publicKeyOf } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import test from "ava";
 import fc from "fast-check";
 import { rulesOf } from "../../hopper/ir/rules.ts";
-import { encode, textOfBytes } from "../../hopper/run/canonical.ts";
+import { encode, textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import type { Value } from "../../hopper/run/value.ts";
 import { nobleEngine } from "../../pools/noble.ts";

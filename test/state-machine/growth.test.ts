@@ -1,8 +1,8 @@
 /** Memory and work grow no faster than the modules, entries and rows that cause them. */
 import test from "ava";
 import { rules4 } from "../../hopper/ir/rules.ts";
-import { emptyDictionary, entriesOf, insert } from "../../hopper/run/dictionary.ts";
-import { Table } from "../../hopper/run/table.ts";
+import { emptyDictionary, entriesOf, insert } from "../../hopper/run/primitives/dictionary.ts";
+import { Table } from "../../hopper/run/tables/table.ts";
 import { apply, call, publish, restore, startHost } from "./total/host.ts";
 
 test("each module of a chain of imports refers to its own imports only, and runs after a change of the rules", (t) => {

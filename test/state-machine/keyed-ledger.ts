@@ -4,7 +4,7 @@ import { readSource } from "../../client/find-source.ts";
 import { readCall } from "../../client/read-call.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { rulesOf } from "../../hopper/ir/rules.ts";
-import { textOfBytes } from "../../hopper/run/canonical.ts";
+import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { type Data, principal } from "../../hopper/run/value.ts";
 import { pathOf } from "../../hopper/tools/load-modules.ts";
 import { loadEngine } from "../../pools/engine.ts";

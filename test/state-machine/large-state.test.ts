@@ -1,8 +1,8 @@
 /** A large state consists of few objects, since collecting garbage stops a node for longer the more there are. Nobody else sees a difference. */
 import { queryObjects } from "node:v8";
 import test from "ava";
-import { encodeInt } from "../../hopper/run/canonical.ts";
-import { Row } from "../../hopper/run/row.ts";
+import { encodeInt } from "../../hopper/run/codec/canonical.ts";
+import { Row } from "../../hopper/run/tables/row.ts";
 import type { ContractCommand } from "../../state-machine/contract-command.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";

@@ -1,7 +1,7 @@
 /** Queries have the same answers on every node, and never change anything. */
 import { readFileSync } from "node:fs";
 import test from "ava";
-import { encode, textOfBytes } from "../../hopper/run/canonical.ts";
+import { encode, textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import type { Value } from "../../hopper/run/value.ts";
 import { sha256 } from "../../pools/sha256.ts";

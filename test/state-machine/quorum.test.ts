@@ -1,7 +1,7 @@
 /** Evidence of a quorum in contracts, with real and with changed keys. Modules that a command calls cannot create any. */
 import { readFileSync } from "node:fs";
 import test from "ava";
-import { encode, textOfBytes } from "../../hopper/run/canonical.ts";
+import { encode, textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import { type Data, principal, type Value } from "../../hopper/run/value.ts";
 import { nobleEngine } from "../../pools/noble.ts";

@@ -3,7 +3,7 @@ import test from "ava";
 import fc from "fast-check";
 import { rules4 } from "../../hopper/ir/rules.ts";
 import { quotaPolicy, quotaRole, useOf } from "../../hopper/run/quota.ts";
-import { quotaBytesOf } from "../../hopper/run/row.ts";
+import { quotaBytesOf } from "../../hopper/run/tables/row.ts";
 import { type Data, principal } from "../../hopper/run/value.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { PolicyListing } from "../../state-machine/authority-listing.ts";

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import test from "ava";
 import { type Rules, rules1, rulesOf } from "../../hopper/ir/rules.ts";
-import { encodeInt } from "../../hopper/run/canonical.ts";
+import { encodeInt } from "../../hopper/run/codec/canonical.ts";
 import type { Evaluator } from "../../hopper/run/machine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";

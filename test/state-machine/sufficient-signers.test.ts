@@ -2,7 +2,7 @@
 import test from "ava";
 import fc from "fast-check";
 import { rules4 } from "../../hopper/ir/rules.ts";
-import { textOfBytes } from "../../hopper/run/canonical.ts";
+import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { clusterRole } from "../../hopper/run/consortium.ts";
 import { type Bytes, type Data, principal } from "../../hopper/run/value.ts";
 import { sha256 } from "../../pools/sha256.ts";

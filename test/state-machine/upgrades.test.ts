@@ -3,7 +3,7 @@
  * version that others hold are not lost.
  */
 import test, { type ExecutionContext } from "ava";
-import { encodeInt } from "../../hopper/run/canonical.ts";
+import { encodeInt } from "../../hopper/run/codec/canonical.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { type Contracts, createContracts, exportContracts, importContracts } from "../../state-machine/contracts.ts";
 import type { Outcome } from "../../state-machine/outcome.ts";

@@ -1,7 +1,7 @@
 /** Reads the values of literals. The cursor is behind their token. */
 import { daysSince1970, isDate } from "../../core/calendar.ts";
 import { checkerRules } from "../../core/checker-rules.ts";
-import { canonical, gcd } from "../../run/integer.ts";
+import { canonical, gcd } from "../../run/primitives/integer.ts";
 import { type Cursor, refuse } from "./cursor.ts";
 
 /** A string may contain any character but a line feed. A backslash precedes `"`, `\`, `n` or `t`. */

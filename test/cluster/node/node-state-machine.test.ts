@@ -1,7 +1,7 @@
 /** The state machine of a node reads changes of the configuration at their place in the log. */
 import test from "ava";
 import { createNodeStateMachine } from "../../../cluster/replica/node-state-machine.ts";
-import { textOfBytes } from "../../../hopper/run/canonical.ts";
+import { textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { decodeOutcome } from "../../../state-machine/outcome-bytes.ts";
 import { encodeChange, type Step } from "../../../wire/change.ts";

@@ -10,7 +10,7 @@ import {
   verifiedIn,
 } from "../../../cluster/threads/signed-pool.ts";
 import { createRequestWindow, mark } from "../../../consensus/request-window.ts";
-import { textOfBytes } from "../../../hopper/run/canonical.ts";
+import { textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import type { EngineName } from "../../../pools/engine.ts";
 import { publicKeyOf } from "../../../pools/public-key.ts";
 import { sha256 } from "../../../pools/sha256.ts";

@@ -2,10 +2,10 @@
 import type { CheckedModule } from "../../../hopper/check/checked-module.ts";
 import { checkModule } from "../../../hopper/check/module.ts";
 import { lowerTests } from "../../../hopper/lower/lower-module.ts";
-import { bytesOfText, encode, textOfBytes } from "../../../hopper/run/canonical.ts";
-import { decode } from "../../../hopper/run/decode.ts";
-import { showUpTo } from "../../../hopper/run/show.ts";
-import { exportState } from "../../../hopper/run/state-bytes.ts";
+import { bytesOfText, encode, textOfBytes } from "../../../hopper/run/codec/canonical.ts";
+import { decode } from "../../../hopper/run/codec/decode.ts";
+import { showUpTo } from "../../../hopper/run/print/show.ts";
+import { exportState } from "../../../hopper/run/tables/state-bytes.ts";
 import { chooseBySeed } from "../../../hopper/tools/choices.ts";
 import { completeLine } from "../../../hopper/tools/complete.ts";
 import { pathOf } from "../../../hopper/tools/load-modules.ts";

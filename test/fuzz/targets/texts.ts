@@ -9,7 +9,7 @@ import { parseGenesis, renderGenesis } from "../../../cluster/files/genesis-file
 import { readKeyFile, writeKeyFile } from "../../../cluster/files/key-file.ts";
 import { nodeDefaults, readNodeConfig, renderNodeConfig } from "../../../cluster/node-config.ts";
 import { checkStatus } from "../../../cluster/status/read-status.ts";
-import { decodeUtf8 } from "../../../hopper/run/utf8.ts";
+import { decodeUtf8 } from "../../../hopper/run/codec/utf8.ts";
 import { decodeOutcome, encodeOutcome, saysOk } from "../../../state-machine/outcome-bytes.ts";
 import { formatAddress, parseAddress } from "../../../transport/address.ts";
 import type { Checked } from "../../../wire/types.ts";

@@ -1,7 +1,7 @@
 /** Reads the committed log from the nodes' files, and trusts only the genesis. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { decode } from "../../../hopper/run/decode.ts";
+import { decode } from "../../../hopper/run/codec/decode.ts";
 import { auditFiles } from "../../../ledger/audit/audit-files.ts";
 import { loadEngine } from "../../../pools/engine.ts";
 import { decodeContractCommand } from "../../../state-machine/contract-command.ts";

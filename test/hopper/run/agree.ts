@@ -6,7 +6,7 @@
  */
 import { createHash } from "node:crypto";
 import type { Evaluator } from "../../../hopper/run/machine.ts";
-import { exportState } from "../../../hopper/run/state-bytes.ts";
+import { exportState } from "../../../hopper/run/tables/state-bytes.ts";
 import { outcomeText, randomCommand, runCommand, startMachine } from "./random-commands.ts";
 
 const [evaluator = "compiled", commands = "2000", seed = "1"] = process.argv.slice(2);

@@ -5,9 +5,9 @@
 import test from "ava";
 import fc from "fast-check";
 import type { Shape } from "../../../hopper/ir/ir.ts";
-import { encode, textOfBytes } from "../../../hopper/run/canonical.ts";
+import { encode, textOfBytes } from "../../../hopper/run/codec/canonical.ts";
+import { decode } from "../../../hopper/run/codec/decode.ts";
 import { equal } from "../../../hopper/run/compare.ts";
-import { decode } from "../../../hopper/run/decode.ts";
 import type { Value } from "../../../hopper/run/value.ts";
 import { cases, searchSeed } from "../../search-size.ts";
 import { anyShape, baseShapes, namedShapes, valueOfShape } from "./shaped-values.ts";

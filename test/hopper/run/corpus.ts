@@ -10,7 +10,7 @@ import { join } from "node:path";
 import type { CheckedModule } from "../../../hopper/check/checked-module.ts";
 import { checkModule } from "../../../hopper/check/module.ts";
 import { lowerModule, lowerTests } from "../../../hopper/lower/lower-module.ts";
-import { encodeFree } from "../../../hopper/run/canonical.ts";
+import { encodeFree } from "../../../hopper/run/codec/canonical.ts";
 import { runTests } from "../../../hopper/run/run-tests.ts";
 import { createLibrary, type FindSource, loadModule, pathOf } from "../../../hopper/tools/load-modules.ts";
 import { sha256 } from "../../../pools/sha256.ts";

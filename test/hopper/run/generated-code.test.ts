@@ -8,7 +8,7 @@ import test from "ava";
 import { checkModule } from "../../../hopper/check/module.ts";
 import { rules3 } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
-import { generate } from "../../../hopper/run/generate.ts";
+import { generate } from "../../../hopper/run/compiler/generate.ts";
 import { createMachine, type Machine } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
 import { sha256 } from "../../../pools/sha256.ts";

@@ -10,8 +10,8 @@ import { limits } from "../../../hopper/ir/cost-table.ts";
 import type { NamedShape, Shape } from "../../../hopper/ir/ir.ts";
 import { type Rules, rules1, rules3, rules4, rulesOf } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
-import { encode, textOfBytes } from "../../../hopper/run/canonical.ts";
-import { decode } from "../../../hopper/run/decode.ts";
+import { encode, textOfBytes } from "../../../hopper/run/codec/canonical.ts";
+import { decode } from "../../../hopper/run/codec/decode.ts";
 import type { Circumstances } from "../../../hopper/run/execution.ts";
 import {
   createMachine,
@@ -20,9 +20,9 @@ import {
   type Machine,
   type Outcome,
 } from "../../../hopper/run/machine.ts";
+import { showUpTo } from "../../../hopper/run/print/show.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
-import { showUpTo } from "../../../hopper/run/show.ts";
-import { exportState } from "../../../hopper/run/state-bytes.ts";
+import { exportState } from "../../../hopper/run/tables/state-bytes.ts";
 import type { Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { cases } from "../../search-size.ts";

@@ -9,7 +9,7 @@ import { rules1, rules4 } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { createMachine, execute, type Machine } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
-import { exportState, importState } from "../../../hopper/run/state-bytes.ts";
+import { exportState, importState } from "../../../hopper/run/tables/state-bytes.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { cases } from "../../search-size.ts";
 import { commandArguments, generateRows } from "./generated-rows.ts";

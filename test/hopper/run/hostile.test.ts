@@ -3,7 +3,7 @@
  * exported or restored. They have to end with a fault, the same in both evaluators, and the state has to stay usable.
  */
 import test from "ava";
-import { encodeInt, encodeText, textOfBytes } from "../../../hopper/run/canonical.ts";
+import { encodeInt, encodeText, textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { type Contracts, createContracts, exportContracts, importContracts } from "../../../state-machine/contracts.ts";
 import { decodeOutcome, encodeOutcome } from "../../../state-machine/outcome-bytes.ts";

@@ -4,11 +4,11 @@
  */
 import test from "ava";
 import fc from "fast-check";
-import { encode, textOfBytes } from "../../../hopper/run/canonical.ts";
-import type { Change } from "../../../hopper/run/journal.ts";
+import { encode, textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import type { Machine, Outcome } from "../../../hopper/run/machine.ts";
 import { amountIn } from "../../../hopper/run/moves.ts";
-import { exportState } from "../../../hopper/run/state-bytes.ts";
+import type { Change } from "../../../hopper/run/tables/journal.ts";
+import { exportState } from "../../../hopper/run/tables/state-bytes.ts";
 import type { Value } from "../../../hopper/run/value.ts";
 import { cases, searchSeed, seededRuns } from "../../search-size.ts";
 import {

@@ -5,8 +5,8 @@
  */
 import fc from "fast-check";
 import type { Shape } from "../../../hopper/ir/ir.ts";
-import { encode, weigherFor } from "../../../hopper/run/canonical.ts";
-import { functionOfText } from "../../../hopper/run/function-of-text.ts";
+import { encode, weigherFor } from "../../../hopper/run/codec/canonical.ts";
+import { functionOfText } from "../../../hopper/run/compiler/function-of-text.ts";
 import { baseShapes, namedShapes, valueOfShape } from "./shaped-values.ts";
 
 const shape: Shape = {

@@ -8,7 +8,7 @@ import fc from "fast-check";
 import { checkModule } from "../../../hopper/check/module.ts";
 import { limits } from "../../../hopper/ir/cost-table.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
-import { textOfBytes } from "../../../hopper/run/canonical.ts";
+import { textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import { createMachine, type Evaluator, execute, type Machine, type Outcome } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
 import { setPolicy } from "../../../hopper/run/set-policy.ts";

@@ -5,7 +5,7 @@ import type { CheckedModule } from "../../../hopper/check/checked-module.ts";
 import { checkModule } from "../../../hopper/check/module.ts";
 import type { NamedShape, Shape } from "../../../hopper/ir/ir.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
-import { encode, textOfBytes } from "../../../hopper/run/canonical.ts";
+import { encode, textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import type { Circumstances } from "../../../hopper/run/execution.ts";
 import {
   addVersion,
@@ -16,7 +16,7 @@ import {
   type Machine,
   type Outcome,
 } from "../../../hopper/run/machine.ts";
-import { importState, type Restored } from "../../../hopper/run/state-bytes.ts";
+import { importState, type Restored } from "../../../hopper/run/tables/state-bytes.ts";
 import { principal, type Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { tapeOf } from "./smallest.ts";

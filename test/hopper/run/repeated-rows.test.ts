@@ -1,8 +1,8 @@
 /** States with rows twice, as versions 0.2 and 0.3 could write them. */
 import test from "ava";
-import { bytesOfText, encodeText, head } from "../../../hopper/run/canonical.ts";
-import { rowText } from "../../../hopper/run/packed.ts";
-import { withoutRepeatedRows } from "../../../hopper/run/repeated-rows.ts";
+import { bytesOfText, encodeText, head } from "../../../hopper/run/codec/canonical.ts";
+import { rowText } from "../../../hopper/run/tables/packed.ts";
+import { withoutRepeatedRows } from "../../../hopper/run/tables/repeated-rows.ts";
 
 /** A state with two equal tables, which claim to have `size` rows. A row is written as its key's letter and its value's. */
 function stateOf(size: number, rows: string): Uint8Array {

@@ -2,10 +2,10 @@
 /** Rows are found whatever the hashes of their keys are. */
 import test from "ava";
 import fc from "fast-check";
-import { copyOf } from "../../../hopper/run/byte-strings.ts";
-import { hashOfKey } from "../../../hopper/run/key-hash.ts";
-import { joined, packedFrom, placeOf, rowText, takeOut } from "../../../hopper/run/packed.ts";
-import { RowIndex } from "../../../hopper/run/row-index.ts";
+import { copyOf } from "../../../hopper/run/codec/byte-strings.ts";
+import { hashOfKey } from "../../../hopper/run/tables/key-hash.ts";
+import { joined, packedFrom, placeOf, rowText, takeOut } from "../../../hopper/run/tables/packed.ts";
+import { RowIndex } from "../../../hopper/run/tables/row-index.ts";
 
 test("the index of open rows acts like a map, also where many keys have one hash", (t) => {
   const keys = fc.array(fc.nat(300), { maxLength: 1000, size: "max" });

@@ -2,13 +2,13 @@
 import test from "ava";
 import { checkModule } from "../../../hopper/check/module.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
-import { decode } from "../../../hopper/run/decode.ts";
-import { homeOf } from "../../../hopper/run/home.ts";
+import { decode } from "../../../hopper/run/codec/decode.ts";
 import { createMachine, execute } from "../../../hopper/run/machine.ts";
-import { packedFrom, rowsIn } from "../../../hopper/run/packed.ts";
-import { pageRowsMax } from "../../../hopper/run/page.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
-import { type FrozenTable, Table } from "../../../hopper/run/table.ts";
+import { homeOf } from "../../../hopper/run/tables/home.ts";
+import { packedFrom, rowsIn } from "../../../hopper/run/tables/packed.ts";
+import { pageRowsMax } from "../../../hopper/run/tables/page.ts";
+import { type FrozenTable, Table } from "../../../hopper/run/tables/table.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { seeded } from "../../chaos/seeded.ts";
 

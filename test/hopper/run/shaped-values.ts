@@ -1,10 +1,10 @@
 /** Arbitrary shapes, and arbitrary values of a shape, for tests of what is encoded and stored. */
 import fc from "fast-check";
 import type { NamedShape, Shape } from "../../../hopper/ir/ir.ts";
-import { textOfBytes } from "../../../hopper/run/canonical.ts";
-import { emptyDictionary, insert } from "../../../hopper/run/dictionary.ts";
-import { canonical } from "../../../hopper/run/integer.ts";
-import { rat } from "../../../hopper/run/rational.ts";
+import { textOfBytes } from "../../../hopper/run/codec/canonical.ts";
+import { emptyDictionary, insert } from "../../../hopper/run/primitives/dictionary.ts";
+import { canonical } from "../../../hopper/run/primitives/integer.ts";
+import { rat } from "../../../hopper/run/primitives/rational.ts";
 import { type Dictionary, type Int, principal, type Value } from "../../../hopper/run/value.ts";
 import { anyCharacter } from "../../any-character.ts";
 

@@ -9,11 +9,11 @@ import test from "ava";
 import fc from "fast-check";
 import { limits } from "../../../hopper/ir/cost-table.ts";
 import type { Shape } from "../../../hopper/ir/ir.ts";
-import { encodeInt, encoderOf, encodeText, weigherFor, weigherForAll } from "../../../hopper/run/canonical.ts";
+import { encodeInt, encoderOf, encodeText, weigherFor, weigherForAll } from "../../../hopper/run/codec/canonical.ts";
+import { decode } from "../../../hopper/run/codec/decode.ts";
+import { straightWeigher, straightWeigherOfAll, straightWriter } from "../../../hopper/run/codec/straight.ts";
 import { weight } from "../../../hopper/run/compare.ts";
-import { decode } from "../../../hopper/run/decode.ts";
 import { Fault } from "../../../hopper/run/fault.ts";
-import { straightWeigher, straightWeigherOfAll, straightWriter } from "../../../hopper/run/straight.ts";
 import type { Data, Value } from "../../../hopper/run/value.ts";
 import { baseShapes, namedShapes, valueOfShape } from "./shaped-values.ts";
 

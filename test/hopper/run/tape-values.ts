@@ -1,9 +1,9 @@
 /** Values of a shape, chosen by a tape; and whether a value is in the one form that it may have. */
 import type { NamedShape, Shape } from "../../../hopper/ir/ir.ts";
-import { textOfBytes } from "../../../hopper/run/canonical.ts";
-import { emptyDictionary, insert } from "../../../hopper/run/dictionary.ts";
-import { canonical, gcd } from "../../../hopper/run/integer.ts";
-import { rat } from "../../../hopper/run/rational.ts";
+import { textOfBytes } from "../../../hopper/run/codec/canonical.ts";
+import { emptyDictionary, insert } from "../../../hopper/run/primitives/dictionary.ts";
+import { canonical, gcd } from "../../../hopper/run/primitives/integer.ts";
+import { rat } from "../../../hopper/run/primitives/rational.ts";
 import { type Data, type Dictionary, type Int, principal, type Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import type { Tape } from "./tape.ts";

@@ -1,7 +1,7 @@
 /** Contracts three times over: compiled, by the reference evaluator, and restored from exported bytes after each command. */
 import type { ExecutionContext } from "ava";
 import { type Rules, rules1 } from "../../../hopper/ir/rules.ts";
-import { encode, textOfBytes } from "../../../hopper/run/canonical.ts";
+import { encode, textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import { moduleNamed } from "../../../hopper/run/machine.ts";
 import type { Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";

@@ -4,14 +4,22 @@ import fc from "fast-check";
 import { checkModule } from "../../../hopper/check/module.ts";
 import type { NamedShape, Shape } from "../../../hopper/ir/ir.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
-import { encode } from "../../../hopper/run/canonical.ts";
+import { encode } from "../../../hopper/run/codec/canonical.ts";
+import { decode } from "../../../hopper/run/codec/decode.ts";
+import { utf8, utf8Size } from "../../../hopper/run/codec/utf8.ts";
 import { weight } from "../../../hopper/run/compare.ts";
-import { decode } from "../../../hopper/run/decode.ts";
-import { bytesOf, canonical, divideFloor, gcd, limbs, moduloFloor, remainder } from "../../../hopper/run/integer.ts";
 import { createMachine, execute } from "../../../hopper/run/machine.ts";
+import {
+  bytesOf,
+  canonical,
+  divideFloor,
+  gcd,
+  limbs,
+  moduloFloor,
+  remainder,
+} from "../../../hopper/run/primitives/integer.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
 import { isSameShape } from "../../../hopper/run/same-shape.ts";
-import { utf8, utf8Size } from "../../../hopper/run/utf8.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { anyCharacter } from "../../any-character.ts";
 import { takesLessThan } from "../../processor-time.ts";

@@ -6,7 +6,7 @@ import { limits } from "../../../hopper/ir/cost-table.ts";
 import { type Rules, rules2, rules3 } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { changeRules, createMachine, type Evaluator, execute, type Outcome } from "../../../hopper/run/machine.ts";
-import { keyOfName } from "../../../hopper/run/primitives.ts";
+import { keyOfName } from "../../../hopper/run/primitives/primitives.ts";
 import { publish } from "../../../hopper/run/publish.ts";
 import { type Data, principal } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";

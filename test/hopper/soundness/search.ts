@@ -9,7 +9,7 @@ import { checkUpgrade } from "../../../hopper/check/upgrade.ts";
 import { rules2, rules3 } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { createMachine, execute, type Machine, type Outcome } from "../../../hopper/run/machine.ts";
-import { keyOfName } from "../../../hopper/run/primitives.ts";
+import { keyOfName } from "../../../hopper/run/primitives/primitives.ts";
 import { publish } from "../../../hopper/run/publish.ts";
 import type { Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";

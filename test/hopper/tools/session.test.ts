@@ -1,7 +1,7 @@
 /** Lines typed at the prompt: their results, their changes, and undo. */
 import { createHash } from "node:crypto";
 import test from "ava";
-import { exportState } from "../../../hopper/run/state-bytes.ts";
+import { exportState } from "../../../hopper/run/tables/state-bytes.ts";
 import type { FindSource, Source } from "../../../hopper/tools/load-modules.ts";
 import { runLine, typeOf } from "../../../hopper/tools/run-line.ts";
 import { emptySource, type Session, startSession, undo } from "../../../hopper/tools/session.ts";

@@ -1,6 +1,6 @@
 /** A machine with std/money and a module that uses it, and what every command on it has to keep. */
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
-import { textOfBytes } from "../../../hopper/run/canonical.ts";
+import { textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import { createMachine, type Evaluator, execute, type Machine, type Outcome } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
 import { type Data, principal, type Value } from "../../../hopper/run/value.ts";

@@ -8,7 +8,7 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { utf8ToBytes } from "@noble/hashes/utils.js";
-import { decodeUtf8 } from "../../../hopper/run/utf8.ts";
+import { decodeUtf8 } from "../../../hopper/run/codec/utf8.ts";
 import type { Rat } from "../../../hopper/run/value.ts";
 import { createSink, putCount, putText, writtenInPlace } from "../../../state-machine/canonical-bytes.ts";
 import { compareCodePoints } from "../../../state-machine/code-points.ts";

@@ -1,5 +1,5 @@
 /** Exact fractions for the model ledger, always in bigints, reduced and with a positive denominator, so equal values have equal fields. */
-import { canonical } from "../../../hopper/run/integer.ts";
+import { canonical } from "../../../hopper/run/primitives/integer.ts";
 import type { Rat } from "../../../hopper/run/value.ts";
 
 export type Rational = { readonly n: bigint; readonly d: bigint };

@@ -1,6 +1,6 @@
 import test from "ava";
 import fc from "fast-check";
-import { rat } from "../../../hopper/run/rational.ts";
+import { rat } from "../../../hopper/run/primitives/rational.ts";
 import { showMaybeRational, showRational, showText } from "../../../state-machine/demo/show.ts";
 import { anyCharacter } from "../../any-character.ts";
 import { hold } from "./hold.ts";

@@ -2,7 +2,7 @@
 import test from "ava";
 import { nameLettersMax } from "../../../hopper/check/reader/tokens.ts";
 import { tightBounds } from "../../../hopper/ir/cost-table.ts";
-import { openRowsMax, openWeightMax } from "../../../hopper/run/open-rows.ts";
+import { openRowsMax, openWeightMax } from "../../../hopper/run/tables/open-rows.ts";
 import { takesLessThan } from "../../processor-time.ts";
 import { costlyCalls, costlyModules } from "./costly-logs.ts";
 import { apply, call, type Host, publish, startHost } from "./host.ts";

@@ -1,7 +1,7 @@
 /** A state machine as one of its hosts runs it, and the entries of a log for it. */
 import { limits } from "../../../hopper/ir/cost-table.ts";
 import { rulesOf } from "../../../hopper/ir/rules.ts";
-import { encodeInt } from "../../../hopper/run/canonical.ts";
+import { encodeInt } from "../../../hopper/run/codec/canonical.ts";
 import type { Evaluator } from "../../../hopper/run/machine.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import type { Members } from "../../../state-machine/change-members.ts";

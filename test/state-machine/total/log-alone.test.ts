@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import test from "ava";
 import { newestRules } from "../../../hopper/ir/rules.ts";
-import { bytesOfText, head, textOfBytes } from "../../../hopper/run/canonical.ts";
+import { bytesOfText, head, textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import { mulberry32 } from "../../../hopper/tools/mulberry32.ts";
 import { firstStackKb } from "../../../pools/thread-memory.ts";
 import { encodeContractCommand } from "../../../state-machine/contract-command.ts";

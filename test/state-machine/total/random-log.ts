@@ -1,6 +1,6 @@
 /** Random logs: publications, upgrades, calls, clocks and changes, some with damaged bytes or sources, and a query after each entry. */
 import { newestRules } from "../../../hopper/ir/rules.ts";
-import { encode } from "../../../hopper/run/canonical.ts";
+import { encode } from "../../../hopper/run/codec/canonical.ts";
 import { moduleNamed } from "../../../hopper/run/machine.ts";
 import { mulberry32 } from "../../../hopper/tools/mulberry32.ts";
 import { decodeContractCommand } from "../../../state-machine/contract-command.ts";

@@ -1,0 +1,32 @@
+/** Tables of the machine itself. Their lineage is a word, and those of modules are hashes, so their names never clash. */
+import type { IrTable } from "../../ir/ir.ts";
+import type { Home } from "./home.ts";
+import { Table } from "./table.ts";
+
+const lineage = "chain";
+
+export type OwnTables = {
+  /** Who signs for a principal whose key was changed, and for a role. */
+  readonly policies: Table;
+  /** Hashes of separately signed commands that have run, with their last log index. */
+  readonly spent: Table;
+  /** Each validator's newest report of its clock. */
+  readonly clocks: Table;
+  /** Each validator's newest report of the state: its log index, format and hash. */
+  readonly states: Table;
+};
+
+export function createOwnTables(home: Home): OwnTables {
+  const table = (shape: IrTable): Table => new Table(`${lineage}/${shape.name}`, shape, [], home);
+  return {
+    policies: table({ name: "policy", key: { of: "Principal" }, value: { of: "Principal" }, withFunctions: false }),
+    spent: table({ name: "spent", key: { of: "Bytes" }, value: { of: "Nat" }, withFunctions: false }),
+    clocks: table({ name: "clock", key: { of: "Nat" }, value: { of: "Time" }, withFunctions: false }),
+    states: table({
+      name: "state",
+      key: { of: "Nat" },
+      value: { of: "tuple", items: [{ of: "Nat" }, { of: "Nat" }, { of: "Bytes" }] },
+      withFunctions: false,
+    }),
+  };
+}
