@@ -6,7 +6,7 @@ import { readTokenFile } from "../cluster/http/guards.ts";
 import { type Identity, readClientIdentity } from "../cluster/identity.ts";
 import type { Environment } from "../cluster/settings/layers.ts";
 import type { Checked, Genesis } from "../wire/types.ts";
-import { httpsExpiryOf } from "./https-certificate.ts";
+import { httpsExpiryOf } from "./http/https-certificate.ts";
 import type { NodeSource } from "./node-status.ts";
 
 export type Files = {

@@ -1,8 +1,8 @@
 /** `npm run api`: writes sdk/types.ts from the gateway's schemas, so that the SDK has their types without loading their library. */
 import { writeFileSync } from "node:fs";
 import { z } from "zod";
-import { jsonSchemaOf } from "../gateway/routes/check-request.ts";
-import * as schemas from "../gateway/routes/schemas.ts";
+import { jsonSchemaOf } from "../gateway/http/check-request.ts";
+import * as schemas from "../gateway/http/schemas.ts";
 
 type Schema = z.core.JSONSchema.JSONSchema;
 
@@ -18,7 +18,7 @@ export function apiTypes(): string {
   const foreign = Object.values(imported).flat();
   const named = Object.entries(jsonSchemaOf(z.union(exported)).$defs ?? {}).filter(([name]) => !foreign.includes(name));
   return [
-    "/** The JSON of a gateway. All numbers are below 2^53. Generated from gateway/routes/schemas.ts by `npm run api`. */",
+    "/** The JSON of a gateway. All numbers are below 2^53. Generated from gateway/http/schemas.ts by `npm run api`. */",
     ...Object.entries(imported).map(([file, names]) => `import type { ${names.join(", ")} } from "${file}";`),
     ...named.map(([name, schema]) => `\n${commentOf(schema)}export type ${name} = ${typeOf(schema)};`),
   ].join("\n");

@@ -1,4 +1,4 @@
-/** The JSON of a gateway. All numbers are below 2^53. Generated from gateway/routes/schemas.ts by `npm run api`. */
+/** The JSON of a gateway. All numbers are below 2^53. Generated from gateway/http/schemas.ts by `npm run api`. */
 import type { JsonValue, ModuleInterface } from "../hopper/json/interface.ts";
 import type { Receipt } from "./check-receipt.ts";
 

@@ -10,11 +10,11 @@ import type { JunoClient } from "../../client/client.ts";
 import { type OnSigned, type Receipt, TooOldToTell } from "../../client/job.ts";
 import { open } from "../../wire/envelope.ts";
 import type { ClientId, Digest, RequestId } from "../../wire/types.ts";
+import { type Failure, failureOf, notSent, undecided } from "../http/command-answers.ts";
 import { inSlices } from "../in-slices.ts";
 import { resultsBytesMax, resultsMax } from "../limits.ts";
-import { type Failure, failureOf, notSent, undecided } from "./command-answers.ts";
+import type { SearchLog } from "../replica/search-log.ts";
 import { type Keys, queueFailure, queueResult, queueSigned } from "./keys.ts";
-import type { SearchLog } from "./search-log.ts";
 
 /** One command. It is under way while it has neither receipt nor failure. */
 export type Sent = {

@@ -12,11 +12,11 @@ import type { Effect } from "../../sdk/types.ts";
 import { sameBytes } from "../../wire/types.ts";
 import type { Caller } from "../callers/callers.ts";
 import { flawOfScopes } from "../callers/scopes.ts";
+import { type Failure, noRoom, notSent, stopping, undecided } from "../http/command-answers.ts";
 import { recoverMs, signMs, slowMs, underWayMax } from "../limits.ts";
 import { waitForReplica } from "../replica/fresh-reads.ts";
 import type { ReplicaLink } from "../replica/replica-link.ts";
 import { waitFor } from "../wait-for.ts";
-import { type Failure, noRoom, notSent, stopping, undecided } from "./command-answers.ts";
 import {
   addCommand,
   type Commands,

@@ -4,9 +4,9 @@ import { isTable } from "../../cluster/settings/layers.ts";
 import type { CommandBody } from "../../sdk/types.ts";
 import { parse } from "../../state-machine/demo/parse.ts";
 import { payloadBytesMax } from "../../wire/limits.ts";
+import { type Failure, notSent, stopping, tooLong } from "../http/command-answers.ts";
 import { inSlices } from "../in-slices.ts";
-import { type Failure, notSent, stopping, tooLong } from "./command-answers.ts";
-import type { ContractBody } from "./contract-call.ts";
+import type { ContractBody } from "../replica/contract-call.ts";
 
 export type GivenCommand = string | CommandBody;
 

@@ -3,8 +3,9 @@
  *
  * Rule  a read sees every command whose result this gateway had shown to anyone when the read came
  */
+
+import type { Answer } from "../http/route.ts";
 import { atLeastMs, dearOutcomeBytesMin, dearResultsMin, lagMs } from "../limits.ts";
-import type { Answer } from "../routes/route.ts";
 import { waitFor } from "../wait-for.ts";
 import { behind } from "./progress.ts";
 import type { Replica } from "./replica.ts";

@@ -1,8 +1,8 @@
 /** Says how far the replica is: to callers that it cannot answer, in `/readyz`, and in the metrics. */
 import { catchUpGauges, type Gauges } from "../../cluster/http/catch-up-gauges.ts";
 import type { ReadyCheck } from "../../cluster/http/readiness.ts";
-import { problem } from "../routes/problems.ts";
-import type { Answer } from "../routes/route.ts";
+import { problem } from "../http/problems.ts";
+import type { Answer } from "../http/route.ts";
 import type { Progress } from "./replica.ts";
 
 export function behind(progress: Progress): Answer {

@@ -20,14 +20,14 @@ import type { InForce } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Checked } from "../../wire/types.ts";
 import { nobody } from "../callers/callers.ts";
-import type { Failure } from "../commands/command-answers.ts";
-import { type ContractBody, encodeContractBodies } from "../commands/contract-call.ts";
-import { type Found, logSearcher, type SearchLog, type Sought, searchBeforeKey } from "../commands/search-log.ts";
-import { type ApiPart, describeRoutes } from "../routes/openapi.ts";
-import type { Answer, RawCall, Route, ServedRoute } from "../routes/route.ts";
+import type { Failure } from "../http/command-answers.ts";
+import { type ApiPart, describeRoutes } from "../http/openapi.ts";
+import type { Answer, RawCall, Route, ServedRoute } from "../http/route.ts";
 import { completeReceipt } from "./complete-receipt.ts";
+import { type ContractBody, encodeContractBodies } from "./contract-call.ts";
 import { waitForEntry } from "./fresh-reads.ts";
 import type { Progress } from "./replica.ts";
+import { type Found, logSearcher, type SearchLog, type Sought, searchBeforeKey } from "./search-log.ts";
 import { replicaRoutes, type StartedReplica, startReplica } from "./start-replica.ts";
 
 export type ReplicaBoot = {

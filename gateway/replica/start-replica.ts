@@ -13,16 +13,16 @@ import { createCommandReader } from "../../wire/command-reader.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Checked, ClientId, LogIndex, NodeId } from "../../wire/types.ts";
-import { changesRoutes } from "../routes/changes-routes.ts";
-import { logRoutes } from "../routes/log-routes.ts";
-import type { Route } from "../routes/route.ts";
-import { stateRoutes } from "../routes/state-routes.ts";
-import { tableRoutes } from "../routes/table-routes.ts";
+import type { Route } from "../http/route.ts";
 import { type Changes, openChanges } from "./changes.ts";
 import { type Checker, closeChecker, createChecker } from "./checker-link.ts";
 import { createEntryWriter } from "./entry-text.ts";
 import type { Freshness } from "./fresh-reads.ts";
 import { openReplica, type Replica } from "./replica.ts";
+import { changesRoutes } from "./routes/changes-routes.ts";
+import { logRoutes } from "./routes/log-routes.ts";
+import { stateRoutes } from "./routes/state-routes.ts";
+import { tableRoutes } from "./routes/table-routes.ts";
 
 export type StartedReplica = Replica & Freshness & { readonly changes: Changes; readonly checker: Checker };
 

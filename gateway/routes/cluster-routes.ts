@@ -6,9 +6,9 @@ import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { faultyMax, quorumOf } from "../../wire/quorum.ts";
 import type { Configuration } from "../../wire/types.ts";
 import { signerScopes } from "../callers/scopes.ts";
+import { json, type Route, route } from "../http/route.ts";
+import { anyObject } from "../http/schemas.ts";
 import type { Statuses } from "../node-status.ts";
-import { json, type Route, route } from "./route.ts";
-import { anyObject } from "./schemas.ts";
 
 type Parts = {
   readonly name: string;

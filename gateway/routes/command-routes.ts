@@ -6,16 +6,6 @@ import type { WithReceipt } from "../../client/receipts/with-receipt.ts";
 import type { Effect, Pending } from "../../sdk/types.ts";
 import type { Caller } from "../callers/callers.ts";
 import { hasKind, lackOf, resultScopes, sendingScopes } from "../callers/scopes.ts";
-import {
-  commandAnswers,
-  type Failure,
-  failureAnswer,
-  jsonOfResult,
-  notSent,
-  resultAnswer,
-  resultOf,
-  undecided,
-} from "../commands/command-answers.ts";
 import { type Commands, isUnderWay, type Sent, type Submission } from "../commands/commands.ts";
 import {
   effectOf,
@@ -28,15 +18,25 @@ import {
 } from "../commands/keyed-commands.ts";
 import type { GivenCommand } from "../commands/read-command.ts";
 import type { ProveResult } from "../commands/receipts.ts";
+import type { Flaw } from "../http/check-request.ts";
+import {
+  commandAnswers,
+  type Failure,
+  failureAnswer,
+  jsonOfResult,
+  notSent,
+  resultAnswer,
+  resultOf,
+  undecided,
+} from "../http/command-answers.ts";
+import { keyOf } from "../http/key-of.ts";
+import { problem } from "../http/problems.ts";
+import { type Answer, type Call, json, type RawCall, type Route, route } from "../http/route.ts";
+import { batchResultSchema, commandSchema, receiptParameter, waitParameter } from "../http/schemas.ts";
+import { withList } from "../http/with-list.ts";
 import { batchCommandsMax, keyCharactersMax, waitDefault } from "../limits.ts";
 import { beforeShowing } from "../replica/fresh-reads.ts";
 import { waitFor } from "../wait-for.ts";
-import type { Flaw } from "./check-request.ts";
-import { keyOf } from "./key-of.ts";
-import { problem } from "./problems.ts";
-import { type Answer, type Call, json, type RawCall, type Route, route } from "./route.ts";
-import { batchResultSchema, commandSchema, receiptParameter, waitParameter } from "./schemas.ts";
-import { withList } from "./with-list.ts";
 
 type Parts = Sender & { readonly prove: ProveResult };
 

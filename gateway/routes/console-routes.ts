@@ -7,9 +7,9 @@ import { createHash } from "node:crypto";
 import { extname } from "node:path";
 import { z } from "zod";
 import { type BrowserFile, isBrowserFile, readBrowserFile } from "../console-bundle.ts";
-import { problem } from "./problems.ts";
-import type { Answer, Route } from "./route.ts";
-import { route } from "./route.ts";
+import { problem } from "../http/problems.ts";
+import type { Answer, Route } from "../http/route.ts";
+import { route } from "../http/route.ts";
 
 type Asset = { readonly content: string; readonly hash: string };
 

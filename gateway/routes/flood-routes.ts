@@ -4,8 +4,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
 import type { JunoClient } from "../../client/client.ts";
 import { type FloodReport, floodCommand, floodCountMax, runFlood } from "../../client/flood.ts";
-import { problem } from "./problems.ts";
-import { eventText, type Route, route } from "./route.ts";
+import { problem } from "../http/problems.ts";
+import { eventText, type Route, route } from "../http/route.ts";
 
 type Parts = {
   readonly client: JunoClient;

@@ -2,8 +2,8 @@
 import { z } from "zod";
 import { principalOf } from "../../sdk/sign-call.ts";
 import type { Configuration } from "../../wire/types.ts";
+import { json, type Route, route } from "../http/route.ts";
 import type { Replica } from "../replica/replica.ts";
-import { json, type Route, route } from "./route.ts";
 
 const memberSchema = z.object({
   role: z.enum(["validator", "standby", "client", "admin"]),

@@ -4,17 +4,17 @@
  */
 import { z } from "zod";
 import { showOutcome } from "../../client/shown-outcome.ts";
-import { detailOf, type Failure } from "../commands/command-answers.ts";
 import type { Sent } from "../commands/commands.ts";
 import { findCommand, type Sender, waitForResults } from "../commands/keyed-commands.ts";
+import { checkText } from "../http/check-request.ts";
+import { detailOf, type Failure } from "../http/command-answers.ts";
+import { type Answer, type Call, json, plainText, type Route, route } from "../http/route.ts";
+import { adviceOf } from "../http/warnings.ts";
+import { withList } from "../http/with-list.ts";
 import { inSlices } from "../in-slices.ts";
 import { bodyBytesMax, pollBytesMax, strayNamesMax, underWayMax, waitMax } from "../limits.ts";
 import { beforeShowing } from "../replica/fresh-reads.ts";
-import { checkText } from "./check-request.ts";
 import { maySee, submitByKey } from "./command-routes.ts";
-import { type Answer, type Call, json, plainText, type Route, route } from "./route.ts";
-import { adviceOf } from "./warnings.ts";
-import { withList } from "./with-list.ts";
 
 const account = z.string().regex(/^\s*\S+\s*$/, "expected a name without blanks");
 const amount = z.union([z.string(), z.number()]).describe("A number, or a fraction such as 3%2.");

@@ -1,7 +1,7 @@
 /** Health and metrics of the gateway itself. */
 import { z } from "zod";
 import { type ReadyCheck, readyText } from "../../cluster/http/readiness.ts";
-import { plainText, type Route, route } from "./route.ts";
+import { plainText, type Route, route } from "../http/route.ts";
 
 type Parts = {
   /** The conditions for a ready gateway. */

@@ -13,6 +13,11 @@ import { validatorsMax } from "../../wire/limits.ts";
 import { sameBytes } from "../../wire/types.ts";
 import type { Caller } from "../callers/callers.ts";
 import { flawOfScopes, relayingScopes } from "../callers/scopes.ts";
+import type { Commands } from "../commands/commands.ts";
+import { type Guests, sendForGuest } from "../commands/guests.ts";
+import { hasRoom, readNote, syncKeys, writeNote } from "../commands/keys.ts";
+import { readEnvelope, readSigned, type SignedCommand } from "../commands/read-signed.ts";
+import type { ProveResult } from "../commands/receipts.ts";
 import {
   commandAnswers,
   type Failure,
@@ -24,19 +29,14 @@ import {
   resultAnswer,
   resultOf,
   undecided,
-} from "../commands/command-answers.ts";
-import type { Commands } from "../commands/commands.ts";
-import { type Guests, sendForGuest } from "../commands/guests.ts";
-import { hasRoom, readNote, syncKeys, writeNote } from "../commands/keys.ts";
-import { readEnvelope, readSigned, type SignedCommand } from "../commands/read-signed.ts";
-import type { ProveResult } from "../commands/receipts.ts";
+} from "../http/command-answers.ts";
+import { problem } from "../http/problems.ts";
+import { type Answer, type Call, json, type Route, route } from "../http/route.ts";
+import { base64, receiptParameter, waitParameter } from "../http/schemas.ts";
 import { keyCharactersMax, waitDefault } from "../limits.ts";
 import { beforeShowing } from "../replica/fresh-reads.ts";
 import type { ReplicaLink } from "../replica/replica-link.ts";
 import { waitFor } from "../wait-for.ts";
-import { problem } from "./problems.ts";
-import { type Answer, type Call, json, type Route, route } from "./route.ts";
-import { base64, receiptParameter, waitParameter } from "./schemas.ts";
 
 type Parts = Pick<Commands, "keys" | "searchLog" | "cluster"> & {
   readonly replica: ReplicaLink;

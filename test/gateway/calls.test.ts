@@ -8,7 +8,7 @@ import { isDeepStrictEqual, promisify } from "node:util";
 import test from "ava";
 import { generateApi } from "swagger-typescript-api";
 import { connect } from "../../client/index.ts";
-import { problemSchema, resultSchema } from "../../gateway/routes/schemas.ts";
+import { problemSchema, resultSchema } from "../../gateway/http/schemas.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { readGenesis } from "../../sdk/genesis.ts";
 import {

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readGatewayConfig } from "../../cluster/gateway-config.ts";
-import type { Access } from "../../gateway/access-log.ts";
+import type { Access } from "../../gateway/http/access-log.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";

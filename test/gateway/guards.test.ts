@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { problem, problemCodes } from "../../gateway/routes/problems.ts";
+import { problem, problemCodes } from "../../gateway/http/problems.ts";
 import { apiTypes } from "../../scripts/write-api-types.ts";
 import { gatewayTo, jsonIn } from "./running-gateway.ts";
 

@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import test, { type ExecutionContext } from "ava";
 import { nobody } from "../../gateway/callers/callers.ts";
-import { type HttpServer, serve } from "../../gateway/http-server.ts";
+import { plainText, type Route } from "../../gateway/http/route.ts";
+import { type HttpServer, serve } from "../../gateway/http/server.ts";
 import { streamsMax } from "../../gateway/limits.ts";
-import { plainText, type Route } from "../../gateway/routes/route.ts";
 import { waitUntil } from "../transport/wait-until.ts";
 
 async function served(

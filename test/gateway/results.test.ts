@@ -7,7 +7,7 @@ import { nobody } from "../../gateway/callers/callers.ts";
 import type { Chunk } from "../../gateway/replica/chunk.ts";
 import { proofOf } from "../../gateway/replica/proof.ts";
 import { openResults } from "../../gateway/replica/results.ts";
-import { logRoutes } from "../../gateway/routes/log-routes.ts";
+import { logRoutes } from "../../gateway/replica/routes/log-routes.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";
 import type { Digest, LogIndex, Term } from "../../wire/types.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";

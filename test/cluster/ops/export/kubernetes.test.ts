@@ -13,7 +13,7 @@ import { readNodeConfig } from "../../../../cluster/node-config.ts";
 import { manifestFiles, manifests } from "../../../../cluster/ops/export/kubernetes.ts";
 import { podFiles } from "../../../../cluster/ops/export/pod-files.ts";
 import { copyScript } from "../../../../cluster/ops/export/pod-spec.ts";
-import { flawOfOrigin } from "../../../../gateway/guards.ts";
+import { flawOfOrigin } from "../../../../gateway/http/guards.ts";
 import { inForceAtFirst } from "../../../../wire/configuration.ts";
 import type { LogIndex } from "../../../../wire/types.ts";
 import { makeLaterNode } from "../../../e2e/member-changes.ts";

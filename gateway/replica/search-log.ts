@@ -11,9 +11,9 @@ import { clusterIdOf, originIndexOf } from "../../wire/genesis.ts";
 import { type ClientId, type Digest, type LogIndex, type RequestId, sameBytes } from "../../wire/types.ts";
 import { inSlices } from "../in-slices.ts";
 import { atLeastMs } from "../limits.ts";
-import type { Chunk } from "../replica/chunk.ts";
-import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
-import type { Replica } from "../replica/replica.ts";
+import type { Chunk } from "./chunk.ts";
+import { type Freshness, waitForReplica } from "./fresh-reads.ts";
+import type { Replica } from "./replica.ts";
 
 export type Found = Receipt | "never" | "unknown";
 

@@ -6,10 +6,10 @@ import { resultCodeOf } from "../../ledger/sqlite.ts";
 import type { Effect, Problem, Result } from "../../sdk/types.ts";
 import { payloadBytesMax } from "../../wire/limits.ts";
 import { eachInSlices, runInSlices } from "../in-slices.ts";
-import { type ProblemCode, problem } from "../routes/problems.ts";
-import { type Answer, json, type Route } from "../routes/route.ts";
-import { pendingSchema, problemAnswer, resultSchema } from "../routes/schemas.ts";
 import { sliceRows, slicesOf, typedInSteps } from "../typed-in-steps.ts";
+import { type ProblemCode, problem } from "./problems.ts";
+import { type Answer, json, type Route } from "./route.ts";
+import { pendingSchema, problemAnswer, resultSchema } from "./schemas.ts";
 
 /** Why a request gets no result. */
 export type Failure = Pick<Problem, "code" | "detail"> & Partial<Problem> & { readonly effect: Effect };

@@ -1,14 +1,14 @@
 /** Lists the rows of contracts' tables, from the gateway's replica. */
 import { z } from "zod";
-import { rowsLookedMax, rowsPerPageMax } from "../limits.ts";
-import { type Freshness, whenFresh } from "../replica/fresh-reads.ts";
-import { firstIndexOf } from "../replica/past-rows.ts";
-import type { Replica } from "../replica/replica.ts";
-import { Forgotten, findTable, type PageRequest, readPage } from "../replica/table-pages.ts";
-import { problem } from "./problems.ts";
-import { type Answer, json, type Route, route } from "./route.ts";
-import { anyObject, jsonValueSchema, problemAnswer } from "./schemas.ts";
-import { withList } from "./with-list.ts";
+import { problem } from "../../http/problems.ts";
+import { type Answer, json, type Route, route } from "../../http/route.ts";
+import { anyObject, jsonValueSchema, problemAnswer } from "../../http/schemas.ts";
+import { withList } from "../../http/with-list.ts";
+import { rowsLookedMax, rowsPerPageMax } from "../../limits.ts";
+import { type Freshness, whenFresh } from "../fresh-reads.ts";
+import { firstIndexOf } from "../past-rows.ts";
+import type { Replica } from "../replica.ts";
+import { Forgotten, findTable, type PageRequest, readPage } from "../table-pages.ts";
 
 const pageSchema = z.object({
   index: z.int(),

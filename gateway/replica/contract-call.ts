@@ -4,14 +4,14 @@ import type { Call } from "../../sdk/types.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { messageOf, readSignedFile, type SignedFile, signedCommandOf } from "../../state-machine/proposal.ts";
 import { payloadBytesMax } from "../../wire/limits.ts";
+import { type Failure, notSent, stopping, tooLong } from "../http/command-answers.ts";
 import { eachInSlices, inSlices } from "../in-slices.ts";
 import { callCharactersMax, lagMs } from "../limits.ts";
-import { type Checker, encodeCallInTurns } from "../replica/checker-link.ts";
-import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
-import { detailOfProgress } from "../replica/progress.ts";
-import { publishedSources, standardModule } from "../replica/published-sources.ts";
-import type { Replica } from "../replica/replica.ts";
-import { type Failure, notSent, stopping, tooLong } from "./command-answers.ts";
+import { type Checker, encodeCallInTurns } from "./checker-link.ts";
+import { type Freshness, waitForReplica } from "./fresh-reads.ts";
+import { detailOfProgress } from "./progress.ts";
+import { publishedSources, standardModule } from "./published-sources.ts";
+import type { Replica } from "./replica.ts";
 
 export type ContractBody = { readonly call: Call } | { readonly signed: SignedFile };
 

@@ -1,26 +1,20 @@
 /** Reads of the ledger's state: accounts, contracts and queries. The gateway's replica answers, so the validators have no work. */
 
 import { z } from "zod";
-import { interfaceOfModule } from "../../client/contracts/written-call.ts";
-import { type Prover, queryWithReceipt } from "../../client/receipts/with-receipt.ts";
-import { showOutcome } from "../../client/shown-outcome.ts";
-import { showType } from "../../hopper/core/type.ts";
-import { type Machine, moduleNamed } from "../../hopper/run/machine.ts";
-import type { List, Rat, Value } from "../../hopper/run/value.ts";
-import { demoPath } from "../../state-machine/demo/front.ts";
-import type { Outcome } from "../../state-machine/outcome.ts";
-import { typedAnswer } from "../../state-machine/typed-outcome.ts";
-import { questionBytesMax } from "../../wire/limits.ts";
-import type { ClientId } from "../../wire/types.ts";
-import { signerScopes } from "../callers/scopes.ts";
-import { atLeastMs } from "../limits.ts";
-import { type Checker, queryInTurns } from "../replica/checker-link.ts";
-import { type Freshness, waitForEntry, whenFresh } from "../replica/fresh-reads.ts";
-import { behind } from "../replica/progress.ts";
-import { publishedSources } from "../replica/published-sources.ts";
-import type { Replica } from "../replica/replica.ts";
-import { problem } from "./problems.ts";
-import { type Answer, type Call, json, type Route, route } from "./route.ts";
+import { interfaceOfModule } from "../../../client/contracts/written-call.ts";
+import { type Prover, queryWithReceipt } from "../../../client/receipts/with-receipt.ts";
+import { showOutcome } from "../../../client/shown-outcome.ts";
+import { showType } from "../../../hopper/core/type.ts";
+import { type Machine, moduleNamed } from "../../../hopper/run/machine.ts";
+import type { List, Rat, Value } from "../../../hopper/run/value.ts";
+import { demoPath } from "../../../state-machine/demo/front.ts";
+import type { Outcome } from "../../../state-machine/outcome.ts";
+import { typedAnswer } from "../../../state-machine/typed-outcome.ts";
+import { questionBytesMax } from "../../../wire/limits.ts";
+import type { ClientId } from "../../../wire/types.ts";
+import { signerScopes } from "../../callers/scopes.ts";
+import { problem } from "../../http/problems.ts";
+import { type Answer, type Call, json, type Route, route } from "../../http/route.ts";
 import {
   accountSchema,
   atLeastParameter,
@@ -28,8 +22,14 @@ import {
   moduleSummarySchema,
   queryResultSchema,
   receiptParameter,
-} from "./schemas.ts";
-import { withList } from "./with-list.ts";
+} from "../../http/schemas.ts";
+import { withList } from "../../http/with-list.ts";
+import { atLeastMs } from "../../limits.ts";
+import { type Checker, queryInTurns } from "../checker-link.ts";
+import { type Freshness, waitForEntry, whenFresh } from "../fresh-reads.ts";
+import { behind } from "../progress.ts";
+import { publishedSources } from "../published-sources.ts";
+import type { Replica } from "../replica.ts";
 
 type Source = Replica & Freshness & { readonly checker: Checker };
 

@@ -4,7 +4,7 @@
  */
 import type { IncomingHttpHeaders } from "node:http";
 import { isIP } from "node:net";
-import { hostNameOf, isSameOrigin } from "../cluster/http/guards.ts";
+import { hostNameOf, isSameOrigin } from "../../cluster/http/guards.ts";
 
 export type Guards = {
   /** The host of `listen`. */

@@ -4,14 +4,14 @@
  */
 
 import { z } from "zod";
-import { signerScopes } from "../callers/scopes.ts";
-import { atLeastMs } from "../limits.ts";
-import type { Changes } from "../replica/changes.ts";
-import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
-import { behind } from "../replica/progress.ts";
-import { problem } from "./problems.ts";
-import { json, type Route, route } from "./route.ts";
-import { atLeastParameter, base64 } from "./schemas.ts";
+import { signerScopes } from "../../callers/scopes.ts";
+import { problem } from "../../http/problems.ts";
+import { json, type Route, route } from "../../http/route.ts";
+import { atLeastParameter, base64 } from "../../http/schemas.ts";
+import { atLeastMs } from "../../limits.ts";
+import type { Changes } from "../changes.ts";
+import { type Freshness, waitForReplica } from "../fresh-reads.ts";
+import { behind } from "../progress.ts";
 
 export function changesRoutes(replica: Freshness & { readonly changes: Changes }): readonly Route[] {
   return [

@@ -6,7 +6,7 @@ import { findLoss } from "../../hopper/json/exact-json.ts";
 import { judgeOf, type Names, shownName } from "../../sdk/stray-names.ts";
 import type { Checked } from "../../wire/types.ts";
 import { bodyDepthMax, bodyItemsMax, bodyPartsMax, objectMembersMax, strayNamesMax } from "../limits.ts";
-import { type Advice, isRead, tidyMembers } from "./stray-members.ts";
+import { type Advice, isRead, tidyMembers } from "./unknown-fields.ts";
 
 export type Shape = Readonly<Record<string, z.ZodType>>;
 

@@ -1,18 +1,18 @@
 /** Serves the gateway's routes behind its guards. Each refusal is `application/problem+json`. */
-import { because } from "../cluster/files/because.ts";
-import type { HttpAddress } from "../cluster/http/address.ts";
-import { gatewayDrainMs } from "../cluster/http/limits.ts";
-import { discard, type HttpRequest, type HttpServer, isWhole, listenHttp } from "../cluster/http/server.ts";
+import { because } from "../../cluster/files/because.ts";
+import type { HttpAddress } from "../../cluster/http/address.ts";
+import { gatewayDrainMs } from "../../cluster/http/limits.ts";
+import { discard, type HttpRequest, type HttpServer, isWhole, listenHttp } from "../../cluster/http/server.ts";
+import { type Caller, endOf, hasEnded, nobody } from "../callers/callers.ts";
+import type { NoCaller } from "../callers/oidc.ts";
+import { hasKind, lackOf } from "../callers/scopes.ts";
+import { bodyBytesMax, connectionsMax, headerBytesMax, requestMs, streamsMax } from "../limits.ts";
 import { type Access, indexesOf, traceOf } from "./access-log.ts";
-import { type Caller, endOf, hasEnded, nobody } from "./callers/callers.ts";
-import type { NoCaller } from "./callers/oidc.ts";
-import { hasKind, lackOf } from "./callers/scopes.ts";
+import { forEventSource, serverSent } from "./event-stream.ts";
 import { corsHeaders, flawOfOrigin, type Guards } from "./guards.ts";
-import { bodyBytesMax, connectionsMax, headerBytesMax, requestMs, streamsMax } from "./limits.ts";
-import { forEventSource, serverSent } from "./routes/event-stream.ts";
-import { createRouter, type Match, matchRoute } from "./routes/match-route.ts";
-import { problem } from "./routes/problems.ts";
-import { type Answer, plainText, type RawCall, type ServedRoute } from "./routes/route.ts";
+import { createRouter, type Match, matchRoute } from "./match-route.ts";
+import { problem } from "./problems.ts";
+import { type Answer, plainText, type RawCall, type ServedRoute } from "./route.ts";
 
 export type { HttpServer };
 

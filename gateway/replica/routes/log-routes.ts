@@ -2,21 +2,21 @@
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { z } from "zod";
-import type { Proof } from "../../sdk/check-proof.ts";
-import type { Contracts } from "../../state-machine/contracts.ts";
-import type { LogIndex } from "../../wire/types.ts";
-import { atLeastMs, entriesPerPageMax, lagMs, pageBytesMax } from "../limits.ts";
-import { lastIndexOf } from "../replica/chunk.ts";
-import type { EntryWriter, Filter } from "../replica/entry-text.ts";
-import { type Freshness, waitForReplica } from "../replica/fresh-reads.ts";
-import { behind } from "../replica/progress.ts";
-import { waitForProof } from "../replica/proof.ts";
-import { findTable, namesOfRow } from "../replica/table-pages.ts";
-import { chunkFrom, eventStream, gone, jsonLines, serverSent } from "./event-stream.ts";
-import { problem } from "./problems.ts";
-import { type Answer, type Call, json, type Route, route, type Values } from "./route.ts";
-import { base64, entrySchema, problemAnswer } from "./schemas.ts";
-import { withList } from "./with-list.ts";
+import type { Proof } from "../../../sdk/check-proof.ts";
+import type { Contracts } from "../../../state-machine/contracts.ts";
+import type { LogIndex } from "../../../wire/types.ts";
+import { chunkFrom, eventStream, gone, jsonLines, serverSent } from "../../http/event-stream.ts";
+import { problem } from "../../http/problems.ts";
+import { type Answer, type Call, json, type Route, route, type Values } from "../../http/route.ts";
+import { base64, entrySchema, problemAnswer } from "../../http/schemas.ts";
+import { withList } from "../../http/with-list.ts";
+import { atLeastMs, entriesPerPageMax, lagMs, pageBytesMax } from "../../limits.ts";
+import { lastIndexOf } from "../chunk.ts";
+import type { EntryWriter, Filter } from "../entry-text.ts";
+import { type Freshness, waitForReplica } from "../fresh-reads.ts";
+import { behind } from "../progress.ts";
+import { waitForProof } from "../proof.ts";
+import { findTable, namesOfRow } from "../table-pages.ts";
 
 /** `origin` is the last index that a recovered cluster took over. */
 type Parts = {

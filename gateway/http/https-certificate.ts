@@ -1,12 +1,12 @@
 /** Watches the certificate with which the gateway answers HTTPS: warns before it expires, and if a renewed one is of no use. */
 import { createPrivateKey } from "node:crypto";
-import { because } from "../cluster/files/because.ts";
-import { readTextFile } from "../cluster/files/text-file.ts";
-import type { GatewayConfig } from "../cluster/gateway-config.ts";
-import { certificatesIn } from "../cluster/tls/expiry.ts";
-import { dayMs, warningDays } from "../cluster/tls/limits.ts";
-import type { Checked } from "../wire/types.ts";
-import { certificateLookMs } from "./limits.ts";
+import { because } from "../../cluster/files/because.ts";
+import { readTextFile } from "../../cluster/files/text-file.ts";
+import type { GatewayConfig } from "../../cluster/gateway-config.ts";
+import { certificatesIn } from "../../cluster/tls/expiry.ts";
+import { dayMs, warningDays } from "../../cluster/tls/limits.ts";
+import type { Checked } from "../../wire/types.ts";
+import { certificateLookMs } from "../limits.ts";
 
 type Paths = NonNullable<GatewayConfig["tls"]>;
 

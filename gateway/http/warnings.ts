@@ -5,7 +5,7 @@ import { judgeOf, type Names } from "../../sdk/stray-names.ts";
 import { warningsHeaderBytesMax } from "../limits.ts";
 import type { Read } from "./check-request.ts";
 import type { Answer, Route } from "./route.ts";
-import { type Advice, placesIn } from "./stray-members.ts";
+import { type Advice, placesIn } from "./unknown-fields.ts";
 
 type Described = Pick<Route, "method" | "params" | "query" | "headers" | "body" | "onlyReads">;
 
