@@ -1,10 +1,10 @@
 /** `juno bench`: all its verbs, and the flags of those that compare. Each benchmark is loaded when its verb runs. */
 
 import { buildApplication, buildCommand, buildRouteMap, type Command, run } from "@stricli/core";
+import type { RunBench } from "../cli/bench/bench.ts";
 import type { Context } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { textOf } from "../cli/flags.ts";
-import type { RunBench } from "../cli/verbs/bench.ts";
 import { junoVersion } from "../cluster/version.ts";
 import type { AgainstFlags } from "./against.ts";
 import type { AllFlags } from "./all.ts";

@@ -12,9 +12,7 @@ import {
   UnsatisfiedPositionalError,
 } from "@stricli/core";
 import { junoVersion } from "../cluster/version.ts";
-import { adminRoutes, changeRoutes, readonlyRoutes, rulesCommand } from "./admin-commands.ts";
-import { mirrorCommand, newCommand } from "./application-commands.ts";
-import { backupCommand } from "./backup-commands.ts";
+import { bench } from "./bench/bench.ts";
 import {
   configRoutes,
   initCommand,
@@ -25,18 +23,20 @@ import {
   statusCommand,
   upCommand,
   versionCommand,
-} from "./cluster-commands.ts";
+} from "./cluster/cluster-commands.ts";
+import { exportRoutes } from "./cluster/export-commands.ts";
+import { foundRoutes } from "./cluster/found-commands.ts";
 import type { Context } from "./context.ts";
-import { contractRoutes } from "./contract-commands.ts";
+import { mirrorCommand, newCommand } from "./contract/application-commands.ts";
+import { contractRoutes } from "./contract/contract-commands.ts";
 import { exitCodes } from "./exit-codes.ts";
-import { exportRoutes } from "./export-commands.ts";
-import { foundRoutes } from "./found-commands.ts";
-import { gatewayRoutes } from "./gateway-commands.ts";
-import { hopperRoutes } from "./hopper-commands.ts";
-import { auditCommand, replCommand, sendCommand, verifyCommand } from "./ledger-commands.ts";
-import { clientRoutes, memberRoutes, restoreCommand } from "./member-commands.ts";
-import { demoRoutes, publishersCommand, quotaCommand } from "./role-commands.ts";
-import { bench } from "./verbs/bench.ts";
+import { gatewayRoutes } from "./gateway/gateway-commands.ts";
+import { hopperRoutes } from "./hopper/hopper-commands.ts";
+import { adminRoutes, changeRoutes, readonlyRoutes, rulesCommand } from "./members/admin-commands.ts";
+import { clientRoutes, memberRoutes, restoreCommand } from "./members/member-commands.ts";
+import { demoRoutes, publishersCommand, quotaCommand } from "./members/role-commands.ts";
+import { backupCommand } from "./storage/backup-commands.ts";
+import { auditCommand, replCommand, sendCommand, verifyCommand } from "./storage/ledger-commands.ts";
 
 /** Only listed here: `runJuno` passes its arguments on unread, since bench/ has its own verbs. */
 const benchCommand = buildCommand<object, [], Context>({

@@ -13,8 +13,8 @@ import type { PolicyListing } from "../../state-machine/authority-listing.ts";
 import { thresholdOf } from "../../wire/configuration.ts";
 import { payloadBytesMax } from "../../wire/limits.ts";
 import type { Checked, Configuration, Member } from "../../wire/types.ts";
-import type { Opened } from "../change/open-operator.ts";
 import type { Context } from "../context.ts";
+import type { Opened } from "../members/change/open-operator.ts";
 import { showCommand, showPrincipal } from "./show-command.ts";
 
 export type Policy = { readonly who: Data; readonly policy: Data };

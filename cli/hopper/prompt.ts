@@ -8,7 +8,7 @@ import { showCalled } from "../../hopper/tools/show-called.ts";
 import { namesIn, showChanges } from "../../hopper/tools/show-effects.ts";
 import { wantsMore } from "../../hopper/tools/whole-line.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { historyLinesMax, readHistory, writeHistory } from "../history-file.ts";
+import { historyLinesMax, readHistory, writeHistory } from "../repl/history-file.ts";
 import { principalsOf } from "./signers.ts";
 
 export type PromptOptions = {

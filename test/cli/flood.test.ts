@@ -1,7 +1,7 @@
 import test from "ava";
-import { floodLines, floodTitle, parseFlood } from "../../cli/flood.ts";
 import { createProgress, progressLine } from "../../cli/progress.ts";
-import { complete } from "../../cli/repl-words.ts";
+import { floodLines, floodTitle, parseFlood } from "../../cli/repl/flood.ts";
+import { complete } from "../../cli/repl/repl-words.ts";
 import { floodCountMax } from "../../client/flood.ts";
 
 for (const [line, batched, count] of [

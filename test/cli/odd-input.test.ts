@@ -3,8 +3,8 @@
 import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { readCard, signCard, writeCard } from "../../cli/change/card.ts";
-import { describeChange } from "../../cli/change/describe.ts";
+import { readCard, signCard, writeCard } from "../../cli/members/change/card.ts";
+import { describeChange } from "../../cli/members/change/describe.ts";
 import { waitingFor } from "../../cli/waiting-notice.ts";
 import { readPrivateFile } from "../../cluster/files/private-file.ts";
 import { successorMembers } from "../../cluster/ops/recover/successor-members.ts";

@@ -1,7 +1,7 @@
 /** Changes the members of a test cluster, as its admin and new nodes do. */
-import { signCard } from "../../cli/change/card.ts";
-import { approve } from "../../cli/change/change-file.ts";
-import { changeOf, stepsToAdd } from "../../cli/change/steps.ts";
+import { signCard } from "../../cli/members/change/card.ts";
+import { approve } from "../../cli/members/change/change-file.ts";
+import { changeOf, stepsToAdd } from "../../cli/members/change/steps.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeChange, type Step } from "../../wire/change.ts";

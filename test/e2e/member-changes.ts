@@ -1,8 +1,8 @@
 /** Later members of a cluster of real processes, and changes that its admin sends. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { signCard } from "../../cli/change/card.ts";
-import { changeOf } from "../../cli/change/steps.ts";
+import { signCard } from "../../cli/members/change/card.ts";
+import { changeOf } from "../../cli/members/change/steps.ts";
 import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
 import { permitFirstStart } from "../../cluster/files/first-start.ts";
 import { readGenesisFile } from "../../cluster/files/genesis-file.ts";

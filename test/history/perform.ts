@@ -1,7 +1,7 @@
 /** Carries out a plan's steps. */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { writeCard } from "../../cli/change/card.ts";
+import { writeCard } from "../../cli/members/change/card.ts";
 import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
 import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
 import { inflict } from "../chaos/inflict.ts";

@@ -1,8 +1,8 @@
 /** A reader that knows only the genesis meets two sequences of changes, since old validators' keys were stolen. */
 import test from "ava";
-import { signCard } from "../../cli/change/card.ts";
-import { approve } from "../../cli/change/change-file.ts";
-import { changeOf, stepsToAdd } from "../../cli/change/steps.ts";
+import { signCard } from "../../cli/members/change/card.ts";
+import { approve } from "../../cli/members/change/change-file.ts";
+import { changeOf, stepsToAdd } from "../../cli/members/change/steps.ts";
 import { renderGenesis } from "../../cluster/files/genesis-file.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { loadEngine } from "../../pools/engine.ts";

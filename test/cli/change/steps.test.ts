@@ -1,10 +1,10 @@
 /** The steps that commands send, what they say of them, and the risks that they name. */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import test from "ava";
-import { signCard } from "../../../cli/change/card.ts";
-import { describeChange } from "../../../cli/change/describe.ts";
-import { risksOf } from "../../../cli/change/risks.ts";
-import * as steps from "../../../cli/change/steps.ts";
+import { signCard } from "../../../cli/members/change/card.ts";
+import { describeChange } from "../../../cli/members/change/describe.ts";
+import { risksOf } from "../../../cli/members/change/risks.ts";
+import * as steps from "../../../cli/members/change/steps.ts";
 import { checksFor } from "../../../pools/change-checks.ts";
 import { generateKeyPair } from "../../../pools/public-key.ts";
 import { sha256 } from "../../../pools/sha256.ts";

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseFlood } from "../../../cli/flood.ts";
-import { complete } from "../../../cli/repl-words.ts";
+import { parseFlood } from "../../../cli/repl/flood.ts";
+import { complete } from "../../../cli/repl/repl-words.ts";
 import { readClientConfig, renderClientConfig } from "../../../cluster/client-config.ts";
 import { parseGenesis, renderGenesis } from "../../../cluster/files/genesis-file.ts";
 import { readKeyFile, writeKeyFile } from "../../../cluster/files/key-file.ts";

@@ -1,0 +1,332 @@
+/** The verbs for running a cluster, with their flags and help texts. Each verb's code is loaded when it is called. */
+
+import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
+import { newestRules } from "../../hopper/ir/rules.ts";
+import { engineNames } from "../../pools/engine.ts";
+import { adminsMax } from "../../wire/limits.ts";
+import type { Context } from "../context.ts";
+import {
+  dirFlag,
+  genesisFlag,
+  oneArgument,
+  outputFlag,
+  pathOf,
+  secondsOf,
+  setFlag,
+  textOf,
+  wholeNumberIn,
+} from "../flags.ts";
+import { certifyCommand, rotateCommand } from "../members/admin-commands.ts";
+import { encryptCommand, renewAuthorityCommand } from "../members/key-commands.ts";
+import type { KeysNewFlags } from "../members/keys.ts";
+import { reclaimCommand, revokeCommand } from "../members/role-commands.ts";
+import type { RecoverFlags } from "../storage/recover.ts";
+import type { RejoinFlags } from "../storage/rejoin.ts";
+import type { ConfigFlags } from "./config.ts";
+import type { InitFlags } from "./init.ts";
+import type { StartFlags } from "./start.ts";
+import type { StatusFlags } from "./status.ts";
+import type { UpFlags } from "./up.ts";
+import type { VersionFlags } from "./version.ts";
+
+const nodesFlag = { kind: "parsed", parse: wholeNumberIn(1, 32), placeholder: "count" } as const;
+
+const foundingFlags = {
+  clients: {
+    kind: "parsed",
+    parse: wholeNumberIn(0, 1000),
+    brief: "Number of clients; programs may share one, and are faster with their own (2)",
+    placeholder: "count",
+    optional: true,
+  },
+  dir: dirFlag,
+  basePort: {
+    kind: "parsed",
+    parse: wholeNumberIn(0, 65_535),
+    brief: "First port for nodes; ports for clients start 100 above it; 0 uses free ports (10000)",
+    placeholder: "port",
+    optional: true,
+  },
+  host: {
+    kind: "parsed",
+    parse: textOf,
+    brief: "Address of this machine, on which nodes listen (127.0.0.1)",
+    placeholder: "host",
+    optional: true,
+  },
+  transport: { kind: "enum", values: ["tcp", "ipc"], brief: "How nodes and clients connect (tcp)", optional: true },
+  engine: { kind: "enum", values: engineNames, brief: "Signature engine (simd)", optional: true },
+  threads: {
+    kind: "parsed",
+    parse: wholeNumberIn(0, 256),
+    brief: "Threads that check signatures, for each node; 0 uses half of the processors",
+    placeholder: "count",
+    optional: true,
+  },
+  name: { kind: "parsed", parse: textOf, brief: "The cluster's name (juno)", placeholder: "name", optional: true },
+  rules: {
+    kind: "parsed",
+    parse: wholeNumberIn(1, newestRules),
+    brief: `The rules of contracts in a new cluster; older ones have known faults (${newestRules})`,
+    placeholder: "number",
+    optional: true,
+  },
+} as const;
+
+const hostsFlag = {
+  kind: "parsed",
+  parse: textOf,
+  brief: "For a cluster on several machines: their addresses, one node on each",
+  placeholder: "host,...",
+  optional: true,
+  variadic: ",",
+} as const;
+
+export const upCommand: Command<Context> = buildCommand<UpFlags, [], Context>({
+  loader: async () => (await import("./up.ts")).up,
+  parameters: {
+    flags: {
+      nodes: { ...nodesFlag, brief: "Number of nodes of a new cluster (4)", optional: true },
+      ...foundingFlags,
+      gateway: { kind: "boolean", brief: "Run the HTTP gateway too", default: true },
+    },
+    aliases: { n: "nodes" },
+  },
+  docs: {
+    brief: "Run a cluster on this machine",
+    customUsage: [
+      { input: "-n 4", brief: "four nodes in ./juno-data, created if missing; Ctrl-C stops them" },
+      { input: "--dir /tmp/seven -n 7 --base-port 0", brief: "seven nodes elsewhere, on free ports" },
+    ],
+    fullDescription: "Starts a process for each node, shows their state, and restarts nodes that crash. Data is kept.",
+  },
+});
+
+export const initCommand: Command<Context> = buildCommand<InitFlags, [], Context>({
+  loader: async () => (await import("./init.ts")).init,
+  parameters: {
+    flags: {
+      nodes: { ...nodesFlag, brief: "Number of nodes (4)", optional: true },
+      ...foundingFlags,
+      hosts: hostsFlag,
+      tls: {
+        kind: "boolean",
+        brief: "Encrypt all links: makes an authority, and a certificate for each member",
+        optional: true,
+      },
+      admins: {
+        kind: "parsed",
+        parse: wholeNumberIn(0, adminsMax),
+        brief: "Number of admins, who approve changes of the members; without any, the validators do (1)",
+        placeholder: "count",
+        optional: true,
+      },
+      threshold: {
+        kind: "parsed",
+        parse: wholeNumberIn(1, adminsMax),
+        brief: "How many admins must approve each change (more than half)",
+        placeholder: "count",
+        optional: true,
+      },
+    },
+    aliases: { n: "nodes" },
+  },
+  docs: {
+    brief: "Write the files of a new cluster",
+    customUsage: [
+      { input: "-n 4 --dir ./juno-data", brief: "keys, genesis and configurations of four nodes" },
+      { input: "--hosts a.example,b.example,c.example,d.example", brief: "one node for each of four machines" },
+    ],
+    fullDescription: "Prints the files it wrote. Never overwrites a file.",
+  },
+});
+
+const { clients: _, dir: _dir, rules: _rules, ...founding } = foundingFlags;
+
+export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, string[], Context>({
+  loader: async () => (await import("../storage/recover.ts")).recover,
+  parameters: {
+    flags: {
+      nodes: { ...nodesFlag, brief: "Number of nodes of the new cluster (4)", optional: true },
+      ...founding,
+      dir: { kind: "parsed", parse: pathOf, brief: "The folder of the new cluster", placeholder: "folder" },
+      hosts: hostsFlag,
+      admins: {
+        kind: "parsed",
+        parse: wholeNumberIn(0, adminsMax),
+        brief: "Replace all admins by so many new ones",
+        placeholder: "count",
+        optional: true,
+      },
+      threshold: {
+        kind: "parsed",
+        parse: wholeNumberIn(1, adminsMax),
+        brief: "How many admins must approve each change",
+        placeholder: "count",
+        optional: true,
+      },
+      without: { ...hostsFlag, brief: "Clients and admins to leave out", placeholder: "name,..." },
+      writable: { kind: "boolean", brief: "End the old cluster's read-only mode", optional: true },
+      tls: { kind: "boolean", brief: "Encrypt all links; default: as the old cluster", optional: true },
+      genesis: {
+        ...genesisFlag,
+        brief: "The old cluster's genesis; default: the one that its nodes' config.toml names",
+      },
+    },
+    aliases: { n: "nodes" },
+    positional: {
+      kind: "array",
+      minimum: 1,
+      parameter: {
+        brief: "Folders of the old cluster's stopped nodes, or backups",
+        placeholder: "folder",
+        parse: pathOf,
+      },
+    },
+  },
+  docs: {
+    brief: "Create a new cluster when too few nodes are left for a quorum",
+    customUsage: [
+      { input: "juno-data/node1 juno-data/node3 --dir successor", brief: "from the two nodes that are left" },
+    ],
+    fullDescription:
+      "Takes over the log's end, the state, clients and admins, and makes new validators. Changes nothing in the old folders.\n" +
+      "Says whether answered commands may be lost. Only for nodes that are lost forever: with a quorum, start the others.",
+  },
+});
+
+export const startCommand: Command<Context> = buildCommand<StartFlags, [], Context>({
+  loader: async () => (await import("./start.ts")).start,
+  parameters: {
+    flags: {
+      config: { kind: "parsed", parse: pathOf, brief: "The node's config.toml", placeholder: "file" },
+      set: setFlag,
+    },
+  },
+  docs: {
+    brief: "Run one node",
+    customUsage: [
+      {
+        input: "--config juno-data/node0/config.toml",
+        brief: "until SIGTERM or Ctrl-C; a second signal ends it at once",
+      },
+    ],
+    fullDescription: "Runs a node in this process; its log goes to stderr. Exits with 2 if the configuration is wrong.",
+  },
+});
+
+export const rejoinCommand: Command<Context> = buildCommand<RejoinFlags, [], Context>({
+  loader: async () => (await import("../storage/rejoin.ts")).rejoin,
+  parameters: {
+    flags: { config: { kind: "parsed", parse: pathOf, brief: "The node's config.toml", placeholder: "file" } },
+  },
+  docs: {
+    brief: "Let a node take part again whose state differed twice",
+    customUsage: [{ input: "--config juno-data/node0/config.toml", brief: "once its machine or version is replaced" }],
+  },
+});
+
+export const statusCommand: Command<Context> = buildCommand<StatusFlags, [], Context>({
+  loader: async () => (await import("./status.ts")).status,
+  parameters: {
+    flags: {
+      dir: dirFlag,
+      timeout: {
+        kind: "parsed",
+        parse: secondsOf,
+        brief: "Seconds to wait for a node; 0 waits forever",
+        placeholder: "seconds",
+        default: "2",
+      },
+      output: outputFlag,
+    },
+    aliases: { o: "output" },
+  },
+  docs: {
+    brief: "Show the state of a cluster's nodes",
+    customUsage: [
+      { input: "", brief: "a table" },
+      { input: "-o json", brief: "everything that the nodes report, for programs" },
+    ],
+    fullDescription:
+      "Reads the control sockets of this machine's nodes. Exits with 1 if no node answers or no quorum runs.",
+  },
+});
+
+export const configRoutes: RouteMap<Context> = buildRouteMap<"check" | "print", Context>({
+  routes: {
+    check: buildCommand<ConfigFlags, [string], Context>({
+      loader: async () => (await import("./config.ts")).configCheck,
+      parameters: {
+        flags: { set: setFlag },
+        positional: oneArgument("The config.toml of a member or a gateway", "file"),
+      },
+      docs: {
+        brief: "Check a configuration, its genesis and its key",
+        customUsage: [
+          { input: "juno-data/node0/config.toml", brief: "prints ok, or every mistake and how to correct it" },
+        ],
+      },
+    }),
+    print: buildCommand<ConfigFlags, [string], Context>({
+      loader: async () => (await import("./config.ts")).configPrint,
+      parameters: { flags: { set: setFlag }, positional: oneArgument("A node's config.toml", "file") },
+      docs: {
+        brief: "Print a node's effective settings, and where each comes from",
+        customUsage: [{ input: "juno-data/node0/config.toml --set log.level=warn", brief: "as TOML" }],
+      },
+    }),
+  },
+  docs: { brief: "Check or print a configuration" },
+});
+
+export const keysRoutes: RouteMap<Context> = buildRouteMap<
+  "new" | "show" | "rotate" | "reclaim" | "revoke" | "certify" | "encrypt" | "renew-authority",
+  Context
+>({
+  routes: {
+    new: buildCommand<KeysNewFlags, [string], Context>({
+      loader: async () => (await import("../members/keys.ts")).keysNew,
+      parameters: {
+        flags: {
+          owner: {
+            kind: "parsed",
+            parse: textOf,
+            brief: "Owner of the key, named in the file's comment",
+            placeholder: "name",
+            default: "nobody yet",
+          },
+        },
+        positional: oneArgument("The file to write; it must not exist yet", "file"),
+      },
+      docs: {
+        brief: "Make a private key file, and print its public key",
+        customUsage: [{ input: "--owner node0 node0/key.pem", brief: "an Ed25519 key, mode 600" }],
+      },
+    }),
+    show: buildCommand<object, [string], Context>({
+      loader: async () => (await import("../members/keys.ts")).keysShow,
+      parameters: { positional: oneArgument("A private key file", "file") },
+      docs: {
+        brief: "Print the public key of a private key file",
+        customUsage: [{ input: "juno-data/node0/key.pem", brief: "in hex, as in the genesis" }],
+      },
+    }),
+    rotate: rotateCommand,
+    reclaim: reclaimCommand,
+    revoke: revokeCommand,
+    encrypt: encryptCommand,
+    certify: certifyCommand,
+    "renew-authority": renewAuthorityCommand,
+  },
+  docs: { brief: "Make, show and replace keys" },
+});
+
+export const versionCommand: Command<Context> = buildCommand<VersionFlags, [], Context>({
+  loader: async () => (await import("./version.ts")).version,
+  parameters: { flags: { output: outputFlag }, aliases: { o: "output" } },
+  docs: {
+    brief: "Print the version",
+    customUsage: [{ input: "-o json", brief: "with Node's version and the platform" }],
+  },
+});

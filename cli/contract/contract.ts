@@ -1,0 +1,107 @@
+/** `juno contract call` and `policy`. */
+
+import type { ContractCall } from "../../client/contracts/encode-call.ts";
+import { createKnownModules, resolveCall, unasked } from "../../client/contracts/known-modules.ts";
+import { readSource } from "../../client/find-source.ts";
+import { unreadable } from "../../cluster/files/because.ts";
+import { readTextFile } from "../../cluster/files/text-file.ts";
+import { isTable } from "../../cluster/settings/layers.ts";
+import { LossyJson, parseExactJson } from "../../hopper/json/exact-json.ts";
+import type { Data } from "../../hopper/run/value.ts";
+import type { Source } from "../../hopper/tools/load-modules.ts";
+import { runLine } from "../../hopper/tools/run-line.ts";
+import { emptySource, startSession } from "../../hopper/tools/session.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import type { Checked } from "../../wire/types.ts";
+import { type Context, fail } from "../context.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { principalOf } from "../hopper/signers.ts";
+import { askModules, type Unlisted } from "./ask-modules.ts";
+import { type ForSigning, sendOrPropose } from "./contract-sign.ts";
+import { warnOfDeadKeys } from "./dead-keys.ts";
+import type { ReceiptFlag, SendFlags } from "./send.ts";
+
+export type CallFlags = SendFlags &
+  ReceiptFlag & {
+    /** Files of modules that the called module uses. */
+    readonly with?: readonly string[];
+    readonly gas: number;
+    readonly args?: string;
+    /** As in `std/coin.purse[usd, alice] >= -30`. */
+    readonly expect?: readonly string[];
+  } & ForSigning;
+
+export async function contractCall(this: Context, flags: CallFlags, file: string, call: string): Promise<void> {
+  const given: Source[] = [];
+  for (const one of flags.with ?? []) {
+    const source = readSource(one);
+    if (!source.ok) return fail(this, exitCodes.usage, source.reason);
+    given.push(source.value);
+  }
+  const values = readArguments(flags.args);
+  if (!values.ok) return fail(this, exitCodes.usage, values.reason);
+  const failures: Unlisted[] = [];
+  const known = createKnownModules(async (path) => {
+    const listed = failures[0] ?? (await askModules(this, flags, path));
+    if (listed.ok) return listed.value;
+    failures.push(listed);
+    return "unasked";
+  }, given);
+  const read = await resolveCall(known, {
+    module: file,
+    command: call,
+    gas: flags.gas,
+    expect: flags.expect ?? [],
+    ...values.value,
+  });
+  const [failure] = failures;
+  if (!read.ok && failure !== undefined) {
+    // A mistake against a local module stands, unless the cluster has another version.
+    const code = read.reason.endsWith(unasked) ? failure.code : exitCodes.usage;
+    return fail(this, code, `${read.reason}\n${failure.reason}`);
+  }
+  if (!read.ok) return fail(this, exitCodes.usage, read.reason);
+  warnOfDeadKeys(this, flags, flags.args === undefined ? call : JSON.stringify(values.value));
+  await sendOrPropose(this, flags, read.value);
+}
+
+/** `given` is a file, `-` for the standard input, or the JSON itself. */
+function readArguments(given: string | undefined): Checked<Pick<ContractCall, "args">> {
+  if (given === undefined) return { ok: true, value: {} };
+  try {
+    const args: unknown = parseExactJson(
+      given.trimStart().startsWith("{") ? given : readTextFile(given === "-" ? 0 : given),
+    );
+    if (isTable(args)) return { ok: true, value: { args } };
+    return { ok: false, reason: "--args: expected a JSON object with a member for each parameter" };
+  } catch (error) {
+    return {
+      ok: false,
+      reason:
+        error instanceof SyntaxError
+          ? `--args: ${error instanceof LossyJson ? "" : "not JSON: "}${error.message}`
+          : unreadable(error, given, "correct the path"),
+    };
+  }
+}
+
+/** Changes the policy of a key or role: who signs for it. */
+export async function contractPolicy(
+  this: Context,
+  flags: SendFlags & ForSigning,
+  who: string,
+  policy: string,
+): Promise<void> {
+  const session = startSession({ sha256, find: () => undefined }, emptySource);
+  if ("refused" in session) throw new Error("assert: an empty module checks");
+  const ran = runLine(session, `(${principalOf(who)}, ${principalOf(policy)})`);
+  const value = "called" in ran ? ran.called.outcome.value : undefined;
+  if (value === undefined || !("type" in ran) || ran.type !== "(Principal, Principal)") {
+    const why = "refused" in ran ? ran.refused : "two principals are needed";
+    fail(this, exitCodes.usage, `${why}\na principal is key("..."), atLeast(2, [...]) or role(key("..."), "name")`);
+    return;
+  }
+  warnOfDeadKeys(this, flags, principalOf(policy));
+  const [, of, by] = value as Data;
+  await sendOrPropose(this, flags, { kind: "policy", who: of as Data, policy: by as Data });
+}

@@ -1,0 +1,96 @@
+/** `juno gateway` and the verbs below it. Each verb's code is loaded when it is called. */
+import { buildCommand, buildRouteMap, type RouteMap } from "@stricli/core";
+import { flawOfScope, rateDefault, rateMax } from "../../cluster/gateway-config.ts";
+import type { Context } from "../context.ts";
+import { outputFlag, pathOf, setFlag, textOf, wholeNumberIn } from "../flags.ts";
+import type { GatewayFlags } from "./gateway.ts";
+import type { CallersFlags, ConfigFlags, TokenFlags } from "./gateway-callers.ts";
+
+const config = { kind: "parsed", parse: pathOf, brief: "The gateway's config.toml", placeholder: "file" } as const;
+const name = {
+  kind: "tuple",
+  parameters: [{ brief: "The caller's name", placeholder: "name", parse: textOf }],
+} as const;
+const sample = "--config juno-data/gateway/config.toml";
+
+function scopesOf(text: string): readonly string[] {
+  const scopes = text.split(",");
+  const flaw = scopes.map(flawOfScope).find((one) => one !== undefined);
+  if (flaw !== undefined) throw new RangeError(flaw);
+  return scopes;
+}
+
+const run = buildCommand<GatewayFlags, [], Context>({
+  loader: async () => (await import("./gateway.ts")).gateway,
+  parameters: {
+    flags: { config, set: { ...setFlag, brief: "A setting that overrides the file, as in gateway.flood=false" } },
+  },
+  docs: {
+    brief: "Run the gateway; the word run may be left out",
+    customUsage: [{ input: sample, brief: "until SIGTERM or Ctrl-C; juno up runs it too" }],
+    fullDescription: "Answers HTTP for programs and browsers. Its log goes to stderr.",
+  },
+});
+
+const token = buildCommand<TokenFlags, [string], Context>({
+  loader: async () => (await import("./gateway-callers.ts")).gatewayToken,
+  parameters: {
+    flags: {
+      config,
+      scope: {
+        kind: "parsed",
+        parse: scopesOf,
+        brief: "read, relay, publish, policy, demo, call:MODULE or call:MODULE.COMMAND; may be repeated",
+        placeholder: "scope",
+        variadic: true,
+      },
+      rate: {
+        kind: "parsed",
+        parse: wholeNumberIn(1, rateMax),
+        brief: `Requests a second; each command of a batch counts as one (${rateDefault})`,
+        placeholder: "count",
+        optional: true,
+      },
+      replace: { kind: "boolean", brief: "Revoke the token that this caller has", default: false, withNegated: false },
+    },
+    positional: name,
+  },
+  docs: {
+    brief: "Name a caller, and print its new token",
+    customUsage: [{ input: `shop --scope read --scope call:std/money.transfer ${sample}`, brief: "needs no restart" }],
+    fullDescription: "Stores the token's hash in the file. From then on, requests need a token on this machine too.",
+  },
+});
+
+const revoke = buildCommand<ConfigFlags, [string], Context>({
+  loader: async () => (await import("./gateway-callers.ts")).gatewayRevoke,
+  parameters: { flags: { config }, positional: name },
+  docs: {
+    brief: "Revoke a caller's token, and end its streams",
+    customUsage: [{ input: `shop ${sample}`, brief: "needs no restart" }],
+  },
+});
+
+const callers = buildCommand<CallersFlags, [], Context>({
+  loader: async () => (await import("./gateway-callers.ts")).gatewayCallers,
+  parameters: { flags: { config, output: outputFlag }, aliases: { o: "output" } },
+  docs: { brief: "List the named callers", customUsage: [{ input: sample, brief: "with their rates and scopes" }] },
+});
+
+const downgrade = buildCommand<ConfigFlags, [], Context>({
+  loader: async () => (await import("./gateway-downgrade.ts")).gatewayDowngrade,
+  parameters: { flags: { config } },
+  docs: {
+    brief: "Convert a stopped gateway's files for version 0.3",
+    customUsage: [{ input: sample, brief: "keeps its idempotency keys and its copy of the log" }],
+  },
+});
+
+export const gatewayRoutes: RouteMap<Context> = buildRouteMap({
+  routes: { run, token, revoke, callers, downgrade },
+  defaultCommand: "run",
+  docs: {
+    brief: "Run the HTTP gateway, and name its callers",
+    fullDescription: `Runs the HTTP gateway, and names its callers. To run it: juno gateway ${sample} [--set section.key=value]`,
+  },
+});

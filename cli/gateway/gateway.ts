@@ -1,0 +1,55 @@
+/** `juno gateway`: runs the HTTP gateway until a signal stops it. */
+import { constants, setPriority } from "node:os";
+import { readGatewayConfig } from "../../cluster/gateway-config.ts";
+import { gatewayDrainMs, stuckMs } from "../../cluster/http/limits.ts";
+import { endProcess } from "../../cluster/ops/launch/end-process.ts";
+import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
+import { openTextLog } from "../../cluster/text-log.ts";
+import { startGateway } from "../../gateway/start-gateway.ts";
+import { overridesOf } from "../cluster/overrides.ts";
+import { type Context, fail } from "../context.ts";
+import { exitCodes } from "../exit-codes.ts";
+
+export type GatewayFlags = { readonly config: string; readonly set?: readonly string[] };
+
+/** Validators on the same machine go first. */
+const niceness = constants.priority.PRIORITY_BELOW_NORMAL;
+
+export async function gateway(this: Context, flags: GatewayFlags): Promise<void> {
+  const signals = listenToStopSignals();
+  signals.kill.addEventListener("abort", () => endProcess(exitCodes.failed), { once: true });
+  const overrides = overridesOf(flags.set ?? []);
+  const read = () => (overrides.ok ? readGatewayConfig(flags.config, this.process.env, overrides.value) : overrides);
+  const config = read();
+  if (!config.ok) {
+    signals.dispose();
+    fail(this, exitCodes.usage, config.reason);
+    return;
+  }
+  setPriority(niceness);
+  const logger = openTextLog("gateway");
+  const started = await startGateway(config.value, {
+    env: this.process.env,
+    onNote: (level, text) => logger[level](text),
+    onAccess: (access) => logger.info(access, "request"),
+    source: { file: flags.config, read },
+  });
+  if (!started.ok) {
+    signals.dispose();
+    fail(this, started.configuration ? exitCodes.usage : exitCodes.failed, started.reason);
+    return;
+  }
+  logger.info({ url: started.value.url, pid: process.pid }, "listening");
+  if (!signals.stop.aborted) {
+    await new Promise((resolve) => signals.stop.addEventListener("abort", resolve, { once: true }));
+  }
+  const late = setTimeout(() => {
+    logger.fatal("the gateway cannot finish its stop; check the disk");
+    endProcess(exitCodes.failed);
+  }, gatewayDrainMs + stuckMs);
+  await started.value.stop();
+  clearTimeout(late);
+  signals.dispose();
+  const failure = started.value.failure();
+  if (failure !== undefined) fail(this, exitCodes.failed, `the gateway has stopped with a failure: ${failure}`);
+}

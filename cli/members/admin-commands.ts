@@ -1,0 +1,174 @@
+/** The verbs for admins, keys, read-only mode and shared changes. Each verb's code is loaded when it is called. */
+
+import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
+import { authorityDays, certificateDays } from "../../cluster/tls/limits.ts";
+import { adminsMax } from "../../wire/limits.ts";
+import type { Context } from "../context.ts";
+import { oneArgument, outputFlag, wholeNumberIn } from "../flags.ts";
+import type { CertifyFlags } from "./certify.ts";
+import type { ChangeFlags } from "./change/run-change.ts";
+import type { ShowFlags } from "./change.ts";
+import { aliases, approvals, cardCommand, changeFlags, changing, optionalText, several } from "./change-flags.ts";
+import type { RotateFlags } from "./rotate.ts";
+import type { RulesFlags } from "./rules.ts";
+
+export const adminRoutes: RouteMap<Context> = buildRouteMap<"card" | "add" | "remove" | "threshold", Context>({
+  routes: {
+    card: cardCommand(async () => (await import("./card.ts")).adminCard, "admin"),
+    add: changing(
+      async () => (await import("./member.ts")).adminAdd,
+      ["A card, or the name of a new admin who gets a folder here", "name"],
+      { brief: "Add an admin", example: "ben.card", does: "whose owner made the card" },
+    ),
+    remove: changing(async () => (await import("./member.ts")).adminRemove, ["The admin", "name"], {
+      brief: "Remove an admin",
+      example: "admin1",
+      does: "at least as many as the threshold must remain",
+    }),
+    threshold: buildCommand<ChangeFlags, [number], Context>({
+      loader: async () => (await import("./member.ts")).adminThreshold,
+      parameters: {
+        flags: changeFlags,
+        aliases,
+        positional: {
+          kind: "tuple",
+          parameters: [
+            { brief: "How many admins must approve", placeholder: "count", parse: wholeNumberIn(1, adminsMax) },
+          ],
+        },
+      },
+      docs: {
+        brief: "Set how many admins must approve each change",
+        customUsage: [{ input: "2", brief: "of all admins" }],
+        fullDescription: approvals,
+      },
+    }),
+  },
+  docs: { brief: "Add and remove those who approve changes" },
+});
+
+export const readonlyRoutes: RouteMap<Context> = buildRouteMap<"on" | "off", Context>({
+  routes: {
+    on: changing(async () => (await import("./readonly.ts")).readonlyOn, ["Why, for everyone to read", "reason"], {
+      brief: "Refuse all commands but changes",
+      example: '"stolen key"',
+      does: "one admin is enough",
+      description: "The cluster then accepts only queries and changes of its configuration, until juno readonly off.",
+    }),
+    off: buildCommand<ChangeFlags, [], Context>({
+      loader: async () => (await import("./readonly.ts")).readonlyOff,
+      parameters: { flags: changeFlags, aliases },
+      docs: { brief: "Accept commands again", customUsage: [{ input: "", brief: "needs the usual approvals" }] },
+    }),
+  },
+  docs: { brief: "Stop all commands in an emergency" },
+});
+
+export const rulesCommand: Command<Context> = buildCommand<RulesFlags, [number?], Context>({
+  loader: async () => (await import("./rules.ts")).rules,
+  parameters: {
+    flags: {
+      ...changeFlags,
+      check: { kind: "boolean", brief: "List the modules that would stop, and change nothing", default: false },
+    },
+    aliases,
+    positional: {
+      kind: "tuple",
+      parameters: [
+        { brief: "The new rules", placeholder: "number", parse: wholeNumberIn(1, 0xffff_ffff), optional: true },
+      ],
+    },
+  },
+  docs: {
+    brief: "Show the rules that decide what commands lead to, or put newer ones into force",
+    customUsage: [
+      { input: "", brief: "shows them" },
+      { input: "4 --check", brief: "lists the modules that rules 4 refuse" },
+      { input: "3", brief: "from the next entry on; there is no way back" },
+    ],
+    fullDescription: approvals,
+  },
+});
+
+export const changeRoutes: RouteMap<Context> = buildRouteMap<"show" | "sign" | "submit", Context>({
+  routes: {
+    show: buildCommand<ShowFlags, [string], Context>({
+      loader: async () => (await import("./change.ts")).changeShow,
+      parameters: {
+        flags: { dir: changeFlags.dir, signer: changeFlags.signer, output: outputFlag },
+        aliases,
+        positional: oneArgument("The change", "file"),
+      },
+      docs: {
+        brief: "Say what a change does, and who has signed it",
+        customUsage: [{ input: "change-0.json", brief: "" }],
+      },
+    }),
+    sign: buildCommand<Pick<ChangeFlags, "dir" | "signer">, [string], Context>({
+      loader: async () => (await import("./change.ts")).changeSign,
+      parameters: {
+        flags: { dir: changeFlags.dir, signer: changeFlags.signer },
+        positional: oneArgument("The change", "file"),
+      },
+      docs: {
+        brief: "Approve a change with the keys in --dir",
+        customUsage: [{ input: "change-0.json", brief: "adds to the file" }],
+      },
+    }),
+    submit: changing(async () => (await import("./change.ts")).changeSubmit, ["The change", "file"], {
+      brief: "Send a change that enough members have signed",
+      example: "change-0.json",
+      does: "and wait until it is in force",
+    }),
+  },
+  docs: { brief: "Show, sign and submit a change that several admins approve" },
+});
+
+export const rotateCommand: Command<Context> = buildCommand<RotateFlags, [string], Context>({
+  loader: async () => (await import("./rotate.ts")).keysRotate,
+  parameters: {
+    flags: {
+      ...changeFlags,
+      stolen: {
+        kind: "boolean",
+        brief: "Others know the old key: it gives the new one no rights in contracts",
+        default: false,
+      },
+    },
+    aliases,
+    positional: oneArgument(
+      "The node, client or admin whose key is in --dir, or the card that this made elsewhere",
+      "name",
+    ),
+  },
+  docs: {
+    brief: "Replace a member's key in a running cluster",
+    customUsage: [
+      { input: "client0", brief: "makes a new key, and wipes the old file once the cluster knows it" },
+      { input: "client0-key.card", brief: "on an admin's machine, for a key on another one" },
+    ],
+    fullDescription: `Run it where the member's key is. Without an admin's key there, it makes a card for an admin.\n${approvals}`,
+  },
+});
+
+export const certifyCommand: Command<Context> = buildCommand<CertifyFlags, string[], Context>({
+  loader: async () => (await import("./certify.ts")).keysCertify,
+  parameters: {
+    flags: {
+      dir: changeFlags.dir,
+      days: {
+        kind: "parsed",
+        parse: wholeNumberIn(1, authorityDays),
+        brief: `How long they are valid (${certificateDays})`,
+        placeholder: "count",
+        optional: true,
+      },
+      hosts: { ...optionalText("Where others dial the node; default: as before", "host,..."), variadic: "," },
+    },
+    positional: several("Members' certificates, which are replaced", "file"),
+  },
+  docs: {
+    brief: "Sign or renew TLS certificates",
+    customUsage: [{ input: "juno-data/node0/tls/cert.pem", brief: "where an admin's folder is" }],
+  },
+});

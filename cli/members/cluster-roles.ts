@@ -1,0 +1,204 @@
+/** `juno publishers`, `demo`, `keys reclaim` and `keys revoke`: short forms of `contract policy` that the admins sign. */
+import { randomInt } from "node:crypto";
+import { readIdentity } from "../../client/open-client.ts";
+import { commandLine } from "../../cluster/juno-command.ts";
+import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
+import { type ClusterRole, clusterRole } from "../../hopper/run/consortium.ts";
+import { type Data, principal } from "../../hopper/run/value.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import { signWith } from "../../pools/signing-key.ts";
+import { encodeContractCommand } from "../../state-machine/contract-command.ts";
+import { messageOf, type Proposal, signedCommandOf, withSignature } from "../../state-machine/proposal.ts";
+import { approversOf, thresholdOf } from "../../wire/configuration.ts";
+import { faultyMax } from "../../wire/quorum.ts";
+import type { Checked, Configuration, Member } from "../../wire/types.ts";
+import { type Context, fail } from "../context.ts";
+import { askPolicies, findHolder, mayRevoke, openGrants, reportOpenGrants } from "../contract/open-grants.ts";
+import { writeProposal } from "../contract/proposal.ts";
+import { type SendFlags, sendPayloads } from "../contract/send.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { listOf } from "./change/describe.ts";
+import { approversIn, type Opened, withOperator } from "./change/open-operator.ts";
+
+export type RoleFlags = SendFlags & {
+  readonly signer?: string;
+  readonly admins?: readonly string[];
+  readonly file?: string;
+};
+export type PublishersFlags = RoleFlags & { readonly everybody: boolean };
+
+/** Names of clients and admins. */
+type Holders = readonly string[] | "everybody";
+/** A command with the signatures of the admins whose keys are here, and the names of those who have yet to sign. */
+type Prepared = { readonly name: string; readonly proposal: Proposal; readonly missing: readonly string[] };
+
+/** A policy to set, and the name of its file. */
+type Grant = { readonly who: Data; readonly policy: Data; readonly name: string };
+
+/** How many entries may pass while admins sign: this many at least, and at random up to twice as many, so that no two files are equal. */
+const validEntries = 100_000_000;
+
+export async function publishers(this: Context, flags: PublishersFlags, ...names: readonly string[]): Promise<void> {
+  if (flags.everybody === names.length > 0)
+    return fail(this, exitCodes.usage, "name the clients and admins that may publish new paths, or give --everybody");
+  await grantRole(this, flags, "publisher", flags.everybody ? "everybody" : names);
+}
+
+export async function demoOff(this: Context, flags: RoleFlags): Promise<void> {
+  await grantRole(this, flags, "demo", []);
+}
+
+export async function demoOn(this: Context, flags: RoleFlags, ...names: readonly string[]): Promise<void> {
+  await grantRole(this, flags, "demo", names.length === 0 ? "everybody" : names);
+}
+
+/** Covers all former keys: a thief of the last one could also sign for those that it had replaced. */
+export async function keysReclaim(this: Context, flags: RoleFlags, name: string): Promise<void> {
+  await setPolicies(this, flags, ({ clients, admins, retired }) => {
+    const member = [...clients, ...admins].find((one) => one.name === name);
+    if (member === undefined) return { ok: false, reason: `no client or admin is called "${name}"` };
+    const role = clients.includes(member) ? "client" : "admin";
+    const former = retired.filter((one) => one.role === role && one.id === member.id);
+    if (former.length === 0)
+      return {
+        ok: false,
+        reason: `${name} has no former key. First: ${commandLine("keys", "rotate", name, "--stolen")}`,
+      };
+    const policy = principalOf(member);
+    return { ok: true, value: former.map((key, i) => ({ who: principalOf(key), policy, name: `reclaim-${i + 1}` })) };
+  });
+  await reportWhatStays(this, flags, name);
+}
+
+/** Ends the policies that a member's former keys may have set for themselves and for their roles. The member may have been removed. */
+export async function keysRevoke(this: Context, flags: RoleFlags, given: string): Promise<void> {
+  await setPolicies(this, flags, async (configuration, cluster) => {
+    const holder = findHolder(configuration, given);
+    if (!holder.ok) return holder;
+    const policies = await askPolicies(cluster, flags.timeout);
+    if (!policies.ok) return policies;
+    const open = openGrants(policies.value, holder.value).filter((one) => mayRevoke(configuration, holder.value, one));
+    if (open.length === 0) this.process.stderr.write("no policy of its retired keys is left for the admins to end\n");
+    const { present } = holder.value;
+    const grants = open.map(({ who }, i): Grant => {
+      const ofKey: Data = present === undefined ? who : [principal.key, { bytes: present }];
+      const policy: Data = who[0] === principal.key ? ofKey : [principal.atLeast, 1, { items: [] }];
+      return { who, policy, name: `revoke-${i + 1}` };
+    });
+    return { ok: true, value: grants };
+  });
+  await reportWhatStays(this, flags, given);
+}
+
+/** Also while the commands wait for further signatures, since nobody would list the policies afterwards. */
+async function reportWhatStays(context: Context, flags: RoleFlags, given: string): Promise<void> {
+  if (context.process.exitCode && context.process.exitCode !== exitCodes.pending) return;
+  const reported = await withOperator(context, flags, async (cluster) => {
+    const { configuration } = cluster.survey.inForce;
+    const holder = findHolder(configuration, given);
+    await reportOpenGrants(context, cluster, configuration, holder.ok ? [holder.value] : [], flags.timeout);
+  });
+  if (!reported.ok)
+    context.process.stderr.write(`warning: the policies that still hold are not known: ${reported.reason}\n`);
+  context.process.stderr.write(
+    `A thief may also have upgraded modules, or given away keys that it signed for: ${commandLine("audit")} lists what each key has signed\n`,
+  );
+}
+
+function principalOf({ publicKey }: Pick<Member, "publicKey">): Data {
+  return [principal.key, { bytes: textOfBytes(sha256(publicKey)) }];
+}
+
+async function grantRole(context: Context, flags: RoleFlags, role: ClusterRole, holders: Holders): Promise<void> {
+  await setPolicies(context, flags, (configuration) => {
+    const who = clusterRole(sha256, role);
+    const policy: Checked<Data> = holders === "everybody" ? { ok: true, value: who } : anyOf(configuration, holders);
+    return policy.ok ? { ok: true, value: [{ who, policy: policy.value, name: role }] } : policy;
+  });
+}
+
+export async function setPolicies(
+  context: Context,
+  flags: RoleFlags,
+  grantsOf: (
+    configuration: Configuration,
+    cluster: Opened,
+  ) => Checked<readonly Grant[]> | Promise<Checked<readonly Grant[]>>,
+): Promise<void> {
+  const opened = await withOperator(context, flags, async (cluster): Promise<Checked<Prepared>[]> => {
+    const grants = await grantsOf(cluster.survey.inForce.configuration, cluster);
+    return grants.ok ? grants.value.map((grant) => prepare(cluster, flags, grant)) : [grants];
+  });
+  if (!opened.ok) return fail(context, exitCodes.failed, opened.reason);
+  for (const [i, prepared] of opened.value.entries()) {
+    if (!prepared.ok) return fail(context, exitCodes.usage, prepared.reason);
+    const numbered = i === 0 ? flags.file : flags.file?.replace(/(\.json)?$/, `-${i + 1}$1`);
+    await sendOrWrite(context, flags, prepared.value, numbered ?? `${prepared.value.name}.json`);
+  }
+}
+
+async function sendOrWrite(
+  context: Context,
+  flags: RoleFlags,
+  { proposal, missing }: Prepared,
+  file: string,
+): Promise<void> {
+  const command = signedCommandOf(proposal);
+  if (command !== undefined && readIdentity(flags, context.process.env).ok)
+    return sendPayloads(context, flags, [encodeContractCommand(command)]);
+  const written = writeProposal(file, proposal, "wx");
+  if (!written.ok) return fail(context, exitCodes.usage, written.reason);
+  const next =
+    command === undefined
+      ? `needs the signature of ${listOf(missing)}. Next, for each: ${commandLine("contract", "sign", file, "--key", "KEY.pem")}`
+      : `is signed, and no client is here to send it. Next, as any client: ${commandLine("contract", "submit", file)}`;
+  fail(context, exitCodes.pending, `${file} ${next}`);
+}
+
+function prepare(opened: Opened, flags: RoleFlags, { who, policy, name }: Grant): Checked<Prepared> {
+  const { configuration } = opened.survey.inForce;
+  if (configuration.rules < 3) return { ok: false, reason: `this needs rules 3. Next: ${commandLine("rules", "3")}` };
+  const here = approversIn(configuration, opened.folders);
+  const signers = chooseSigners(configuration, [...here.map(({ name }) => name), ...(flags.admins ?? [])]);
+  if (!signers.ok) return signers;
+  const keys = signers.value.map(({ publicKey }) => publicKey);
+  const until = commitIndexOf(opened) + validEntries + randomInt(validEntries);
+  let proposal: Proposal = {
+    command: { kind: "policy", who, policy },
+    until,
+    keys,
+    signatures: keys.map(() => undefined),
+  };
+  const message = messageOf(opened.folders.clusterId, proposal);
+  for (const { key } of here) proposal = withSignature(proposal, key.publicKey, signWith(key, message));
+  const missing = signers.value.filter((_, i) => proposal.signatures[i] === undefined).map(({ name }) => name);
+  return { ok: true, value: { name, proposal, missing } };
+}
+
+function anyOf({ clients, admins }: Configuration, names: readonly string[]): Checked<Data> {
+  const members = membersNamed([...clients, ...admins], names);
+  if (!members.ok) return members;
+  const items = members.value.map(principalOf);
+  return { ok: true, value: [principal.atLeast, 1, { items }] };
+}
+
+/** As many approvers as must sign, the preferred ones first. */
+function chooseSigners(configuration: Configuration, preferred: readonly string[]): Checked<readonly Member[]> {
+  const approvers = approversOf(configuration);
+  const first = membersNamed(approvers, preferred);
+  if (!first.ok) return first;
+  return { ok: true, value: [...new Set([...first.value, ...approvers])].slice(0, thresholdOf(configuration)) };
+}
+
+export function membersNamed(members: readonly Member[], names: readonly string[]): Checked<readonly Member[]> {
+  const known = members.map(({ name }) => name);
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown !== undefined) return { ok: false, reason: `nobody is called "${unknown}"; known are ${listOf(known)}` };
+  return { ok: true, value: members.filter(({ name }) => names.includes(name)) };
+}
+
+/** An index that an honest node has reached. */
+function commitIndexOf({ survey }: Opened): number {
+  const reported = [...survey.nodes.values()].flatMap(({ report }) => report?.commitIndex ?? []).sort((a, b) => b - a);
+  return reported[faultyMax(survey.inForce.configuration.validators.length)] ?? reported.at(-1) ?? 0;
+}

@@ -1,0 +1,109 @@
+/** The verbs by which admins say who may publish contracts, use the demo and add to the state. Each verb's code is loaded when it is called. */
+import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
+import type { Context } from "../context.ts";
+import { clientFlags, oneArgument, outputFlag, textOf, timeoutFlag } from "../flags.ts";
+import { aliases, changeFlags, optionalText } from "./change-flags.ts";
+import type { PublishersFlags, RoleFlags } from "./cluster-roles.ts";
+
+const flags = {
+  ...clientFlags,
+  signer: changeFlags.signer,
+  admins: {
+    ...optionalText("The admins who sign besides those here; default: the first ones", "name,..."),
+    variadic: ",",
+  },
+  file: { ...changeFlags.file, brief: "Where to write a command that other admins must sign" },
+  timeout: timeoutFlag,
+  output: outputFlag,
+} as const;
+
+const positional = {
+  kind: "array",
+  parameter: { brief: "Clients or admins", placeholder: "name", parse: textOf },
+} as const;
+
+const fullDescription =
+  "The admins sign, and any client sends the command. If one of them is elsewhere, writes a file and exits with 4. Needs rules 3.";
+
+export const publishersCommand: Command<Context> = buildCommand<PublishersFlags, string[], Context>({
+  loader: async () => (await import("./cluster-roles.ts")).publishers,
+  parameters: {
+    flags: { ...flags, everybody: { kind: "boolean", brief: "Let every client publish again", default: false } },
+    aliases,
+    positional,
+  },
+  docs: {
+    brief: "Say who may publish the first version of a module",
+    customUsage: [{ input: "client0 shop", brief: "these two, and nobody else" }],
+    fullDescription,
+  },
+});
+
+export const demoRoutes: RouteMap<Context> = buildRouteMap<"on" | "off", Context>({
+  routes: {
+    off: buildCommand<RoleFlags, [], Context>({
+      loader: async () => (await import("./cluster-roles.ts")).demoOff,
+      parameters: { flags, aliases },
+      docs: {
+        brief: "Refuse the demo's commands",
+        customUsage: [{ input: "", brief: "its accounts keep their balances" }],
+        fullDescription,
+      },
+    }),
+    on: buildCommand<RoleFlags, string[], Context>({
+      loader: async () => (await import("./cluster-roles.ts")).demoOn,
+      parameters: { flags, aliases, positional },
+      docs: {
+        brief: "Accept the demo's commands",
+        customUsage: [
+          { input: "", brief: "from every client" },
+          { input: "client0", brief: "from this one only" },
+        ],
+        fullDescription,
+      },
+    }),
+  },
+  docs: { brief: "Turn the demo's ownerless accounts off and on" },
+});
+
+export const reclaimCommand: Command<Context> = buildCommand<RoleFlags, [string], Context>({
+  loader: async () => (await import("./cluster-roles.ts")).keysReclaim,
+  parameters: { flags, aliases, positional: oneArgument("The client or admin", "name") },
+  docs: {
+    brief: "Let a member's present key sign for its former keys in contracts",
+    customUsage: [{ input: "client0", brief: "after keys rotate client0 --stolen" }],
+    fullDescription,
+  },
+});
+
+export const revokeCommand: Command<Context> = buildCommand<RoleFlags, [string], Context>({
+  loader: async () => (await import("./cluster-roles.ts")).keysRevoke,
+  parameters: { flags, aliases, positional: oneArgument("The client or admin, or a key of a removed one", "name|key") },
+  docs: {
+    brief: "End the policies and roles that a member's former keys have granted",
+    customUsage: [{ input: "client0", brief: "after keys reclaim has listed them" }],
+    fullDescription: `${fullDescription} Ending roles needs rules 4.`,
+  },
+});
+
+export const quotaCommand: Command<Context> = buildCommand<RoleFlags, string[], Context>({
+  loader: async () => (await import("./quota.ts")).quota,
+  parameters: {
+    flags,
+    aliases,
+    positional: {
+      kind: "array",
+      parameter: { brief: "A size or `default`, and then clients", placeholder: "size|name", parse: textOf },
+    },
+  },
+  docs: {
+    brief: "Show or set how many bytes each client may add to the state",
+    customUsage: [
+      { input: "", brief: "what each client uses, and may use" },
+      { input: "2GiB gateway", brief: "for this client" },
+      { input: "50MB", brief: "for all clients without a quota of their own" },
+      { input: "default gateway", brief: "as for all others again" },
+    ],
+    fullDescription: fullDescription.replace("rules 3", "rules 4"),
+  },
+});

@@ -1,0 +1,151 @@
+/**
+ * `juno keys rotate`: gives a member a new key, and wipes the old one. The member's private key and an admin's may be on two machines: the
+ * member's then writes a card, which the admin's passes to the same verb.
+ */
+import { existsSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { generateKeyFile, readKeyFile } from "../../cluster/files/key-file.ts";
+import { configurationIn, writeKnownConfiguration } from "../../cluster/files/known-configuration.ts";
+import { type MemberFolders, readMemberFolders } from "../../cluster/files/member-folders.ts";
+import { adoptNextKey, nextKeyFile } from "../../cluster/files/next-key.ts";
+import { commandLine } from "../../cluster/juno-command.ts";
+import type { KeyPair } from "../../pools/public-key.ts";
+import type { Put, Role } from "../../wire/change.ts";
+import { type Checked, type Configuration, sameBytes } from "../../wire/types.ts";
+import { type Context, fail } from "../context.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { readCard, signCard, writeCard } from "./change/card.ts";
+import { approversIn, type FoundKey, keysIn, type Opened } from "./change/open-operator.ts";
+import { type ChangeFlags, runChange } from "./change/run-change.ts";
+import { membersOf, stepsToRotate } from "./change/steps.ts";
+
+export type RotateFlags = ChangeFlags & { readonly stolen: boolean };
+
+export async function keysRotate(this: Context, flags: RotateFlags, given: string): Promise<void> {
+  const folders = readMemberFolders(flags.dir, this.process.env);
+  if (!folders.ok) return fail(this, exitCodes.usage, folders.reason);
+  if (given.endsWith(".card")) return rotateByCard(this, flags, given);
+  const found = keysIn(folders.value).find((one) => one.name === given);
+  if (found === undefined) return fail(this, exitCodes.usage, whyUnknown(folders.value, given));
+  return rotateHere(this, flags, folders.value, found);
+}
+
+async function rotateHere(
+  context: Context,
+  flags: RotateFlags,
+  folders: MemberFolders,
+  found: FoundKey,
+): Promise<void> {
+  const [old, file] = [readKeyFile(found.key, found.passphraseCommand), nextKeyFile(found.key)];
+  if (!old.ok) return fail(context, exitCodes.usage, old.reason);
+  // The file may be of a change that was sent before, and is in force by now.
+  const isKept = existsSync(file);
+  const fresh = isKept
+    ? readKeyFile(file, found.passphraseCommand)
+    : generateKeyFile(file, found.name, old.value.passphraseCommand);
+  if (!fresh.ok) return fail(context, exitCodes.failed, fresh.reason);
+  let card: Put | undefined;
+  const next = await runChange(context, flags, (opened) => {
+    const made = rotation(opened, found, fresh.value, flags.stolen ? undefined : old.value);
+    if (!made.ok) return made;
+    if (made.value === undefined) return { ok: true, value: [] };
+    const { configuration } = opened.survey.inForce;
+    if (flags.file === undefined && approversIn(configuration, opened.folders).length === 0) card = made.value;
+    return { ok: true, value: card === undefined ? [{ $case: "put", value: made.value }] : [] };
+  });
+  if (next === undefined) {
+    if (!isKept && context.process.exitCode !== exitCodes.pending) rmSync(file, { force: true });
+    return undefined;
+  }
+  if (card !== undefined) return passOn(context, flags, folders, card);
+  adoptNextKey(found.key);
+  writeKnownConfiguration(configurationIn(dirname(found.key)), folders.clusterId, next);
+  context.process.stderr.write(`${found.key} has the new key; the old one is gone\n`);
+  if (flags.stolen && found.role !== "node") sayReclaim(context, found.name);
+  warnOfChain(context, next.configuration, found.role, found.id, found.name);
+  if (found.role === "node") context.process.stderr.write(`${found.name} starts again with it by itself, if it runs\n`);
+  return undefined;
+}
+
+/** No admin's key is in this folder. */
+function passOn(context: Context, { dir }: RotateFlags, { clusterId }: MemberFolders, card: Put): void {
+  const name = card.member?.name ?? "";
+  const file = join(dir, `${name}-key.card`);
+  const written = writeCard(file, clusterId, card, "w");
+  if (!written.ok) {
+    fail(context, exitCodes.failed, written.reason);
+    return;
+  }
+  context.process.stdout.write(`${file}\n`);
+  const next = commandLine("keys", "rotate", `${name}-key.card`);
+  const isNode = card.role === "validator" || card.role === "standby";
+  const last = isNode
+    ? `${name} then goes on with its new key by itself`
+    : `After that, run this here again: ${commandLine("keys", "rotate", name, "--dir", dir)}`;
+  fail(context, exitCodes.pending, `no admin's key is here: copy the card to an admin. Next, there: ${next}\n${last}`);
+}
+
+async function rotateByCard(context: Context, flags: RotateFlags, file: string): Promise<void> {
+  let put: Put | undefined;
+  const next = await runChange(context, flags, ({ folders, survey }) => {
+    const card = readCard(file, folders.clusterId);
+    if (!card.ok) return card;
+    put = flags.stolen ? { ...card.value, consent: new Uint8Array() } : card.value;
+    const steps = stepsToRotate(survey.inForce.configuration, put);
+    return steps.ok ? steps : { ok: false, reason: `${file}: ${steps.reason}` };
+  });
+  if (next === undefined || put?.member === undefined) return;
+  const { role, member, consent } = put;
+  context.process.stderr.write(`On the machine of ${member.name}, its key.next.pem now takes the place of key.pem\n`);
+  if (consent.length === 0 && (role === "client" || role === "admin")) sayReclaim(context, member.name);
+  warnOfChain(context, next.configuration, role, member.id, member.name);
+}
+
+/** Half of the 16 policies in a row that older rules follow: roles and quorums in front of the first key count too. */
+const formerKeysWarned = 8;
+
+/** Before rules 4, each rotation makes the chain of policies from the member's first key longer. */
+function warnOfChain(
+  context: Context,
+  { rules, retired }: Configuration,
+  role: string,
+  id: number,
+  name: string,
+): void {
+  const count = retired.filter((one) => one.role === role && one.id === id).length;
+  if (rules >= 4 || role === "node" || count < formerKeysWarned) return;
+  const repair = rules === 3 ? `, or ${commandLine("keys", "reclaim", name)}, after which the count starts again` : "";
+  context.process.stderr.write(
+    `warning: ${name} has ${count} former keys. Under rules ${rules}, more than 16 rotations lock it out of what its first key owns ` +
+      `in contracts. To prevent or repair that: ${commandLine("rules", "4")}${repair}\n`,
+  );
+}
+
+function sayReclaim({ process: { stderr } }: Context, name: string): void {
+  stderr.write(`To get back what the old key owns in contracts: ${commandLine("keys", "reclaim", name)}\n`);
+}
+
+function whyUnknown(folders: MemberFolders, name: string): string {
+  const known = new Set(keysIn(folders).map((one) => one.name));
+  return (
+    `${folders.dir}: no key of "${name}" is here; known are ${[...known].join(", ")}. ` +
+    `Run this on the machine of ${name}: it makes a card for you`
+  );
+}
+
+/** The member's card with the new key; undefined if that is in force already. */
+function rotation(
+  { survey, folders }: Opened,
+  { role: kind, id }: FoundKey,
+  fresh: KeyPair,
+  old: KeyPair | undefined,
+): Checked<Put | undefined> {
+  const found = membersOf(survey.inForce.configuration, kind).find(({ member }) => member.id === id);
+  if (found === undefined) return { ok: false, reason: `no ${kind} has the id ${id} any more` };
+  const { publicKey, ...member } = found.member;
+  const isInForce = sameBytes(publicKey, fresh.publicKey);
+  return {
+    ok: true,
+    value: isInForce ? undefined : signCard(folders.clusterId, found.role as Role, member, fresh, old),
+  };
+}

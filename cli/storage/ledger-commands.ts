@@ -1,0 +1,127 @@
+/** The verbs for using the ledger, with their flags and help texts. Each verb's code is loaded when it is called. */
+
+import { buildCommand, type Command } from "@stricli/core";
+import type { WhichClient } from "../../client/open-client.ts";
+import type { Context } from "../context.ts";
+import type { SendFlags } from "../contract/send.ts";
+import { clientFlags, dirFlag, genesisFlag, oneArgument, outputFlag, pathOf, textOf, timeoutFlag } from "../flags.ts";
+import type { AuditFlags } from "./audit.ts";
+import type { VerifyFlags } from "./verify.ts";
+
+export const replCommand: Command<Context> = buildCommand<WhichClient, [], Context>({
+  loader: async () => (await import("../repl/open-repl.ts")).repl,
+  parameters: { flags: clientFlags },
+  docs: {
+    brief: "Open the prompt, hopper>>",
+    customUsage: [
+      { input: "", brief: "as the first client of ./juno-data; type help for its commands" },
+      { input: "< commands.txt", brief: "line by line from a file" },
+    ],
+    fullDescription: "A prompt for Juno's commands, and for the measurements batch test:N and many test:N.",
+  },
+});
+
+export const sendCommand: Command<Context> = buildCommand<SendFlags, string[], Context>({
+  loader: async () => (await import("../contract/send.ts")).send,
+  parameters: {
+    flags: {
+      ...clientFlags,
+      timeout: timeoutFlag,
+      output: outputFlag,
+    },
+    aliases: { o: "output" },
+    positional: {
+      kind: "array",
+      minimum: 1,
+      parameter: { brief: "Commands, sent one after the other", placeholder: "command", parse: textOf },
+    },
+  },
+  docs: {
+    brief: "Send commands and print their results",
+    customUsage: [
+      { input: '"CreateAccount Acct1" "AdjustAccount Acct1 100%1"', brief: "two commands, in this order" },
+      { input: '-o json "ObserveAccount Acct1"', brief: "request, index, ok, text and diff, for a program" },
+    ],
+    fullDescription:
+      "Prints each result once f+1 validators agree on it. Exits with 0, with 1 if the ledger refuses a command, with 2 if\n" +
+      "a command cannot be sent, with 4 if the time is up: the command may still take effect then.",
+  },
+});
+
+export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[], Context>({
+  loader: async () => (await import("./audit.ts")).audit,
+  parameters: {
+    flags: {
+      genesis: genesisFlag,
+      origin: {
+        kind: "parsed",
+        parse: pathOf,
+        brief:
+          "For a recovered cluster: a stopped node's folder of the one before, to check that this one continues it",
+        placeholder: "folder",
+        optional: true,
+        variadic: true,
+      },
+      dir: dirFlag,
+      output: outputFlag,
+    },
+    aliases: { o: "output" },
+    positional: {
+      kind: "array",
+      minimum: 1,
+      parameter: {
+        brief: "A node's ledger.sqlite, a copy, backup or archive of it, or its data folder",
+        placeholder: "file",
+        parse: pathOf,
+      },
+    },
+  },
+  docs: {
+    brief: "Check a ledger file against the genesis alone",
+    customUsage: [
+      { input: "juno-data/node0/data", brief: "a node's ledger, running or not" },
+      { input: "copy.sqlite --genesis genesis.json", brief: "a copy, anywhere" },
+      { input: "juno-data/node0/data/*.sqlite", brief: "a ledger with its archives, as one history" },
+    ],
+    fullDescription:
+      "Checks every hash, every client's signature and every certificate. Prints the last hash of the log, or the first bad\n" +
+      "index and the reason; it exits with 5 then.",
+  },
+});
+
+export const verifyCommand: Command<Context> = buildCommand<VerifyFlags, [string], Context>({
+  loader: async () => (await import("./verify.ts")).verify,
+  parameters: {
+    flags: {
+      dir: dirFlag,
+      genesis: genesisFlag,
+      configuration: {
+        kind: "parsed",
+        parse: pathOf,
+        brief: "A configuration.json that you trust; a newer one next to the genesis or in --dir counts too",
+        placeholder: "file",
+        optional: true,
+      },
+      strict: {
+        kind: "boolean",
+        brief: "Refuse a receipt of Juno 0.3 that one of 2 or 3 validators signed",
+        optional: true,
+      },
+      with: {
+        kind: "parsed",
+        parse: pathOf,
+        brief: "The called module's file, to show the arguments by name",
+        placeholder: "file",
+        optional: true,
+      },
+      output: outputFlag,
+    },
+    aliases: { o: "output" },
+    positional: oneArgument("A receipt", "file"),
+  },
+  docs: {
+    brief: "Check a receipt against the genesis and your configuration, without a network",
+    customUsage: [{ input: "paid.json --genesis genesis.json", brief: "prints the command or query, and its result" }],
+    fullDescription: "Exits with 0 if the receipt is valid, also if it shows a refusal, and with 5 if it is not.",
+  },
+});
