@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
-import { matchesSchema } from "../cluster/settings/matches-schema.ts";
+import { matchesSchema } from "../config/settings/matches-schema.ts";
 import type { Checked } from "../wire/types.ts";
 import { renderTable, shown, titleOf } from "./report/result-table.ts";
 import type { RunFile } from "./report/run-file.ts";

@@ -2,7 +2,7 @@
 import { closeSync, fdatasyncSync, mkdtempSync, openSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { nodeDefaults } from "../cluster/node-config.ts";
+import { nodeDefaults } from "../config/node-config.ts";
 import { makeNetworkNamespace, type NetworkNamespace } from "./harness/network-namespace.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { type Picture, picture } from "./report/charts.ts";

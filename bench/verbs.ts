@@ -5,7 +5,7 @@ import type { RunBench } from "../cli/bench/bench.ts";
 import type { Context } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { textOf } from "../cli/flags.ts";
-import { junoVersion } from "../cluster/version.ts";
+import { junoVersion } from "../config/version.ts";
 import type { AgainstFlags } from "./against.ts";
 import type { AllFlags } from "./all.ts";
 import type { CheckFlags } from "./check.ts";

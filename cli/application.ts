@@ -11,7 +11,7 @@ import {
   UnsatisfiedFlagError,
   UnsatisfiedPositionalError,
 } from "@stricli/core";
-import { junoVersion } from "../cluster/version.ts";
+import { junoVersion } from "../config/version.ts";
 import { bench } from "./bench/bench.ts";
 import {
   configRoutes,

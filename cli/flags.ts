@@ -1,5 +1,5 @@
 /** Flags that several verbs share, and parsers for their values. */
-import { expandHome } from "../cluster/settings/home-path.ts";
+import { expandHome } from "../config/settings/home-path.ts";
 import { type OutputForm, outputForms } from "./print-data.ts";
 
 const dirDefault = "./juno-data";

@@ -2,11 +2,11 @@
 import { createPublicKey } from "node:crypto";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { readKeyFile, type StoredKey } from "../cluster/files/key-file.ts";
-import { runCommand } from "../cluster/files/run-command.ts";
-import { readTextFile } from "../cluster/files/text-file.ts";
-import { type Environment, isTable } from "../cluster/settings/layers.ts";
-import { parseToml } from "../cluster/settings/read-settings.ts";
+import { readKeyFile, type StoredKey } from "../config/files/key-file.ts";
+import { runCommand } from "../config/files/run-command.ts";
+import { readTextFile } from "../config/files/text-file.ts";
+import { type Environment, isTable } from "../config/settings/layers.ts";
+import { parseToml } from "../config/settings/read-settings.ts";
 import { opensslEngine } from "../pools/openssl.ts";
 import { checkPublicKey } from "../pools/public-key.ts";
 import type { OutsideKey } from "../pools/signing-key.ts";

@@ -1,5 +1,5 @@
 /** Explains those results of the demo's accounts that look like the error values of the original Juno, and a full quota. */
-import { commandLine } from "../cluster/juno-command.ts";
+import { commandLine } from "../config/juno-command.ts";
 
 const reasons: readonly (readonly [RegExp, string])[] = [
   [/"source balance is less than amount to be transfered"/, "an account that pays holds less than the amount"],

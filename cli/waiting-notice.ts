@@ -2,7 +2,7 @@
 
 import type { JunoClient } from "../client/client.ts";
 import type { ClientStatus } from "../client/client-status.ts";
-import { juno } from "../cluster/juno-command.ts";
+import { juno } from "../config/juno-command.ts";
 import { visible } from "./print-data.ts";
 
 /** Milliseconds before the notice: an election may take two seconds. */

@@ -2,8 +2,8 @@
 
 import { dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { unreadable } from "../cluster/files/because.ts";
-import { readTextFile } from "../cluster/files/text-file.ts";
+import { unreadable } from "../config/files/because.ts";
+import { readTextFile } from "../config/files/text-file.ts";
 import { type FindSource, pathOf, type Source } from "../hopper/tools/load-modules.ts";
 import { onMoney } from "../hopper/tools/on-money.ts";
 import type { Checked } from "../wire/types.ts";

@@ -1,13 +1,13 @@
 /** Connects a client whose keys and addresses are in a cluster's files. */
 
 import { dirname } from "node:path";
-import { type ClientConfig, readClientConfig } from "../cluster/client-config.ts";
-import { findMembers } from "../cluster/files/cluster-layout.ts";
-import { configurationIn, newestKnown, writeKnownConfiguration } from "../cluster/files/known-configuration.ts";
-import { readClientIdentity } from "../cluster/identity.ts";
-import { juno } from "../cluster/juno-command.ts";
-import type { Environment } from "../cluster/settings/layers.ts";
-import { readTls } from "../cluster/settings/tls-setting.ts";
+import { type ClientConfig, readClientConfig } from "../config/client-config.ts";
+import { findMembers } from "../config/files/cluster-layout.ts";
+import { configurationIn, newestKnown, writeKnownConfiguration } from "../config/files/known-configuration.ts";
+import { readClientIdentity } from "../config/identity.ts";
+import { juno } from "../config/juno-command.ts";
+import type { Environment } from "../config/settings/layers.ts";
+import { readTls } from "../config/settings/tls-setting.ts";
 import { configurationOf } from "../wire/configuration.ts";
 import type { Checked, Member } from "../wire/types.ts";
 import { connect, type JunoClient } from "./client.ts";

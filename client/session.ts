@@ -8,7 +8,7 @@
  * Rule  the core handles one event at a time: an event that a caller's function causes waits for the effects of the present one
  */
 
-import { type Links, openLinks } from "../cluster/links.ts";
+import { type Links, openLinks } from "../config/links.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
 import { clientsUrlOf, type InForce } from "../wire/configuration.ts";
 import type { Configuration, ConfigurationProof, NodeId } from "../wire/types.ts";

@@ -10,5 +10,5 @@
  *     process.once("SIGTERM", () => node.value.stop());
  */
 
-export { type NodeConfig, readNodeConfig } from "./node-config.ts";
+export { type NodeConfig, readNodeConfig } from "../config/node-config.ts";
 export { type NodeProcess, type NodeStart, runNode } from "./run-node.ts";

@@ -12,9 +12,10 @@
  */
 import { setFlagsFromString } from "node:v8";
 import type { Logger } from "pino";
+import { isTemporary } from "../config/files/encrypted-key.ts";
+import type { NodeConfig } from "../config/node-config.ts";
 import { lockFolder } from "../ledger/store/lock.ts";
 import type { Checked } from "../wire/types.ts";
-import { isTemporary } from "./files/encrypted-key.ts";
 import { endFirstStart } from "./files/first-start.ts";
 import { flawOfOldStore, noteReached } from "./files/reached.ts";
 import { stuckMs } from "./http/limits.ts";
@@ -23,7 +24,6 @@ import { stuckText } from "./http/readiness.ts";
 import { startLastingNode } from "./node/lasting-node.ts";
 import { setUpNode } from "./node/node-setup.ts";
 import { isAbortedStart, type NodeEvents, type RunningNode } from "./node/start-node.ts";
-import type { NodeConfig } from "./node-config.ts";
 import { controlPath } from "./status/control-path.ts";
 import { startingStatus } from "./status/idle-status.ts";
 import type { NodeStatus, Replayed, Wanted } from "./status/node-status.ts";

@@ -1,7 +1,7 @@
 /** The text log of a node or gateway, on stderr. A disk that refuses lines does not stop the program. */
 import { writeSync } from "node:fs";
 import { type Logger, pino } from "pino";
-import { because } from "./files/because.ts";
+import { because } from "../config/files/because.ts";
 
 /** How long to wait for the reader of a full pipe before the next attempt. */
 const pipeMs = 10;

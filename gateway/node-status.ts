@@ -1,8 +1,8 @@
 /** Asks the nodes for their status over HTTP, at most twice a second, however many readers there are. */
 import { type ClientRequest, request } from "node:http";
-import { because } from "../cluster/files/because.ts";
 import type { NodeStatus } from "../cluster/status/node-status.ts";
 import { checkStatus } from "../cluster/status/read-status.ts";
+import { because } from "../config/files/because.ts";
 import type { Checked } from "../wire/types.ts";
 import { statusBytesMax, statusMaxAgeMs, statusTimeoutMs } from "./limits.ts";
 

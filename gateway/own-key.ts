@@ -1,8 +1,8 @@
 /** Follows a rotation of the gateway's key: notices the new key, and settles the commands that the old one has signed. */
-import type { ClientConfig } from "../cluster/client-config.ts";
-import { readKeyFile } from "../cluster/files/key-file.ts";
-import { rememberConfiguration } from "../cluster/files/next-key.ts";
-import { type Identity, readClientIdentity } from "../cluster/identity.ts";
+import type { ClientConfig } from "../config/client-config.ts";
+import { readKeyFile } from "../config/files/key-file.ts";
+import { rememberConfiguration } from "../config/files/next-key.ts";
+import { type Identity, readClientIdentity } from "../config/identity.ts";
 import { loadEngine } from "../pools/engine.ts";
 import { createCommandReader } from "../wire/command-reader.ts";
 import type { InForce } from "../wire/configuration.ts";

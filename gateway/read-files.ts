@@ -1,10 +1,11 @@
 /** Reads the files that the gateway's configuration names, before anything is opened or dialed. */
-import { type ClientConfig, readClientConfig } from "../cluster/client-config.ts";
-import { readTextFile } from "../cluster/files/text-file.ts";
-import type { GatewayConfig } from "../cluster/gateway-config.ts";
+
 import { readTokenFile } from "../cluster/http/guards.ts";
-import { type Identity, readClientIdentity } from "../cluster/identity.ts";
-import type { Environment } from "../cluster/settings/layers.ts";
+import { type ClientConfig, readClientConfig } from "../config/client-config.ts";
+import { readTextFile } from "../config/files/text-file.ts";
+import type { GatewayConfig } from "../config/gateway-config.ts";
+import { type Identity, readClientIdentity } from "../config/identity.ts";
+import type { Environment } from "../config/settings/layers.ts";
 import type { Checked, Genesis } from "../wire/types.ts";
 import { httpsExpiryOf } from "./http/https-certificate.ts";
 import type { NodeSource } from "./node-status.ts";

@@ -5,9 +5,9 @@
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { Worker } from "node:worker_threads";
-import { readClientConfig, renderClientConfig } from "../../cluster/client-config.ts";
-import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
-import { readNodeConfig, renderNodeConfig } from "../../cluster/node-config.ts";
+import { readClientConfig, renderClientConfig } from "../../config/client-config.ts";
+import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
+import { readNodeConfig, renderNodeConfig } from "../../config/node-config.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import type { Row } from "../report/series.ts";
 import { type Host, mustHave, startBenchCluster } from "./bench-cluster.ts";

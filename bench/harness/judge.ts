@@ -1,6 +1,6 @@
 /** Compares ratios with their bounds. Both sides of a ratio come from one run, so the bounds hold on every machine. */
 import { readFileSync } from "node:fs";
-import { matchesSchema } from "../../cluster/settings/matches-schema.ts";
+import { matchesSchema } from "../../config/settings/matches-schema.ts";
 import type { Checked } from "../../wire/types.ts";
 import { renderTable, shown } from "../report/result-table.ts";
 

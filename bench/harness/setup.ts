@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { availableParallelism, cpus, loadavg, release, totalmem, type } from "node:os";
 import { join } from "node:path";
-import { junoVersion } from "../../cluster/version.ts";
+import { junoVersion } from "../../config/version.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import { isCheckout, ownRoot } from "./installation.ts";
 

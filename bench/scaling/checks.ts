@@ -1,6 +1,6 @@
 /** Compares predictions with clusters on this machine that the model was not fitted to: floods, narrow networks, slow links. */
 import { availableParallelism } from "node:os";
-import { nodeDefaults } from "../../cluster/node-config.ts";
+import { nodeDefaults } from "../../config/node-config.ts";
 import { makeNetworkNamespace } from "../harness/network-namespace.ts";
 import type { Session } from "../harness/session.ts";
 import type { Row } from "../report/series.ts";

@@ -1,5 +1,5 @@
 /** The clusters that `juno bench scaling` predicts, and the names of its figures in the run file. */
-import { nodeDefaults } from "../../cluster/node-config.ts";
+import { nodeDefaults } from "../../config/node-config.ts";
 import { ofMetric, type Summary } from "../report/series.ts";
 import { byThread, type CostModel, threadNames, threadUs, workKinds } from "./model.ts";
 

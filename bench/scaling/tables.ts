@@ -1,5 +1,5 @@
 /** The blocks of docs/internals/scaling-model.md that are generated from the run file of `juno bench scaling`. */
-import { nodeDefaults } from "../../cluster/node-config.ts";
+import { nodeDefaults } from "../../config/node-config.ts";
 import { markdownTable } from "../report/figure-blocks.ts";
 import { shown } from "../report/result-table.ts";
 import type { RunFile } from "../report/run-file.ts";

@@ -1,12 +1,13 @@
 /** `juno config`: checks or prints a configuration. */
-import { readAdminConfig } from "../../cluster/admin-config.ts";
-import { readClientConfig } from "../../cluster/client-config.ts";
-import { readTextFile } from "../../cluster/files/text-file.ts";
-import { readGatewayConfig } from "../../cluster/gateway-config.ts";
-import { readAdminIdentity, readClientIdentity, readNodeIdentity } from "../../cluster/identity.ts";
-import { explainNodeConfig, readNodeConfig } from "../../cluster/node-config.ts";
-import { readTls, type TlsPaths } from "../../cluster/settings/tls-setting.ts";
+
 import { expiryOf, expiryWarning } from "../../cluster/tls/expiry.ts";
+import { readAdminConfig } from "../../config/admin-config.ts";
+import { readClientConfig } from "../../config/client-config.ts";
+import { readTextFile } from "../../config/files/text-file.ts";
+import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { readAdminIdentity, readClientIdentity, readNodeIdentity } from "../../config/identity.ts";
+import { explainNodeConfig, readNodeConfig } from "../../config/node-config.ts";
+import { readTls, type TlsPaths } from "../../config/settings/tls-setting.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";

@@ -1,10 +1,10 @@
 /** `juno found`: several organisations start a cluster, and each makes its own keys. */
 import { join } from "node:path";
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { commandLine } from "../../cluster/juno-command.ts";
 import { type FounderCard, readFounderCard } from "../../cluster/ops/found/founder-card.ts";
 import { type JoinOptions, joinFounders } from "../../cluster/ops/found/join-founders.ts";
 import { type FounderOptions, newFounder } from "../../cluster/ops/found/new-founder.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { configurationOf, thresholdOf } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";

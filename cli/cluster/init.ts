@@ -1,8 +1,8 @@
 /** `juno init`: writes the files of a new cluster. */
 import { join, relative } from "node:path";
-import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
-import { commandLine, shellWord } from "../../cluster/juno-command.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
+import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
+import { commandLine, shellWord } from "../../config/juno-command.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import { validatorsText } from "../../wire/quorum.ts";
 import { type Context, fail } from "../context.ts";

@@ -1,5 +1,5 @@
 /** Settings given on the command line, `--set section.key=value`. */
-import type { Overrides } from "../../cluster/settings/layers.ts";
+import type { Overrides } from "../../config/settings/layers.ts";
 import type { Checked } from "../../wire/types.ts";
 
 /** Refuses a text without `=`, and a key that is given twice. Whether the key exists is checked with the configuration. */

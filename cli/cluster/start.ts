@@ -1,9 +1,9 @@
 /** `juno start`: runs one node until a signal stops it. */
 
-import { readNodeConfig } from "../../cluster/node-config.ts";
 import { endProcess } from "../../cluster/ops/launch/end-process.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
 import { type NodeProcess, runNode } from "../../cluster/run-node.ts";
+import { readNodeConfig } from "../../config/node-config.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { overridesOf } from "./overrides.ts";

@@ -1,11 +1,11 @@
 /** `juno status`: shows the state of all nodes of a folder, from their control sockets. */
 
-import { findCluster } from "../../cluster/files/cluster-layout.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
-import { readNodeConfig } from "../../cluster/node-config.ts";
 import { missingQuorum, toleranceLine } from "../../cluster/status/quorum-line.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { renderStatusTable, type StatusRow } from "../../cluster/status/status-table.ts";
+import { findCluster } from "../../config/files/cluster-layout.ts";
+import { commandLine } from "../../config/juno-command.ts";
+import { readNodeConfig } from "../../config/node-config.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";

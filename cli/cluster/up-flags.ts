@@ -1,8 +1,8 @@
 /** Checks the flags of `juno up` against an existing cluster, whose addresses, name and members are fixed. */
 import { existsSync } from "node:fs";
-import { type ClusterLayout, nodeName } from "../../cluster/files/cluster-layout.ts";
-import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
-import type { NodeConfig } from "../../cluster/node-config.ts";
+import { type ClusterLayout, nodeName } from "../../config/files/cluster-layout.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
 import { parseAddress } from "../../transport/address.ts";
 import type { FoundingFlags } from "./init.ts";
 

@@ -1,11 +1,11 @@
 /** The gateway that `juno up` runs besides the nodes. Whatever is wrong with it is said in one line; the cluster runs anyway. */
 import { existsSync } from "node:fs";
-import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
-import { readGatewayConfig } from "../../cluster/gateway-config.ts";
-import { parseHttpAddress } from "../../cluster/http/address.ts";
-import type { NodeConfig } from "../../cluster/node-config.ts";
 import { addGateway } from "../../cluster/ops/init/gateway-files.ts";
 import { flawOfListening } from "../../cluster/ops/launch/preflight.ts";
+import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
+import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { parseHttpAddress } from "../../config/http-address.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
 import type { Context } from "../context.ts";
 
 /** The gateway's config.toml, made if there is none; undefined if it cannot run. */

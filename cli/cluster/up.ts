@@ -1,13 +1,13 @@
 /** `juno up`: runs all nodes of a cluster on this machine, and creates the cluster first if there is none. */
 import { existsSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { type ClusterLayout, findCluster } from "../../cluster/files/cluster-layout.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
-import { type NodeConfig, readNodeConfig } from "../../cluster/node-config.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { up as runCluster } from "../../cluster/ops/launch/launcher.ts";
 import { type Obstacle, obstacleFor } from "../../cluster/ops/launch/preflight.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
+import { type ClusterLayout, findCluster } from "../../config/files/cluster-layout.ts";
+import { commandLine } from "../../config/juno-command.ts";
+import { type NodeConfig, readNodeConfig } from "../../config/node-config.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";

@@ -1,6 +1,6 @@
 /** `juno version`: prints the versions of Juno, Node.js and the cost table. */
 
-import { junoVersion } from "../../cluster/version.ts";
+import { junoVersion } from "../../config/version.ts";
 import { costTableHash } from "../../hopper/ir/rules.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { Context } from "../context.ts";

@@ -1,7 +1,7 @@
 /** The verbs for programs around contracts: an example, types, rows and the mirror. Each verb's code is loaded when it is called. */
 
 import { buildCommand, type Command } from "@stricli/core";
-import { isTable } from "../../cluster/settings/layers.ts";
+import { isTable } from "../../config/settings/layers.ts";
 import { parseExactJson } from "../../hopper/json/exact-json.ts";
 import type { Context } from "../context.ts";
 import { dirFlag, oneArgument, outputFlag, pathOf, textOf, wholeNumberIn } from "../flags.ts";

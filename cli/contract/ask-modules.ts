@@ -4,7 +4,7 @@ import type { JunoClient } from "../../client/client.ts";
 import { type PublishedModules, publishedModules } from "../../client/contracts/published-modules.ts";
 import { ConflictingChanges } from "../../client/job.ts";
 import { openClient } from "../../client/open-client.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import type { Context } from "../context.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { waitingFor } from "../waiting-notice.ts";

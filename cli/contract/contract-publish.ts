@@ -3,7 +3,7 @@
 import type { JunoClient } from "../../client/client.ts";
 import { withImports } from "../../client/contracts/written-call.ts";
 import { readSource, sourceFinder, standardSource } from "../../client/find-source.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import type { CheckedModule } from "../../hopper/check/checked-module.ts";
 import { checkModule } from "../../hopper/check/module.ts";
 import { checkUpgrade } from "../../hopper/check/upgrade.ts";

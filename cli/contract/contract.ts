@@ -3,9 +3,9 @@
 import type { ContractCall } from "../../client/contracts/encode-call.ts";
 import { createKnownModules, resolveCall, unasked } from "../../client/contracts/known-modules.ts";
 import { readSource } from "../../client/find-source.ts";
-import { unreadable } from "../../cluster/files/because.ts";
-import { readTextFile } from "../../cluster/files/text-file.ts";
-import { isTable } from "../../cluster/settings/layers.ts";
+import { unreadable } from "../../config/files/because.ts";
+import { readTextFile } from "../../config/files/text-file.ts";
+import { isTable } from "../../config/settings/layers.ts";
 import { LossyJson, parseExactJson } from "../../hopper/json/exact-json.ts";
 import type { Data } from "../../hopper/run/value.ts";
 import type { Source } from "../../hopper/tools/load-modules.ts";

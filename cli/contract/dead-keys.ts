@@ -1,7 +1,7 @@
 /** Warns about principals for which nobody can sign: coins that are sent to one are lost. */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { readMembers, type WhichClient } from "../../client/open-client.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import { parseModule } from "../../hopper/check/reader/parse.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { Context } from "../context.ts";

@@ -2,8 +2,8 @@
 import { cpSync, existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
-import { because } from "../../cluster/files/because.ts";
-import { shellWord } from "../../cluster/juno-command.ts";
+import { because } from "../../config/files/because.ts";
+import { shellWord } from "../../config/juno-command.ts";
 import { writeTypes } from "../../hopper/json/write-types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";

@@ -1,7 +1,7 @@
 /** Finds the policies that a member's retired keys may have set and that still hold, and names the commands that end them. */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { showOutcome } from "../../client/shown-outcome.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import { bytesOfHex, encodePrincipal, textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { decode } from "../../hopper/run/codec/decode.ts";
 import { equal } from "../../hopper/run/compare.ts";

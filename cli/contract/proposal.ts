@@ -1,9 +1,9 @@
 /** Reads and writes the file of a command that several keys sign. */
 
 import { writeFileSync } from "node:fs";
-import { unreadable } from "../../cluster/files/because.ts";
-import { readTextFile } from "../../cluster/files/text-file.ts";
-import { juno } from "../../cluster/juno-command.ts";
+import { unreadable } from "../../config/files/because.ts";
+import { readTextFile } from "../../config/files/text-file.ts";
+import { juno } from "../../config/juno-command.ts";
 import { parseExactJson } from "../../hopper/json/exact-json.ts";
 import { checkCommand } from "../../sdk/check-options.ts";
 import { type Proposal, readSignedFile, signedFileOf } from "../../state-machine/proposal.ts";

@@ -1,9 +1,9 @@
 /** Reads the files that `juno verify` trusts: the genesis, and the newest configuration of its cluster on this machine. */
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { readGenesisFile, renderGenesis } from "../../cluster/files/genesis-file.ts";
-import { configurationIn, readKnownConfiguration } from "../../cluster/files/known-configuration.ts";
-import { configsIn } from "../../cluster/files/member-folders.ts";
+import { readGenesisFile, renderGenesis } from "../../config/files/genesis-file.ts";
+import { configurationIn, readKnownConfiguration } from "../../config/files/known-configuration.ts";
+import { configsIn } from "../../config/files/member-folders.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
 import { withConfiguration } from "../../sdk/members.ts";
 import { configurationFileOf } from "../../wire/configuration-json.ts";

@@ -1,8 +1,8 @@
 /** Writes the file of `--receipt`. */
 import { writeFileSync } from "node:fs";
 import type { WithReceipt } from "../../client/receipts/with-receipt.ts";
-import { because } from "../../cluster/files/because.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
+import { because } from "../../config/files/because.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import type { Context } from "../context.ts";
 
 /** Leaves the exit code to the result: a script must not take a missing receipt for a failed payment. */

@@ -4,7 +4,7 @@ import type { JunoClient } from "../../client/client.ts";
 import { ReadOnly, StillPending } from "../../client/job.ts";
 import { receiptOfResult } from "../../client/receipts/with-receipt.ts";
 import type { ShownOutcome } from "../../client/shown-outcome.ts";
-import { juno } from "../../cluster/juno-command.ts";
+import { juno } from "../../config/juno-command.ts";
 import { parse } from "../../state-machine/demo/parse.ts";
 import { typedOutcome } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";

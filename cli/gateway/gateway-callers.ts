@@ -1,6 +1,6 @@
 /** `juno gateway token`, `revoke` and `callers`: the named callers in a gateway's configuration. */
 import { randomBytes } from "node:crypto";
-import { rateDefault, readGatewayConfig, tokenHash } from "../../cluster/gateway-config.ts";
+import { rateDefault, readGatewayConfig, tokenHash } from "../../config/gateway-config.ts";
 import { editCaller } from "../../gateway/callers/edit-callers.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";

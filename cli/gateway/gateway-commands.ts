@@ -1,6 +1,6 @@
 /** `juno gateway` and the verbs below it. Each verb's code is loaded when it is called. */
 import { buildCommand, buildRouteMap, type RouteMap } from "@stricli/core";
-import { flawOfScope, rateDefault, rateMax } from "../../cluster/gateway-config.ts";
+import { flawOfScope, rateDefault, rateMax } from "../../config/gateway-config.ts";
 import type { Context } from "../context.ts";
 import { outputFlag, pathOf, setFlag, textOf, wholeNumberIn } from "../flags.ts";
 import type { GatewayFlags } from "./gateway.ts";

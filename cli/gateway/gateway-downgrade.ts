@@ -1,5 +1,5 @@
 /** `juno gateway downgrade`: prepares a stopped gateway's files for version 0.3. */
-import { readGatewayConfig } from "../../cluster/gateway-config.ts";
+import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { downgradeGateway } from "../../gateway/downgrade.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";

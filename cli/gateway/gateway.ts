@@ -1,10 +1,10 @@
 /** `juno gateway`: runs the HTTP gateway until a signal stops it. */
 import { constants, setPriority } from "node:os";
-import { readGatewayConfig } from "../../cluster/gateway-config.ts";
 import { gatewayDrainMs, stuckMs } from "../../cluster/http/limits.ts";
 import { endProcess } from "../../cluster/ops/launch/end-process.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
 import { openTextLog } from "../../cluster/text-log.ts";
+import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { overridesOf } from "../cluster/overrides.ts";
 import { type Context, fail } from "../context.ts";

@@ -1,6 +1,6 @@
 /** `juno hopper cost`: shows the gas that each command used in its module's tests. */
 
-import { juno } from "../../cluster/juno-command.ts";
+import { juno } from "../../config/juno-command.ts";
 import { costTableHash } from "../../hopper/ir/rules.ts";
 import { type CommandCost, costsOf } from "../../hopper/tools/costs.ts";
 import { testModule } from "../../hopper/tools/test-module.ts";

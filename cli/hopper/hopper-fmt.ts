@@ -1,7 +1,7 @@
 /** `juno hopper fmt`: formats modules. */
 import { writeFileSync } from "node:fs";
 import { readSource } from "../../client/find-source.ts";
-import { juno } from "../../cluster/juno-command.ts";
+import { juno } from "../../config/juno-command.ts";
 import { formatModule } from "../../hopper/tools/format-module.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";

@@ -1,6 +1,6 @@
 /** `juno hopper test`: runs the tests and laws of modules. */
 
-import { juno } from "../../cluster/juno-command.ts";
+import { juno } from "../../config/juno-command.ts";
 import { untakenBranches } from "../../hopper/tools/branch-coverage.ts";
 import type { LoadedModule } from "../../hopper/tools/load-modules.ts";
 import { linesOf, positionAt } from "../../hopper/tools/places.ts";

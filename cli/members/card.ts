@@ -3,13 +3,13 @@
 import { randomInt } from "node:crypto";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { because } from "../../cluster/files/because.ts";
-import { configurationIn, readKnownConfiguration } from "../../cluster/files/known-configuration.ts";
-import { type MemberFolders, readMemberFolders } from "../../cluster/files/member-folders.ts";
-import { flawOfName } from "../../cluster/files/member-name.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
 import { type NewMember, newAdmin, newClient, newNode, removeFolder } from "../../cluster/ops/init/new-member.ts";
 import { findClusterTls, tlsPathsIn } from "../../cluster/tls/member-tls.ts";
+import { because } from "../../config/files/because.ts";
+import { configurationIn, readKnownConfiguration } from "../../config/files/known-configuration.ts";
+import { type MemberFolders, readMemberFolders } from "../../config/files/member-folders.ts";
+import { flawOfName } from "../../config/files/member-name.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import type { SigningKey } from "../../pools/signing-key.ts";
 import type { Put } from "../../wire/change.ts";
 import { configurationOf, memberIdsMax } from "../../wire/configuration.ts";

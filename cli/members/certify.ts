@@ -1,12 +1,12 @@
 /** `juno keys certify`: signs or renews TLS certificates with the cluster's authority. Their private keys stay where they are. */
 import { renameSync, writeFileSync } from "node:fs";
-import { unreadable } from "../../cluster/files/because.ts";
-import { readMemberFolders } from "../../cluster/files/member-folders.ts";
-import { readTextFile } from "../../cluster/files/text-file.ts";
 import { certificatesIn } from "../../cluster/tls/expiry.ts";
 import { type Authority, issueCertificate, subjectOf } from "../../cluster/tls/issue-certificate.ts";
 import { certificateDays } from "../../cluster/tls/limits.ts";
 import { findClusterTls, tlsPathsIn } from "../../cluster/tls/member-tls.ts";
+import { unreadable } from "../../config/files/because.ts";
+import { readMemberFolders } from "../../config/files/member-folders.ts";
+import { readTextFile } from "../../config/files/text-file.ts";
 import { formatAddress, parseAddress } from "../../transport/address.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";

@@ -1,6 +1,6 @@
 /** `juno change`: shows, signs and submits a change that several members approve. */
-import { readMemberFolders } from "../../cluster/files/member-folders.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
+import { readMemberFolders } from "../../config/files/member-folders.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import type { Change, Step } from "../../wire/change.ts";
 import { approvalsNeeded } from "../../wire/next-configuration.ts";

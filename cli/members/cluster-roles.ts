@@ -1,7 +1,7 @@
 /** `juno publishers`, `demo`, `keys reclaim` and `keys revoke`: short forms of `contract policy` that the admins sign. */
 import { randomInt } from "node:crypto";
 import { readIdentity } from "../../client/open-client.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { type ClusterRole, clusterRole } from "../../hopper/run/consortium.ts";
 import { type Data, principal } from "../../hopper/run/value.ts";

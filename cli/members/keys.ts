@@ -1,9 +1,9 @@
 /** `juno keys`: makes and encrypts key files, and shows the public half of one. */
 import { chownSync, existsSync, realpathSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { because } from "../../cluster/files/because.ts";
-import { generateKeyFile, readKeyFile, writeKeyFile } from "../../cluster/files/key-file.ts";
-import { readTextFile } from "../../cluster/files/text-file.ts";
+import { because } from "../../config/files/because.ts";
+import { generateKeyFile, readKeyFile, writeKeyFile } from "../../config/files/key-file.ts";
+import { readTextFile } from "../../config/files/text-file.ts";
 import { syncFolder } from "../../ledger/sync-folder.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";

@@ -1,6 +1,6 @@
 /** `juno member list`: all members, and what each node says of itself. */
 import type { NodeSurvey, Survey } from "../../client/operator.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import { approversOf, thresholdOf } from "../../wire/configuration.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";

@@ -1,8 +1,9 @@
 /** `juno member`, `client` and `admin`: change the members of a running cluster. */
-import { configurationIn, writeKnownConfiguration } from "../../cluster/files/known-configuration.ts";
-import { readMemberFolders } from "../../cluster/files/member-folders.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
+
 import { type NewMember, removeFolder } from "../../cluster/ops/init/new-member.ts";
+import { configurationIn, writeKnownConfiguration } from "../../config/files/known-configuration.ts";
+import { readMemberFolders } from "../../config/files/member-folders.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import { parseAddress } from "../../transport/address.ts";
 import type { Put, Step } from "../../wire/change.ts";
 import type { InForce } from "../../wire/configuration.ts";

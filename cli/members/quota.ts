@@ -1,7 +1,7 @@
 /** `juno quota`: shows how many bytes each client has added to the state and may add, or changes that. */
 import { showOutcome } from "../../client/shown-outcome.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
 import { showBytes } from "../../cluster/status/show-bytes.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import { type ClientUse, quotaPolicy, quotaRole } from "../../hopper/run/quota.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { QuotaListing } from "../../state-machine/authority-listing.ts";

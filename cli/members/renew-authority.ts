@@ -5,14 +5,14 @@
 import type { KeyObject } from "node:crypto";
 import { chownSync, existsSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { because } from "../../cluster/files/because.ts";
-import { readMemberFolders } from "../../cluster/files/member-folders.ts";
-import { readTextFile } from "../../cluster/files/text-file.ts";
-import { juno } from "../../cluster/juno-command.ts";
-import type { TlsPaths } from "../../cluster/settings/tls-setting.ts";
 import { certificatesIn } from "../../cluster/tls/expiry.ts";
 import { type Authority, createAuthority, renewAuthority } from "../../cluster/tls/issue-certificate.ts";
 import { authorityKeyFile, findClusterTls, tlsPathsIn, writeKey } from "../../cluster/tls/member-tls.ts";
+import { because } from "../../config/files/because.ts";
+import { readMemberFolders } from "../../config/files/member-folders.ts";
+import { readTextFile } from "../../config/files/text-file.ts";
+import { juno } from "../../config/juno-command.ts";
+import type { TlsPaths } from "../../config/settings/tls-setting.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 

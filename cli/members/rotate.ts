@@ -4,11 +4,11 @@
  */
 import { existsSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { generateKeyFile, readKeyFile } from "../../cluster/files/key-file.ts";
-import { configurationIn, writeKnownConfiguration } from "../../cluster/files/known-configuration.ts";
-import { type MemberFolders, readMemberFolders } from "../../cluster/files/member-folders.ts";
-import { adoptNextKey, nextKeyFile } from "../../cluster/files/next-key.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
+import { generateKeyFile, readKeyFile } from "../../config/files/key-file.ts";
+import { configurationIn, writeKnownConfiguration } from "../../config/files/known-configuration.ts";
+import { type MemberFolders, readMemberFolders } from "../../config/files/member-folders.ts";
+import { adoptNextKey, nextKeyFile } from "../../config/files/next-key.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import type { KeyPair } from "../../pools/public-key.ts";
 import type { Put, Role } from "../../wire/change.ts";
 import { type Checked, type Configuration, sameBytes } from "../../wire/types.ts";

@@ -1,6 +1,6 @@
 /** `juno mirror`: keeps the tables and events of all contracts in an SQLite file. */
 import { setTimeout } from "node:timers/promises";
-import { because } from "../../cluster/files/because.ts";
+import { because } from "../../config/files/because.ts";
 import { busy, resultCodeOf } from "../../ledger/sqlite.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
 import { type Context, fail } from "../context.ts";

@@ -1,7 +1,7 @@
 /** A queue of values in a temporary file, which the system removes even if the process is killed. */
 import { DatabaseSync } from "node:sqlite";
 import { deserialize, serialize } from "node:v8";
-import { because } from "../../cluster/files/because.ts";
+import { because } from "../../config/files/because.ts";
 import { bytesOf } from "../../ledger/sqlite.ts";
 
 export type Spool<T> = Disposable & {

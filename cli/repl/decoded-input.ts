@@ -1,6 +1,6 @@
 /** Decodes piped text, in UTF-8 or UTF-16, and removes its byte-order mark, which would break the first command. */
 import { Transform } from "node:stream";
-import { encodingOf } from "../../cluster/files/text-file.ts";
+import { encodingOf } from "../../config/files/text-file.ts";
 
 export function decodedInput(input: NodeJS.ReadableStream): Transform {
   let head: Uint8Array = new Uint8Array(0);

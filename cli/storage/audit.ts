@@ -2,11 +2,11 @@
 
 import { accessSync, constants, statSync } from "node:fs";
 import { join } from "node:path";
-import { because } from "../../cluster/files/because.ts";
-import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
 import { flawOfOrigin } from "../../cluster/ops/recover/check-origin.ts";
 import { findOldCluster } from "../../cluster/ops/recover/old-cluster.ts";
 import { flawOfState } from "../../cluster/replica/check-state.ts";
+import { because } from "../../config/files/because.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { auditFiles, type FilesOptions, type FilesReport } from "../../ledger/audit/audit-files.ts";
 import { auditText } from "../../ledger/audit/audit-text.ts";
 import { loadEngine } from "../../pools/engine.ts";

@@ -2,14 +2,14 @@
 
 import { existsSync, rmSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { because } from "../../cluster/files/because.ts";
-import { findCluster } from "../../cluster/files/cluster-layout.ts";
-import { type Founding, readGenesisFile } from "../../cluster/files/genesis-file.ts";
-import { readGatewayConfig } from "../../cluster/gateway-config.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
-import { readNodeConfig } from "../../cluster/node-config.ts";
 import { flawOfState } from "../../cluster/replica/check-state.ts";
-import type { Environment } from "../../cluster/settings/layers.ts";
+import { because } from "../../config/files/because.ts";
+import { findCluster } from "../../config/files/cluster-layout.ts";
+import { type Founding, readGenesisFile } from "../../config/files/genesis-file.ts";
+import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { commandLine } from "../../config/juno-command.ts";
+import { readNodeConfig } from "../../config/node-config.ts";
+import type { Environment } from "../../config/settings/layers.ts";
 import { backUpKeys, keysFileIn } from "../../gateway/commands/keys.ts";
 import { backUp } from "../../ledger/backup/backup.ts";
 import { explain } from "../../ledger/sqlite.ts";

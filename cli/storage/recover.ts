@@ -2,10 +2,10 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { commandLine } from "../../cluster/juno-command.ts";
 import { findOldCluster } from "../../cluster/ops/recover/old-cluster.ts";
 import { type Recovered, recoverCluster } from "../../cluster/ops/recover/recover-cluster.ts";
 import type { MemberChoices } from "../../cluster/ops/recover/successor-members.ts";
+import { commandLine } from "../../config/juno-command.ts";
 import { carryKeysOver, keysFileIn } from "../../gateway/commands/keys.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { thresholdOf } from "../../wire/configuration.ts";

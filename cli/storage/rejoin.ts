@@ -1,8 +1,8 @@
 /** `juno rejoin`: lets a node take part again that left the others because its state differed twice. */
 import { forgetDifferences } from "../../cluster/files/left-file.ts";
-import { commandLine } from "../../cluster/juno-command.ts";
-import { readNodeConfig } from "../../cluster/node-config.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
+import { commandLine } from "../../config/juno-command.ts";
+import { readNodeConfig } from "../../config/node-config.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 

@@ -2,14 +2,14 @@
 
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { because } from "../../cluster/files/because.ts";
-import { readGenesisFile, renderGenesis } from "../../cluster/files/genesis-file.ts";
+import { flawOfState } from "../../cluster/replica/check-state.ts";
+import { because } from "../../config/files/because.ts";
+import { readGenesisFile, renderGenesis } from "../../config/files/genesis-file.ts";
 import {
   configurationIn,
   readKnownConfiguration,
   writeKnownConfiguration,
-} from "../../cluster/files/known-configuration.ts";
-import { flawOfState } from "../../cluster/replica/check-state.ts";
+} from "../../config/files/known-configuration.ts";
 import { type Backup, configurationOfBackup, readBackup, restoreBackup } from "../../ledger/backup/restore.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { type Checked, type NodeId, sameBytes, type VerifySignature } from "../../wire/types.ts";

@@ -3,8 +3,8 @@
 import { checkSource } from "../../client/contracts/known-modules.ts";
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
 import { readSource, standardSource } from "../../client/find-source.ts";
-import { unreadable } from "../../cluster/files/because.ts";
-import { readTextFile } from "../../cluster/files/text-file.ts";
+import { unreadable } from "../../config/files/because.ts";
+import { readTextFile } from "../../config/files/text-file.ts";
 import { LossyJson, parseExactJson } from "../../hopper/json/exact-json.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
 import { checkReceipt, type Receipt, type Verified } from "../../sdk/check-receipt.ts";

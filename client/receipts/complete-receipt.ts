@@ -3,7 +3,7 @@
  * as the receipt checks, so no liar delays it. A gateway has both in its own copy of the ledger.
  */
 import { setTimeout } from "node:timers/promises";
-import { renderGenesis } from "../../cluster/files/genesis-file.ts";
+import { renderGenesis } from "../../config/files/genesis-file.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { Proof } from "../../sdk/check-proof.ts";

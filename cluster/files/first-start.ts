@@ -6,6 +6,9 @@
 
 import { accessSync, constants, existsSync, unlinkSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { because } from "../../config/files/because.ts";
+import type { Founding } from "../../config/files/genesis-file.ts";
+import { readTextFile } from "../../config/files/text-file.ts";
 import { syncFolder } from "../../ledger/sync-folder.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { sha256 } from "../../pools/sha256.ts";
@@ -18,9 +21,6 @@ import { decode } from "../../wire/envelope.ts";
 import * as proto from "../../wire/gen/juno.ts";
 import { originIndexOf } from "../../wire/genesis.ts";
 import type { Checked, ConfigurationProof } from "../../wire/types.ts";
-import { because } from "./because.ts";
-import type { Founding } from "./genesis-file.ts";
-import { readTextFile } from "./text-file.ts";
 
 export function permitOf(keyFile: string): string {
   return `${keyFile}.unused`;

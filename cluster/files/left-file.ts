@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isTable } from "../settings/layers.ts";
+import { isTable } from "../../config/settings/layers.ts";
 
 /** A state at a checkpoint that validators disagree with. */
 export type Difference = {

@@ -3,8 +3,8 @@
  * from an old backup. Peers reveal this later too, but only if they kept a certificate with the node's signature.
  */
 import { readFileSync, writeFileSync } from "node:fs";
+import { isTable } from "../../config/settings/layers.ts";
 import { committedPoint, type Durable } from "../../wire/durable.ts";
-import { isTable } from "../settings/layers.ts";
 
 /**
  * The commit index never decreases in a node's store, and the term only when the configuration changes: at `changeIndex`, which is 0 for

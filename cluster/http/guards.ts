@@ -1,8 +1,8 @@
 /** The checks of host, origin and token that nodes and gateways share. */
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
+import { readPrivateFile } from "../../config/files/private-file.ts";
 import type { Checked } from "../../wire/types.ts";
-import { readPrivateFile } from "../files/private-file.ts";
 import { tokenCharactersMax } from "./limits.ts";
 
 /** The name in a Host header or a setting: in lower case, without port, brackets and final dot. */

@@ -3,10 +3,10 @@
  * of the state, and asks the actors at most once a second, however many readers there are.
  */
 import type { IncomingHttpHeaders } from "node:http";
-import { because } from "../files/because.ts";
+import { because } from "../../config/files/because.ts";
+import { formatHttpAddress, type HttpAddress, isLoopback } from "../../config/http-address.ts";
 import type { NodeStatus } from "../status/node-status.ts";
 import type { Closable } from "../status/serve-control.ts";
-import { formatHttpAddress, type HttpAddress, isLoopback } from "./address.ts";
 import { hasToken, hostNameOf, isSameOrigin } from "./guards.ts";
 import { connectionsMax, headerBytesMax, requestMs, requestsPerSecondMax, statusMaxAgeMs } from "./limits.ts";
 import { metricsText, type NodeFacts } from "./metrics.ts";

@@ -1,11 +1,11 @@
 /** Opens a node's HTTP server, if its configuration has one. */
 import type { Logger } from "pino";
-import type { NodeConfig } from "../node-config.ts";
+import { formatHttpAddress, httpOff, isLoopback, parseHttpAddress } from "../../config/http-address.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { junoVersion } from "../../config/version.ts";
 import type { NodeStatus } from "../status/node-status.ts";
 import type { Closable } from "../status/serve-control.ts";
 import type { NodeSetup } from "../threads/boot.ts";
-import { junoVersion } from "../version.ts";
-import { formatHttpAddress, httpOff, isLoopback, parseHttpAddress } from "./address.ts";
 import { readTokenFile } from "./guards.ts";
 
 /** The node works without HTTP, so a failure such as a port in use is only logged. */

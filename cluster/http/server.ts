@@ -9,9 +9,9 @@
 import { addAbortListener, once } from "node:events";
 import type { IncomingHttpHeaders, IncomingMessage, Server, ServerOptions, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { readTextFile } from "../../config/files/text-file.ts";
+import type { HttpAddress } from "../../config/http-address.ts";
 import { followRenewals } from "../../transport/credentials.ts";
-import { readTextFile } from "../files/text-file.ts";
-import type { HttpAddress } from "./address.ts";
 
 /** An `import` of node:http would load all of `fetch` too, which takes longer than the rest of the server. */
 const { createServer } = process.getBuiltinModule("node:http");

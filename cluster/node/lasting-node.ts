@@ -2,7 +2,7 @@
  * A node that starts again by itself when it has got the state from other nodes, or a new key. When its state has differed twice, it stays
  * up without taking part.
  */
-import { because } from "../files/because.ts";
+import { because } from "../../config/files/because.ts";
 import { readLeft } from "../files/left-file.ts";
 import type { NodeSetup } from "../threads/boot.ts";
 import { startLeftNode } from "./left-node.ts";

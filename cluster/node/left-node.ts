@@ -3,8 +3,8 @@
  * commands. It stays up, since a supervisor would start it again and again, until a person runs `juno rejoin`.
  */
 import { dirname, join } from "node:path";
+import { commandLine } from "../../config/juno-command.ts";
 import { type Difference, readLeft } from "../files/left-file.ts";
-import { commandLine } from "../juno-command.ts";
 import { leftStatus } from "../status/idle-status.ts";
 import type { NodeSetup, Note } from "../threads/boot.ts";
 import type { RunningNode } from "./start-node.ts";

@@ -1,13 +1,13 @@
 /** Turns a node's configuration and identity into the setup that its actors start from. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { because } from "../../config/files/because.ts";
+import { readNodeIdentity } from "../../config/identity.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { readTls } from "../../config/settings/tls-setting.ts";
 import { encodeGenesis } from "../../wire/genesis.ts";
 import type { Checked, NodeId } from "../../wire/types.ts";
-import { because } from "../files/because.ts";
 import { mayStartEmpty, readFirstWrite } from "../files/first-start.ts";
-import { readNodeIdentity } from "../identity.ts";
-import type { NodeConfig } from "../node-config.ts";
-import { readTls } from "../settings/tls-setting.ts";
 import type { NodeSetup } from "../threads/boot.ts";
 import { chooseLayout, placeOf } from "./choose-layout.ts";
 

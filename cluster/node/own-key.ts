@@ -2,10 +2,11 @@
  * Changes a running node's key. `juno keys rotate` writes the new key next to the old one; once it is in force, the node starts again with
  * it. Until then the node does not vote, since its old key signs nothing any more.
  */
+
+import { readKeyFile } from "../../config/files/key-file.ts";
+import { adoptNextKey, nextKeyFile, readNextKey, rememberConfiguration } from "../../config/files/next-key.ts";
 import { publicKeyOf } from "../../pools/public-key.ts";
 import { sameBytes } from "../../wire/types.ts";
-import { readKeyFile } from "../files/key-file.ts";
-import { adoptNextKey, nextKeyFile, readNextKey, rememberConfiguration } from "../files/next-key.ts";
 import type { Controls, NodeSetup, Note } from "../threads/boot.ts";
 
 type Events = {

@@ -6,6 +6,8 @@
  */
 import { join } from "node:path";
 import { reportPayload, snapshotFormat } from "../../actors/applier/snapshot.ts";
+import { because } from "../../config/files/because.ts";
+import { type Links, openLinks } from "../../config/links.ts";
 import type { Config, DownloadEffect, Effect, Event, Install } from "../../consensus/catch-up/protocol.ts";
 import { type Download, openDownload, unfinishedDownload } from "../../ledger/snapshots/snapshot-download.ts";
 import { keepSnapshot } from "../../ledger/snapshots/snapshot-files.ts";
@@ -18,8 +20,6 @@ import { encodeSigned } from "../../wire/envelope.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { ClientId, Configuration, Digest, NodeId } from "../../wire/types.ts";
-import { because } from "../files/because.ts";
-import { type Links, openLinks } from "../links.ts";
 import type { Trust } from "./known-log.ts";
 
 /** A client that reads from nodes. */

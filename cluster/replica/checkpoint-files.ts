@@ -3,6 +3,7 @@ import { existsSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Sink } from "../../actors/applier/checkpoints.ts";
 import { placeOf, snapshotFormat } from "../../actors/applier/snapshot.ts";
+import { because } from "../../config/files/because.ts";
 import {
   type CheckpointWriter,
   createCheckpointWriter,
@@ -14,7 +15,6 @@ import { keepSnapshot, snapshotsIn } from "../../ledger/snapshots/snapshot-files
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeManifest, encodeSnapshotHead, rootOf } from "../../wire/snapshot.ts";
 import type { Checked, LogIndex } from "../../wire/types.ts";
-import { because } from "../files/because.ts";
 
 export type CheckpointFiles = {
   /** Writes the state at a checkpoint, and drops an earlier one that was not agreed on. */

@@ -2,13 +2,13 @@
 import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { because } from "../../config/files/because.ts";
 import { auditFiles, type FilesOptions } from "../../ledger/audit/audit-files.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
 import type { Segment } from "../../wire/entries.ts";
 import { originIndexOf } from "../../wire/genesis.ts";
 import type { Checked, LogIndex } from "../../wire/types.ts";
-import { because } from "../files/because.ts";
 import { type KnownLog, openLedgerFile } from "./known-log.ts";
 import { replayUpTo } from "./open-applier.ts";
 

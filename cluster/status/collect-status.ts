@@ -1,12 +1,13 @@
 /** Assembles a node's status from the answers of its actors. */
+
+import { isTable } from "../../config/settings/layers.ts";
+import { junoVersion } from "../../config/version.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import type { Reached } from "../files/reached.ts";
-import { isTable } from "../settings/layers.ts";
 import type { NodeSetup } from "../threads/boot.ts";
 import type { Crew } from "../threads/crew.ts";
 import { actorNames } from "../threads/layout.ts";
 import { expiryOf } from "../tls/expiry.ts";
-import { junoVersion } from "../version.ts";
 import { type ActorAnswers, askingOf } from "./actor-answers.ts";
 import { type Durations, type MailboxStatus, memberships, type NodeStatus, type Wanted } from "./node-status.ts";
 

@@ -1,8 +1,8 @@
 /** The status of a node whose actors cannot be asked: it still replays its log, or has left the others. */
 
+import { junoVersion } from "../../config/version.ts";
 import type { Difference } from "../files/left-file.ts";
 import type { NodeSetup } from "../threads/boot.ts";
-import { junoVersion } from "../version.ts";
 import type { NodeStatus, Replayed } from "./node-status.ts";
 
 const version = junoVersion();

@@ -1,7 +1,7 @@
 /** Reads the document of a node's control socket. */
 import { connect } from "node:net";
+import { juno } from "../../config/juno-command.ts";
 import type { Checked } from "../../wire/types.ts";
-import { juno } from "../juno-command.ts";
 import { listeningPath, requests } from "./control-path.ts";
 import type { Wanted } from "./node-status.ts";
 

@@ -1,6 +1,7 @@
 /** Reads a node's status, and checks its shape: the node may run another version. */
+
+import { matchesSchema, type Schema } from "../../config/settings/matches-schema.ts";
 import type { Checked } from "../../wire/types.ts";
-import { matchesSchema, type Schema } from "../settings/matches-schema.ts";
 import { controlPath } from "./control-path.ts";
 import { memberships, type NodeStatus, type Wanted } from "./node-status.ts";
 import { type NoAnswer, readControl } from "./read-control.ts";

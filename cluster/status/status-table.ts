@@ -2,8 +2,8 @@
 
 import { stripVTControlCharacters } from "node:util";
 import { resultsMemoryMax } from "../../actors/applier/results-memory.ts";
+import { juno } from "../../config/juno-command.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
-import { juno } from "../juno-command.ts";
 import { expiryWarning } from "../tls/expiry.ts";
 import type { NodeStatus } from "./node-status.ts";
 import { showBytes } from "./show-bytes.ts";

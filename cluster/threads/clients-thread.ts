@@ -8,11 +8,11 @@
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { Packer, Unpacker } from "../../actors/runtime/packer.ts";
+import { because } from "../../config/files/because.ts";
 import { nameThread } from "../../pools/name-thread.ts";
 import { formatAddress } from "../../transport/address.ts";
 import { runAtEnd } from "../../transport/turn.ts";
 import type { Checked } from "../../wire/types.ts";
-import { because } from "../files/because.ts";
 import type { NodeSetup } from "./boot.ts";
 import {
   aheadMax,

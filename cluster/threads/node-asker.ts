@@ -1,9 +1,10 @@
 /** A node as a client of other nodes, from which it gets entries and snapshots. */
+
+import { nextKeySigner } from "../../config/files/next-key.ts";
 import { askingIdOf } from "../../consensus/catch-up/node.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import { decodeGenesis } from "../../wire/genesis.ts";
-import { nextKeySigner } from "../files/next-key.ts";
 import type { Asker } from "../replica/catch-up-host.ts";
 import type { NodeSetup } from "./boot.ts";
 

@@ -3,12 +3,12 @@
  * in the configuration, which is tried while nobody answers there: the node may have moved.
  */
 
+import { because } from "../../config/files/because.ts";
 import { type Address, addressAt, parseAddress } from "../../transport/address.ts";
 import { type Dialer, dial } from "../../transport/dialer.ts";
 import { removedNodes } from "../../wire/configuration.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import type { Configuration, NodeId } from "../../wire/types.ts";
-import { because } from "../files/because.ts";
 import type { NodeSetup } from "./boot.ts";
 
 type Link = { readonly url: string; readonly dialer: Dialer };

@@ -6,11 +6,11 @@
 import { extname, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
+import { because } from "../../config/files/because.ts";
 import { prunePoint } from "../../consensus/catch-up/log-base.ts";
 import type { Store } from "../../ledger/store/store.ts";
 import { threadMemory } from "../../pools/thread-memory.ts";
 import type { LogIndex } from "../../wire/types.ts";
-import { because } from "../files/because.ts";
 import { keptCheckpoints } from "../replica/checkpoint-files.ts";
 import type { ArchiveBoot, FromArchive } from "./archive-thread.ts";
 import type { NodeSetup, Note } from "./boot.ts";

@@ -1,6 +1,7 @@
 /** The entry point of the reader's thread. The receiver starts it when the first client asks for the log. */
 import { parentPort, workerData } from "node:worker_threads";
 import { answerBytesMax, type Question, receive, start } from "../../actors/reader.ts";
+import { junoVersion } from "../../config/version.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { readSnapshotPart } from "../../ledger/snapshots/snapshot-files.ts";
 import { openLogReader } from "../../ledger/store/log-reader.ts";
@@ -8,7 +9,6 @@ import { loadEngine } from "../../pools/engine.ts";
 import { lowerPriority } from "../../pools/lower-priority.ts";
 import { nameThread } from "../../pools/name-thread.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { junoVersion } from "../version.ts";
 import type { NodeSetup } from "./boot.ts";
 
 export type ReaderBoot = Pick<

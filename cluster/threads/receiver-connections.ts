@@ -36,7 +36,7 @@ export type ReceiverConnections = {
 const connectionsMax = 1024;
 /**
  * The time in which a connection must deliver a valid message. Longer than the longest wait of a dialer (see sender-host.ts and
- * cluster/links.ts): to a node of version 0.1 that has nothing to send yet, the connection then counts as good, and it dials again at once.
+ * config/links.ts): to a node of version 0.1 that has nothing to send yet, the connection then counts as good, and it dials again at once.
  */
 const unknownMs = 10_000;
 /** The most bytes of answers that wait for clients to read them, on all connections together. */

@@ -7,6 +7,7 @@ import { extname } from "node:path";
 import type { Piscina } from "piscina";
 import { charge } from "../../actors/applier/time-spent.ts";
 import type { State as Applier, Mail } from "../../actors/applier.ts";
+import { because } from "../../config/files/because.ts";
 import { standingOf } from "../../consensus/request-window.ts";
 import { createThreadPool } from "../../pools/thread-pool.ts";
 import { beginsSigned } from "../../state-machine/contract-command.ts";
@@ -14,7 +15,6 @@ import type { Verified } from "../../state-machine/signed-command.ts";
 import { runSlow } from "../../transport/turn.ts";
 import type { Entries, Segment } from "../../wire/entries.ts";
 import type { ClientId, RequestId } from "../../wire/types.ts";
-import { because } from "../files/because.ts";
 import type { NodeSetup } from "./boot.ts";
 import type { SignedReply, SignedTask, SignedWorkerData } from "./signed-thread.ts";
 

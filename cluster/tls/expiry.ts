@@ -1,9 +1,9 @@
 /** Finds out until when a member's certificates are valid, and warns in time. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
+import { because } from "../../config/files/because.ts";
+import { juno } from "../../config/juno-command.ts";
 import { currentTls, type TlsOptions } from "../../transport/credentials.ts";
 import type { Checked } from "../../wire/types.ts";
-import { because } from "../files/because.ts";
-import { juno } from "../juno-command.ts";
 import { dayMs, warningDays } from "./limits.ts";
 
 export function certificatesIn(pem: string): X509Certificate[] {

@@ -2,13 +2,13 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { unreadable } from "../../config/files/because.ts";
+import type { MemberFolders } from "../../config/files/member-folders.ts";
+import { readPrivateFile, writePrivateFile } from "../../config/files/private-file.ts";
+import { readTextFile } from "../../config/files/text-file.ts";
+import type { TlsPaths } from "../../config/settings/tls-setting.ts";
 import { addressAt } from "../../transport/address.ts";
 import type { Checked } from "../../wire/types.ts";
-import { unreadable } from "../files/because.ts";
-import type { MemberFolders } from "../files/member-folders.ts";
-import { readPrivateFile, writePrivateFile } from "../files/private-file.ts";
-import { readTextFile } from "../files/text-file.ts";
-import type { TlsPaths } from "../settings/tls-setting.ts";
 import { certificatesIn } from "./expiry.ts";
 import type { Authority } from "./issue-certificate.ts";
 import { certificateDays } from "./limits.ts";

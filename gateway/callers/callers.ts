@@ -9,8 +9,8 @@
 import { setMaxListeners } from "node:events";
 import { statSync } from "node:fs";
 import type { IncomingHttpHeaders } from "node:http";
-import { type CallerConfig, type GatewayConfig, rateDefault, tokenHash } from "../../cluster/gateway-config.ts";
 import { bearerOf, hasToken } from "../../cluster/http/guards.ts";
+import { type CallerConfig, type GatewayConfig, rateDefault, tokenHash } from "../../config/gateway-config.ts";
 import type { Checked } from "../../wire/types.ts";
 import { keyPrefixOf } from "../commands/key-owners.ts";
 import { callersLookMs } from "../limits.ts";

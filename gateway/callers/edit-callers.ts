@@ -3,12 +3,12 @@ import { chmodSync, chownSync, realpathSync, renameSync, rmSync, statSync } from
 import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "smol-toml";
-import { because, unreadable } from "../../cluster/files/because.ts";
-import { writePrivateFile } from "../../cluster/files/private-file.ts";
-import { readTextFile } from "../../cluster/files/text-file.ts";
-import { type CallerConfig, parseGatewayConfig } from "../../cluster/gateway-config.ts";
-import { type Environment, isTable } from "../../cluster/settings/layers.ts";
-import { parseToml } from "../../cluster/settings/read-settings.ts";
+import { because, unreadable } from "../../config/files/because.ts";
+import { writePrivateFile } from "../../config/files/private-file.ts";
+import { readTextFile } from "../../config/files/text-file.ts";
+import { type CallerConfig, parseGatewayConfig } from "../../config/gateway-config.ts";
+import { type Environment, isTable } from "../../config/settings/layers.ts";
+import { parseToml } from "../../config/settings/read-settings.ts";
 import { syncFolder } from "../../ledger/sync-folder.ts";
 import type { Checked } from "../../wire/types.ts";
 

@@ -1,8 +1,8 @@
 /** Verifies the access tokens of an OIDC provider, which are JWTs (RFC 9068), against the keys that it publishes. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { createRemoteJWKSet, errors, type JWTVerifyGetKey, jwtVerify } from "jose";
-import { because } from "../../cluster/files/because.ts";
-import type { OidcConfig } from "../../cluster/gateway-config.ts";
+import { because } from "../../config/files/because.ts";
+import type { OidcConfig } from "../../config/gateway-config.ts";
 import { providerKeysMs, providerPauseMs, providerSkewSeconds, providerTimeoutMs } from "../limits.ts";
 
 type Claims = { readonly subject: string; readonly scopes: readonly string[]; readonly expiresMs: number };

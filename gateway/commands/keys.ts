@@ -9,7 +9,7 @@
 import { closeSync, fsyncSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Receipt, SignedCommand } from "../../client/job.ts";
-import { because } from "../../cluster/files/because.ts";
+import { because } from "../../config/files/because.ts";
 import {
   bytesOf,
   type Columns,

@@ -1,6 +1,6 @@
 /** Turns the commands of a request into payloads. A mistaken command is not sent: it would only be refused. */
 import { createHash } from "node:crypto";
-import { isTable } from "../../cluster/settings/layers.ts";
+import { isTable } from "../../config/settings/layers.ts";
 import type { CommandBody } from "../../sdk/types.ts";
 import { parse } from "../../state-machine/demo/parse.ts";
 import { payloadBytesMax } from "../../wire/limits.ts";

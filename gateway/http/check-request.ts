@@ -1,7 +1,7 @@
 /** Checks the parameters and the body of a request against a route's schemas. Each reason names the place of the mistake. */
 
 import { z } from "zod";
-import { because } from "../../cluster/files/because.ts";
+import { because } from "../../config/files/because.ts";
 import { findLoss } from "../../hopper/json/exact-json.ts";
 import { judgeOf, type Names, shownName } from "../../sdk/stray-names.ts";
 import type { Checked } from "../../wire/types.ts";

@@ -1,10 +1,10 @@
 /** Watches the certificate with which the gateway answers HTTPS: warns before it expires, and if a renewed one is of no use. */
 import { createPrivateKey } from "node:crypto";
-import { because } from "../../cluster/files/because.ts";
-import { readTextFile } from "../../cluster/files/text-file.ts";
-import type { GatewayConfig } from "../../cluster/gateway-config.ts";
 import { certificatesIn } from "../../cluster/tls/expiry.ts";
 import { dayMs, warningDays } from "../../cluster/tls/limits.ts";
+import { because } from "../../config/files/because.ts";
+import { readTextFile } from "../../config/files/text-file.ts";
+import type { GatewayConfig } from "../../config/gateway-config.ts";
 import type { Checked } from "../../wire/types.ts";
 import { certificateLookMs } from "../limits.ts";
 

@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { isTable } from "../../cluster/settings/layers.ts";
+import { isTable } from "../../config/settings/layers.ts";
 import type { JsonValue, ModuleInterface } from "../../hopper/json/interface.ts";
 import type { Receipt } from "../../sdk/check-receipt.ts";
 import type * as Api from "../../sdk/types.ts";

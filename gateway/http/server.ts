@@ -1,8 +1,9 @@
 /** Serves the gateway's routes behind its guards. Each refusal is `application/problem+json`. */
-import { because } from "../../cluster/files/because.ts";
-import type { HttpAddress } from "../../cluster/http/address.ts";
+
 import { gatewayDrainMs } from "../../cluster/http/limits.ts";
 import { discard, type HttpRequest, type HttpServer, isWhole, listenHttp } from "../../cluster/http/server.ts";
+import { because } from "../../config/files/because.ts";
+import type { HttpAddress } from "../../config/http-address.ts";
 import { type Caller, endOf, hasEnded, nobody } from "../callers/callers.ts";
 import type { NoCaller } from "../callers/oidc.ts";
 import { hasKind, lackOf } from "../callers/scopes.ts";

@@ -1,6 +1,6 @@
 /** Finds the members of a body that its schema does not know, and has each judged by sdk/stray-names.ts. */
 import { z } from "zod";
-import { isTable } from "../../cluster/settings/layers.ts";
+import { isTable } from "../../config/settings/layers.ts";
 import type { JsonPath } from "../../hopper/json/exact-json.ts";
 import { type Judge, judgeOf, type Names, shownName } from "../../sdk/stray-names.ts";
 import { bodyValuesMax, strayNamesMax } from "../limits.ts";

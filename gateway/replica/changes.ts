@@ -1,7 +1,7 @@
 /** Collects nodes' signed answers about the changes of the configuration, for `/v1/changes`. */
 import { setTimeout } from "node:timers/promises";
-import { type Links, openLinks } from "../../cluster/links.ts";
 import { type Asker, urlsOf } from "../../cluster/replica/catch-up-host.ts";
+import { type Links, openLinks } from "../../config/links.ts";
 import { logSources } from "../../consensus/catch-up/log-sources.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { sha256 } from "../../pools/sha256.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { because } from "../../cluster/files/because.ts";
 import type { HostOptions } from "../../cluster/replica/catch-up-host.ts";
 import { followLog, type LogFollower } from "../../cluster/replica/follow-log.ts";
+import { because } from "../../config/files/because.ts";
 import type { Install, Need, StageName } from "../../consensus/catch-up/protocol.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { type CommandReader, createCommandReader } from "../../wire/command-reader.ts";

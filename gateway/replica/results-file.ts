@@ -4,7 +4,7 @@
  * Rule  each row ends in `sum`, a checksum of its other columns, and nothing is read from a row before that is checked
  */
 import { rmSync } from "node:fs";
-import { because } from "../../cluster/files/because.ts";
+import { because } from "../../config/files/because.ts";
 import {
   bytesOf,
   type Columns,

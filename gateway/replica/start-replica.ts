@@ -1,12 +1,12 @@
 /** Starts the gateway's replica with the key and the addresses of its client. */
 
 import type { Prover } from "../../client/receipts/with-receipt.ts";
-import type { ClientConfig } from "../../cluster/client-config.ts";
-import { because } from "../../cluster/files/because.ts";
-import { nextKeySigner } from "../../cluster/files/next-key.ts";
-import type { GatewayConfig } from "../../cluster/gateway-config.ts";
-import { readClientIdentity } from "../../cluster/identity.ts";
-import { readTls } from "../../cluster/settings/tls-setting.ts";
+import type { ClientConfig } from "../../config/client-config.ts";
+import { because } from "../../config/files/because.ts";
+import { nextKeySigner } from "../../config/files/next-key.ts";
+import type { GatewayConfig } from "../../config/gateway-config.ts";
+import { readClientIdentity } from "../../config/identity.ts";
+import { readTls } from "../../config/settings/tls-setting.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { createCommandReader } from "../../wire/command-reader.ts";

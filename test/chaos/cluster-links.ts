@@ -1,8 +1,8 @@
 /** The links of a cluster that has not started yet: each of its files then names links in place of nodes. */
 import { readFileSync, writeFileSync } from "node:fs";
-import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
-import { readNodeConfig } from "../../cluster/node-config.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
+import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
+import { readNodeConfig } from "../../config/node-config.ts";
 import type { Random } from "../sim/random.ts";
 import { type LinkProxy, openLink } from "./link-proxy.ts";
 

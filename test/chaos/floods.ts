@@ -1,7 +1,7 @@
 /** Floods by strangers: well-formed messages with forged signatures, and endless new connections. */
 import { randomBytes } from "node:crypto";
 import { connect, type Socket } from "node:net";
-import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { encodeEnvelope, encodeSigned } from "../../wire/envelope.ts";
 import type { Body, ClientId, NodeId, RequestId, Term } from "../../wire/types.ts";
 import type { ChaosCluster } from "./chaos-cluster.ts";

@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import type { JunoClient } from "../../client/client.ts";
-import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { changersFrom, validatorClientsFrom } from "../../wire/commanders.ts";
 import { runJunoHere } from "../cli/juno-here.ts";

@@ -1,7 +1,7 @@
 /** The faults of faulty-members.ts. Client 0 is honest, client 1 is faulty or helps a faulty node. */
 import { connect } from "node:net";
 import type { JunoClient } from "../../client/client.ts";
-import { readNodeConfig } from "../../cluster/node-config.ts";
+import { readNodeConfig } from "../../config/node-config.ts";
 import { limits } from "../../hopper/ir/cost-table.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { encodeFrames } from "../../transport/frame.ts";

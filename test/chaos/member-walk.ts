@@ -8,11 +8,11 @@ import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, type JunoClient } from "../../client/client.ts";
-import { readClientConfig } from "../../cluster/client-config.ts";
-import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
-import { type Identity, readClientIdentity } from "../../cluster/identity.ts";
-import { readNodeConfig } from "../../cluster/node-config.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
+import { readClientConfig } from "../../config/client-config.ts";
+import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
+import { type Identity, readClientIdentity } from "../../config/identity.ts";
+import { readNodeConfig } from "../../config/node-config.ts";
 import { audit } from "../../ledger/audit/audit.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { runJunoHere } from "../cli/juno-here.ts";

@@ -4,9 +4,9 @@
  */
 import type { JunoClient } from "../../client/client.ts";
 import { createIdentity } from "../../client/core/identity.ts";
-import { readClientConfig } from "../../cluster/client-config.ts";
-import { readClientIdentity } from "../../cluster/identity.ts";
-import { openLinks } from "../../cluster/links.ts";
+import { readClientConfig } from "../../config/client-config.ts";
+import { readClientIdentity } from "../../config/identity.ts";
+import { openLinks } from "../../config/links.ts";
 import { type Engine, loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { leafHash } from "../../wire/chain.ts";

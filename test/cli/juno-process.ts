@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { renderClientConfig } from "../../cluster/client-config.ts";
-import { renderGenesis } from "../../cluster/files/genesis-file.ts";
-import { writeKeyFile } from "../../cluster/files/key-file.ts";
+import { renderClientConfig } from "../../config/client-config.ts";
+import { renderGenesis } from "../../config/files/genesis-file.ts";
+import { writeKeyFile } from "../../config/files/key-file.ts";
 import { type TestCluster, testClient } from "../client/test-cluster.ts";
 
 const entry = fileURLToPath(new URL("../../cli/juno.ts", import.meta.url));

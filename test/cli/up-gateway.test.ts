@@ -5,9 +5,9 @@ import { dirname } from "node:path";
 import test from "ava";
 import { findGateway } from "../../cli/cluster/up-gateway.ts";
 import type { Context } from "../../cli/context.ts";
-import { readGatewayConfig } from "../../cluster/gateway-config.ts";
-import { readNodeConfig } from "../../cluster/node-config.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
+import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { readNodeConfig } from "../../config/node-config.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
 

@@ -2,17 +2,17 @@
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { type ClientConfig, readClientConfig, renderClientConfig } from "../../cluster/client-config.ts";
-import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
-import { generateKeyFile, writeKeyFile } from "../../cluster/files/key-file.ts";
+import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
+import { type ClientConfig, readClientConfig, renderClientConfig } from "../../config/client-config.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { generateKeyFile, writeKeyFile } from "../../config/files/key-file.ts";
 import {
   configurationIn,
   readKnownConfiguration,
   writeKnownConfiguration,
-} from "../../cluster/files/known-configuration.ts";
-import { readClientIdentity, readNodeIdentity } from "../../cluster/identity.ts";
-import { readNodeConfig } from "../../cluster/node-config.ts";
-import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
+} from "../../config/files/known-configuration.ts";
+import { readClientIdentity, readNodeIdentity } from "../../config/identity.ts";
+import { readNodeConfig } from "../../config/node-config.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import type { LogIndex, Term } from "../../wire/types.ts";
 import { accepted, reasonOf } from "./reason-of.ts";

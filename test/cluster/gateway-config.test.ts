@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { readGatewayConfig, renderGatewayConfig } from "../../cluster/gateway-config.ts";
+import { readGatewayConfig, renderGatewayConfig } from "../../config/gateway-config.ts";
 import { accepted, reasonOf } from "./reason-of.ts";
 import { temporaryFolder } from "./temporary-folder.ts";
 

@@ -8,9 +8,9 @@ import {
   nodeDefaults,
   readNodeConfig,
   renderNodeConfig,
-} from "../../cluster/node-config.ts";
-import { variableOf } from "../../cluster/settings/layers.ts";
-import { nodeKeys } from "../../cluster/settings/node-keys.ts";
+} from "../../config/node-config.ts";
+import { variableOf } from "../../config/settings/layers.ts";
+import { nodeKeys } from "../../config/settings/node-keys.ts";
 import { accepted, reasonOf } from "./reason-of.ts";
 import { temporaryFolder } from "./temporary-folder.ts";
 

@@ -4,8 +4,8 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
 import { metricsText } from "../../cluster/http/metrics.ts";
-import { commandLine, commandOf, juno, shellWord } from "../../cluster/juno-command.ts";
-import { expandHome } from "../../cluster/settings/home-path.ts";
+import { commandLine, commandOf, juno, shellWord } from "../../config/juno-command.ts";
+import { expandHome } from "../../config/settings/home-path.ts";
 import { countRequest, createMetrics, metricsText as gatewayMetricsText, keyGauges } from "../../gateway/metrics.ts";
 import { sampleStatus } from "./sample-status.ts";
 

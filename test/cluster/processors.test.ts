@@ -1,6 +1,6 @@
 import test from "ava";
 import { chooseLayout } from "../../cluster/node/choose-layout.ts";
-import { usableProcessors, verifierThreads } from "../../cluster/processors.ts";
+import { usableProcessors, verifierThreads } from "../../config/processors.ts";
 
 test("threads follow the limits of a container, and stop where more would not help", (t) => {
   for (const [host, mebibytes, layout, verifiers] of [

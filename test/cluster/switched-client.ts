@@ -1,7 +1,7 @@
 /** A client on a machine of its own: sends one command after another forever, and prints a line for each answer. */
 import { connect } from "../../client/client.ts";
-import { readClientConfig } from "../../cluster/client-config.ts";
-import { readClientIdentity } from "../../cluster/identity.ts";
+import { readClientConfig } from "../../config/client-config.ts";
+import { readClientIdentity } from "../../config/identity.ts";
 
 const config = readClientConfig(process.argv[2] ?? "", {}, {});
 if (!config.ok) throw new Error(config.reason);

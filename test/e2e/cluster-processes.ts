@@ -7,15 +7,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { connect, type JunoClient } from "../../client/client.ts";
-import { readClientConfig } from "../../cluster/client-config.ts";
-import type { ClusterLayout } from "../../cluster/files/cluster-layout.ts";
-import { readClientIdentity } from "../../cluster/identity.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
-import { readTls } from "../../cluster/settings/tls-setting.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { layouts } from "../../cluster/threads/layout.ts";
+import { readClientConfig } from "../../config/client-config.ts";
+import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
+import { readClientIdentity } from "../../config/identity.ts";
+import { readTls } from "../../config/settings/tls-setting.ts";
 
 export const junoEntry: string = fileURLToPath(new URL("../../cli/juno.ts", import.meta.url));
 

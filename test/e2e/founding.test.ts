@@ -4,10 +4,10 @@ import { existsSync, globSync, mkdtempSync, readFileSync, writeFileSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { findCluster } from "../../cluster/files/cluster-layout.ts";
-import { readGatewayConfig } from "../../cluster/gateway-config.ts";
-import { httpOff } from "../../cluster/http/address.ts";
 import { metricsText } from "../../cluster/http/metrics.ts";
+import { findCluster } from "../../config/files/cluster-layout.ts";
+import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { httpOff } from "../../config/http-address.ts";
 import { type RunningGateway, startGateway } from "../../gateway/start-gateway.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { readGenesis } from "../../sdk/genesis.ts";

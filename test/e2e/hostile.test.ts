@@ -2,8 +2,8 @@
 import { randomBytes } from "node:crypto";
 import { connect as dialTcp } from "node:net";
 import test from "ava";
-import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
-import { readNodeConfig } from "../../cluster/node-config.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { readNodeConfig } from "../../config/node-config.ts";
 import { encodeEnvelope, encodeSigned } from "../../wire/envelope.ts";
 import type { ClientId, RequestId } from "../../wire/types.ts";
 import { eventually, makeCluster } from "./cluster-processes.ts";

@@ -4,7 +4,7 @@ import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { connect } from "../../client/index.ts";
-import { findCluster } from "../../cluster/files/cluster-layout.ts";
+import { findCluster } from "../../config/files/cluster-layout.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
 import { standard } from "../state-machine/keyed-ledger.ts";

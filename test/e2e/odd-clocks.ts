@@ -1,9 +1,9 @@
 /** A real cluster takes commands and questions of processes whatever their clocks show, and refuses commands that are too old. */
 import type { ExecutionContext } from "ava";
 import { createIdentity } from "../../client/core/identity.ts";
-import { readClientConfig } from "../../cluster/client-config.ts";
-import { readClientIdentity } from "../../cluster/identity.ts";
-import { openLinks } from "../../cluster/links.ts";
+import { readClientConfig } from "../../config/client-config.ts";
+import { readClientIdentity } from "../../config/identity.ts";
+import { openLinks } from "../../config/links.ts";
 import { nobleEngine } from "../../pools/noble.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { leafHash } from "../../wire/chain.ts";

@@ -1,8 +1,8 @@
 /** A client's key and its connections to a test's cluster, without a client's rules: it sends any frame. */
 import { createIdentity, type Identity } from "../../client/core/identity.ts";
-import { readClientConfig } from "../../cluster/client-config.ts";
-import { readClientIdentity } from "../../cluster/identity.ts";
-import { openLinks } from "../../cluster/links.ts";
+import { readClientConfig } from "../../config/client-config.ts";
+import { readClientIdentity } from "../../config/identity.ts";
+import { openLinks } from "../../config/links.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { ClientId, NodeId } from "../../wire/types.ts";

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { standardSource } from "../../client/find-source.ts";
-import { readKeyFile } from "../../cluster/files/key-file.ts";
+import { readKeyFile } from "../../config/files/key-file.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
 import { type GenesisFile, principalOf, type Signer } from "../../sdk/index.ts";
 import type { KeyPair } from "../../sdk/sign-call.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { connect } from "../../client/index.ts";
-import { readGatewayConfig } from "../../cluster/gateway-config.ts";
+import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { closeCallers, identify, openCallers } from "../../gateway/callers/callers.ts";
 import { indexesOf } from "../../gateway/http/access-log.ts";
 import { readGenesis } from "../../sdk/genesis.ts";

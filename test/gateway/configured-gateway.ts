@@ -1,7 +1,7 @@
 /** A gateway in the test's process that follows its config.toml, as that of `juno gateway` does. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readGatewayConfig } from "../../cluster/gateway-config.ts";
+import { readGatewayConfig } from "../../config/gateway-config.ts";
 import type { Access } from "../../gateway/http/access-log.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { runJunoHere } from "../cli/juno-here.ts";

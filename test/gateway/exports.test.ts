@@ -7,7 +7,7 @@ import { DatabaseSync } from "node:sqlite";
 import { brotliDecompressSync } from "node:zlib";
 import test, { type ExecutionContext } from "ava";
 import { connect } from "../../client/index.ts";
-import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { openLedger, principalOf } from "../../sdk/index.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";

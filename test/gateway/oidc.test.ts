@@ -8,7 +8,7 @@ import test from "ava";
 import { decodeJwt, SignJWT, UnsecuredJWT } from "jose";
 // @ts-expect-error The package has no types.
 import Provider from "oidc-provider";
-import { readGatewayConfig } from "../../cluster/gateway-config.ts";
+import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { temporaryFolder, writeClientFiles } from "../cli/juno-process.ts";
 import { startTestCluster } from "../client/test-cluster.ts";
 import { reasonOf } from "../cluster/reason-of.ts";

@@ -2,7 +2,7 @@
 import { request } from "node:http";
 import { dirname, join } from "node:path";
 import type { ExecutionContext } from "ava";
-import type { GatewayConfig } from "../../cluster/gateway-config.ts";
+import type { GatewayConfig } from "../../config/gateway-config.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { temporaryFolder, writeClientFiles } from "../cli/juno-process.ts";
 import { type Manner, startTestCluster, type TestCluster } from "../client/test-cluster.ts";

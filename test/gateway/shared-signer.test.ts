@@ -1,7 +1,7 @@
 /** Two programs with one client's key send signed commands under the same number through a gateway. */
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { renderGenesis } from "../../cluster/files/genesis-file.ts";
+import { renderGenesis } from "../../config/files/genesis-file.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
 import { sha256 } from "../../pools/sha256.ts";

@@ -7,7 +7,7 @@ import { DatabaseSync } from "node:sqlite";
 import test from "ava";
 import fc from "fast-check";
 import { connect } from "../../client/index.ts";
-import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { lastIndexOf } from "../../gateway/replica/chunk.ts";
 import { openResults } from "../../gateway/replica/results.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";

@@ -2,8 +2,8 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { writeCard } from "../../cli/members/change/card.ts";
-import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
 import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { inflict } from "../chaos/inflict.ts";
 import { clear } from "../chaos/link-proxy.ts";
 import { seeded } from "../chaos/seeded.ts";

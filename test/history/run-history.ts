@@ -2,9 +2,9 @@
 import { cpSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { must } from "../e2e/member-changes.ts";
 import { accountCount, closingMemo, largeAmount } from "./bank.ts";

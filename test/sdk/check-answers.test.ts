@@ -1,7 +1,7 @@
 /** `checkAnswers` accepts what f+1 validators signed, and detects a gateway that changes or invents a result. */
 import { generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import test from "ava";
-import { renderGenesis } from "../../cluster/files/genesis-file.ts";
+import { renderGenesis } from "../../config/files/genesis-file.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { checkAnswers } from "../../sdk/check-answers.ts";
 import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";

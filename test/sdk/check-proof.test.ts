@@ -1,6 +1,6 @@
 /** `checkProof` accepts what a quorum signed, and nothing that was changed after that. */
 import test from "ava";
-import { renderGenesis } from "../../cluster/files/genesis-file.ts";
+import { renderGenesis } from "../../config/files/genesis-file.ts";
 import { checkProof, type Proof } from "../../sdk/check-proof.ts";
 import { commandAt, digestAt } from "../../wire/entries.ts";
 import { accepted } from "../cluster/reason-of.ts";

@@ -2,7 +2,7 @@
 
 import test from "ava";
 import { connect } from "../../client/client.ts";
-import { renderGenesis } from "../../cluster/files/genesis-file.ts";
+import { renderGenesis } from "../../config/files/genesis-file.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { readGenesis } from "../../sdk/genesis.ts";
 import { GatewayError, openLedger, Refused, StillPending } from "../../sdk/index.ts";

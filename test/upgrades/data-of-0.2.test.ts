@@ -4,9 +4,9 @@ import { globSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node
 import { dirname, join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { showOutcome } from "../../client/shown-outcome.ts";
-import { findCluster } from "../../cluster/files/cluster-layout.ts";
-import { readGenesisFile } from "../../cluster/files/genesis-file.ts";
 import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
+import { findCluster } from "../../config/files/cluster-layout.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { audit } from "../../ledger/audit/audit.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { configurationOf } from "../../wire/configuration.ts";

@@ -2,9 +2,9 @@
 import { copyFileSync, existsSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { findCluster } from "../../cluster/files/cluster-layout.ts";
 import { noteDifference } from "../../cluster/files/left-file.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
+import { findCluster } from "../../config/files/cluster-layout.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { clusterOf, eventually, junoEntry, oneThread } from "../e2e/cluster-processes.ts";
 import { junoIn, printed, startGateway } from "./programs.ts";

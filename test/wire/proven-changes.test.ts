@@ -3,7 +3,7 @@ import test from "ava";
 import { signCard } from "../../cli/members/change/card.ts";
 import { approve } from "../../cli/members/change/change-file.ts";
 import { changeOf, stepsToAdd } from "../../cli/members/change/steps.ts";
-import { renderGenesis } from "../../cluster/files/genesis-file.ts";
+import { renderGenesis } from "../../config/files/genesis-file.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { generateKeyPair } from "../../pools/public-key.ts";

@@ -2,7 +2,7 @@
 import type { ContractCall } from "../../../client/contracts/encode-call.ts";
 import { floodCommand } from "../../../client/flood.ts";
 import { ledgerOf } from "../../../client/ledger.ts";
-import { readGenesisFile } from "../../../cluster/files/genesis-file.ts";
+import { readGenesisFile } from "../../../config/files/genesis-file.ts";
 import { loadEngine } from "../../../pools/engine.ts";
 import { generateKeyPair } from "../../../pools/public-key.ts";
 import { type BenchCluster, mustHave, startBenchCluster } from "../bench-cluster.ts";

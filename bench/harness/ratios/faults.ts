@@ -1,5 +1,5 @@
 /** Ratios of clusters whose leader ends, or whose links are narrow. */
-import { nodeDefaults } from "../../../cluster/node-config.ts";
+import { nodeDefaults } from "../../../config/node-config.ts";
 import { endLeader, recoveryOf } from "../../recovery.ts";
 import { measureOnHosts } from "../hosts-part.ts";
 import { namespacesObstacle } from "../network-namespace.ts";

@@ -5,12 +5,12 @@
 
 import { writeFileSync } from "node:fs";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
-import { unreadable } from "../../../cluster/files/because.ts";
-import { type Field, flawOfFields, hexField } from "../../../cluster/files/json-fields.ts";
-import { readTextFile } from "../../../cluster/files/text-file.ts";
-import { juno } from "../../../cluster/juno-command.ts";
-import { isTable } from "../../../cluster/settings/layers.ts";
-import { idMax } from "../../../cluster/settings/node-keys.ts";
+import { unreadable } from "../../../config/files/because.ts";
+import { type Field, flawOfFields, hexField } from "../../../config/files/json-fields.ts";
+import { readTextFile } from "../../../config/files/text-file.ts";
+import { juno } from "../../../config/juno-command.ts";
+import { isTable } from "../../../config/settings/layers.ts";
+import { idMax } from "../../../config/settings/node-keys.ts";
 import { parseExactJson } from "../../../hopper/json/exact-json.ts";
 import { type SigningKey, signWith } from "../../../pools/signing-key.ts";
 import { consentInput, type Put, possessionInput, type Role } from "../../../wire/change.ts";

@@ -5,10 +5,10 @@
 
 import { writeFileSync } from "node:fs";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
-import { unreadable } from "../../../cluster/files/because.ts";
-import { readTextFile } from "../../../cluster/files/text-file.ts";
-import { juno } from "../../../cluster/juno-command.ts";
-import { isTable } from "../../../cluster/settings/layers.ts";
+import { unreadable } from "../../../config/files/because.ts";
+import { readTextFile } from "../../../config/files/text-file.ts";
+import { juno } from "../../../config/juno-command.ts";
+import { isTable } from "../../../config/settings/layers.ts";
 import { parseExactJson } from "../../../hopper/json/exact-json.ts";
 import { type SigningKey, signWith } from "../../../pools/signing-key.ts";
 import { approvalInput, type Change, decodeChange, encodeChange } from "../../../wire/change.ts";

@@ -1,7 +1,7 @@
 /** Finds out whether a change is in force that has retired the key with which the command asked the nodes. */
 import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { readKeyFile } from "../../../cluster/files/key-file.ts";
+import { readKeyFile } from "../../../config/files/key-file.ts";
 import { checksFor } from "../../../pools/change-checks.ts";
 import type { Change } from "../../../wire/change.ts";
 import type { InForce } from "../../../wire/configuration.ts";

@@ -3,23 +3,23 @@
 import { existsSync } from "node:fs";
 import { connectWith, type JunoClient } from "../../../client/client.ts";
 import { connectOperator, type Operator, type Signer, type Survey } from "../../../client/operator.ts";
-import { type KeyPlace, readKeyFile } from "../../../cluster/files/key-file.ts";
+import { expiryOf, expiryWarning } from "../../../cluster/tls/expiry.ts";
+import { tlsPathsIn } from "../../../cluster/tls/member-tls.ts";
+import { type KeyPlace, readKeyFile } from "../../../config/files/key-file.ts";
 import {
   configurationIn,
   readKnownConfiguration,
   writeKnownConfiguration,
-} from "../../../cluster/files/known-configuration.ts";
+} from "../../../config/files/known-configuration.ts";
 import {
   addressesIn,
   type MemberFolders,
   type NodeAddresses,
   readMemberFolders,
-} from "../../../cluster/files/member-folders.ts";
-import { nextKeyFile } from "../../../cluster/files/next-key.ts";
-import { commandLine } from "../../../cluster/juno-command.ts";
-import { readTls } from "../../../cluster/settings/tls-setting.ts";
-import { expiryOf, expiryWarning } from "../../../cluster/tls/expiry.ts";
-import { tlsPathsIn } from "../../../cluster/tls/member-tls.ts";
+} from "../../../config/files/member-folders.ts";
+import { nextKeyFile } from "../../../config/files/next-key.ts";
+import { commandLine } from "../../../config/juno-command.ts";
+import { readTls } from "../../../config/settings/tls-setting.ts";
 import { type OutsideKey, signWith } from "../../../pools/signing-key.ts";
 import type { TlsOptions } from "../../../transport/credentials.ts";
 import { clientIdOf } from "../../../wire/commanders.ts";

@@ -1,9 +1,9 @@
 /** Sends a change of the configuration: checks it, names its risks, gets the approvals, and waits until it is in force. */
 
 import { KeyRefused, Overtaken } from "../../../client/operator.ts";
-import { because } from "../../../cluster/files/because.ts";
-import { commandLine } from "../../../cluster/juno-command.ts";
 import { tlsPathsIn } from "../../../cluster/tls/member-tls.ts";
+import { because } from "../../../config/files/because.ts";
+import { commandLine } from "../../../config/juno-command.ts";
 import { checksFor } from "../../../pools/change-checks.ts";
 import { type Change, encodeChange, type Step } from "../../../wire/change.ts";
 import { changerIdOf, type InForce } from "../../../wire/configuration.ts";

@@ -5,8 +5,8 @@
  *     const steps = stepsToRemove(current, "node", "node2");
  *     const next = steps.ok ? checkSteps(checks, current, steps.value) : steps;
  */
-import { flawOfName } from "../../../cluster/files/member-name.ts";
-import { commandLine } from "../../../cluster/juno-command.ts";
+import { flawOfName } from "../../../config/files/member-name.ts";
+import { commandLine } from "../../../config/juno-command.ts";
 import { approvalInput, type Change, encodeChange, type Put, type Role, type Step } from "../../../wire/change.ts";
 import type { ChangeChecks } from "../../../wire/change-members.ts";
 import { approversOf, changerIdOf, thresholdOf } from "../../../wire/configuration.ts";

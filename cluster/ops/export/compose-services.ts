@@ -1,11 +1,11 @@
 /** Reads the configurations of a cluster's members on this machine, and lists the files that each needs in its container. */
 import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
+import { readClientConfig } from "../../../config/client-config.ts";
+import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
+import { readGatewayConfig } from "../../../config/gateway-config.ts";
+import { readNodeConfig } from "../../../config/node-config.ts";
 import type { Checked } from "../../../wire/types.ts";
-import { readClientConfig } from "../../client-config.ts";
-import type { ClusterLayout } from "../../files/cluster-layout.ts";
-import { readGatewayConfig } from "../../gateway-config.ts";
-import { readNodeConfig } from "../../node-config.ts";
 import type { ComposeService } from "./compose.ts";
 import { foldersOfGateway, foldersOfNode } from "./written-folders.ts";
 

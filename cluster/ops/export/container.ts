@@ -1,5 +1,5 @@
 /** The image that runs Juno's nodes and gateway in containers. */
-import { junoVersion } from "../../version.ts";
+import { junoVersion } from "../../../config/version.ts";
 
 /** Only the package may get into the image: the folder may also hold keys. */
 export const dockerIgnore = "*\n!juno-bft-*.tgz\n";

@@ -4,17 +4,17 @@
  */
 import { createHmac } from "node:crypto";
 import { existsSync } from "node:fs";
+import { readClientConfig, renderClientConfig } from "../../../config/client-config.ts";
+import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
+import { type KeyPlace, readKeyFile } from "../../../config/files/key-file.ts";
+import { nextKeyFile, readNextKey } from "../../../config/files/next-key.ts";
+import { readPrivateFile } from "../../../config/files/private-file.ts";
+import { readTextFile } from "../../../config/files/text-file.ts";
+import { readGatewayConfig, renderGatewayConfig } from "../../../config/gateway-config.ts";
+import { readNodeConfig, renderNodeConfig } from "../../../config/node-config.ts";
+import type { PeerAddresses } from "../../../config/settings/node-keys.ts";
 import type { Checked, Configuration, Member } from "../../../wire/types.ts";
-import { readClientConfig, renderClientConfig } from "../../client-config.ts";
-import type { ClusterLayout } from "../../files/cluster-layout.ts";
 import { mayStartEmpty, permitOf } from "../../files/first-start.ts";
-import { type KeyPlace, readKeyFile } from "../../files/key-file.ts";
-import { nextKeyFile, readNextKey } from "../../files/next-key.ts";
-import { readPrivateFile } from "../../files/private-file.ts";
-import { readTextFile } from "../../files/text-file.ts";
-import { readGatewayConfig, renderGatewayConfig } from "../../gateway-config.ts";
-import { readNodeConfig, renderNodeConfig } from "../../node-config.ts";
-import type { PeerAddresses } from "../../settings/node-keys.ts";
 import { presentMembers } from "./present-members.ts";
 
 /** Texts by file name. */

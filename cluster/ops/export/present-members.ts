@@ -1,9 +1,10 @@
 /** The members of a cluster today, by the newest configuration that a file of its folder has. */
+
+import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
+import { readGenesisFile } from "../../../config/files/genesis-file.ts";
+import { configurationIn, readKnownConfiguration } from "../../../config/files/known-configuration.ts";
 import { configurationOf, removedNodes } from "../../../wire/configuration.ts";
 import type { Checked, Configuration, Genesis } from "../../../wire/types.ts";
-import type { ClusterLayout } from "../../files/cluster-layout.ts";
-import { readGenesisFile } from "../../files/genesis-file.ts";
-import { configurationIn, readKnownConfiguration } from "../../files/known-configuration.ts";
 
 export type PresentMembers = {
   readonly genesis: Genesis;

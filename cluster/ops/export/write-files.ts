@@ -2,8 +2,8 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { because } from "../../../config/files/because.ts";
 import type { Checked } from "../../../wire/types.ts";
-import { because } from "../../files/because.ts";
 
 export type ExportedFile = {
   readonly name: string;

@@ -1,8 +1,8 @@
 /** The folders into which a running member writes, for exports that make all others read-only. */
 import { dirname } from "node:path";
-import type { ClientConfig } from "../../client-config.ts";
-import type { GatewayConfig } from "../../gateway-config.ts";
-import type { NodeConfig } from "../../node-config.ts";
+import type { ClientConfig } from "../../../config/client-config.ts";
+import type { GatewayConfig } from "../../../config/gateway-config.ts";
+import type { NodeConfig } from "../../../config/node-config.ts";
 
 /** Next to its key, a node keeps notes of its own. */
 export function foldersOfNode({ node, log }: NodeConfig): string[] {

@@ -2,16 +2,16 @@
 
 import { X509Certificate } from "node:crypto";
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import { unreadable } from "../../../config/files/because.ts";
+import { type Field, flawOfFields, hexField } from "../../../config/files/json-fields.ts";
+import { readTextFile } from "../../../config/files/text-file.ts";
+import { juno } from "../../../config/juno-command.ts";
 import { parseExactJson } from "../../../hopper/json/exact-json.ts";
 import { nobleEngine } from "../../../pools/noble.ts";
 import { opensslEngine } from "../../../pools/openssl.ts";
 import { checkPublicKey, type KeyPair } from "../../../pools/public-key.ts";
 import { parseAddress } from "../../../transport/address.ts";
 import type { Checked } from "../../../wire/types.ts";
-import { unreadable } from "../../files/because.ts";
-import { type Field, flawOfFields, hexField } from "../../files/json-fields.ts";
-import { readTextFile } from "../../files/text-file.ts";
-import { juno } from "../../juno-command.ts";
 
 export const founderRoles = ["node", "admin", "client", "gateway"] as const;
 export type FounderRole = (typeof founderRoles)[number];

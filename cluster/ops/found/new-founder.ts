@@ -2,12 +2,12 @@
 import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { because } from "../../../config/files/because.ts";
+import { flawOfFields } from "../../../config/files/json-fields.ts";
+import { generateKeyFile } from "../../../config/files/key-file.ts";
 import type { KeyPair } from "../../../pools/public-key.ts";
 import type { Checked } from "../../../wire/types.ts";
-import { because } from "../../files/because.ts";
 import { permitFirstStart } from "../../files/first-start.ts";
-import { flawOfFields } from "../../files/json-fields.ts";
-import { generateKeyFile } from "../../files/key-file.ts";
 import { newClusterTls, writeMemberTls } from "../../tls/member-tls.ts";
 import { basePortDefault, urlsOfNodes } from "../init/urls-of-nodes.ts";
 import { byRole, founderName, founderRoles, memberName, signFounderCard } from "./founder-card.ts";

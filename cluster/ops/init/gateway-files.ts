@@ -1,13 +1,13 @@
 /** Writes the gateway's configuration: for a new cluster, and for one that was made before there was a gateway. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
+import { because } from "../../../config/files/because.ts";
+import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
+import { type GatewayConfig, renderGatewayConfig } from "../../../config/gateway-config.ts";
+import { formatHttpAddress, httpOff, parseHttpAddress } from "../../../config/http-address.ts";
+import type { NodeConfig } from "../../../config/node-config.ts";
 import { parseAddress } from "../../../transport/address.ts";
 import type { Checked } from "../../../wire/types.ts";
-import { because } from "../../files/because.ts";
-import type { ClusterLayout } from "../../files/cluster-layout.ts";
-import { type GatewayConfig, renderGatewayConfig } from "../../gateway-config.ts";
-import { formatHttpAddress, httpOff, parseHttpAddress } from "../../http/address.ts";
-import type { NodeConfig } from "../../node-config.ts";
 import { freePorts } from "./free-ports.ts";
 
 /** Added to the first port for nodes. */

@@ -1,11 +1,11 @@
 /** Creates a cluster's files: keys, the genesis, and a folder with a configuration for each node and client. */
 
+import { adminName, type ClusterLayout, clientName, nodeName } from "../../../config/files/cluster-layout.ts";
 import { newestRules } from "../../../hopper/ir/rules.ts";
 import type { EngineName } from "../../../pools/engine.ts";
 import { generateKeyPair, type KeyPair } from "../../../pools/public-key.ts";
 import { adminsMax } from "../../../wire/limits.ts";
 import type { Checked, Genesis } from "../../../wire/types.ts";
-import { adminName, type ClusterLayout, clientName, nodeName } from "../../files/cluster-layout.ts";
 import { newClusterTls } from "../../tls/member-tls.ts";
 import { firstChangeOf } from "./first-change.ts";
 import { writeCluster } from "./write-cluster.ts";

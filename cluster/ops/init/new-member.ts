@@ -1,16 +1,16 @@
 /** Makes the folder of a member that joins a cluster after its genesis: a key and a configuration. */
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
+import { renderAdminConfig } from "../../../config/admin-config.ts";
+import { renderClientConfig } from "../../../config/client-config.ts";
+import { because } from "../../../config/files/because.ts";
+import { writeKeyFile } from "../../../config/files/key-file.ts";
+import { type MemberFolders, presentAddresses } from "../../../config/files/member-folders.ts";
+import { httpOff } from "../../../config/http-address.ts";
+import { nodeDefaults, renderNodeConfig } from "../../../config/node-config.ts";
 import { generateKeyPair, type KeyPair } from "../../../pools/public-key.ts";
 import type { Checked, Configuration } from "../../../wire/types.ts";
-import { renderAdminConfig } from "../../admin-config.ts";
-import { renderClientConfig } from "../../client-config.ts";
-import { because } from "../../files/because.ts";
 import { permitFirstStart } from "../../files/first-start.ts";
-import { writeKeyFile } from "../../files/key-file.ts";
-import { type MemberFolders, presentAddresses } from "../../files/member-folders.ts";
-import { httpOff } from "../../http/address.ts";
-import { nodeDefaults, renderNodeConfig } from "../../node-config.ts";
 import { type ClusterTls, sectionWith, tlsPaths, writeMemberTls } from "../../tls/member-tls.ts";
 import { basePortDefault, httpUrls, type NodeUrls, urlsOfHosts, urlsOfNodes, urlsWith } from "./urls-of-nodes.ts";
 

@@ -1,11 +1,11 @@
 /** Addresses for the nodes of a new cluster, on one machine or on several. */
 import { join } from "node:path";
+import { because } from "../../../config/files/because.ts";
+import { nodeName } from "../../../config/files/cluster-layout.ts";
+import { formatHttpAddress, httpOff } from "../../../config/http-address.ts";
 import { formatAddress, parseAddress } from "../../../transport/address.ts";
 import { socketPath } from "../../../transport/socket-path.ts";
 import type { Checked } from "../../../wire/types.ts";
-import { because } from "../../files/because.ts";
-import { nodeName } from "../../files/cluster-layout.ts";
-import { formatHttpAddress, httpOff } from "../../http/address.ts";
 import { type ClusterTls, urlWith } from "../../tls/member-tls.ts";
 import { freePorts } from "./free-ports.ts";
 

@@ -1,18 +1,18 @@
 /** Writes the files of a cluster whose members are known: the genesis, and a folder with a key and a configuration for each of them. */
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { type AdminConfig, renderAdminConfig } from "../../../config/admin-config.ts";
+import { type ClientConfig, renderClientConfig } from "../../../config/client-config.ts";
+import { because } from "../../../config/files/because.ts";
+import { type ClusterLayout, layoutOf } from "../../../config/files/cluster-layout.ts";
+import { isTemporary } from "../../../config/files/encrypted-key.ts";
+import { flawOfFounding, renderGenesis } from "../../../config/files/genesis-file.ts";
+import { type StoredKey, writeKeyFile } from "../../../config/files/key-file.ts";
+import { httpOff } from "../../../config/http-address.ts";
+import { type NodeConfig, nodeDefaults, renderNodeConfig } from "../../../config/node-config.ts";
+import { verifierThreads } from "../../../config/processors.ts";
 import { type Checked, type ConfigurationProof, type Genesis, sameBytes } from "../../../wire/types.ts";
-import { type AdminConfig, renderAdminConfig } from "../../admin-config.ts";
-import { type ClientConfig, renderClientConfig } from "../../client-config.ts";
-import { because } from "../../files/because.ts";
-import { type ClusterLayout, layoutOf } from "../../files/cluster-layout.ts";
-import { isTemporary } from "../../files/encrypted-key.ts";
 import { permitFirstStart } from "../../files/first-start.ts";
-import { flawOfFounding, renderGenesis } from "../../files/genesis-file.ts";
-import { type StoredKey, writeKeyFile } from "../../files/key-file.ts";
-import { httpOff } from "../../http/address.ts";
-import { type NodeConfig, nodeDefaults, renderNodeConfig } from "../../node-config.ts";
-import { verifierThreads } from "../../processors.ts";
 import { type ClusterTls, sectionWith, writeMemberTls } from "../../tls/member-tls.ts";
 import { gatewayUrl, writeNewGateway } from "./gateway-files.ts";
 import type { InitOptions } from "./init-cluster.ts";

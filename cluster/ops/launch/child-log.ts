@@ -1,7 +1,7 @@
 /** Formats the lines that nodes print: readable on a terminal, unchanged elsewhere. */
 import { stripVTControlCharacters } from "node:util";
 import { prettyFactory } from "pino-pretty";
-import { isTable } from "../../settings/layers.ts";
+import { isTable } from "../../../config/settings/layers.ts";
 
 /** Colours that are legible on light and dark backgrounds: cyan, yellow, green, magenta, blue, red. */
 const colours = [36, 33, 32, 35, 34, 31] as const;

@@ -1,6 +1,6 @@
 /** The launcher's output: a live table below the logs on a terminal, plain lines elsewhere. */
 
-import type { Environment } from "../../settings/layers.ts";
+import type { Environment } from "../../../config/settings/layers.ts";
 import type { NodeStatus } from "../../status/node-status.ts";
 import { renderStatusTable, type StatusRow, throughput } from "../../status/status-table.ts";
 import { childLog } from "./child-log.ts";

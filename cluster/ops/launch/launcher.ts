@@ -1,10 +1,10 @@
 /** Runs all nodes of a cluster on this machine: starts them, shows their output and state, and stops them. */
 import { dirname, extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { because } from "../../files/because.ts";
+import { because } from "../../../config/files/because.ts";
+import { readNodeConfig } from "../../../config/node-config.ts";
+import type { Environment } from "../../../config/settings/layers.ts";
 import { gatewayDrainMs } from "../../http/limits.ts";
-import { readNodeConfig } from "../../node-config.ts";
-import type { Environment } from "../../settings/layers.ts";
 import { type BackOff, backOffDefault } from "./back-off.ts";
 import { launcherView, type Output, type View } from "./launcher-view.ts";
 import { openNodeLog } from "./node-log.ts";

@@ -2,11 +2,11 @@
 import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
+import { juno } from "../../../config/juno-command.ts";
+import type { NodeConfig } from "../../../config/node-config.ts";
 import { lockFile } from "../../../ledger/store/lock.ts";
 import { parseAddress } from "../../../transport/address.ts";
 import { bind } from "../../../transport/bind.ts";
-import { juno } from "../../juno-command.ts";
-import type { NodeConfig } from "../../node-config.ts";
 
 export type Obstacle =
   /** Another process runs the node; `pid` is that process, if known. */

@@ -1,12 +1,12 @@
 /** Carries the old cluster's settings over to a successor: those of nodes, TLS, and the gateway. Warns of any that it cannot. */
 import { copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
+import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
+import { type GatewayConfig, renderGatewayConfig } from "../../../config/gateway-config.ts";
+import { httpOff } from "../../../config/http-address.ts";
+import { juno } from "../../../config/juno-command.ts";
+import { type NodeConfig, readNodeConfig } from "../../../config/node-config.ts";
 import type { Configuration } from "../../../wire/types.ts";
-import type { ClusterLayout } from "../../files/cluster-layout.ts";
-import { type GatewayConfig, renderGatewayConfig } from "../../gateway-config.ts";
-import { httpOff } from "../../http/address.ts";
-import { juno } from "../../juno-command.ts";
-import { type NodeConfig, readNodeConfig } from "../../node-config.ts";
 import { type ClusterTls, findClusterTls, newClusterTls } from "../../tls/member-tls.ts";
 import { gatewayUrl } from "../init/gateway-files.ts";
 import type { InitOptions } from "../init/init-cluster.ts";

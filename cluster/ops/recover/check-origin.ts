@@ -2,13 +2,13 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { because } from "../../../config/files/because.ts";
 import { historyUpTo } from "../../../ledger/backup/history-to-continue.ts";
 import { openSurvivor, type Survivor } from "../../../ledger/backup/survivor.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { configurationOf } from "../../../wire/configuration.ts";
 import { clusterIdOf } from "../../../wire/genesis.ts";
 import { type Digest, type Genesis, type LogIndex, sameBytes, type VerifySignature } from "../../../wire/types.ts";
-import { because } from "../../files/because.ts";
 import { continueState } from "./continue-state.ts";
 
 type Options = {

@@ -1,20 +1,20 @@
 /** Finds what a recovery needs of the old cluster: ledgers, the genesis, and the keys and settings of its members. */
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { readAdminConfig } from "../../../config/admin-config.ts";
+import { readClientConfig } from "../../../config/client-config.ts";
+import { readGenesisFile } from "../../../config/files/genesis-file.ts";
+import { readKeyFile } from "../../../config/files/key-file.ts";
+import { configurationIn, readKnownConfiguration } from "../../../config/files/known-configuration.ts";
+import { configsIn } from "../../../config/files/member-folders.ts";
+import { nextKeyFile } from "../../../config/files/next-key.ts";
+import { type GatewayConfig, readGatewayConfig } from "../../../config/gateway-config.ts";
+import { type NodeConfig, readNodeConfig } from "../../../config/node-config.ts";
+import type { Environment } from "../../../config/settings/layers.ts";
+import type { TlsPaths } from "../../../config/settings/tls-setting.ts";
 import { readBackup } from "../../../ledger/backup/restore.ts";
 import type { KeyPair } from "../../../pools/public-key.ts";
 import type { Checked, Configuration, Genesis } from "../../../wire/types.ts";
-import { readAdminConfig } from "../../admin-config.ts";
-import { readClientConfig } from "../../client-config.ts";
-import { readGenesisFile } from "../../files/genesis-file.ts";
-import { readKeyFile } from "../../files/key-file.ts";
-import { configurationIn, readKnownConfiguration } from "../../files/known-configuration.ts";
-import { configsIn } from "../../files/member-folders.ts";
-import { nextKeyFile } from "../../files/next-key.ts";
-import { type GatewayConfig, readGatewayConfig } from "../../gateway-config.ts";
-import { type NodeConfig, readNodeConfig } from "../../node-config.ts";
-import type { Environment } from "../../settings/layers.ts";
-import type { TlsPaths } from "../../settings/tls-setting.ts";
 import { tlsPathsIn } from "../../tls/member-tls.ts";
 
 export type OldCluster = {

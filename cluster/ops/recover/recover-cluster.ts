@@ -5,6 +5,9 @@
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { because } from "../../../config/files/because.ts";
+import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
+import { juno } from "../../../config/juno-command.ts";
 import { syncFile } from "../../../ledger/backup/copy-log.ts";
 import { type History, historyToContinue } from "../../../ledger/backup/history-to-continue.ts";
 import { openSurvivor, type Survivor } from "../../../ledger/backup/survivor.ts";
@@ -20,9 +23,6 @@ import {
   sameBytes,
   type VerifySignature,
 } from "../../../wire/types.ts";
-import { because } from "../../files/because.ts";
-import type { ClusterLayout } from "../../files/cluster-layout.ts";
-import { juno } from "../../juno-command.ts";
 import { firstChangeOf } from "../init/first-change.ts";
 import type { InitOptions } from "../init/init-cluster.ts";
 import { writeCluster } from "../init/write-cluster.ts";

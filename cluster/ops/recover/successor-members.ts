@@ -1,8 +1,9 @@
 /** Chooses the members of a successor, and retires all other keys of the old cluster. */
+
+import { adminName, nodeName } from "../../../config/files/cluster-layout.ts";
+import { flawOfName } from "../../../config/files/member-name.ts";
 import { generateKeyPair, type KeyPair } from "../../../pools/public-key.ts";
 import { type Configuration, compareBytes, type Genesis, type LogIndex, type Member } from "../../../wire/types.ts";
-import { adminName, nodeName } from "../../files/cluster-layout.ts";
-import { flawOfName } from "../../files/member-name.ts";
 
 export type MemberChoices = {
   readonly nodes: number;

@@ -2,9 +2,9 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { renderAdminConfig } from "../../../cluster/admin-config.ts";
-import { renderGenesis } from "../../../cluster/files/genesis-file.ts";
-import { writeKeyFile } from "../../../cluster/files/key-file.ts";
+import { renderAdminConfig } from "../../../config/admin-config.ts";
+import { renderGenesis } from "../../../config/files/genesis-file.ts";
+import { writeKeyFile } from "../../../config/files/key-file.ts";
 import { startTestCluster, type TestCluster } from "../../client/test-cluster.ts";
 import { temporaryFolder } from "../../cluster/temporary-folder.ts";
 import { runJunoHere } from "../juno-here.ts";

@@ -14,12 +14,12 @@ import {
 import { join } from "node:path";
 import test from "ava";
 import { endFirstStart, mayStartEmpty, permitFirstStart, permitOf } from "../../../cluster/files/first-start.ts";
-import { readPrivateFile, writePrivateFile } from "../../../cluster/files/private-file.ts";
 import { flawOfOldStore, noteReached, reachedFile } from "../../../cluster/files/reached.ts";
-import { decodeText, readTextFile, textBytesMax } from "../../../cluster/files/text-file.ts";
 import { setUpNode } from "../../../cluster/node/node-setup.ts";
-import { readNodeConfig } from "../../../cluster/node-config.ts";
 import { initCluster } from "../../../cluster/ops/init/init-cluster.ts";
+import { readPrivateFile, writePrivateFile } from "../../../config/files/private-file.ts";
+import { decodeText, readTextFile, textBytesMax } from "../../../config/files/text-file.ts";
+import { readNodeConfig } from "../../../config/node-config.ts";
 import { accepted, reasonOf } from "../reason-of.ts";
 import { temporaryFolder } from "../temporary-folder.ts";
 

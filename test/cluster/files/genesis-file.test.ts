@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { parseGenesis, readGenesisFile, renderGenesis } from "../../../cluster/files/genesis-file.ts";
+import { parseGenesis, readGenesisFile, renderGenesis } from "../../../config/files/genesis-file.ts";
 import { generateKeyPair } from "../../../pools/public-key.ts";
 import { readGenesis } from "../../../sdk/genesis.ts";
 import type { Genesis } from "../../../wire/types.ts";

@@ -3,7 +3,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { generateKeyFile, readKeyFile, writeKeyFile } from "../../../cluster/files/key-file.ts";
+import { generateKeyFile, readKeyFile, writeKeyFile } from "../../../config/files/key-file.ts";
 import { accepted, reasonOf } from "../reason-of.ts";
 import { temporaryFolder } from "../temporary-folder.ts";
 

@@ -1,10 +1,10 @@
 /** Health, metrics and status over HTTP, asked as probes, Prometheus and browsers ask. */
 import { request } from "node:http";
 import test, { type ExecutionContext } from "ava";
-import { formatHttpAddress, parseHttpAddress } from "../../../cluster/http/address.ts";
 import { requestsPerSecondMax } from "../../../cluster/http/limits.ts";
 import { serveHttp } from "../../../cluster/http/node-routes.ts";
 import type { NodeStatus } from "../../../cluster/status/node-status.ts";
+import { formatHttpAddress, parseHttpAddress } from "../../../config/http-address.ts";
 import { sampleStatus } from "../sample-status.ts";
 
 const facts = { version: "0.1.0", cluster: "abcd" };

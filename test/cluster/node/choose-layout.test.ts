@@ -3,8 +3,8 @@ import { hostname, networkInterfaces } from "node:os";
 import { join } from "node:path";
 import test from "ava";
 import { chooseLayout, type Place, placeOf } from "../../../cluster/node/choose-layout.ts";
-import { nodeDefaults } from "../../../cluster/node-config.ts";
 import { watchLongCommands } from "../../../cluster/threads/long-commands.ts";
+import { nodeDefaults } from "../../../config/node-config.ts";
 import { temporaryFolder } from "../temporary-folder.ts";
 
 const laptop: Place = {

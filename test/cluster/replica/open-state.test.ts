@@ -3,9 +3,9 @@ import { copyFileSync, existsSync, globSync, readFileSync, rmSync, writeFileSync
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import test, { type ExecutionContext } from "ava";
-import { readGenesisFile } from "../../../cluster/files/genesis-file.ts";
 import { openLedgerFile } from "../../../cluster/replica/known-log.ts";
 import { openState } from "../../../cluster/replica/open-state.ts";
+import { readGenesisFile } from "../../../config/files/genesis-file.ts";
 import { headBytes } from "../../../ledger/snapshots/checkpoint-file.ts";
 import { openStore } from "../../../ledger/store/store.ts";
 import { loadEngine } from "../../../pools/engine.ts";

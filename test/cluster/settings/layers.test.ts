@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import test from "ava";
-import { isTable, ownValue, unknownNames, variableOf } from "../../../cluster/settings/layers.ts";
-import { readSettings } from "../../../cluster/settings/read-settings.ts";
+import { isTable, ownValue, unknownNames, variableOf } from "../../../config/settings/layers.ts";
+import { readSettings } from "../../../config/settings/read-settings.ts";
 import { accepted, reasonOf } from "../reason-of.ts";
 import { type Sample, sampleSections } from "./sample-sections.ts";
 

@@ -1,5 +1,5 @@
 import test from "ava";
-import { readSettings } from "../../../cluster/settings/read-settings.ts";
+import { readSettings } from "../../../config/settings/read-settings.ts";
 import { accepted, reasonOf } from "../reason-of.ts";
 import { type Sample, sampleSections } from "./sample-sections.ts";
 

@@ -6,7 +6,7 @@ import {
   type SectionsOf,
   shortName,
   wholeNumber,
-} from "../../../cluster/settings/setting.ts";
+} from "../../../config/settings/setting.ts";
 
 export type Sample = {
   readonly ship: {

@@ -3,10 +3,10 @@ import { chmodSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { inspect } from "node:util";
 import test, { type ExecutionContext } from "ava";
-import { didYouMean } from "../../../cluster/settings/closest-word.ts";
-import { matchesSchema, type Schema } from "../../../cluster/settings/matches-schema.ts";
-import { readTls } from "../../../cluster/settings/tls-setting.ts";
-import { contradictoryTargets, dialUrl, flawOfTls, listenUrl } from "../../../cluster/settings/url-setting.ts";
+import { didYouMean } from "../../../config/settings/closest-word.ts";
+import { matchesSchema, type Schema } from "../../../config/settings/matches-schema.ts";
+import { readTls } from "../../../config/settings/tls-setting.ts";
+import { contradictoryTargets, dialUrl, flawOfTls, listenUrl } from "../../../config/settings/url-setting.ts";
 import { accepted, reasonOf } from "../reason-of.ts";
 import { temporaryFolder } from "../temporary-folder.ts";
 

@@ -2,13 +2,13 @@
 import test from "ava";
 import type { ActorName, Post } from "../../../actors/mailbox.ts";
 import { setUpNode } from "../../../cluster/node/node-setup.ts";
-import { readNodeConfig } from "../../../cluster/node-config.ts";
 import { initCluster } from "../../../cluster/ops/init/init-cluster.ts";
 import { createHistogram, durationsOf, observe } from "../../../cluster/status/histogram.ts";
 import type { NodeSetup } from "../../../cluster/threads/boot.ts";
 import { createCommitTimes, watchCommits } from "../../../cluster/threads/commit-times.ts";
 import { type Crew, startCrew } from "../../../cluster/threads/crew.ts";
 import { createStandstill } from "../../../cluster/threads/standstill.ts";
+import { readNodeConfig } from "../../../config/node-config.ts";
 import type { LogIndex } from "../../../wire/types.ts";
 import { temporaryFolder } from "../temporary-folder.ts";
 

@@ -1,7 +1,7 @@
 /** The ways to pay: through the library, through a gateway's key, and through a gateway with a signer. */
 import { setTimeout as sleep } from "node:timers/promises";
 import * as library from "../../../client/index.ts";
-import { readKeyFile } from "../../../cluster/files/key-file.ts";
+import { readKeyFile } from "../../../config/files/key-file.ts";
 import { opensslEngine } from "../../../pools/openssl.ts";
 import * as sdk from "../../../sdk/index.ts";
 import { seeded } from "../../chaos/seeded.ts";

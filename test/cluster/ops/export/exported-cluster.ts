@@ -4,8 +4,8 @@ import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import type { ExecutionContext } from "ava";
-import type { ClusterLayout } from "../../../../cluster/files/cluster-layout.ts";
 import { initCluster } from "../../../../cluster/ops/init/init-cluster.ts";
+import type { ClusterLayout } from "../../../../config/files/cluster-layout.ts";
 import { accepted } from "../../reason-of.ts";
 import { temporaryFolder } from "../../temporary-folder.ts";
 

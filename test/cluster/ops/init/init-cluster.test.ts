@@ -2,13 +2,13 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { readAdminConfig } from "../../../../cluster/admin-config.ts";
-import { readClientConfig } from "../../../../cluster/client-config.ts";
-import { readGenesisFile } from "../../../../cluster/files/genesis-file.ts";
-import { readAdminIdentity, readNodeIdentity } from "../../../../cluster/identity.ts";
 import { setUpNode } from "../../../../cluster/node/node-setup.ts";
-import { readNodeConfig } from "../../../../cluster/node-config.ts";
 import { initCluster } from "../../../../cluster/ops/init/init-cluster.ts";
+import { readAdminConfig } from "../../../../config/admin-config.ts";
+import { readClientConfig } from "../../../../config/client-config.ts";
+import { readGenesisFile } from "../../../../config/files/genesis-file.ts";
+import { readAdminIdentity, readNodeIdentity } from "../../../../config/identity.ts";
+import { readNodeConfig } from "../../../../config/node-config.ts";
 import { temporaryFolder } from "../../temporary-folder.ts";
 
 async function made(t: ExecutionContext, nodes: number) {

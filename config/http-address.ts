@@ -1,6 +1,6 @@
 /** Where a node answers HTTP: `http://host:port`, or `off`. */
 import { isIPv4 } from "node:net";
-import { formatAddress, parseAddress } from "../../transport/address.ts";
+import { formatAddress, parseAddress } from "../transport/address.ts";
 
 export type HttpAddress = { readonly host: string; readonly port: number };
 

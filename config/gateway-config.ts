@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import type { Checked } from "../wire/types.ts";
 import { unreadable } from "./files/because.ts";
 import { readTextFile } from "./files/text-file.ts";
-import { isLoopback, parseHttpAddress } from "./http/address.ts";
+import { isLoopback, parseHttpAddress } from "./http-address.ts";
 import { juno } from "./juno-command.ts";
 import type { Environment, Overrides } from "./settings/layers.ts";
 import { idMax } from "./settings/node-keys.ts";
