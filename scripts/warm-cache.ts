@@ -10,7 +10,7 @@ const root = new URL("..", import.meta.url);
 // The folder of ava.config.js.
 enableCompileCache(process.env.NODE_COMPILE_CACHE ?? "node_modules/.cache/compiled");
 const files = globSync(
-  "{actors,bench,cli,client,cluster,consensus,gateway,hopper,ledger,pools,sdk,state-machine,test,transport,wire}/**/*.ts",
+  "{actors,bench,cli,client,cluster,config,consensus,gateway,hopper,ledger,pools,sdk,state-machine,test,transport,wire}/**/*.ts",
   {
     cwd: root,
     exclude: ["pools/wasm/**", "gateway/console/**", "**/*.d.ts"],

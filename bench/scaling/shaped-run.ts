@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { floodCommand, runFlood } from "../../client/flood.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
-import type { Layout } from "../../cluster/threads/layout.ts";
+import type { Layout } from "../../config/layouts.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import { createLatencyHistogram, percentileMs, recordMs } from "../harness/hdr.ts";
 import { answerJob } from "../harness/measuring-process.ts";

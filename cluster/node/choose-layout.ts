@@ -1,10 +1,10 @@
 /** Chooses the layout of threads for a node whose configuration says `auto`. */
 import { hostname, networkInterfaces } from "node:os";
 import { isLoopback } from "../../config/http-address.ts";
+import type { Layout } from "../../config/layouts.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { usableProcessors } from "../../config/processors.ts";
 import { parseAddress } from "../../transport/address.ts";
-import type { Layout } from "../threads/layout.ts";
 import { hadLongCommands } from "../threads/long-commands.ts";
 import { measureSyncMs } from "./sync-time.ts";
 

@@ -1,10 +1,10 @@
 /** The status that a node reports on its control socket and over HTTP, as one JSON document. */
 
+import type { Layout } from "../../config/layouts.ts";
 import type { Standing } from "../../consensus/catch-up/catch-up.ts";
 import type { ClientUse } from "../../hopper/run/quota.ts";
 import type { Difference } from "../files/left-file.ts";
 import type { Reached } from "../files/reached.ts";
-import type { Layout } from "../threads/layout.ts";
 
 /** Indices and counts are since the node's start or from its log; times are in milliseconds. */
 export type NodeStatus = {

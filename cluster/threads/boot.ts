@@ -3,12 +3,12 @@ import type { MessagePort } from "node:worker_threads";
 import type { ActorName } from "../../actors/mailbox.ts";
 import type { Port } from "../../actors/runtime/port.ts";
 import type { EdgeStatus } from "../../actors/runtime/shell.ts";
+import type { Layout } from "../../config/layouts.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import type { TlsOptions } from "../../transport/credentials.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import type { ChainPoint, Durable, Write } from "../../wire/durable.ts";
 import type { ConfigurationProof, Digest, LogIndex, NodeId, Origin } from "../../wire/types.ts";
-import type { Layout } from "./layout.ts";
 
 /** A node's setup, resolved and checked. Its actors start from it. Times are in milliseconds. */
 export type NodeSetup = {

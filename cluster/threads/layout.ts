@@ -6,10 +6,7 @@
  * actors work at the same time.
  */
 import type { ActorName } from "../../actors/mailbox.ts";
-
-export type Layout = "single" | "packed" | "spread";
-
-export const layouts: readonly Layout[] = ["single", "packed", "spread"];
+import type { Layout } from "../../config/layouts.ts";
 
 export type ThreadPlan = { readonly name: string; readonly actors: readonly ActorName[] };
 

@@ -1,6 +1,5 @@
 /** The keys of a node's configuration: their types, limits and defaults, and the comment of each in its file. */
 
-import { type Layout, layouts } from "../../cluster/threads/layout.ts";
 import { type EngineName, engineNames } from "../../pools/engine.ts";
 import {
   batchBytesMax,
@@ -11,6 +10,7 @@ import {
   frameBytesMax,
 } from "../../wire/limits.ts";
 import { httpOff, parseHttpAddress } from "../http-address.ts";
+import { type Layout, layouts } from "../layouts.ts";
 import { choice, numberRange, passphraseCommand, path, type SectionsOf, shortName, wholeNumber } from "./setting.ts";
 import { type TlsPaths, tlsSection } from "./tls-setting.ts";
 import { dialUrl, listenUrl } from "./url-setting.ts";

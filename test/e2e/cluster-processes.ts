@@ -11,10 +11,10 @@ import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
-import { layouts } from "../../cluster/threads/layout.ts";
 import { readClientConfig } from "../../config/client-config.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { readClientIdentity } from "../../config/identity.ts";
+import { layouts } from "../../config/layouts.ts";
 import { readTls } from "../../config/settings/tls-setting.ts";
 
 export const junoEntry: string = fileURLToPath(new URL("../../cli/juno.ts", import.meta.url));

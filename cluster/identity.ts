@@ -1,0 +1,2 @@
+/** The pages of released versions import this path. */
+export * from "../config/identity.ts";
