@@ -35,6 +35,7 @@ import { answerQuestion, decodeQuestion } from "./query.ts";
 import { type Applied, outcomeOf } from "./show-outcome.ts";
 import type { Verified } from "./signed-command.ts";
 import { startDemo } from "./start-demo.ts";
+import { typedAnswer } from "./typed-outcome.ts";
 import { writeSuccess } from "./write-success.ts";
 
 export type StateMachineOptions = Members & {
@@ -55,6 +56,8 @@ export type StateMachine = {
    * `verifyCommand` for this payload: it saves time, and changes no outcome.
    */
   readonly apply: (payload: Uint8Array, client: number, index: number, verified?: Verified) => Uint8Array;
+  /** From rules 4 on, the gas that the last outcome names; otherwise 0. It decides where checkpoints are made. */
+  readonly lastGas: () => number;
   /** Other rules decide about commands from now on (see ir/rules.ts). */
   readonly changeRules: (rules: Rules) => void;
   /** Other members and keys are in force from now on. `replaced` are the keys whose owners have signed for a new one. */
@@ -135,6 +138,7 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
   let now = agreedTime(own.clocks, options.faulty);
   let agreed = agreedState(own.states, present.honest);
   let hash: Uint8Array | undefined;
+  let lastGas = 0;
   const needsTime = timeWatcher(modules);
 
   function applyContract(payload: Uint8Array, client: number, index: number, verified?: Verified): Applied {
@@ -152,6 +156,7 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
       now = agreedTime(own.clocks, present.members.faulty);
       agreed = agreedState(own.states, present.honest) ?? agreed;
     }
+    if (contracts.machine.rules.number >= 4) lastGas = gasOf(outcome);
     return outcome;
   }
 
@@ -160,8 +165,10 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
     signersOf: (client) => present.signersOf.get(client) ?? nobody,
     fullestClients: () => fullestClients(contracts.machine, clientsReportedMax),
     now: () => now,
+    lastGas: () => lastGas,
     apply: (payload, client, index, verified) => {
       hash = undefined;
+      lastGas = 0;
       home.openRows.trim();
       setPayer(contracts.machine, client);
       if (isContractCommand(payload)) return bytesOf(contracts, applyContract(payload, client, index, verified));
@@ -177,6 +184,7 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
     },
     changeMembers: (next, replaced) => {
       hash = undefined;
+      lastGas = 0;
       setPayer(contracts.machine, undefined);
       for (const keys of replaced) replaceKey(contracts.machine, keys, now, present.retired);
       forgetValidators(own, present.members, next, now);
@@ -202,6 +210,10 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
       return hash;
     },
   };
+}
+
+function gasOf(applied: Applied): number {
+  return "text" in applied ? (typedAnswer({ ok: applied.ok, text: applied.text }).gas ?? 0) : applied.gasUsed;
 }
 
 function bytesOf({ machine }: Contracts, applied: Applied): Uint8Array {

@@ -30,6 +30,8 @@ export type StateMachine = {
   readonly renumbered?: () => readonly ClientId[];
   /** True under rules that bound the kept results and the distance of checkpoints. Default: false. */
   readonly boundsStorage?: () => boolean;
+  /** The gas of the command that was applied last, under rules that space checkpoints by it. Default: 0. */
+  readonly lastGas?: () => number;
   /** Why commands of clients are refused now; "" if they are not, as by default. */
   readonly readOnly?: () => string;
   /**

@@ -8,7 +8,7 @@ import type { ClientId, Digest, LogIndex, RequestId } from "../../wire/types.ts"
 import { tally } from "../mailbox.ts";
 import { answerDue } from "./answer-queries.ts";
 import type { State } from "./applier-state.ts";
-import { keepPace } from "./checkpoints.ts";
+import { isCheckpointDue, keepPace } from "./checkpoints.ts";
 import { startCheckpoint, startHash } from "./encode-state.ts";
 import { expireResults, expiryEntries } from "./expire-results.ts";
 import { keepReport } from "./reported-states.ts";
@@ -25,12 +25,12 @@ export function applySegment(state: State, segment: Segment): void {
   if (first !== state.appliedIndex + 1) throw new Error(`entry ${first} does not follow on ${state.appliedIndex}`);
   const verified = state.io.verifiedIn?.(entries);
   for (const last = lastOf(segment); state.appliedIndex < last; ) {
-    const index = nextStop(state, last);
-    applyUpTo(state, segment, index, verified);
+    applyUpTo(state, segment, nextStop(state, last), verified);
+    const index = state.appliedIndex;
     if (index % expiryEntries === 0 && state.io.machine.boundsStorage?.()) expireResults(state.clients, index);
     if (index === state.queries.next) answerDue(state, index);
     keepPace(state.checkpoints, index);
-    if (index === state.checkpoints.next) startCheckpoint(state, index, digestAt(hashes, index - first));
+    if (isCheckpointDue(state.checkpoints, index)) startCheckpoint(state, index, digestAt(hashes, index - first));
     if (index === state.hashes.next) startHash(state);
   }
 }
@@ -44,12 +44,18 @@ function nextStop({ appliedIndex, queries, checkpoints, hashes }: State, last: L
   return stop as LogIndex;
 }
 
+/** The most gas between two looks at the checkpoint in progress: that of one expensive command. */
+const gasPerStop = 10_000_000;
+
+/** Stops earlier after an entry whose gas may make a checkpoint, or a piece of one, due. */
 function applyUpTo(
   state: State,
   { first, entries }: Segment,
   last: LogIndex,
   verified?: readonly (string | undefined)[],
 ): void {
+  const { checkpoints } = state;
+  const gasMax = Math.min(checkpoints.gasDue, checkpoints.gas + gasPerStop);
   let applied = 0;
   // Neighbouring entries are mostly of one client.
   let lastId: ClientId | undefined;
@@ -70,6 +76,7 @@ function applyUpTo(
         mark(client.window, request);
         const outcome = state.io.machine.apply(payloadAt(entries, row), id, index, verified?.[row]);
         addResult(client.results, request, tagAt(entries.leaves, row * 32), index, outcome);
+        checkpoints.gas += state.io.machine.lastGas?.() ?? 0;
         applied++;
         if (id >= validatorClientsFrom) keepReport(state.reports, id, entries, row);
         break;
@@ -88,6 +95,7 @@ function applyUpTo(
       client = undefined;
     }
     state.appliedIndex = index;
+    if (checkpoints.gas >= gasMax) break;
   }
   if (applied > 0) tally(state.counters, "applied", applied);
 }

@@ -4,7 +4,8 @@
  *
  * Encoding a large state takes seconds. So the state is frozen, and encoded in pieces while commands are applied: a
  * few pieces when no mail waits, and for each entry at least enough to complete the checkpoint before the next
- * one, whose index depends on the size. Source: docs/decisions/0020-checkpoints.md
+ * one, whose index depends on the size. From rules 4 on, a checkpoint is also due after enough gas, so that a start never
+ * replays expensive commands for long. Source: docs/decisions/0020-checkpoints.md
  */
 import { type LogIndex, textOfBytes } from "../../wire/types.ts";
 import { type FrozenSnapshot, reportFormat } from "./snapshot.ts";
@@ -49,6 +50,9 @@ export type Checkpoints = {
   shared: Place;
   /** The index of the next checkpoint; while a state is being encoded, its lowest possible index. */
   next: number;
+  /** The gas of the entries since the last checkpoint, and the amount at which the next one is due; a lower bound like `next`. */
+  gas: number;
+  gasDue: number;
   underWay: UnderWay | undefined;
   /** The index of the newest checkpoint while its hash is not known; otherwise 0. */
   hashing: number;
@@ -75,6 +79,12 @@ const bytesPerEntry = 16;
 /** From rules 3 on, the delay ends after this many entries, or when they take about as much room as the state, if that is later. */
 const delayEntriesMax = 100_000;
 const logBytesPerEntry = 256;
+/**
+ * Gas between two checkpoints: about five seconds of work, in which validators can agree on the first one. Each byte of the state
+ * adds a few times the cost of encoding it.
+ */
+export const gasBetweenMin = 1_000_000_000;
+const gasPerByte = 8;
 
 /** `last` is the checkpoint that the applier starts from, with the length of its snapshot. */
 export function createCheckpoints(every: number, last: Place = { index: 0, size: 0 }, isBounded = false): Checkpoints {
@@ -86,6 +96,8 @@ export function createCheckpoints(every: number, last: Place = { index: 0, size:
     encoded: undefined,
     missedAt: 0,
     next: nextAfter({ every, isBounded }, last),
+    gas: 0,
+    gasDue: gasDueAfter(last.size),
     underWay: undefined,
     hashing: 0,
     own: [],
@@ -100,6 +112,15 @@ function nextAfter({ every, isBounded }: Pick<Checkpoints, "every" | "isBounded"
   return index + every + Math.ceil(Math.min(delay, delayMax));
 }
 
+function gasDueAfter(size: number): number {
+  return gasBetweenMin + gasPerByte * size;
+}
+
+/** True if a checkpoint follows the entry at `applied`. To be called after `keepPace`. */
+export function isCheckpointDue({ next, gas, gasDue }: Checkpoints, applied: LogIndex): boolean {
+  return applied === next || gas >= gasDue;
+}
+
 /**
  * For a replica that does not know the validators' interval: takes it from the distance to a checkpoint that it has missed. If validators
  * skipped one in between, the interval is too long, and the next miss corrects it.
@@ -109,13 +130,17 @@ export function alignCheckpoints(checkpoints: Checkpoints, missed: Place, applie
   checkpoints.shared = missed;
   if (every <= 0 || checkpoints.underWay !== undefined) return;
   checkpoints.every = every;
+  // Its count began at another checkpoint than that of the validators.
+  checkpoints.gas = 0;
   const distance = nextAfter(checkpoints, missed) - missed.index;
   checkpoints.next = missed.index + distance * (1 + Math.floor((applied - missed.index) / distance));
 }
 
-/** Starts the checkpoint at `index`, which must be `next`. */
+/** Starts the checkpoint at `index`, which must be due. */
 export function beginCheckpoint(checkpoints: Checkpoints, index: LogIndex, snapshot: FrozenSnapshot, sink: Sink): void {
   checkpoints.next = nextAfter(checkpoints, { index, size: snapshot.bytesMin });
+  checkpoints.gas = 0;
+  checkpoints.gasDue = gasDueAfter(snapshot.bytesMin);
   checkpoints.underWay = { index, snapshot, sink, size: 0, due: index };
   checkpoints.hashing = index;
   setDue(checkpoints, checkpoints.underWay);
@@ -123,7 +148,12 @@ export function beginCheckpoint(checkpoints: Checkpoints, index: LogIndex, snaps
 
 /** Encodes the pieces that are due after the entry at `applied`. */
 export function keepPace(checkpoints: Checkpoints, applied: LogIndex): void {
-  while (checkpoints.underWay !== undefined && applied >= checkpoints.underWay.due) encodePiece(checkpoints);
+  while (checkpoints.underWay !== undefined) {
+    const { underWay, next, gas, gasDue } = checkpoints;
+    const indexByGas = underWay.index + (next - underWay.index) * (gas / gasDue);
+    if (Math.max(applied, indexByGas) < underWay.due) return;
+    encodePiece(checkpoints);
+  }
 }
 
 /** Encodes the next piece of the checkpoint in progress. */
@@ -136,12 +166,14 @@ export function encodePiece(checkpoints: Checkpoints): void {
     sink.write(value);
     underWay.size += value.length;
     checkpoints.next = Math.max(checkpoints.next, nextAfter(checkpoints, underWay));
+    checkpoints.gasDue = Math.max(checkpoints.gasDue, gasDueAfter(underWay.size));
     setDue(checkpoints, underWay);
     return;
   }
   checkpoints.underWay = undefined;
   checkpoints.encoded = { index, size: underWay.size };
   checkpoints.next = nextAfter(checkpoints, underWay);
+  checkpoints.gasDue = gasDueAfter(underWay.size);
   const hash = sink.end(value);
   if (hash !== undefined) addOwnHash(checkpoints, index, hash);
 }

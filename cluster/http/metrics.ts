@@ -157,7 +157,7 @@ function diskMetrics({ counters: { store = {} }, stuck }: NodeStatus): string[] 
       store.keptResultsBytes ?? 0,
     ),
     gauge("juno_checkpoint_bytes", "Size of the last agreed checkpoint.", store.checkpointBytes ?? 0),
-    gauge("juno_next_checkpoint_index", "The log entry of the next checkpoint.", store.nextCheckpointIndex ?? 0),
+    gauge("juno_next_checkpoint_index", "The latest entry of the next checkpoint.", store.nextCheckpointIndex ?? 0),
   ];
 }
 

@@ -1,6 +1,6 @@
 /** Checkpoints of the applier: equal on every node, sufficient for a start, and compared with the agreed state. */
 import test from "ava";
-import type { Checkpoint } from "../../actors/applier/checkpoints.ts";
+import { type Checkpoint, gasBetweenMin } from "../../actors/applier/checkpoints.ts";
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import { decodeSnapshot, type FrozenStateMachine, reportFormat } from "../../actors/applier/snapshot.ts";
 import { describe, type Mail, receive, type State, type StateMachine, start } from "../../actors/applier.ts";
@@ -32,7 +32,7 @@ function summing(from: Uint8Array | undefined, agreed: () => Checkpoint | undefi
   };
 }
 
-function bench(from?: Uint8Array): Bench {
+function bench(from?: Uint8Array, more: Partial<StateMachine> = {}): Bench {
   const kept = new Map<number, Uint8Array>();
   let newest: Uint8Array = new Uint8Array(0);
   const source = from && { length: from.length, read: (at: number, length: number) => from.subarray(at, at + length) };
@@ -40,7 +40,7 @@ function bench(from?: Uint8Array): Bench {
   const one: { agreed: Checkpoint | undefined } = { agreed: undefined };
   const io = {
     ...idleIo,
-    machine: summing(snapshot?.machine, () => one.agreed),
+    machine: { ...summing(snapshot?.machine, () => one.agreed), ...more },
     checkpoint: () => sinkInto((state) => (newest = state)),
     agreed: (index: number) => void kept.set(index, newest),
     diverged: (index: number, isNewest: boolean): never => {
@@ -89,6 +89,29 @@ test("nodes make the same checkpoints however their log was split, and after a r
   t.deepEqual(said(two), said(one));
   t.deepEqual(said(three), said(one));
   t.is(new Set(said(one).map(({ hash }) => hash)).size, 3);
+});
+
+test("expensive entries bring checkpoints closer, at the same indexes on every node and after a start", (t) => {
+  // Encoding takes many pieces, so that its size is still unknown when the gas approaches the limit.
+  const freeze = (): FrozenStateMachine => {
+    const pieces = Array.from({ length: 64 }, () => new Uint8Array(8).fill(1));
+    return { bytesMin: 0, piecesLeft: () => 1, pieces: pieces.values() as FrozenStateMachine["pieces"] };
+  };
+  const expensive = { freeze, lastGas: () => gasBetweenMin / 10 };
+  const [one, two] = [bench(undefined, expensive), bench(undefined, expensive)];
+  apply(one, log(1, 60));
+  for (let index = 1; index <= 60; index++) apply(two, log(index, index));
+  const indexes = (each: Bench) => said(each).map(({ index }) => index);
+  // After the first checkpoint the state's size adds an entry.
+  t.deepEqual(indexes(one), [10, 21, 32, 43, 54]);
+  t.deepEqual(said(two), said(one));
+  const three = bench(undefined, expensive);
+  apply(three, log(1, 21));
+  three.agreed = said(three).at(-1);
+  apply(three, log(22, 22));
+  const restarted = bench(three.kept.get(21), expensive);
+  apply(restarted, log(22, 60));
+  t.deepEqual(indexes(restarted), [32, 43, 54]);
 });
 
 test("a node that starts from a checkpoint continues like one that replayed everything, and still has old results", (t) => {

@@ -3,6 +3,7 @@ import test from "ava";
 import { createNodeStateMachine } from "../../../cluster/replica/node-state-machine.ts";
 import { textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { encodeContractCommand } from "../../../state-machine/contract-command.ts";
 import { decodeOutcome } from "../../../state-machine/outcome-bytes.ts";
 import { encodeChange, type Step } from "../../../wire/change.ts";
 import { changerIdOf, configurationOf } from "../../../wire/configuration.ts";
@@ -35,4 +36,23 @@ test("a change brings other keys and rules, and a restored state continues alike
 
   // An entry that no honest quorum commits.
   t.throws(() => machine.apply(payload, changerIdOf(0), 8), { message: /invalid change at index 8/ });
+});
+
+test("from rules 4 on, the gas of each outcome counts towards the next checkpoint", (t) => {
+  const source = "module probe\n\ncommand twice (n : Nat) = n + n\n";
+  const call = (gasLimit: number) =>
+    encodeContractCommand({ kind: "call", module: "probe", command: "twice", args: ["\x04"], gasLimit, expect: [] });
+  const payloads = [encodeContractCommand({ kind: "publish", path: "probe", source }), call(10_000), call(1)];
+  for (const rules of [3, 4]) {
+    const machine = createNodeStateMachine(cluster, { ...configurationOf(genesis), rules });
+    for (const [i, payload] of payloads.entries()) {
+      const decoded = decodeOutcome(machine.apply(payload, 0, i + 1).slice());
+      const text = decoded.ok ? decoded.outcome.text : "";
+      const named = Number(/for (\d+) gas/.exec(text)?.[1]);
+      t.true(named > 0, text);
+      t.is(machine.lastGas(), rules === 4 ? named : 0, text);
+    }
+    machine.apply(new TextEncoder().encode("CreateAccount a"), 0, 4);
+    t.is(machine.lastGas(), 0);
+  }
 });
