@@ -1,4 +1,4 @@
-/** A progress bar of one line, for people at a terminal; elsewhere it is silent. */
+/** A progress bar of one line, for people at a terminal; elsewhere it is silent, or prints a line now and then. */
 
 /** `process.stderr`, or what looks like it. */
 export type ProgressStream = {
@@ -20,11 +20,17 @@ const drawMs = 100;
 const barColumns = 24;
 const clearLine = "\r\u001b[K";
 
-/** `unit` is the plural of the counted things, `noColor` the environment variable NO_COLOR. */
-export function createProgress(stream: ProgressStream, unit: string, noColor: string | undefined): Progress {
-  if (stream.isTTY !== true) {
-    return { update: () => undefined, say: (line) => stream.write(`${line}\n`), finish: () => undefined };
-  }
+/**
+ * `unit` is the plural of the counted things, `noColor` the environment variable NO_COLOR. Without a terminal, a line is printed every
+ * `lineMs`; by default never.
+ */
+export function createProgress(
+  stream: ProgressStream,
+  unit: string,
+  noColor: string | undefined,
+  lineMs: number = Number.POSITIVE_INFINITY,
+): Progress {
+  if (stream.isTTY !== true) return progressInLines(stream, unit, lineMs);
   const colour = noColor === undefined || noColor === "";
   const startedAt = performance.now();
   let drawnAt = Number.NEGATIVE_INFINITY;
@@ -54,6 +60,19 @@ export function createProgress(stream: ProgressStream, unit: string, noColor: st
     },
     finish: clear,
   };
+}
+
+function progressInLines(stream: ProgressStream, unit: string, lineMs: number): Progress {
+  const say = (line: string): void => void stream.write(`${line}\n`);
+  const startedAt = performance.now();
+  let printedAt = startedAt;
+  const update = (done: number, total: number): void => {
+    const now = performance.now();
+    if (now - printedAt < lineMs) return;
+    printedAt = now;
+    say(progressLine(done, total, unit, (now - startedAt) / 1000));
+  };
+  return { update, say, finish: () => undefined };
 }
 
 /** `[######..................]  25%  250 of 1000 entries, 3100/s`. */

@@ -4,7 +4,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { type Context, fail } from "../../cli/context.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
-import { createProgress, type Progress, progressLine } from "../../cli/progress.ts";
+import { createProgress, type Progress } from "../../cli/progress.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
 import { nodeDefaults } from "../../config/node-config.ts";
 import type { EngineName } from "../../pools/engine.ts";
@@ -109,18 +109,10 @@ export async function openSession(
     },
     bar: (unit, total) => {
       endBar();
-      const bar = createProgress(stderr, unit, env.NO_COLOR);
+      // A log shows no bar, and a measurement may take minutes to print its first line.
+      const bar = createProgress(stderr, unit, env.NO_COLOR, logLineMs);
       progress = bar;
-      const startedAt = performance.now();
-      let printedAt = startedAt;
-      return (done) => {
-        bar.update(done, total);
-        const now = performance.now();
-        // A log shows no bar, and a measurement may take minutes to print its first line.
-        if (stderr.isTTY === true || now - printedAt < logLineMs) return;
-        printedAt = now;
-        stderr.write(`${progressLine(done, total, unit, (now - startedAt) / 1000)}\n`);
-      };
+      return (done) => bar.update(done, total);
     },
     endBar,
     random: createRandom(flags.seed),

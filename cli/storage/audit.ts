@@ -7,21 +7,32 @@ import { findOldCluster } from "../../cluster/ops/recover/old-cluster.ts";
 import { flawOfState } from "../../cluster/replica/check-state.ts";
 import { because } from "../../config/files/because.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
-import { auditFiles, type FilesOptions, type FilesReport } from "../../ledger/audit/audit-files.ts";
+import { usableProcessors } from "../../config/processors.ts";
+import type { FilesOptions, FilesReport } from "../../ledger/audit/audit-files.ts";
 import { auditText } from "../../ledger/audit/audit-text.ts";
-import { loadEngine } from "../../pools/engine.ts";
+import { type EngineName, loadEngine } from "../../pools/engine.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
 import { createProgress } from "../progress.ts";
+import { auditInParallel } from "./parallel-audit.ts";
 
-export type AuditFlags = TrustedGenesis & { readonly output: OutputForm; readonly origin?: readonly string[] };
+export type AuditFlags = TrustedGenesis & {
+  readonly output: OutputForm;
+  readonly origin?: readonly string[];
+  readonly engine: EngineName;
+  readonly threads?: number;
+};
+
+/** Time between two lines of progress where there is no terminal. */
+const progressLineMs = 10_000;
 
 export async function audit(this: Context, flags: AuditFlags, ...paths: string[]): Promise<void> {
-  const ledger = await ledgerToAudit(this, flags, paths);
+  const ledger = await ledgerToAudit(this, flags, paths, flags.engine);
   if (ledger === undefined) return;
-  const progress = createProgress(this.process.stderr, "entries", this.process.env.NO_COLOR);
-  const ofLog = auditFiles({ ...ledger, onProgress: progress.update });
+  const progress = createProgress(this.process.stderr, "entries", this.process.env.NO_COLOR, progressLineMs);
+  const { engine, threads = usableProcessors() } = flags;
+  const ofLog = await auditInParallel({ ...ledger, engine, threads, onProgress: progress.update });
   const report = ofLog.ok ? (badState(ledger) ?? ofLog) : ofLog;
   progress.finish();
   this.process.stdout.write(renderItems(flags.output, [plain(report)], () => auditText(report)));
@@ -62,6 +73,7 @@ export async function ledgerToAudit(
   context: Context,
   flags: TrustedGenesis,
   paths: readonly string[],
+  engine: EngineName = "simd",
 ): Promise<Pick<FilesOptions, "files" | "genesis" | "verify"> | undefined> {
   const founding = readGenesisFile(flags.genesis ?? join(flags.dir, "genesis.json"));
   if (!founding.ok) {
@@ -79,7 +91,7 @@ export async function ledgerToAudit(
       return undefined;
     }
   }
-  const { verify } = await loadEngine("simd");
+  const { verify } = await loadEngine(engine);
   return { files, genesis: founding.value.genesis, verify };
 }
 

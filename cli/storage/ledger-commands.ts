@@ -2,9 +2,20 @@
 
 import { buildCommand, type Command } from "@stricli/core";
 import type { WhichClient } from "../../client/open-client.ts";
+import { engineNames } from "../../pools/engine.ts";
 import type { Context } from "../context.ts";
 import type { SendFlags } from "../contract/send.ts";
-import { clientFlags, dirFlag, genesisFlag, oneArgument, outputFlag, pathOf, textOf, timeoutFlag } from "../flags.ts";
+import {
+  clientFlags,
+  dirFlag,
+  genesisFlag,
+  oneArgument,
+  outputFlag,
+  pathOf,
+  textOf,
+  timeoutFlag,
+  wholeNumberIn,
+} from "../flags.ts";
 import type { AuditFlags } from "./audit.ts";
 import type { VerifyFlags } from "./verify.ts";
 
@@ -62,6 +73,19 @@ export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[],
         optional: true,
         variadic: true,
       },
+      engine: {
+        kind: "enum",
+        values: engineNames,
+        brief: "How signatures are checked: simd checks them in batches; noble, the reference, checks each singly",
+        default: "simd",
+      },
+      threads: {
+        kind: "parsed",
+        parse: wholeNumberIn(1, 256),
+        brief: "Threads that check signatures; one for each processor unless given",
+        placeholder: "count",
+        optional: true,
+      },
       dir: dirFlag,
       output: outputFlag,
     },
@@ -82,6 +106,7 @@ export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[],
       { input: "juno-data/node0/data", brief: "a node's ledger, running or not" },
       { input: "copy.sqlite --genesis genesis.json", brief: "a copy, anywhere" },
       { input: "juno-data/node0/data/*.sqlite", brief: "a ledger with its archives, as one history" },
+      { input: "copy.sqlite --engine noble", brief: "each signature singly, by the reference engine" },
     ],
     fullDescription:
       "Checks every hash, every client's signature and every certificate. Prints the last hash of the log, or the first bad\n" +

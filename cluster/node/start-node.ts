@@ -124,7 +124,7 @@ async function startParts(
   const listening = await controls.receiver.listen(inForce, commitIndex);
   if (!listening.ok) throw new Error(listening.reason);
   await controls.applier.beginStatements();
-  await controls.log.beginPruning();
+  await controls.log.beginUpkeep();
   return listening.value;
 }
 

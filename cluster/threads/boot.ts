@@ -105,7 +105,7 @@ export type Control = {
 };
 
 export type LogControl = Control & {
-  /** Opens and checks the store; the reason is one line. */
+  /** Opens the store, and checks it from the checkpoint on; the reason is one line. */
   open(): Promise<{ ok: true; value: Durable } | { ok: false; reason: string }>;
   /** The newest configuration in the store. */
   inForce(): Promise<InForce>;
@@ -117,8 +117,8 @@ export type LogControl = Control & {
     point: ChainPoint,
     proofs: readonly ConfigurationProof[],
   ): Promise<{ ok: true; value: Durable } | { ok: false; reason: string }>;
-  /** From now on, old entries go to archives. To be called after the replay. */
-  beginPruning(): Promise<void>;
+  /** From now on, old entries are checked, and go to archives. To be called after the replay. */
+  beginUpkeep(): Promise<void>;
   /** Posts committed entries from `from` on to applier and consensus, a bounded number; returns the last index posted. */
   replay(from: LogIndex, to: LogIndex): Promise<LogIndex>;
 };

@@ -14,7 +14,8 @@ import { commandsPerMessageMax } from "../../wire/limits.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import type { Reached } from "../files/reached.ts";
 import { createHistogram, durationsOf, type Histogram, observe } from "../status/histogram.ts";
-import type { Boot, LogControl } from "./boot.ts";
+import type { Boot, LogControl, Note } from "./boot.ts";
+import { loadFromCheckpoint, startHistoryCheck } from "./history-check.ts";
 import { archiveFolderOf, startPruning } from "./pruning.ts";
 
 /**
@@ -55,7 +56,7 @@ function reachedAfter(before: Required<Reached>, { term, commit, base, configure
 export function host({ setup, ports, notes }: Boot): LogControl {
   let store: Store | undefined;
   let state: State | undefined;
-  let stopPruning: (() => Promise<void>) | undefined;
+  let upkeep: readonly (() => Promise<void>)[] = [];
   const syncs = createHistogram(0.0005, 15);
   const behaviour = {
     receive: (mail: Mailbox["log"]) => {
@@ -67,8 +68,8 @@ export function host({ setup, ports, notes }: Boot): LogControl {
   let durable: Required<Reached> = { term: 0, commitIndex: 0, changeIndex: 0 };
   const shell = runShell<"log">({ ports, behaviour, mailboxMax: setup.mailboxMax });
 
-  function loadStore({ load }: Store): ReturnType<Store["load"]> {
-    const loaded = load();
+  function loadStore(opened: Store): ReturnType<Store["load"]> {
+    const loaded = loadFromCheckpoint(setup, opened);
     if (loaded.ok) {
       const { term, origin } = loaded.value;
       const commitIndex = committedPoint(loaded.value)?.index ?? 0;
@@ -111,15 +112,16 @@ export function host({ setup, ports, notes }: Boot): LogControl {
     },
     beginAfter: async (point, proofs) => {
       if (store === undefined) throw new Error("a new base before the store is open");
-      const before = store.load();
+      const before = loadFromCheckpoint(setup, store);
       if (!before.ok) return before;
       archiveAll(store, setup.storeFile, setup.cluster, archiveFolderOf(setup));
       store.write([writeOfSnapshot(before.value, point, proofs)]);
       return loadStore(store);
     },
-    beginPruning: async () => {
-      if (store === undefined) throw new Error("pruning before the store is open");
-      stopPruning = startPruning(setup, store, (note) => notes.postMessage(note));
+    beginUpkeep: async () => {
+      if (store === undefined) throw new Error("upkeep before the store is open");
+      const onNote = (note: Note): void => notes.postMessage(note);
+      upkeep = [startPruning(setup, store, onNote), startHistoryCheck(setup, store, onNote)];
     },
     replay: async (from, to) => {
       if (store === undefined) throw new Error("replay before the store is open");
@@ -138,7 +140,7 @@ export function host({ setup, ports, notes }: Boot): LogControl {
       facts: { ...store?.stats(), log_sync_duration: durationsOf(syncs), durable },
     }),
     stop: async () => {
-      await stopPruning?.();
+      await Promise.all(upkeep.map((stop) => stop()));
       // The last writes of consensus may still be in the mailbox.
       if (state !== undefined) shell.drain();
       shell.close();

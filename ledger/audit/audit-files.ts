@@ -10,7 +10,8 @@ import type { Digest, LogIndex } from "../../wire/types.ts";
 import type { Range } from "../backup/copy-log.ts";
 import { integerOf } from "../sqlite.ts";
 import { readBase } from "../store/base-row.ts";
-import { type AuditOptions, type AuditReport, audit } from "./audit.ts";
+import { allSteps, type Steps } from "../store/check-log.ts";
+import { type AuditOptions, type AuditReport, auditInSteps } from "./audit.ts";
 import { openForAudit } from "./audit-source.ts";
 
 type Sound = Extract<AuditReport, { ok: true }>;
@@ -26,21 +27,30 @@ export type FilesOptions = Omit<AuditOptions, "file" | "after" | "knownChanges">
 };
 
 /** Audits the files in the order of their entries. Numbers in the report are for all of them together. */
-export function auditFiles({ files, ...options }: FilesOptions): FilesReport {
+export function auditFiles(options: FilesOptions): FilesReport {
+  return allSteps(auditFilesInSteps(options));
+}
+
+export function* auditFilesInSteps({ files, ...options }: FilesOptions): Steps<FilesReport> {
   const cluster = clusterIdOf(sha256, options.genesis);
   const [first, ...others] = inOrder(files, cluster);
   if (first === undefined) throw new Error("assert: a file to audit");
-  const begun = auditNext(options, first, { index: originIndexOf(options.genesis), hash: cluster });
-  return others.reduce<FilesReport>((before, file) => {
+  let before = yield* auditNext(options, first, { index: originIndexOf(options.genesis), hash: cluster });
+  for (const file of others) {
     if (!before.ok) return before;
     const known = { index: before.commitIndex as LogIndex, hash: hexToBytes(before.commitHash) as Digest };
-    const next = auditNext({ ...options, knownChanges: before.changes }, file, known);
-    return next.ok ? joined(before, next) : next;
-  }, begun);
+    const next: FilesReport = yield* auditNext({ ...options, knownChanges: before.changes }, file, known);
+    before = next.ok ? joined(before, next) : next;
+  }
+  return before;
 }
 
-function auditNext(options: Omit<AuditOptions, "file" | "after">, file: string, after: ChainPoint): FilesReport {
-  const report = audit({ ...options, file, after });
+function* auditNext(
+  options: Omit<AuditOptions, "file" | "after">,
+  file: string,
+  after: ChainPoint,
+): Steps<FilesReport> {
+  const report = yield* auditInSteps({ ...options, file, after });
   if (!report.ok) return { ...report, file };
   const isMissing = report.first > after.index + 1;
   const missing = { first: (after.index + 1) as LogIndex, last: (report.first - 1) as LogIndex };

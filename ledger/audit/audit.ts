@@ -7,12 +7,12 @@ import { resolve } from "node:path";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { sha256 } from "../../pools/sha256.ts";
 import { flawOfCertificate } from "../../wire/certificate-flaw.ts";
+import { type CommandReader, createCommandReader } from "../../wire/command-reader.ts";
 import { isConfigurationCommand, signersOf } from "../../wire/configuration.ts";
 import type { ChainPoint } from "../../wire/durable.ts";
 import { open } from "../../wire/envelope.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import {
-  type Checked,
   type ClientId,
   type Configuration,
   type Digest,
@@ -22,6 +22,7 @@ import {
   type VerifySignature,
 } from "../../wire/types.ts";
 import { type Database, explain, integerOf } from "../sqlite.ts";
+import { allSteps, type Steps } from "../store/check-log.ts";
 import { checkStore } from "../store/check-store.ts";
 import { allProofs, readConfigurations } from "../store/configuration-rows.ts";
 import { ownerOf } from "../store/schema.ts";
@@ -36,11 +37,26 @@ export type AuditOptions = {
   readonly knownChanges?: readonly AuditedChange[];
   readonly genesis: Genesis;
   readonly verify: VerifySignature;
+  /** Gets the clients' signatures in log order, in place of `verify`. The report then holds only if the caller finds them all valid. */
+  readonly checkLater?: (signature: ClientSignature) => void;
   /** Called for each committed command in log order, after a certificate that covers it was checked. */
   readonly onCommitted?: (command: CommittedCommand) => void;
   /** Called every `progressEntries` entries and at the end. */
   readonly onProgress?: (entries: number, total: number) => void;
 };
+
+/** `reader` has just read `command`, and has the offsets of its signed part and of its signature until the call returns. */
+export type ClientSignature = {
+  readonly file: string;
+  readonly index: number;
+  readonly command: Uint8Array;
+  readonly reader: CommandReader;
+  readonly key: Uint8Array;
+};
+
+export function invalidSignatureOf(client: number): string {
+  return `client ${client}'s signature is not valid`;
+}
 
 export type CommittedCommand = {
   readonly index: number;
@@ -79,12 +95,16 @@ export const progressEntries = 1000;
 
 /** Checks a store's file, or a copy of it with or without its write-ahead log. The store's node may be running. */
 export function audit(options: AuditOptions): AuditReport {
+  return allSteps(auditInSteps(options));
+}
+
+export function* auditInSteps(options: AuditOptions): Steps<AuditReport> {
   const file = resolve(options.file);
   try {
     const source = openForAudit(file);
     if (!source.ok) return { ok: false, index: 0, reason: source.reason };
     try {
-      return auditDatabase(source.value.db, file, options);
+      return yield* auditDatabase(source.value.db, file, options);
     } finally {
       source.value.close();
     }
@@ -93,11 +113,8 @@ export function audit(options: AuditOptions): AuditReport {
   }
 }
 
-function auditDatabase(
-  db: Database,
-  file: string,
-  { genesis, verify, after, knownChanges = [], onCommitted, onProgress }: AuditOptions,
-): AuditReport {
+function* auditDatabase(db: Database, file: string, options: AuditOptions): Steps<AuditReport> {
+  const { genesis, verify, after, knownChanges = [], onCommitted, onProgress } = options;
   // One transaction sees one consistent state, even while a node is writing.
   db.exec("BEGIN");
   const cluster = clusterIdOf(sha256, genesis);
@@ -116,7 +133,8 @@ function auditDatabase(
     for (const one of uncertain) if (one.index <= through) onCommitted?.(one);
     uncertain = [];
   };
-  const checked = checkStore({
+  const reader = createCommandReader(cluster);
+  const checked = yield* checkStore({
     db,
     genesis,
     owner: owner.value,
@@ -124,12 +142,13 @@ function auditDatabase(
     allocate: (bytes) => new Uint8Array(bytes),
     onEntry: ({ index, command, hash, inForce, certificate }) => {
       if (after?.index === index && !sameBytes(after.hash, hash)) return otherHistory;
-      const read = signedCommand(command, cluster, inForce.configuration, verify);
-      if (!read.ok) return read.reason;
-      const { client } = read.value;
+      if (!reader.read(command, 0, command.length)) return flawOfForm(command, cluster);
+      const refusal = flawOfCommand(options, inForce.configuration, { index, command, reader });
+      if (refusal !== undefined) return refusal;
+      const { client } = reader;
       const isNew = index > (after?.index ?? 0);
       if (isNew) counts.set(client, (counts.get(client) ?? 0) + 1);
-      if (isNew && onCommitted !== undefined) uncertain.push({ ...read.value, index });
+      if (isNew && onCommitted !== undefined) uncertain.push(committedCommand(index, command, reader));
       if (index % progressEntries === 0) onProgress?.(index, total);
       if (certificate === undefined) return undefined;
       certificates++;
@@ -179,25 +198,33 @@ function keyOf(configuration: Configuration, client: ClientId): Uint8Array | und
   return keys.get(client);
 }
 
-/** Reads a stored command and checks its client's signature. */
-function signedCommand(
-  command: Uint8Array,
-  cluster: Digest,
-  configuration: Configuration,
-  verify: VerifySignature,
-): Checked<Omit<CommittedCommand, "index">> {
+/** Why stored bytes are no command of this cluster. */
+function flawOfForm(command: Uint8Array, cluster: Digest): string {
   const opened = open(command, cluster);
-  if (!opened.ok) return opened;
-  const { signed, signature, signer, body } = opened.value;
-  if (body.$case !== "command") return { ok: false, reason: `a message of another kind (${body.$case})` };
-  const client = signer as ClientId;
+  return opened.ok ? `a message of another kind (${opened.value.body.$case})` : opened.reason;
+}
+
+/** Checks that a client of this configuration has signed the command, and was allowed to. */
+function flawOfCommand(
+  { file, verify, checkLater }: AuditOptions,
+  configuration: Configuration,
+  { index, command, reader }: Omit<ClientSignature, "file" | "key">,
+): string | undefined {
+  const client = reader.client as ClientId;
   const key = keyOf(configuration, client);
-  if (key === undefined) return { ok: false, reason: `client ${client} ${strangerIn(configuration)}` };
-  if (!verify(signature, signed, key)) return { ok: false, reason: `client ${client}'s signature is not valid` };
-  if (configuration.readOnly !== "" && !isConfigurationCommand(configuration, client))
-    return { ok: false, reason: "a command from the time when the cluster was read-only" };
-  const { request, payload } = body.value;
-  return { ok: true, value: { client, request: request as RequestId, payload } };
+  if (key === undefined) return `client ${client} ${strangerIn(configuration)}`;
+  if (checkLater !== undefined) checkLater({ file, index, command, reader, key });
+  else if (
+    !verify(command.subarray(reader.signatureStart), command.subarray(reader.signedStart, reader.signedEnd), key)
+  )
+    return invalidSignatureOf(client);
+  if (configuration.readOnly === "" || isConfigurationCommand(configuration, client)) return undefined;
+  return "a command from the time when the cluster was read-only";
+}
+
+function committedCommand(index: number, command: Uint8Array, reader: CommandReader): CommittedCommand {
+  const payload = command.subarray(reader.payloadStart, reader.payloadEnd);
+  return { index, client: reader.client as ClientId, request: reader.request as RequestId, payload };
 }
 
 function strangerIn({ index }: Configuration): string {

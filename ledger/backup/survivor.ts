@@ -51,7 +51,7 @@ export function openSurvivor(path: string, genesis: Genesis, verify: VerifySigna
       db,
       node: owner.value.node,
       isStore: kindOf(db) === undefined,
-      durable: durable.value,
+      durable: durable.value.durable,
       configurations: configurations.value,
       log: logRows(db, file, cluster, allocate),
       close,

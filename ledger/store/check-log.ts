@@ -1,7 +1,8 @@
 /** Recomputes the log's hash chain from the stored bytes. Source: docs/internals/consensus.md, The log. */
 
-import { sha256 } from "../../pools/sha256.ts";
-import { chainer, leafHash } from "../../wire/chain.ts";
+import { sha256, sha256Into } from "../../pools/sha256.ts";
+import { chainer } from "../../wire/chain.ts";
+import { leafTag } from "../../wire/domain.ts";
 import { digestAt } from "../../wire/entries.ts";
 import { type Digest, type LogIndex, sameBytes } from "../../wire/types.ts";
 import type { Columns, Database } from "../sqlite.ts";
@@ -27,6 +28,20 @@ type OnRow = (row: SegmentRow, leaves: Uint8Array) => void;
 
 const chain = chainer(sha256);
 
+/** Reused for each leaf: allocating it would take longer than the hash. */
+let preimage = new Uint8Array(0);
+
+/** Writes the `leafHash` of a command at `at`. */
+function hashLeaf(command: Uint8Array, into: Uint8Array, at: number): void {
+  const length = leafTag.length + command.length;
+  if (length > preimage.length) {
+    preimage = new Uint8Array(2 * length);
+    preimage.set(leafTag);
+  }
+  preimage.set(command, leafTag.length);
+  sha256Into(preimage.subarray(0, length), into, at);
+}
+
 /** Checks one row that follows the chain hash `prev`. Returns its leaf hashes, or its first wrong entry. */
 export function checkRow(row: SegmentRow, prev: Digest | undefined, onEntry?: OnEntry): Uint8Array | Flaw {
   const count = countOf(row);
@@ -35,8 +50,8 @@ export function checkRow(row: SegmentRow, prev: Digest | undefined, onEntry?: On
   for (let i = 0; i < count; i++) {
     const index = (row.first + i) as LogIndex;
     const command = storedCommandAt(row, i);
-    const leaf = leafHash(sha256, command);
-    leaves.set(leaf, i * 32);
+    hashLeaf(command, leaves, i * 32);
+    const leaf = digestAt(leaves, i);
     const stored = digestAt(row.hashes, i);
     const term = termAt(row, i);
     if (term === undefined) return { index, reason: "its term is out of range" };
@@ -52,10 +67,43 @@ export function checkRow(row: SegmentRow, prev: Digest | undefined, onEntry?: On
 
 export type LogEnd = { readonly last: LogIndex; readonly head: Digest; readonly bytes: number };
 
-/** Checks the whole log, which begins after `base`. Returns where it ends, or its first wrong index. */
-export function checkLog(db: Database, base: Base, onEntry: OnEntry, onRow?: OnRow): LogEnd | Flaw {
-  let end: LogEnd = { last: base.index, head: base.hash, bytes: base.bytes };
-  for (const columns of rowsInOrder(db)) {
+/** Work that pauses after each row, so that its caller can wait, report progress or give up. It yields the last index checked. */
+export type Steps<Result> = Generator<LogIndex, Result, undefined>;
+
+export function allSteps<Result>(steps: Steps<Result>): Result {
+  for (;;) {
+    const step = steps.next();
+    if (step.done) return step.value;
+  }
+}
+
+/** The place where a check of the whole log starts. */
+export function endOfBase({ index, hash, bytes }: Base): LogEnd {
+  return { last: index, head: hash, bytes };
+}
+
+/** The stored end of the row before the one that holds `index`; undefined if there is none, or if it cannot be read. */
+export function endBefore(db: Database, index: number): LogEnd | undefined {
+  const columns = db
+    .prepare(`SELECT ${segmentNames} FROM log WHERE first <= ? ORDER BY first DESC LIMIT 1 OFFSET 1`)
+    .get(index);
+  const row = columns && segmentRowOf(columns);
+  return row && { last: row.last, head: headOf(row), bytes: row.bytesBefore + row.commands.length };
+}
+
+export type LogCheck = {
+  /** The entry after which the check starts. */
+  readonly start: LogEnd;
+  /** If true, rows before `start` are damage too. */
+  readonly isWhole: boolean;
+  readonly onEntry: OnEntry;
+  readonly onRow?: OnRow;
+};
+
+/** Checks the log to its end. Returns where it ends, or its first wrong index. */
+export function* checkLog(db: Database, { start, isWhole, onEntry, onRow }: LogCheck): Steps<LogEnd | Flaw> {
+  let end = start;
+  for (const columns of rowsAfter(db, isWhole ? Number.NEGATIVE_INFINITY : start.last)) {
     if (typeof columns === "string") return { index: end.last + 1, reason: `it cannot be read: ${columns}` };
     const row = segmentRowOf(columns);
     if (row === undefined) return { index: end.last + 1, reason: "the columns of its row contradict each other" };
@@ -67,14 +115,15 @@ export function checkLog(db: Database, base: Base, onEntry: OnEntry, onRow?: OnR
     if (!(leaves instanceof Uint8Array)) return leaves;
     onRow?.(row, leaves);
     end = { last: row.last, head: headOf(row), bytes: end.bytes + row.commands.length };
+    yield end.last;
   }
   return end;
 }
 
 /** The rows in log order; if SQLite fails, its error message comes last. */
-function* rowsInOrder(db: Database): Generator<Columns | string, void, undefined> {
+function* rowsAfter(db: Database, index: number): Generator<Columns | string, void, undefined> {
   try {
-    yield* db.prepare(`SELECT ${segmentNames} FROM log ORDER BY first`).iterate();
+    yield* db.prepare(`SELECT ${segmentNames} FROM log WHERE first > ? ORDER BY first`).iterate(index);
   } catch (error) {
     yield error instanceof Error ? error.message : String(error);
   }

@@ -1,4 +1,4 @@
-/** Checks everything in a store's file, when a node starts and for an audit. */
+/** Checks a store's file: all of it for an audit, and from the checkpoint on when a node starts. */
 import { flawOfCertificate } from "../../wire/certificate-flaw.ts";
 import { type InForce, isConfigurationCommand } from "../../wire/configuration.ts";
 import type { Allocate, Segment } from "../../wire/entries.ts";
@@ -8,12 +8,13 @@ import {
   type ClientId,
   type Digest,
   type Genesis,
+  type LogIndex,
   sameBytes,
   type VerifySignature,
 } from "../../wire/types.ts";
 import { type Database, pragma } from "../sqlite.ts";
 import { type Base, readBase } from "./base-row.ts";
-import { checkLog, type Flaw, type LogEnd } from "./check-log.ts";
+import { checkLog, endBefore, endOfBase, type Flaw, type LogEnd, type Steps } from "./check-log.ts";
 import { inForceAt, readConfigurations } from "./configuration-rows.ts";
 import { readDisplaced } from "./displaced-rows.ts";
 import { readEvidence } from "./evidence-rows.ts";
@@ -40,6 +41,8 @@ export type CheckOptions = {
   readonly owner: Owner;
   readonly verify: VerifySignature;
   readonly allocate: Allocate;
+  /** Leaves out the rows and certificates before this entry, and SQLite's own check; check-history.ts makes up for that. */
+  readonly from?: number;
   /** A further check of each entry, in log order. A returned reason ends the check. */
   readonly onEntry?: (entry: CheckedEntry) => string | undefined;
 };
@@ -47,6 +50,8 @@ export type CheckOptions = {
 type CheckedStore = {
   readonly state: State;
   readonly base: Base;
+  /** The entry after which the check began. */
+  readonly start: LogIndex;
   readonly end: LogEnd;
   /** The newest commit certificate. */
   readonly commit: Certificate | undefined;
@@ -58,21 +63,25 @@ type CheckedStore = {
 };
 
 /** Returns the file's content, or its first wrong index and why; the index is 0 if the fault is not in an entry. */
-export function checkStore(options: CheckOptions): CheckedStore | Flaw {
+export function* checkStore(options: CheckOptions): Steps<CheckedStore | Flaw> {
   const { db, owner, verify } = options;
   const base = readBase(db, owner.cluster);
   if (base === undefined) return { index: 0, reason: "the row that says where the log begins is damaged" };
   const read = readConfigurations(db, options.genesis, owner.cluster, verify);
   if (!read.ok) return { index: 0, reason: read.reason };
   const configurations = read.value;
-  const kept = readCertificates(db);
+  const state = readState(db, owner);
+  const from = Math.min(options.from ?? 0, state?.commitIndex ?? 0);
+  const skipped = from > base.index ? endBefore(db, from) : undefined;
+  const [start, isWhole] = [skipped ?? endOfBase(base), skipped === undefined];
+  const kept = isWhole ? readCertificates(db) : readCertificates(db, start.last + 1);
   const commitIndex = Math.max(base.index, ...kept.keys());
   const tailRows: { row: SegmentRow; leaves: Uint8Array }[] = [];
   const inForce = ascending(configurations);
-  const end = checkLog(
-    db,
-    base,
-    (index, command, hash) => {
+  const end = yield* checkLog(db, {
+    start,
+    isWhole,
+    onEntry: (index, command, hash) => {
       const certificate = kept.get(index);
       if (typeof certificate === "string") return certificate;
       const { now, next } = inForce(index);
@@ -83,20 +92,22 @@ export function checkStore(options: CheckOptions): CheckedStore | Flaw {
       if (certificate !== undefined && !sameBytes(certificate.hash, hash)) return notCommitted;
       return index === commitIndex && !isChange ? flawOfNewest(now, owner, command) : undefined;
     },
-    (row, leaves) => {
+    onRow: (row, leaves) => {
       if (row.last > commitIndex) tailRows.push({ row, leaves });
     },
-  );
+  });
   if ("reason" in end) return end;
   if (commitIndex > end.last) {
     return { index: end.last + 1, reason: `the log ends before it, but is committed up to ${commitIndex}` };
   }
   const commit = kept.get(commitIndex);
-  const state = readState(db, owner);
   if (state === undefined) return { index: 0, reason: "the row with term, vote and lock is damaged" };
   const flaw =
     flawOfEnd(end, state) ??
-    flawOfCommit(kept, commitIndex, state) ??
+    (commitIndex === state.commitIndex
+      ? undefined
+      : { index: state.commitIndex, reason: "its commit certificate is missing" }) ??
+    (isWhole ? flawOfCount(kept.size, state) : undefined) ??
     flawOfProof(configurations, verify, "commit", typeof commit === "string" ? undefined : commit) ??
     flawOfProof(configurations, verify, "replication", state.lock);
   if (flaw !== undefined) return flaw;
@@ -104,11 +115,12 @@ export function checkStore(options: CheckOptions): CheckedStore | Flaw {
   if (!displaced.ok) return { index: 0, reason: `the displaced suffix is damaged: ${displaced.reason}` };
   const evidence = readEvidence(db, state.evidence);
   if (!evidence.ok) return { index: 0, reason: evidence.reason };
-  const verdict = pragma(db, "quick_check(1)");
+  const verdict = isWhole ? pragma(db, "quick_check(1)") : "ok";
   if (verdict !== "ok") return { index: 0, reason: `SQLite finds: ${verdict}` };
   return {
     state,
     base,
+    start: start.last,
     end,
     commit: typeof commit === "string" ? undefined : commit,
     tailRows,
@@ -117,7 +129,7 @@ export function checkStore(options: CheckOptions): CheckedStore | Flaw {
   };
 }
 
-const notCommitted = "the log up to here is not the one that the validators committed";
+export const notCommitted = "the log up to here is not the one that the validators committed";
 
 /** For indexes that never go down: the configuration at an index, and the one after it. */
 function ascending(configurations: readonly InForce[]): (index: number) => { now: InForce; next: InForce | undefined } {
@@ -144,11 +156,9 @@ function flawOfEnd(end: LogEnd, state: State): Flaw | undefined {
   return end.bytes === state.bytes ? undefined : { index: 0, reason: "the byte count of the log is wrong" };
 }
 
-function flawOfCommit(kept: ReadonlyMap<number, unknown>, commitIndex: number, state: State): Flaw | undefined {
-  if (commitIndex !== state.commitIndex)
-    return { index: state.commitIndex, reason: "its commit certificate is missing" };
-  if (kept.size === state.certificates) return undefined;
-  return { index: 0, reason: `${kept.size} of ${state.certificates} commit certificates are there` };
+export function flawOfCount(certificates: number, state: State): Flaw | undefined {
+  if (certificates === state.certificates) return undefined;
+  return { index: 0, reason: `${certificates} of ${state.certificates} commit certificates are there` };
 }
 
 function flawOfProof(

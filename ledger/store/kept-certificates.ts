@@ -31,8 +31,11 @@ export type KeptCertificates = {
   readonly at: (index: LogIndex) => Certificate | undefined;
 };
 
-/** `changedAt` returns the index of the newest change of the configuration, whose certificate is never deleted. */
-export function keptCertificates(db: Database, changedAt: () => LogIndex): KeptCertificates {
+/**
+ * `changedAt` returns the index of the newest change of the configuration, whose certificate is never deleted. `stored` is the
+ * number of certificates in the table.
+ */
+export function keptCertificates(db: Database, changedAt: () => LogIndex, stored: number): KeptCertificates {
   const insert = db.prepare("INSERT OR REPLACE INTO certificate VALUES (?, ?, ?)");
   const remove = db.prepare("DELETE FROM certificate WHERE commit_index = ?");
   const newestTwo = db.prepare("SELECT commit_index FROM certificate ORDER BY commit_index DESC LIMIT 2");
@@ -40,10 +43,9 @@ export function keptCertificates(db: Database, changedAt: () => LogIndex): KeptC
     "SELECT commit_index FROM certificate WHERE commit_index BETWEEN ? AND ? ORDER BY commit_index DESC",
   );
   const next = db.prepare("SELECT commit_index FROM certificate WHERE commit_index >= ? ORDER BY commit_index LIMIT 1");
-  const count = db.prepare("SELECT count(*) AS commit_index FROM certificate");
   const removeUpTo = db.prepare("DELETE FROM certificate WHERE commit_index <= ?");
   const select = db.prepare("SELECT certificate FROM certificate WHERE commit_index = ?");
-  let kept = indexesOf(count)[0] ?? 0;
+  let kept = stored;
   /** The last two indexes in the table. They stay correct, since a store never writes again after a failure. */
   let [newest, before] = indexesOf(newestTwo);
   /** Bytes of all commands up to the index `before`. */
@@ -74,8 +76,7 @@ export function keptCertificates(db: Database, changedAt: () => LogIndex): KeptC
       return kept;
     },
     dropUpTo: (index) => {
-      removeUpTo.run(index);
-      kept = indexesOf(count)[0] ?? 0;
+      kept -= Number(removeUpTo.run(index).changes);
       [newest, before] = indexesOf(newestTwo);
       bytesBefore = undefined;
       return kept;
@@ -90,10 +91,16 @@ function indexesOf(statement: Statement, ...parameters: number[]): LogIndex[] {
   return statement.all(...parameters).map((row) => (integerOf(row.commit_index) ?? 0) as LogIndex);
 }
 
-/** All stored certificates by index; a text in place of a damaged one. */
-export function readCertificates(db: Database): Map<number, Certificate | string> {
+/** The stored certificates in [from, to] by index; a text in place of a damaged one. */
+export function readCertificates(
+  db: Database,
+  from: number = Number.NEGATIVE_INFINITY,
+  to: number = Number.POSITIVE_INFINITY,
+): Map<number, Certificate | string> {
   const kept = new Map<number, Certificate | string>();
-  for (const row of db.prepare("SELECT * FROM certificate ORDER BY commit_index").all()) {
+  for (const row of db
+    .prepare("SELECT * FROM certificate WHERE commit_index BETWEEN ? AND ? ORDER BY commit_index")
+    .all(from, to)) {
     const index = integerOf(row.commit_index) ?? 0;
     const bytes = bytesOf(row.certificate) ?? new Uint8Array();
     const certificate = certificateOf(bytes);

@@ -2,15 +2,19 @@
 import type { Durable } from "../../wire/durable.ts";
 import type { Segment } from "../../wire/entries.ts";
 import type { Checked, LogIndex } from "../../wire/types.ts";
+import { allSteps } from "./check-log.ts";
 import { type CheckOptions, checkStore } from "./check-store.ts";
 import { inForceAt } from "./configuration-rows.ts";
 import { sliced } from "./log-rows.ts";
 import { segmentOf } from "./segment-row.ts";
 
+/** `uncheckedUpTo` is the last entry that the check has left out; 0 if it has covered the whole file. */
+export type Loaded = { readonly durable: Durable; readonly uncheckedUpTo: number };
+
 /**
  * Returns the durable state. A refusal names the first wrong index if the log is damaged. Damaged content never throws.
  */
-export function loadDurable(options: CheckOptions): Checked<Durable> {
+export function loadDurable(options: CheckOptions): Checked<Loaded> {
   try {
     return checkedDurable(options);
   } catch (error) {
@@ -19,8 +23,8 @@ export function loadDurable(options: CheckOptions): Checked<Durable> {
   }
 }
 
-function checkedDurable(options: CheckOptions): Checked<Durable> {
-  const checked = checkStore(options);
+function checkedDurable(options: CheckOptions): Checked<Loaded> {
+  const checked = allSteps(checkStore(options));
   if ("reason" in checked) {
     const { index, reason } = checked;
     return { ok: false, reason: index === 0 ? reason : `index ${index}: ${reason}` };
@@ -36,5 +40,6 @@ function checkedDurable(options: CheckOptions): Checked<Durable> {
   const { term, vote, lock, acknowledged } = state;
   const { index, hash } = base;
   const from = index === 0 ? {} : { base: { index, hash } };
-  return { ok: true, value: { ...inForce, term, vote, lock, acknowledged, commit, ...from, tail, displaced } };
+  const durable = { ...inForce, term, vote, lock, acknowledged, commit, ...from, tail, displaced };
+  return { ok: true, value: { durable, uncheckedUpTo: checked.start > index ? checked.start : 0 } };
 }

@@ -1,15 +1,24 @@
 /**
  * Reads committed entries of a store that a running node is writing, through a read-only connection of its own.
  *
- * Each call is one short transaction: a long one would keep the write-ahead log from shrinking. Hashes are not computed
- * again, since the recipients of the entries do that.
+ * Each call is one short transaction: a long one would keep the write-ahead log from shrinking. Rows from before this
+ * reader's start are checked, since the node may not have checked them yet. The recipients check all entries in any case.
  */
 import { digestAt } from "../../wire/entries.ts";
 import type { Certificate, ConfigurationProof, Digest, Entry, LogIndex } from "../../wire/types.ts";
-import { inTransaction, integerOf, openDatabase, type Statement } from "../sqlite.ts";
+import { inTransaction, integerOf, openDatabase, restoreAdvice, type Statement } from "../sqlite.ts";
 import { readBase } from "./base-row.ts";
+import { checkRow } from "./check-log.ts";
 import { newestChange, nextChange, readProofs } from "./configuration-rows.ts";
-import { countOf, type SegmentRow, segmentNames, segmentRowOf, storedCommandAt, termAt } from "./segment-row.ts";
+import {
+  countOf,
+  headOf,
+  type SegmentRow,
+  segmentNames,
+  segmentRowOf,
+  storedCommandAt,
+  termAt,
+} from "./segment-row.ts";
 import { certificateOf } from "./state-row.ts";
 
 /** Committed entries that follow each other, and a certificate for the last one or a later one. */
@@ -54,6 +63,7 @@ export function openLogReader(file: string, cluster: Digest): LogReader {
   // After a snapshot transfer, the store has no certificate yet.
   const commitIndex = (): LogIndex =>
     (integerOf(statements.newest.get()?.newest) ?? readBase(db, cluster)?.index ?? 0) as LogIndex;
+  const oldUpTo = commitIndex();
   return {
     commitIndex,
     read: (from, entriesMax, bytesMax) =>
@@ -64,7 +74,16 @@ export function openLogReader(file: string, cluster: Digest): LogReader {
         if (base === undefined || from <= base.index || from > newest) return undefined;
         // Who checks the certificate needs the configuration of all entries before it.
         const last = Math.min(newest, from + entriesMax - 1, nextChange(db, from) ?? newest) as LogIndex;
-        const entries = entriesFrom(statements, from, last, bytesMax);
+        let prev: Digest | undefined;
+        const check = (row: SegmentRow): void => {
+          if (row.first > oldUpTo) return;
+          prev ??= row.first - 1 === base.index ? base.hash : hashBefore(statements.rowAt, row.first);
+          const flaw = checkRow(row, prev);
+          if ("reason" in flaw)
+            throw new Error(`${file} is damaged at index ${flaw.index}: ${flaw.reason}; ${restoreAdvice}`);
+          prev = headOf(row);
+        };
+        const entries = entriesFrom(statements, { from, last, bytesMax }, check);
         return upToCertificate(statements, from, entries, from - 1 === base.index ? base.hash : undefined);
       }),
     changesAbove: (from, bytesMax) =>
@@ -73,11 +92,18 @@ export function openLogReader(file: string, cluster: Digest): LogReader {
   };
 }
 
-/** Entries from `from` to `last`, or fewer because of their size. */
-function entriesFrom({ rowAt, rowsAfter }: Statements, from: LogIndex, last: LogIndex, bytesMax: number): Entry[] {
+type Wanted = { readonly from: LogIndex; readonly last: LogIndex; readonly bytesMax: number };
+
+/** Entries from `from` to `last`, or fewer because of their size. `check` gets each row in order. */
+function entriesFrom(
+  { rowAt, rowsAfter }: Statements,
+  { from, last, bytesMax }: Wanted,
+  check: (row: SegmentRow) => void,
+): Entry[] {
   const entries: Entry[] = [];
   let bytes = 0;
   const addAll = (row: SegmentRow): boolean => {
+    if (row.first <= last) check(row);
     for (let i = Math.max(0, from - row.first); i < countOf(row); i++) {
       const [term, command] = [termAt(row, i), storedCommandAt(row, i)];
       bytes += command.length;

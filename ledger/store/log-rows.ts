@@ -40,7 +40,8 @@ export type LogRows = {
   readonly hashAt: (index: LogIndex) => Digest | undefined;
   /** Bytes of all commands up to and including `index`; below the base, those up to the base. */
   readonly bytesUpTo: (index: LogIndex) => number;
-  readonly count: () => number;
+  /** Number of rows after an entry. The count is kept, so `index` must be the same in each call. */
+  readonly countAfter: (index: number) => number;
 };
 
 /** A row without its commands and terms. */
@@ -86,7 +87,7 @@ function prepare(db: Database): Statements {
     rowAt: db.prepare(`SELECT ${segmentNames} ${lastUpTo}`),
     placeAt: db.prepare(`SELECT first, last, bytes_before, ends, hashes ${lastUpTo}`),
     range: db.prepare(`SELECT ${segmentNames} FROM log WHERE first BETWEEN ? AND ? ORDER BY first`),
-    count: db.prepare("SELECT count(*) AS count FROM log"),
+    count: db.prepare("SELECT count(*) AS count FROM log WHERE first > ?"),
   };
 }
 
@@ -110,8 +111,8 @@ export function logRows(db: Database, file: string, cluster: Digest, allocate: A
     read: (from, to) => read(log, from, to),
     hashAt: (index) => hashAt(log, index),
     bytesUpTo: (index) => bytesUpTo(log, index),
-    count: () => {
-      log.count ??= integerOf(log.statements.count.get()?.count) ?? 0;
+    countAfter: (index) => {
+      log.count ??= integerOf(log.statements.count.get(index)?.count) ?? 0;
       return log.count;
     },
   };
@@ -178,8 +179,8 @@ function beginAfter(log: Log, { index, hash }: ChainPoint): boolean {
 function truncateAfter(log: Log, index: LogIndex): void {
   const { insert, removeAfter, remove } = log.statements;
   log.recent = [];
-  log.count = undefined;
-  removeAfter.run(index);
+  const { changes } = removeAfter.run(index);
+  if (log.count !== undefined) log.count -= Number(changes);
   const row = rowAt(log, index);
   if (row === undefined || row.last <= index) return;
   remove.run(row.first);

@@ -101,18 +101,25 @@ export function countOf(row: SegmentRow): number {
 
 /** End offset of command i. */
 export function endAt(row: Pick<SegmentRow, "ends">, i: number): number {
-  return viewOf(row.ends).getUint32(i * 4);
+  return uint32At(row.ends, i * 4);
 }
 
 /** The term of command i; undefined if it is 0 or above 2^53-1. */
 export function termAt(row: SegmentRow, i: number): Term | undefined {
-  const term = Number(viewOf(row.terms).getBigUint64(i * 8));
+  const term = uint32At(row.terms, i * 8) * 2 ** 32 + uint32At(row.terms, i * 8 + 4);
   return term >= 1 && Number.isSafeInteger(term) ? (term as Term) : undefined;
 }
 
 /** The bytes of command i; a view. */
 export function storedCommandAt(row: SegmentRow, i: number): Uint8Array {
   return row.commands.subarray(i === 0 ? 0 : endAt(row, i - 1), endAt(row, i));
+}
+
+/** Without a DataView: making one for each entry takes as long as hashing the entry. */
+function uint32At(bytes: Uint8Array, at: number): number {
+  return (
+    (bytes[at] ?? 0) * 2 ** 24 + (((bytes[at + 1] ?? 0) << 16) | ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0))
+  );
 }
 
 function viewOf(bytes: Uint8Array): DataView {

@@ -17,6 +17,7 @@ import { beginWriting, type Database, explain, openDatabase, restoreAdvice } fro
 import { syncFolder } from "../sync-folder.ts";
 import { applyWrite, type Tables } from "./apply-write.ts";
 import { carryOver } from "./carry-over.ts";
+import type { History } from "./check-history.ts";
 import { type CommittedChunk, committedChunk } from "./committed-chunk.ts";
 import { configurationRows, inForceAt, readConfigurations } from "./configuration-rows.ts";
 import { readEvidence } from "./evidence-rows.ts";
@@ -53,6 +54,7 @@ type StoreStats = {
   readonly commandBytes: number;
   /** Size on disk, including the write-ahead log. */
   readonly bytes: number;
+  /** Rows of the log, without those that `load` has left out. */
   readonly segments: number;
   readonly certificates: number;
   readonly displacedSegments: number;
@@ -60,8 +62,13 @@ type StoreStats = {
 };
 
 export type Store = {
-  /** Checks the whole file and returns the state that a node starts from. A refusal names the first wrong index. */
-  readonly load: () => Checked<Durable>;
+  /**
+   * Checks the file and returns the state that a node starts from. A refusal names the first wrong index. With `from`, the rows
+   * before that entry are left out, so that the time does not depend on the length of the log.
+   */
+  readonly load: (from?: number) => Checked<Durable>;
+  /** The entries that `load` has left out, for `checkHistory`; undefined if there are none. */
+  readonly uncheckedHistory: () => History | undefined;
   /**
    * Makes all changes durable in one transaction, or none. Throws one line that names the file and the fix if the disk
    * refuses, and an assertion if a change would take back a promise. The node must then stop: every later write throws
@@ -159,13 +166,14 @@ function storeOf(options: StoreOptions, owner: Owner, db: Database, lock: Lock, 
   const { file, genesis, verify, allocate } = options;
   const log = logRows(db, file, owner.cluster, allocate);
   const configurations = configurationRows(db);
-  const certificates = keptCertificates(db, configurations.newest);
+  const certificates = keptCertificates(db, configurations.newest, loaded.certificates);
   const tables: Tables = { db, log, certificates, configurations, cluster: owner.cluster };
   const begin = db.prepare("BEGIN IMMEDIATE");
   const commit = db.prepare("COMMIT");
   const upsert = db.prepare(stateUpsert);
   const carry = carryOver(db);
   let state = loaded;
+  let uncheckedUpTo = 0;
   let failure: string | undefined;
   let checked: readonly InForce[] | undefined;
 
@@ -204,7 +212,7 @@ function storeOf(options: StoreOptions, owner: Owner, db: Database, lock: Lock, 
       entries: state.lastIndex - log.base().index,
       commandBytes: state.bytes,
       bytes: sizeOf(file) + sizeOf(`${file}-wal`),
-      segments: log.count(),
+      segments: log.countAfter(uncheckedUpTo),
       certificates: state.certificates,
       displacedSegments: state.displaced,
       evidence: state.evidence,
@@ -212,9 +220,15 @@ function storeOf(options: StoreOptions, owner: Owner, db: Database, lock: Lock, 
   }
 
   return {
-    load: () => {
-      const outcome = loadDurable({ db, genesis, owner, verify, allocate });
-      return outcome.ok ? outcome : { ok: false, reason: `${file}: ${outcome.reason}; ${restoreAdvice}` };
+    load: (from = 0) => {
+      const outcome = loadDurable({ db, genesis, owner, verify, allocate, from });
+      if (!outcome.ok) return { ok: false, reason: `${file}: ${outcome.reason}; ${restoreAdvice}` };
+      uncheckedUpTo = outcome.value.uncheckedUpTo;
+      return { ok: true, value: outcome.value.durable };
+    },
+    uncheckedHistory: () => {
+      if (uncheckedUpTo <= log.base().index) return undefined;
+      return { owner, last: uncheckedUpTo, changes: allConfigurations().map(({ origin }) => origin) };
     },
     write,
     prune: (limit) => {

@@ -7,6 +7,7 @@ import type { JunoClient } from "../../client/client.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import { readSnapshotPart } from "../../ledger/snapshots/snapshot-files.ts";
+import { openDatabase } from "../../ledger/sqlite.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
@@ -70,6 +71,29 @@ test("a node starts from the last checkpoint; a node with a different state stop
   const { appliedIndex } = await cluster.agreement();
   const { applied = 0 } = (await cluster.status(3))?.counters.applier ?? {};
   t.true(applied > 0 && applied <= appliedIndex - first, `${applied} of ${appliedIndex} commands applied`);
+
+  // Damage before the checkpoint is found after the start, and the next start is refused until the file is restored.
+  await cluster.end(3, "SIGTERM");
+  const ledger = join(data, "ledger.sqlite");
+  const commandsOfFirstRow = (commands?: Uint8Array): Uint8Array => {
+    using db = openDatabase(ledger, "write");
+    const before = db.prepare("SELECT commands FROM log WHERE first = 1").get()?.commands as Uint8Array;
+    db.prepare("UPDATE log SET commands = ? WHERE first = 1").run(commands ?? before.with(60, (before[60] ?? 0) ^ 1));
+    return before;
+  };
+  const intact = commandsOfFirstRow();
+  for (const found of [
+    /ledger.sqlite is damaged at index 1: the chain hash/,
+    /ledger.sqlite: index 1: the chain hash/,
+  ]) {
+    const damaged = cluster.start(3, every);
+    t.is(await damaged.exited, 1);
+    t.regex(damaged.output, found);
+  }
+  commandsOfFirstRow(intact);
+  cluster.start(3, every);
+  await cluster.agreement();
+  t.false(existsSync(join(data, "damaged")));
 
   // An edited checkpoint is refused. This node then computes another state from the log.
   await cluster.end(3, "SIGKILL");

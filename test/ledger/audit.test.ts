@@ -1,7 +1,9 @@
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { auditInParallel } from "../../cli/storage/parallel-audit.ts";
 import { type AuditReport, audit, progressEntries } from "../../ledger/audit/audit.ts";
+import { auditFiles } from "../../ledger/audit/audit-files.ts";
 import { auditText } from "../../ledger/audit/audit-text.ts";
 import { keyRanges } from "../../ledger/audit/audited-changes.ts";
 import { type Database, openDatabase } from "../../ledger/sqlite.ts";
@@ -107,6 +109,33 @@ test("progress is reported after a fixed number of entries", (t) => {
     [progressEntries, progressEntries + 1],
     [progressEntries + 1, progressEntries + 1],
   ]);
+});
+
+test("on several threads, the report is that of single checks: the first fault counts", async (t) => {
+  const valid = Array.from({ length: 2500 }, (_, i) => command(1, i + 1, Uint8Array.of(1)));
+  const cases: readonly { length: number; forged: readonly number[]; stranger?: number; first?: number }[] = [
+    { length: 2500, forged: [] },
+    { length: 2500, forged: [1100, 2400], stranger: 1200, first: 1100 },
+    { length: 2500, forged: [2500], first: 2500 },
+    { length: 2500, forged: [1300], stranger: 1200, first: 1200 },
+    { length: 100, forged: [7, 9], first: 7 },
+  ];
+  for (const { length, forged, stranger, first } of cases) {
+    const commands = valid.slice(0, length);
+    for (const index of forged) commands[index - 1] = command(1, index, Uint8Array.of(1), true);
+    if (stranger !== undefined) commands[stranger - 1] = command(77, 1, Uint8Array.of(1), true);
+    const segments: Segment[] = [];
+    for (let at = 0; at < length; at += 100) {
+      const before = segments.at(-1);
+      segments.push(
+        chained(at + 1, before ? headOf(before) : cluster, entriesOf(commands.slice(at, at + 100), Array(100).fill(1))),
+      );
+    }
+    const options = { files: [storeWith(t, segments)], genesis, verify };
+    const report = await auditInParallel({ ...options, engine: length > 100 ? "simd" : "noble", threads: 2 });
+    t.is(report.ok ? undefined : report.index, first);
+    t.deepEqual(report, auditFiles(options));
+  }
 });
 
 test("the first altered command is named", (t) => {

@@ -1,0 +1,81 @@
+/**
+ * A start checks the store only from the checkpoint on. A thread checks the older entries afterwards, and damage ends the node, as it
+ * does at any other read. The file `damaged` then has the index, so that the next start refuses the store at once.
+ */
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { extname, join } from "node:path";
+import { Worker } from "node:worker_threads";
+import { because } from "../../config/files/because.ts";
+import { restoreAdvice } from "../../ledger/sqlite.ts";
+import type { Flaw } from "../../ledger/store/check-log.ts";
+import type { Store } from "../../ledger/store/store.ts";
+import { threadMemory } from "../../pools/thread-memory.ts";
+import { keptCheckpoints } from "../replica/checkpoint-files.ts";
+import type { NodeSetup, Note } from "./boot.ts";
+import type { FromHistory, HistoryBoot } from "./history-thread.ts";
+
+type Setup = Pick<NodeSetup, "name" | "dataFolder" | "storeFile">;
+
+/** The node first connects and catches up. */
+const delayMs = 1_000;
+
+/**
+ * Loads the store from the newest checkpoint on. The checkpoint is not proven yet, but nothing depends on that: a replay from an earlier
+ * state checks each row that it reads.
+ */
+export function loadFromCheckpoint({ dataFolder }: Setup, store: Pick<Store, "load">): ReturnType<Store["load"]> {
+  const marker = join(dataFolder, "damaged");
+  const isMarked = existsSync(marker);
+  const damagedAt = isMarked ? Number(readFileSync(marker, "utf8")) || 0 : Number.POSITIVE_INFINITY;
+  const loaded = store.load(Math.min(checkpointIndexIn(dataFolder), damagedAt));
+  if (loaded.ok && isMarked) rmSync(marker);
+  return loaded;
+}
+
+function checkpointIndexIn(dataFolder: string): number {
+  try {
+    return keptCheckpoints(dataFolder)[0] ?? 0;
+  } catch {
+    // The applier reports a checkpoint that cannot be read.
+    return 0;
+  }
+}
+
+/** Returns a function that stops it; to be called before the store is closed. */
+export function startHistoryCheck(
+  setup: Setup,
+  store: Pick<Store, "uncheckedHistory">,
+  onNote: (note: Note) => void,
+): () => Promise<void> {
+  const history = store.uncheckedHistory();
+  if (history === undefined) return async () => undefined;
+  const { name, storeFile } = setup;
+  let worker: Worker | undefined;
+  const timer = setTimeout(() => {
+    worker = new Worker(new URL(`./history-thread${extname(import.meta.filename)}`, import.meta.url), {
+      name: `${name}/history`,
+      workerData: { name, storeFile, history } satisfies HistoryBoot,
+      resourceLimits: threadMemory,
+    });
+    worker.once("message", (end: FromHistory) => {
+      if (end !== "done") stopDamaged(setup, end);
+      onNote({ level: "info", text: "the old entries of the log are intact", facts: { upTo: history.last } });
+    });
+    worker.once("error", (error) => {
+      onNote({ level: "warn", text: `the old entries of the log are not checked: ${because(error)}`, facts: {} });
+    });
+  }, delayMs);
+  return async () => {
+    clearTimeout(timer);
+    await worker?.terminate();
+  };
+}
+
+function stopDamaged({ dataFolder, storeFile }: Setup, { index, reason }: Flaw): never {
+  try {
+    writeFileSync(join(dataFolder, "damaged"), `${index}\n`);
+  } catch {
+    // The next start then finds the damage in the background again.
+  }
+  throw new Error(`${storeFile} is damaged${index === 0 ? "" : ` at index ${index}`}: ${reason}; ${restoreAdvice}`);
+}
