@@ -16,6 +16,7 @@
 import type { VoteKind } from "../consensus/evidence-book.ts";
 import type { BatchVerdict } from "../pools/signature-batch.ts";
 import { modeOfHello } from "../wire/answer-tree.ts";
+import { lengthOfHello } from "../wire/short-answers.ts";
 import { type ClientId, type LogIndex, type NodeId, sameBytes, type Term, textOfBytes } from "../wire/types.ts";
 import type { Configured } from "./configured.ts";
 import { type Post, tally, unreachable } from "./mailbox.ts";
@@ -38,6 +39,8 @@ import {
   createClientConnections,
   forgetConnection,
   modeOf,
+  setAnswerLength,
+  wantsShort,
 } from "./receiver/client-connections.ts";
 import {
   createCommandLane,
@@ -250,7 +253,12 @@ function modeNews({ clients }: State): readonly Post[] {
   clients.changed.clear();
   return changed.map((client) => ({
     to: "sender",
-    mail: { kind: "answerMode", client, mode: modeOf(clients, client) },
+    mail: {
+      kind: "answerMode",
+      client,
+      mode: modeOf(clients, client),
+      ...(wantsShort(clients, client) && { isShort: true }),
+    },
   }));
 }
 
@@ -273,8 +281,10 @@ function release(state: State, { task, verdict }: Verified): readonly Post[] {
   tally(state.counters, "signatures checked", verdict.valid.length);
   for (const { client, node, connection } of hellos) {
     const mode = modeOfHello(node, state.config.self);
-    // A hello to another node is a replay, by someone who wants this client's answers.
+    const length = lengthOfHello(node, state.config.self);
     if (mode !== undefined) addConnection(state.clients, client, connection, mode);
+    else if (length !== undefined) setAnswerLength(state.clients, client, connection, length);
+    // A hello to another node is a replay, by someone who wants this client's answers.
     else tally(state.rejects, "hello to another node");
   }
   for (const { node, ...question } of questions) {

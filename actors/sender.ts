@@ -20,6 +20,7 @@ import { encodeEnvelope, encodeSigned, sealInPlace, type Unsealed } from "../wir
 import { withHints } from "../wire/hints.ts";
 import { entriesBytesMax, frameBytesMax } from "../wire/limits.ts";
 import { responseToSeal } from "../wire/results.ts";
+import { shortResults } from "../wire/short-answers.ts";
 import { digestInput, signatureInput } from "../wire/signature-input.ts";
 import type {
   Body,
@@ -52,7 +53,7 @@ export type Mail =
   /** From receiver: whether a peer wants hints. */
   | { readonly kind: "hints"; readonly node: NodeId; readonly wanted: boolean }
   /** From receiver: which answers a client wants. */
-  | { readonly kind: "answerMode"; readonly client: ClientId; readonly mode: AnswerMode }
+  | { readonly kind: "answerMode"; readonly client: ClientId; readonly mode: AnswerMode; readonly isShort?: true }
   /** From consensus: the leader that this node follows or is. */
   | { readonly kind: "leader"; readonly leader: NodeId | undefined }
   | ({ readonly kind: "results" } & Answers)
@@ -84,6 +85,8 @@ export type State = {
   readonly hinted: Set<NodeId>;
   /** Default: "alone". */
   readonly modes: Map<ClientId, AnswerMode>;
+  /** The clients that get their results without rows and events. */
+  readonly short: Set<ClientId>;
 };
 
 export function start(config: Config, io: Io): State {
@@ -93,6 +96,7 @@ export function start(config: Config, io: Io): State {
     ...noTerm,
     hinted: new Set(),
     modes: new Map(),
+    short: new Set(),
   };
 }
 
@@ -112,6 +116,8 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       return [];
     case "answerMode":
       state.modes.set(mail.client, mail.mode);
+      if (mail.isShort) state.short.add(mail.client);
+      else state.short.delete(mail.client);
       return [];
     case "leader":
       state.leader = mail.leader;
@@ -152,7 +158,9 @@ function answer(state: State, { clients, ends, results, tags }: Answers): Post[]
     const mode = state.modes.get(client) ?? "alone";
     // Clients that send their commands elsewhere learn from the answers who leads.
     if (isBusy && (mode === "spareLeader" || (mode === "spare" && !leading))) continue;
-    const own = results.subarray(ends[at - 1] ?? 0, ends[at]);
+    const whole = results.subarray(ends[at - 1] ?? 0, ends[at]);
+    const own = state.short.has(client) ? shortResults(whole) : whole;
+    if (own !== whole) tally(state.counters, "bytes spared by short answers", whole.length - own.length);
     const unsealed = responseToSeal(cluster, self, client, own, leading, encodeTrailer(state.leader, tags[at] ?? []));
     if (mode === "alone") alone.push([{ client, unsealed }]);
     else together.push({ client, unsealed });

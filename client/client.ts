@@ -90,6 +90,8 @@ export type SendOptions = {
    * function share one call of it. If either throws, the commands are not sent.
    */
   readonly onSigned?: OnSigned;
+  /** The results come without rows and events, which is faster. A receipt still has them. */
+  readonly short?: boolean;
 };
 
 export type FloodOptions = SendOptions & {
@@ -173,7 +175,10 @@ const connectNames: Names = {
   } satisfies Record<keyof ConnectOptions, Fits>,
 };
 const limitNames: Names = { known: Object.fromEntries(Object.keys(limitsDefault).map((name) => [name, number])) };
-const sendNames: Names = { known: { signal: object, onSigned: kinds.function }, guarded: commandGuards };
+const sendNames: Names = {
+  known: { signal: object, onSigned: kinds.function, short: kinds.switch },
+  guarded: commandGuards,
+};
 const floodNames: Names = {
   ...sendNames,
   known: { ...sendNames.known, batched: kinds.switch, onReceipt: kinds.function, onRefusal: kinds.function },
@@ -310,12 +315,16 @@ async function run(
 ): Promise<void> {
   const warnings = checkOptions(options, names);
   const { signal, onSigned } = options ?? {};
+  const isShort = "payloads" in work && Boolean(options?.short);
   const onResult: JobHandlers["onResult"] = ({ request, index, outcome, nodes, firstSentAt }, position) =>
     onReceipt?.(
-      warned({ request, index, outcome, nodes, latencyMs: performance.now() - firstSentAt }, warnings),
+      warned<Receipt>(
+        { request, index, outcome, nodes, latencyMs: performance.now() - firstSentAt, ...(isShort && { short: true }) },
+        warnings,
+      ),
       position,
     );
-  return runJob(session, work, { signal, onSigned, onResult, onRefusal });
+  return runJob(session, isShort ? { ...work, isShort } : work, { signal, onSigned, onResult, onRefusal });
 }
 
 /** A promise for each command of a job. A refusal rejects only its own; an error of the job rejects all that have no end yet. */

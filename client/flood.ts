@@ -35,6 +35,7 @@ export async function runFlood(
   const startedAt = performance.now();
   await client.flood(repeated(floodCommand, count), {
     batched,
+    short: true,
     signal,
     onReceipt: ({ outcome, latencyMs }) => {
       latencies.record(Math.max(1, Math.round(latencyMs * 1000)));

@@ -13,6 +13,8 @@ export type Receipt = Warned & {
   readonly index: LogIndex;
   /** The state machine's answer, as it encodes it. */
   readonly outcome: Uint8Array;
+  /** Present if the outcome was asked for without rows and events. */
+  readonly short?: true | undefined;
   /** The validators that agreed, in the order of their answers. */
   readonly nodes: readonly NodeId[];
   /** Milliseconds from the first send to the agreement. */

@@ -57,6 +57,8 @@ export type Result = TypedOutcome &
     readonly text: string;
     /** Each row that the command changed, before and after. */
     readonly changes: readonly Change[];
+    /** Present with the option `short`: `changes` is empty then, and there are no `rows` and `events`. */
+    readonly short?: true;
     /** The validators that agree. */
     readonly nodes: readonly number[];
   };
@@ -128,7 +130,10 @@ async function clientOf(file: string): Promise<JunoClient> {
   return opened.value.client;
 }
 
-const ofBatch = { signal: kinds.object, onSigned: kinds.function } satisfies Record<keyof SendOptions, Fits>;
+const ofBatch = { signal: kinds.object, onSigned: kinds.function, short: kinds.switch } satisfies Record<
+  keyof SendOptions,
+  Fits
+>;
 const sendNames: Names = { known: { ...ofBatch, receipt: kinds.switch }, guarded: commandGuards };
 const batchNames: Names = { known: ofBatch, guarded: commandGuards, elsewhere: noReceipts };
 
@@ -197,8 +202,9 @@ async function resultsOf(receipts: readonly Promise<Receipt>[]): Promise<Result[
   throw Object.assign(ofAll ?? errorOfJob(errors, [], ends.length), { results: ends });
 }
 
-function resultOf({ request, index, nodes, outcome }: Receipt): Result {
+function resultOf({ request, index, nodes, outcome, short }: Receipt): Result {
   const { ok, text, diff: changes } = showOutcome(outcome);
+  if (short) return { request, index, ok, text, changes, nodes, ...typedAnswer({ ok, text }), short };
   return { request, index, ok, text, changes, nodes, ...typedOutcome({ ok, text, changes }) };
 }
 

@@ -47,7 +47,7 @@ export type JobHandlers = {
 
 /** Payloads to sign, or commands that are signed already. */
 export type Work =
-  | { readonly payloads: Iterable<Uint8Array>; readonly batched: boolean }
+  | { readonly payloads: Iterable<Uint8Array>; readonly batched: boolean; readonly isShort?: boolean }
   | { readonly commands: readonly SignedCommand[] };
 
 type Running = JobHandlers & {
@@ -126,7 +126,9 @@ export function runJob(session: Session, work: Work, handlers: JobHandlers): Pro
   if (session.closeReason !== undefined || signal?.aborted === true)
     return Promise.reject(cancelError(session, handlers, [], false));
   const isSigned = "commands" in work;
-  const job = createJob(isSigned ? [] : work.payloads, !isSigned && work.batched, onSigned !== undefined);
+  const job = isSigned
+    ? createJob([], false, onSigned !== undefined)
+    : createJob(work.payloads, work.batched, onSigned !== undefined, work.isShort);
   const onAbort = (): void => dispatch(session, { kind: "cancel", job });
   const done = Promise.withResolvers<void>();
   session.jobs.set(job, { ...handlers, done, onAbort, refused: [], isBegun: false, thrown: undefined });

@@ -22,7 +22,7 @@ export const ledgerNames: Names = {
   guarded: { key: commandGuards.key ?? "" },
 };
 
-const ofBatch = { signal: object, key: text, interface: object };
+const ofBatch = { signal: object, key: text, interface: object, short: kinds.switch };
 
 export const sendNames: Names = {
   known: { ...ofBatch, receipt: kinds.switch } satisfies Known<SendOptions>,

@@ -17,6 +17,8 @@ export type SendOptions = {
   readonly key?: string | undefined;
   /** Adds `receipt` to the result, for `checkReceipt`. Not for batches. */
   readonly receipt?: boolean;
+  /** The results come without rows and events, which is faster. With a `signer` they are whole, since their signatures are checked. */
+  readonly short?: boolean;
   /** With a signer: your own copy, for the called module and those that `expect` names. Without it, the gateway's is believed. */
   readonly interface?: ModuleInterface | readonly ModuleInterface[];
 };
@@ -28,6 +30,7 @@ export type Sending = {
   readonly isNew: boolean;
   readonly signal: AbortSignal;
   readonly receipt: boolean;
+  readonly short: boolean;
   /** A request of this call may have led to a command. */
   isInDoubt: boolean;
   address: Partial<Pending>;
@@ -39,13 +42,13 @@ const patienceMs = 60_000;
 const pauseMs = 500;
 
 export function beginSending(options: SendOptions = {}): Sending {
-  const { signal = AbortSignal.timeout(patienceMs), key, receipt = false } = options;
+  const { signal = AbortSignal.timeout(patienceMs), key, receipt = false, short = false } = options;
   // Every object would become the same header, and only the first of equal commands would be sent.
   if (typeof key === "function" || (typeof key === "object" && key !== null))
     throw new TypeError("key: expected a text");
   if (key !== undefined && /[^\t -~\x80-\xff]/.test(key))
     throw new TypeError("key: a header cannot carry these characters; use ASCII");
-  return { key: key ?? randomKey(), isNew: key === undefined, signal, receipt, isInDoubt: false, address: {} };
+  return { key: key ?? randomKey(), isNew: key === undefined, signal, receipt, short, isInDoubt: false, address: {} };
 }
 
 export function stillPending({ key, address }: Sending, cause: unknown): StillPending {
@@ -59,10 +62,13 @@ export function sendOnce<T extends object>(
   body: unknown,
   sending: Sending,
 ): Promise<T> {
-  const { key, signal, receipt } = sending;
+  const { key, signal, receipt, short } = sending;
   const options = { method: "POST", headers: { "Idempotency-Key": key }, body, signal } as const;
   return persist(sending, async () => {
-    const response = await gateway.request(`${path}?wait=${waitSeconds}${receipt ? "&receipt=1" : ""}`, options);
+    const response = await gateway.request(
+      `${path}?wait=${waitSeconds}${receipt ? "&receipt=1" : ""}${short ? "&short=1" : ""}`,
+      options,
+    );
     const answer = (await response.json()) as T;
     if (response.status !== 202) return answer;
     sending.address = answer;

@@ -43,6 +43,8 @@ export type Result = {
   readonly cut?: true;
   readonly events?: readonly ContractEvent[];
   readonly rows?: readonly ChangedRow[];
+  /** Rows and events are left out, and `changes` is empty: this request, or the first one with its key, asked for that. */
+  readonly short?: true;
   /** Only from /v1/signed: what these validators signed. */
   readonly answers?: readonly string[];
   /** Only from /v1/signed: the envelope that took effect, if it is an earlier one with this key. */

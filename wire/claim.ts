@@ -31,6 +31,11 @@ export function claimIn({ reader, frame, trailer }: ReadAnswer, row: number, lea
     return refusal === undefined ? undefined : { index, outcome, refusal };
   }
   if (trailer === undefined || tagIn(trailer, row) === tagAt(leaf, 0)) return { index, outcome, refusal: undefined };
+  return voidClaim(leaf);
+}
+
+/** The claim that another command has used this one's number. */
+export function voidClaim(leaf: Digest): Claim {
   return { index: 0 as LogIndex, outcome: encodeRefusal(leaf, "void"), refusal: "void" };
 }
 

@@ -50,7 +50,7 @@ export function putBytes(into: Uint8Array, at: number, tag: number, bytes: Uint8
 export type Cursor = { data: Uint8Array; at: number };
 
 /** Reads a number of at most `max` that ends at or before `end`; -1 if there is none, or not in its shortest form. */
-function readVarint(cursor: Cursor, end: number, max: number): number {
+export function readVarint(cursor: Cursor, end: number, max: number): number {
   const { data } = cursor;
   let value = 0;
   for (let scale = 1; cursor.at < end && scale <= 2 ** 49; scale *= 128) {

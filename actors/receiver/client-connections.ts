@@ -1,5 +1,6 @@
 /** The connections of each client. Its answers go to those on which it sent a HELLO. */
 import { type AnswerMode, answerModes } from "../../wire/answer-tree.ts";
+import type { AnswerLength } from "../../wire/short-answers.ts";
 import type { ClientId } from "../../wire/types.ts";
 import type { Account } from "./accounts.ts";
 
@@ -12,6 +13,8 @@ export type ClientConnections = {
   readonly ofClient: Map<ClientId, readonly number[]>;
   /** The connections that have asked for paths, with their last wish. */
   readonly modes: Map<number, AnswerMode>;
+  /** The connections that have asked for short answers. */
+  readonly short: Set<number>;
   /** The clients whose connections have changed since the sender was told. */
   readonly changed: Set<ClientId>;
 };
@@ -20,11 +23,11 @@ export type ClientConnections = {
 const connectionsPerClientMax = 64;
 
 export function createClientConnections(): ClientConnections {
-  return { known: new Map(), ofClient: new Map(), modes: new Map(), changed: new Set() };
+  return { known: new Map(), ofClient: new Map(), modes: new Map(), short: new Set(), changed: new Set() };
 }
 
 export function addConnection(
-  { known, ofClient, modes, changed }: ClientConnections,
+  { known, ofClient, modes, short, changed }: ClientConnections,
   client: ClientId,
   connection: number,
   mode: AnswerMode,
@@ -34,7 +37,10 @@ export function addConnection(
   const others = (ofClient.get(client) ?? []).filter((one) => one !== connection);
   const oldest = others.length === connectionsPerClientMax ? others.shift() : undefined;
   // A connection may have closed before its HELLO was verified, and then nothing else forgets it.
-  if (oldest !== undefined && !known.has(oldest)) modes.delete(oldest);
+  if (oldest !== undefined && !known.has(oldest)) {
+    modes.delete(oldest);
+    short.delete(oldest);
+  }
   ofClient.set(client, [...others, connection]);
 }
 
@@ -48,10 +54,33 @@ export function modeOf(clients: ClientConnections, client: ClientId): AnswerMode
   return answerModes.find((mode) => modes.includes(mode)) ?? "alone";
 }
 
+/** Counts only on a connection that gets this client's answers. */
+export function setAnswerLength(
+  clients: ClientConnections,
+  client: ClientId,
+  connection: number,
+  length: AnswerLength,
+): void {
+  if (!connectionsOf(clients, client).includes(connection)) return;
+  if (length === "short") clients.short.add(connection);
+  else clients.short.delete(connection);
+  clients.changed.add(client);
+}
+
+/** True if all connections of a client want short answers. */
+export function wantsShort(clients: ClientConnections, client: ClientId): boolean {
+  const connections = connectionsOf(clients, client);
+  return connections.length > 0 && connections.every((one) => clients.short.has(one));
+}
+
 /** Forgets a connection that has ended, for every client on it. */
-export function forgetConnection({ known, ofClient, modes, changed }: ClientConnections, connection: number): void {
+export function forgetConnection(
+  { known, ofClient, modes, short, changed }: ClientConnections,
+  connection: number,
+): void {
   known.delete(connection);
   modes.delete(connection);
+  short.delete(connection);
   for (const [client, connections] of ofClient) {
     if (!connections.includes(connection)) continue;
     changed.add(client);

@@ -35,6 +35,8 @@ export type Job = {
   readonly batched: boolean;
   /** Each signed command is sent only after the host has recorded it. */
   readonly isRecorded: boolean;
+  /** Its results come without rows and events. */
+  readonly isShort: boolean;
   /** Number of payloads that were read. */
   count: number;
   /** Its commands that have not ended. */
@@ -43,8 +45,16 @@ export type Job = {
   readonly unsigned: Command[];
 };
 
-export function createJob(payloads: Iterable<Uint8Array>, batched: boolean, isRecorded: boolean): Job {
-  return { payloads: payloads[Symbol.iterator](), batched, isRecorded, count: 0, open: new Set(), unsigned: [] };
+export function createJob(payloads: Iterable<Uint8Array>, batched: boolean, isRecorded: boolean, isShort = false): Job {
+  return {
+    payloads: payloads[Symbol.iterator](),
+    batched,
+    isRecorded,
+    isShort,
+    count: 0,
+    open: new Set(),
+    unsigned: [],
+  };
 }
 
 /** Reads the job's next payload, if it has one. Throws what the caller's iterator throws. */

@@ -17,6 +17,7 @@ import { splitHints } from "../../wire/hints.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import type { Refusal } from "../../wire/refusal.ts";
 import { createResponseReader, type ResponseReader } from "../../wire/response-reader.ts";
+import { shortClaimIn } from "../../wire/short-answers.ts";
 import { digestInput } from "../../wire/signature-input.ts";
 import {
   type ClientId,
@@ -180,7 +181,7 @@ function addResult(
 ): Agreement | undefined {
   const { hash, keepsAnswers } = matching.config;
   request.leaf ??= leafHash(hash, request.command);
-  const result = claimIn(answer, row, request.leaf);
+  const result = (request.isShort ? shortClaimIn : claimIn)(answer, row, request.leaf);
   if (result === undefined) return undefined;
   const short = result.outcome.length <= keptBytesMax;
   // Short outcomes are kept and compared as they are: cheaper than a hash.

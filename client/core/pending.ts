@@ -30,6 +30,8 @@ export type Claim = {
 export type Request = {
   /** The envelope, kept for sending it again. */
   readonly command: Uint8Array;
+  /** Its result is wanted without rows and events. */
+  readonly isShort: boolean;
   /** Its leaf hash, from the first answer on. */
   leaf: Digest | undefined;
   /** Milliseconds on the caller's clock. */
@@ -80,12 +82,19 @@ export function roomFor(pending: Pending, commandBytes: number): number {
   return Math.max(0, Math.min(byNumber, byBytes));
 }
 
-export function addRequest(pending: Pending, request: RequestId, command: Uint8Array, now: number): void {
+export function addRequest(
+  pending: Pending,
+  request: RequestId,
+  command: Uint8Array,
+  now: number,
+  isShort = false,
+): void {
   if (request <= pending.lastRequest) throw new Error(`request ${request} after ${pending.lastRequest}`);
   pending.lastRequest = request;
   pending.bytes += command.length;
   pending.requests.set(request, {
     command,
+    isShort,
     leaf: undefined,
     firstSentAt: now,
     lastSentAt: now,

@@ -155,7 +155,7 @@ function signChunk(pump: Pump, { identity, numbering }: Signing, job: Job, now: 
     if (pending.requests.size === 0) startSilence(retry, now);
     const request = numberFor(pending, numbering.usedByCommands, numbering.clockMicros());
     const envelope = identity.command(request, command.state.payload);
-    addRequest(pending, request, envelope, now);
+    addRequest(pending, request, envelope, now, job.isShort);
     numbered.set(request, command);
     command.state = { kind: "signed", request, envelope };
     signed.push({ position: command.position, request, envelope });

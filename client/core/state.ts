@@ -5,6 +5,7 @@ import { createFollower, type Follower } from "../../wire/configuration-poll.ts"
 import { faultyMax } from "../../wire/quorum.ts";
 import { signedPrefix } from "../../wire/signed-prefix.ts";
 import type { Configuration, LogIndex, NodeId } from "../../wire/types.ts";
+import { createLengthWish, type LengthWish } from "./answer-length.ts";
 import type { Identity } from "./identity.ts";
 import { createMatching, type Matching, type MatchingConfig } from "./matching.ts";
 import { createNumbering } from "./numbering.ts";
@@ -46,6 +47,7 @@ export type State = {
   readonly retry: Retry;
   readonly preference: Preference;
   readonly spare: SpareNodes;
+  readonly length: LengthWish;
   readonly pump: Pump;
   readonly queries: Queries | undefined;
   readonly poller: Follower | undefined;
@@ -86,6 +88,7 @@ export function createState(config: Config): State {
   return {
     ...{ config, effects, emit, validators, pending, matching, retry, preference },
     spare: createSpareNodes(),
+    length: createLengthWish(),
     pump: createPump({ pending, retry, preference, signing, emit }),
     queries: signing && createQueries({ config: members, numbering: signing.numbering, emit }),
     poller: createPoller(config, emit),

@@ -9,8 +9,10 @@
  */
 import { helloIdOf } from "../../wire/answer-tree.ts";
 import { addNode, askNext, askNode, receiveConfiguration, removeNode } from "../../wire/configuration-poll.ts";
+import { helloIdOfLength } from "../../wire/short-answers.ts";
 import { beginsWith } from "../../wire/signed-prefix.ts";
 import type { NodeId, RequestId } from "../../wire/types.ts";
+import { addJob, updateWish } from "./answer-length.ts";
 import { type Agreement, forgetClaims, matchFrame } from "./matching.ts";
 import { addNumberSource, endNumberingGrace, finishNumbering } from "./numbering.ts";
 import {
@@ -75,9 +77,13 @@ function handle(state: State, event: Event, now: number): void {
       if (queries !== undefined) continueQueries(queries, now);
       return;
     case "start":
+      addJob(state.length, event.job, now);
+      chooseLength(state, now);
       startJob(pump, event.job);
       return;
     case "carry":
+      addJob(state.length, event.job, now);
+      chooseLength(state, now);
       carryCommands(pump, event.job, event.commands, now);
       return;
     case "recorded":
@@ -199,6 +205,7 @@ function onTick(state: State, now: number): void {
     if (pump.signing !== undefined) endNumberingGrace(pump.signing.numbering);
     resumePump(pump, now);
   }
+  chooseLength(state, now);
   showLateRequest(state, now);
   const due = dueRequests(retry, pending, now);
   if (due.silent) chooseAnother(preference);
@@ -230,8 +237,19 @@ function askSpareAgain(state: State, end: SpareEnd, now: number): void {
   }
 }
 
-function greet({ config, emit }: State, node: NodeId): void {
-  emit({ kind: "send", node, frame: config.greeting(node), isRepeat: false });
+function greet(state: State, node: NodeId): void {
+  state.emit({ kind: "send", node, frame: state.config.greeting(node), isRepeat: false });
+  askForLength(state, node);
+}
+
+function chooseLength(state: State, now: number): void {
+  if (updateWish(state.length, state.pump, now))
+    for (const node of state.preference.connected) askForLength(state, node);
+}
+
+function askForLength({ length: { asked }, pump, emit }: State, node: NodeId): void {
+  const frame = asked && pump.signing?.identity.hello(helloIdOfLength(asked, node));
+  if (frame !== undefined) emit({ kind: "send", node, frame, isRepeat: false });
 }
 
 /** Requests under way may have been lost with this validator's last connection, or with its last process. */

@@ -37,6 +37,8 @@ export type Submission = {
   readonly sent: Sent[];
   /** False while it is only in memory, because its caller gave no key. */
   isStored: boolean;
+  /** True if its results are wanted without rows and events. They are then also kept that way. */
+  isShort: boolean;
   /** Number of its commands under way. */
   underWay: number;
   /** Resolves once the last command has its number, or none is under way. */
@@ -76,7 +78,7 @@ export function createCommands(parts: Parts): Commands {
 
 export function createSubmission(key: string, body: Uint8Array, isStored: boolean): Submission {
   const [signed, settled] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  return { key, body, isStored, sent: [], underWay: 0, signed, settled, cancel: new AbortController() };
+  return { key, body, isStored, isShort: false, sent: [], underWay: 0, signed, settled, cancel: new AbortController() };
 }
 
 export function addCommand(submission: Submission, known: Partial<Sent> = {}): Sent {
@@ -133,6 +135,7 @@ async function sign(commands: Commands, all: readonly Sent[], payloads: readonly
   try {
     await commands.client.flood(payloads, {
       batched: payloads.length > 1,
+      short: first.submission.isShort,
       signal: first.submission.cancel.signal,
       onSigned: recorder(commands, all),
       onReceipt: (receipt, position) => end(commands, all[position] ?? first, receipt),

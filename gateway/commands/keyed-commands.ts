@@ -44,6 +44,8 @@ type Request = {
   readonly given: readonly GivenCommand[];
   readonly signal: AbortSignal;
   readonly caller: Caller;
+  /** The caller needs no rows and events. */
+  readonly isShort: boolean;
   /** The Idempotency-Key, with the request's body. */
   readonly keyed?: { readonly key: string; readonly bytes: Uint8Array } | undefined;
 };
@@ -135,6 +137,7 @@ export async function submit(sender: Sender, request: Request): Promise<Submissi
   // No header can contain a line feed.
   const key = caller.keyPrefix + (keyed?.key ?? `\n${randomUUID()}`);
   const submission = known ?? createSubmission(key, body, keyed !== undefined);
+  submission.isShort = request.isShort;
   sendPayloads(commands, submission, payloads.slice(submission.sent.length));
   return submission;
 }

@@ -123,7 +123,7 @@ const queries = {
   signed: `INSERT INTO command (key, position, body, request, envelope) VALUES (?, ?, ?, ?, ?)
     ON CONFLICT (key, position) DO UPDATE SET request = excluded.request, envelope = excluded.envelope, failure = NULL`,
   result:
-    "UPDATE command SET log_index = ?, outcome = ?, nodes = ?, sum = ?, envelope = x'' WHERE key = ? AND position = ?",
+    "UPDATE command SET log_index = ?, outcome = ?, nodes = ?, short = ?, sum = ?, envelope = x'' WHERE key = ? AND position = ?",
   failure: "UPDATE command SET failure = ? WHERE key = ? AND position = ?",
   withEnvelope: "SELECT * FROM command WHERE length(envelope) > 0 ORDER BY request",
   abandon: "UPDATE command SET failure = ?, envelope = x'' WHERE key = ? AND position = ?",
@@ -155,6 +155,8 @@ export function openKeys(folder: string, limits: KeyLimits): Keys {
   // Results that earlier versions wrote have no checksum.
   if (db.prepare("SELECT 1 FROM pragma_table_info('command') WHERE name = 'sum'").get() === undefined)
     db.exec("ALTER TABLE command ADD COLUMN sum INTEGER");
+  if (db.prepare("SELECT 1 FROM pragma_table_info('command') WHERE name = 'short'").get() === undefined)
+    db.exec("ALTER TABLE command ADD COLUMN short INTEGER");
   if (db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'key_note'").get() === undefined)
     db.exec(`BEGIN; ${barrierMigration} COMMIT`);
   const last = db.prepare("SELECT max(ms, coalesce((SELECT max(written_ms) FROM age), 0)) AS ms FROM clock").get();
@@ -216,6 +218,9 @@ function receiptOnDisk({ statements }: Keys, { key, position, request }: KeyedCo
     get nodes() {
       return read().nodes;
     },
+    get short() {
+      return read().short;
+    },
   };
 }
 
@@ -240,9 +245,15 @@ export function queueSigned(
 }
 
 /** Needs no sync: after a crash of the machine the same bytes are sent again, and have the same result. */
-export function queueResult(keys: Keys, key: string, position: number, { index, outcome, nodes }: Receipt): void {
+export function queueResult(
+  keys: Keys,
+  key: string,
+  position: number,
+  { index, outcome, nodes, short }: Receipt,
+): void {
   const result = [index, outcome, nodes.join(" ")];
-  enqueue(keys, key, () => keys.statements.result.run(...result, rowChecksum(key, position, ...result), key, position));
+  const sum = rowChecksum(key, position, ...result, ...(short ? [1] : []));
+  enqueue(keys, key, () => keys.statements.result.run(...result, short ? 1 : null, sum, key, position));
 }
 
 /** With a reason, the command is sent again only if its caller asks again; with null, it is under way. */
@@ -450,6 +461,8 @@ function readRow(row: Columns): KeyedCommand {
   const request = numberOf(row.request) as RequestId;
   const outcome = bytesOf(row.outcome);
   const summed = [row.key, row.position, row.log_index, row.outcome, row.nodes].map((value) => value ?? null);
+  const isShort = (row.short ?? null) !== null;
+  if (isShort) summed.push(row.short ?? null);
   if (outcome !== undefined && row.sum !== null && integerOf(row.sum) !== rowChecksum(...summed)) throw damaged();
   const nodes = (textOf(row.nodes) ?? "").split(" ").flatMap((id) => (id === "" ? [] : [Number(id) as NodeId]));
   return {
@@ -461,7 +474,14 @@ function readRow(row: Columns): KeyedCommand {
     receipt:
       outcome === undefined
         ? undefined
-        : { request, index: numberOf(row.log_index) as LogIndex, outcome, nodes, latencyMs: 0 },
+        : {
+            request,
+            index: numberOf(row.log_index) as LogIndex,
+            outcome,
+            nodes,
+            latencyMs: 0,
+            ...(isShort && { short: true }),
+          },
     failure: textOf(row.failure),
   };
 }

@@ -4,7 +4,9 @@ import { ReadOnly, type Receipt, RequestTaken, StillPending, TooOldToTell } from
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { resultCodeOf } from "../../ledger/sqlite.ts";
 import type { Effect, Problem, Result } from "../../sdk/types.ts";
+import { typedAnswer } from "../../state-machine/typed-outcome.ts";
 import { payloadBytesMax } from "../../wire/limits.ts";
+import { shortOutcome } from "../../wire/short-answers.ts";
 import { eachInSlices, runInSlices } from "../in-slices.ts";
 import { sliceRows, slicesOf, typedInSteps } from "../typed-in-steps.ts";
 import { type ProblemCode, problem } from "./problems.ts";
@@ -62,12 +64,15 @@ export function failureAnswer(failure: Failure, headers: Answer["headers"] = {})
   return problem(code, detailOf(failure), more, headers);
 }
 
+/** The result is short if the caller wants that, or if the first request with its key did. */
 export async function resultOf(
   client: number,
-  { request, index, nodes, outcome }: Omit<Receipt, "latencyMs">,
+  { request, index, nodes, outcome, short }: Omit<Receipt, "latencyMs">,
+  wantsShort = false,
 ): Promise<Result> {
-  const { ok, text, diff: changes } = showOutcome(outcome);
+  const { ok, text, diff: changes } = showOutcome(wantsShort ? shortOutcome(outcome) : outcome);
   const shown = { client, request, index, ok, text, nodes, changes };
+  if (short || wantsShort) return { ...shown, ...typedAnswer({ ok, text }), short: true };
   return { ...shown, ...(await runInSlices(typedInSteps(shown))) };
 }
 

@@ -82,6 +82,10 @@ export function receiptParameter(): z.ZodType<number> {
   return z.int().min(0).max(1).default(0).describe("1: adds `receipt`, which proves the answer offline.");
 }
 
+export function shortParameter(): z.ZodType<number> {
+  return z.int().min(0).max(1).default(0).describe("1: leaves out the rows and events of a result, which is faster.");
+}
+
 const receipt = z
   .custom<Receipt>(isTable)
   .meta({ id: "Receipt", description: "See docs/clients/receipts.md.", type: "object", additionalProperties: true });
@@ -150,6 +154,12 @@ export const resultSchema: z.ZodType<Api.Result> = z
       .describe("The validators that agree; none if the gateway found the result in its copy of the log."),
     changes: z.array(change),
     ...typedOutcome,
+    short: z
+      .literal(true)
+      .exactOptional()
+      .describe(
+        "Rows and events are left out, and `changes` is empty: this request, or the first one with its key, asked for that.",
+      ),
     answers: z.array(base64).exactOptional().describe("Only from /v1/signed: what these validators signed."),
     signed: base64
       .exactOptional()

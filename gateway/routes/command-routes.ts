@@ -32,7 +32,7 @@ import {
 import { keyOf } from "../http/key-of.ts";
 import { problem } from "../http/problems.ts";
 import { type Answer, type Call, json, type RawCall, type Route, route } from "../http/route.ts";
-import { batchResultSchema, commandSchema, receiptParameter, waitParameter } from "../http/schemas.ts";
+import { batchResultSchema, commandSchema, receiptParameter, shortParameter, waitParameter } from "../http/schemas.ts";
 import { withList } from "../http/with-list.ts";
 import { batchCommandsMax, keyCharactersMax, waitDefault } from "../limits.ts";
 import { beforeShowing } from "../replica/fresh-reads.ts";
@@ -58,7 +58,7 @@ export function commandRoutes(parts: Parts): readonly Route[] {
       scope: sendingScopes,
       summary: "Sends a command and waits for its result",
       about: "The result is what f+1 validators agree on.",
-      query: { wait: waitParameter(waitDefault), receipt: receiptParameter() },
+      query: { wait: waitParameter(waitDefault), receipt: receiptParameter(), short: shortParameter() },
       body: {
         about: "The command. One of the demo may also be sent as plain text.",
         schema: commandSchema,
@@ -74,7 +74,7 @@ export function commandRoutes(parts: Parts): readonly Route[] {
       scope: sendingScopes,
       summary: "Sends up to 1,000 commands at once",
       about: "They take effect in their order; each has its own result.",
-      query: { wait: waitParameter(waitDefault) },
+      query: { wait: waitParameter(waitDefault), short: shortParameter() },
       body: {
         about: "The commands, each in one of the forms of /v1/commands.",
         schema: z.object({
@@ -97,7 +97,7 @@ export function commandRoutes(parts: Parts): readonly Route[] {
       scope: resultScopes,
       summary: "The result of a command that was sent before",
       params: { client: z.int().min(0), request: z.int().min(0) },
-      query: { wait: waitParameter(0), receipt: receiptParameter() },
+      query: { wait: waitParameter(0), receipt: receiptParameter(), short: shortParameter() },
       answers: commandAnswers,
       effectIfUnread: () => "unknown",
       handle: async ({ params, query, signal, caller, onIndexes }) => {
@@ -110,8 +110,13 @@ export function commandRoutes(parts: Parts): readonly Route[] {
           });
         if (isUnderWay(sent)) await waitFor(sent.submission.settled.promise, query.wait * 1000, signal);
         onIndexes([sent.receipt?.index]);
-        if (query.receipt === 0 || sent.receipt === undefined) return answerOf(parts, sent);
-        return answerOf(parts, sent, await proveWhenSettled(parts, sent, commands.client.holdNumbers()));
+        if (query.receipt === 0 || sent.receipt === undefined) return answerOf(parts, sent, query.short === 1);
+        return answerOf(
+          parts,
+          sent,
+          query.short === 1,
+          await proveWhenSettled(parts, sent, commands.client.holdNumbers()),
+        );
       },
     }),
   ];
@@ -138,12 +143,19 @@ export async function submitByKey(
   parts: Sender,
   { headers, bytes, signal, caller, onIndexes }: Call,
   given: readonly GivenCommand[],
+  isShort = false,
 ): Promise<Submission | Failure> {
   const key = keyOf(headers);
   if (key === "" || (key?.length ?? 0) > keyCharactersMax)
     return notSent("malformed", `an Idempotency-Key has 1 to ${keyCharactersMax} characters`);
   caller.spend(given.length - 1, true);
-  const started = await submit(parts, { given, signal, caller, keyed: key === undefined ? undefined : { key, bytes } });
+  const started = await submit(parts, {
+    given,
+    signal,
+    caller,
+    isShort,
+    keyed: key === undefined ? undefined : { key, bytes },
+  });
   if ("code" in started) return started;
   const report = (): void => onIndexes(started.sent.map(({ receipt }) => receipt?.index));
   if (started.underWay === 0) report();
@@ -162,17 +174,20 @@ async function refusalOf(parts: Parts, { headers, caller }: Call, failure: Failu
   );
 }
 
-async function sendOne(parts: Parts, call: Call<{ wait: number; receipt: number }, GivenCommand>): Promise<Answer> {
+async function sendOne(
+  parts: Parts,
+  call: Call<{ wait: number; receipt: number; short: number }, GivenCommand>,
+): Promise<Answer> {
   const { commands } = parts;
   using hold = new DisposableStack();
   if (call.query.receipt === 1) hold.use(commands.client.holdNumbers());
-  const started = await submitByKey(parts, call, [call.body]);
+  const started = await submitByKey(parts, call, [call.body], call.query.short === 1);
   if ("code" in started) return refusalOf(parts, call, started);
   const [sent] = started.sent;
   if (sent === undefined) throw new Error("assert: a submission has a command");
   const proving = call.query.receipt === 1 ? proveWhenSettled(parts, sent, hold.move()) : undefined;
   await waitForResults(commands, started, call.query.wait * 1000, call.signal);
-  return answerOf(parts, sent, sent.receipt && (await proving));
+  return answerOf(parts, sent, call.query.short === 1, sent.receipt && (await proving));
 }
 
 /** Goes on if the caller stops waiting: when it asks again, the validators may have forgotten the result. Never rejects. */
@@ -188,9 +203,14 @@ async function proveWhenSettled({ commands, prove }: Parts, sent: Sent, hold: Di
   }).catch((error: unknown) => ({ receipt: null, noReceipt: String(error) }));
 }
 
-async function answerOf({ commands, replica }: Parts, sent: Sent, proven: WithReceipt = {}): Promise<Answer> {
+async function answerOf(
+  { commands, replica }: Parts,
+  sent: Sent,
+  isShort: boolean,
+  proven: WithReceipt = {},
+): Promise<Answer> {
   if (sent.receipt !== undefined) {
-    const answer = await resultAnswer({ ...(await resultOf(commands.client.id, sent.receipt)), ...proven });
+    const answer = await resultAnswer({ ...(await resultOf(commands.client.id, sent.receipt, isShort)), ...proven });
     await beforeShowing(replica, [sent.receipt]);
     return answer;
   }
@@ -199,8 +219,13 @@ async function answerOf({ commands, replica }: Parts, sent: Sent, proven: WithRe
   return sent.failure === undefined ? json(state, 202, headers) : failureAnswer(sent.failure, headers);
 }
 
-async function sendBatch(parts: Parts, call: Call<{ wait: number }>, given: readonly GivenCommand[]): Promise<Answer> {
-  const started = await submitByKey(parts, call, given);
+async function sendBatch(
+  parts: Parts,
+  call: Call<{ wait: number; short: number }>,
+  given: readonly GivenCommand[],
+): Promise<Answer> {
+  const isShort = call.query.short === 1;
+  const started = await submitByKey(parts, call, given, isShort);
   if ("code" in started) {
     const { command, detail } = started;
     const placed = command === undefined ? detail : `command ${command}: ${detail}`;
@@ -210,20 +235,21 @@ async function sendBatch(parts: Parts, call: Call<{ wait: number }>, given: read
   const sent = given.map((_, position) => started.sent[position]);
   const failure = sent.find((one) => one?.failure !== undefined)?.failure;
   if (failure !== undefined && effectOf(started) === "never") return failureAnswer(failure);
-  if (failure !== undefined) return withResults(failureAnswer({ ...failure, effect: "unknown" }), parts, sent);
+  if (failure !== undefined) return withResults(failureAnswer({ ...failure, effect: "unknown" }), parts, sent, isShort);
   const isDone = sent.every((one) => one?.receipt !== undefined);
-  return withResults(json({}, isDone ? 200 : 202), parts, sent);
+  return withResults(json({}, isDone ? 200 : 202), parts, sent, isShort);
 }
 
 async function withResults(
   answer: Answer,
   { commands, replica }: Parts,
   sent: readonly (Sent | undefined)[],
+  isShort = false,
 ): Promise<Answer> {
   const whole = await withList(answer, "results", sent, async (one) =>
     one?.receipt === undefined
       ? JSON.stringify(pendingOf(commands, one))
-      : jsonOfResult(await resultOf(commands.client.id, one.receipt)),
+      : jsonOfResult(await resultOf(commands.client.id, one.receipt, isShort)),
   );
   await beforeShowing(
     replica,

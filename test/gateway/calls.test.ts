@@ -104,6 +104,44 @@ test.serial("values arrive unchanged, results are typed, and `expect` holds, wit
   });
 });
 
+test.serial("short results lack rows and events, which stay in receipts and in the log", async (t) => {
+  const spared = async () => (await cluster.status(0))?.counters.sender?.["bytes spared by short answers"] ?? 0;
+  for (const [number, one] of [client, ledger].entries()) {
+    const call = pay(principal(number), "short");
+    const before = await spared();
+    // A client asks the nodes for short answers only after a second without other commands.
+    await eventually("a short answer", async () => {
+      await one.send(call, { short: true });
+      return (await spared()) > before || undefined;
+    });
+    const options = { short: true, receipt: true, ...(one === ledger && { key: "short" }) };
+    const short = await one.send(call, options);
+    const proven = accepted(checkReceipt(genesis, Object(short.receipt)));
+    t.like(short, {
+      ok: true,
+      short: true,
+      changes: [],
+      rows: undefined,
+      events: undefined,
+      gas: proven.gas,
+      value: proven.value,
+    });
+    t.deepEqual([proven.index, proven.rows?.length, proven.events?.length], [short.index, 2, 1]);
+    if (one === ledger) {
+      t.deepEqual(resultSchema.parse(short), short);
+      t.like((await ledger.entries(short.index, 1, { typed: true }))[0], { rows: proven.rows });
+      t.deepEqual(await ledger.send(call, { key: "short", receipt: true }), short, "a key keeps its first result");
+    }
+    const mixed = await Promise.all([true, false, true, false].map((isShort) => one.send(call, { short: isShort })));
+    t.deepEqual(
+      mixed.map(({ rows }) => rows?.length),
+      [undefined, 2, undefined, 2],
+    );
+    const refused = await t.throwsAsync(one.send(pay(principal(number), "short", 1e9), { short: true }));
+    t.truthy(Object(refused).result.fault.name);
+  }
+});
+
 test.serial("a misplaced or misspelt member is named, and a program's own members are ignored", async (t) => {
   const call = pay(principal(1), "limited", 500);
   for (const [path, body, detail] of [
