@@ -138,9 +138,12 @@ function keep({ waiting, counters, io }: State, question: Question): void {
   }
 }
 
-/** The newest request of each client and kind is kept. */
-export function keyOf({ about, client }: Pick<Question, "about" | "client">): number {
-  return client + 2 ** 32 * ["log", "configuration", "snapshot"].indexOf(about);
+/**
+ * The newest request of each client and kind is kept. A request that waits for new entries is a kind of its own: a new gateway fetches
+ * old entries at the same time.
+ */
+export function keyOf({ about, client, wait }: Pick<Question, "about" | "client" | "wait">): number {
+  return client + 2 ** 32 * (about === "log" && wait > 0 ? 3 : ["log", "configuration", "snapshot"].indexOf(about));
 }
 
 /** Answers only one client, the first whose time has come, so that newer requests are read between two answers. */

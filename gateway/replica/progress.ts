@@ -12,19 +12,39 @@ export function behind(progress: Progress): Answer {
     : problem("internal", detailOfProgress(progress));
 }
 
+/** Replaces an interim replica's 410 for entries that the gateway is still fetching; undefined for any other answer. */
+export function missingHistory(progress: Progress, { status, content }: Answer): Answer | undefined {
+  const { history, committed = null } = progress;
+  if (history === undefined || status !== 410) return undefined;
+  // Another `first` is that of a table's earlier states.
+  const { first = history.first } = JSON.parse(String(content));
+  return first === history.first
+    ? problem("behind", detailOfHistory(history), { applied: history.fetched, committed, first })
+    : undefined;
+}
+
+function detailOfHistory({ first, fetched }: NonNullable<Progress["history"]>): string {
+  return `the state and the entries from ${first} on are here; earlier entries are still being fetched (${Math.min(fetched, first - 1)} of ${first - 1})`;
+}
+
 export function logCheck(progress: Progress): ReadyCheck {
   return { name: "log", ok: !progress.isBehind, detail: detailOfProgress(progress) };
 }
 
-export function progressGauges({ applied, committed = applied, isBehind, stage }: Progress): Gauges {
+export function progressGauges({ applied, committed = applied, isBehind, stage, history }: Progress): Gauges {
   return {
     juno_gateway_applied_index: { help: "The last log entry that this gateway has applied.", samples: [[{}, applied]] },
+    juno_gateway_missing_entries: {
+      help: "The entries before its snapshot that a new gateway cannot serve yet.",
+      samples: [[{}, history === undefined ? 0 : history.first - 1]],
+    },
     ...catchUpGauges({ stage, isBehind, knownIndex: committed }),
   };
 }
 
-export function detailOfProgress({ applied, committed, failure }: Progress): string {
+export function detailOfProgress({ applied, committed, failure, history }: Progress): string {
   if (failure !== undefined) return `the ledger cannot be read here: ${failure}`;
   if (committed === undefined) return `read ${applied} entries; too few validators have answered`;
-  return `read ${applied} of ${Math.max(applied, committed)} entries`;
+  const read = `read ${applied} of ${Math.max(applied, committed)} entries`;
+  return history === undefined ? read : `${read}: ${detailOfHistory(history)}`;
 }

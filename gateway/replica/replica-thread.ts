@@ -4,8 +4,10 @@
  *
  * In    calls by Comlink from replica-link.ts: requests of its routes, commands to encode, searches of the log
  * Out   their results, and the replica's standing whenever that changes
- * Owns  the replica: its state, its files, and its connections to the nodes; the checker's thread
+ * Owns  the replica: its state, its files, and its connections to the nodes; an interim replica; the checker's thread
  */
+
+import { setTimeout as sleep } from "node:timers/promises";
 import { type MessagePort, workerData } from "node:worker_threads";
 import { expose, wrap } from "comlink";
 import type { Answer as Agreed, AskOptions } from "../../client/queries.ts";
@@ -23,9 +25,12 @@ import { nobody } from "../callers/callers.ts";
 import type { Failure } from "../http/command-answers.ts";
 import { type ApiPart, describeRoutes } from "../http/openapi.ts";
 import type { Answer, RawCall, Route, ServedRoute } from "../http/route.ts";
+import { lagMs } from "../limits.ts";
 import { completeReceipt } from "./complete-receipt.ts";
 import { type ContractBody, encodeContractBodies } from "./contract-call.ts";
 import { waitForEntry } from "./fresh-reads.ts";
+import { serveInterim } from "./interim-replica.ts";
+import { missingHistory } from "./progress.ts";
 import type { Progress } from "./replica.ts";
 import { type Found, logSearcher, type SearchLog, type Sought, searchBeforeKey } from "./search-log.ts";
 import { replicaRoutes, type StartedReplica, startReplica } from "./start-replica.ts";
@@ -74,7 +79,11 @@ export type ReplicaService = {
   readonly close: () => Promise<void>;
 };
 
+/** A replica with its routes. */
 type Opened = { readonly replica: StartedReplica; readonly routes: readonly Route[]; readonly searchLog: SearchLog };
+
+/** `by` is the replica that does the job. */
+type Running = { readonly controller: AbortController; readonly by: Opened; isMoved: boolean };
 
 /** The standing can also change without a new entry. */
 const standingMs = 100;
@@ -82,9 +91,13 @@ const standingMs = 100;
 const { port, client, gateway }: ReplicaBoot = workerData;
 const endpoint = endpointOf(port);
 const host = wrap<Host>(endpoint);
-const jobs = new Map<number, AbortController>();
+const jobs = new Map<number, Running>();
 const streams = new Map<number, AsyncIterator<string | Uint8Array>>();
+const stopping = new AbortController();
+const onNote: Host["onNote"] = (level, text) => void host.onNote(level, text);
+/** The replica that answers now: the full one, or an interim one. */
 let current: Opened | undefined;
+let closeReplicas = async (): Promise<void> => undefined;
 let sent = { progress: "", newest: -1 };
 
 function opened(): Opened {
@@ -93,20 +106,50 @@ function opened(): Opened {
 }
 
 async function open(): ReturnType<ReplicaService["open"]> {
-  const started = await startReplica(client, gateway, (level, text) => void host.onNote(level, text));
+  const started = await startReplica(client, gateway, onNote);
   if (!started.ok) return started;
-  const replica = started.value;
+  const full = started.value;
+  const own = withRoutes(full);
+  current = own;
+  setInterval(sendStanding, standingMs);
+  void full.restart.then((reason) => host.onRestart(reason));
+  const interim = serveInterim({
+    full,
+    data: gateway.data,
+    // Its notes would repeat those of the full replica.
+    start: (data) =>
+      startReplica(client, { ...gateway, data, fetchedHistory: () => full.results.last }, () => undefined),
+    serve: (replica) => serve(replica === full ? own : withRoutes(replica)),
+    onNote,
+    signal: stopping.signal,
+  });
+  closeReplicas = () => interim.then(full.close);
+  const heads = own.routes.map(({ method, path, scope }) => ({ method, path, scope }));
+  return { ok: true, value: { routes: heads, progress: full.progress(), newest: full.newest() } };
+}
+
+function withRoutes(replica: StartedReplica): Opened {
   const prover: Prover = {
     query: (question, { signal: _, ...options } = {}) => host.askValidators(question, options),
     completeReceipt: (draft, options) => completeReceipt(replica, draft, options),
   };
-  const routes = replicaRoutes(replica, prover);
-  current = { replica, routes, searchLog: logSearcher(replica, clusterIdOf(sha256, replica.state.genesis)) };
   replica.onNews(sendStanding);
-  setInterval(sendStanding, standingMs);
-  void replica.restart.then((reason) => host.onRestart(reason));
-  const heads = routes.map(({ method, path, scope }) => ({ method, path, scope }));
-  return { ok: true, value: { routes: heads, progress: replica.progress(), newest: replica.newest() } };
+  const searchLog = logSearcher(replica, clusterIdOf(sha256, replica.state.genesis));
+  return { replica, routes: replicaRoutes(replica, prover), searchLog };
+}
+
+/** Jobs only read, so they begin again with the other replica. The streams of an interim one end, and their readers come back. */
+function serve(next: Opened): void {
+  if (stopping.signal.aborted) return;
+  current = next;
+  for (const [id, running] of jobs) {
+    if (running.by === next) continue;
+    if (!streams.has(id)) {
+      running.isMoved ||= !running.controller.signal.aborted;
+      running.controller.abort();
+    } else if (running.by.replica.progress().history !== undefined) abort(id);
+  }
+  sendStanding();
 }
 
 function sendStanding(): void {
@@ -120,27 +163,37 @@ function sendStanding(): void {
   sent = now;
 }
 
-async function runJob<T>({ id, written }: Job, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-  const { replica } = opened();
-  replica.written.index = Math.max(replica.written.index, written);
-  const controller = new AbortController();
-  jobs.set(id, controller);
+async function runJob<T>(job: Job, work: (by: Opened, signal: AbortSignal) => Promise<T>): Promise<T> {
+  const running: Running = { controller: new AbortController(), by: opened(), isMoved: false };
+  const { written } = running.by.replica;
+  written.index = Math.max(written.index, job.written);
+  jobs.set(job.id, running);
   try {
-    return await work(controller.signal);
+    const result = await work(running.by, running.controller.signal);
+    if (!running.isMoved) return result;
+  } catch (error) {
+    if (!running.isMoved) throw error;
   } finally {
-    if (!streams.has(id)) jobs.delete(id);
+    if (!streams.has(job.id)) jobs.delete(job.id);
     // Before the result, so that no probe shows less than an answer has.
     sendStanding();
   }
+  return runJob(job, work);
 }
 
 function answer(job: Job, position: number, call: PostedCall): Promise<PostedAnswer> {
-  return runJob(job, async (signal) => {
-    const route = opened().routes[position];
+  return runJob(job, async ({ replica, routes }, signal) => {
+    const route = routes[position];
     if (route === undefined) throw new Error("assert: the host knows only these routes");
     // The host has checked the caller's scope, and these routes send no command.
     const search = new URLSearchParams(call.search);
     const found = await route.handle({ ...call, search, signal, caller: nobody, onIndexes: () => undefined });
+    const missing = found.status === 410 ? missingHistory(replica.progress(), found) : undefined;
+    if (missing !== undefined) {
+      // If the full replica takes over within this time, it answers.
+      await sleep(lagMs, undefined, { signal }).catch(() => undefined);
+      return missing;
+    }
     if (isWhole(found.content)) return found;
     if (!signal.aborted) streams.set(job.id, found.content[Symbol.asyncIterator]());
     return { ...found, content: undefined };
@@ -149,7 +202,9 @@ function answer(job: Job, position: number, call: PostedCall): Promise<PostedAns
 
 /** Also ends the job's stream. */
 function abort(id: number): void {
-  jobs.get(id)?.abort();
+  const running = jobs.get(id);
+  if (running !== undefined) running.isMoved = false;
+  running?.controller.abort();
   void streams.get(id)?.return?.();
   jobs.delete(id);
   streams.delete(id);
@@ -162,19 +217,19 @@ const service: ReplicaService = {
   answer,
   nextPiece: async (id) => (await streams.get(id)?.next())?.value,
   abort,
-  encode: (job, bodies) => runJob(job, (signal) => encodeContractBodies(opened().replica, bodies, signal)),
+  encode: (job, bodies) => runJob(job, ({ replica }, signal) => encodeContractBodies(replica, bodies, signal)),
   completeReceipt: (job, draft, index) =>
-    runJob(job, (signal) =>
-      completeReceipt(opened().replica, draft, { signal, ...(index !== undefined && { index }) }),
+    runJob(job, ({ replica }, signal) =>
+      completeReceipt(replica, draft, { signal, ...(index !== undefined && { index }) }),
     ),
   waitForEntry: (index) => waitForEntry(opened().replica, index),
   searchLog: (command) => opened().searchLog(command),
   searchBeforeKey: (publicKey, commands) => searchBeforeKey(opened().replica, publicKey, commands),
   close: async () => {
-    const { replica } = opened();
+    stopping.abort();
     current = undefined;
     for (const id of jobs.keys()) abort(id);
-    await replica.close();
+    await closeReplicas();
   },
 };
 

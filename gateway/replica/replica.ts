@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { HostOptions } from "../../cluster/replica/catch-up-host.ts";
+import type { Asker, HostOptions } from "../../cluster/replica/catch-up-host.ts";
 import { followLog, type LogFollower } from "../../cluster/replica/follow-log.ts";
 import { because } from "../../config/files/because.ts";
 import type { Install, Need, StageName } from "../../consensus/catch-up/protocol.ts";
@@ -30,6 +30,10 @@ export type Replica = {
   readonly onNews: (listener: () => void) => () => void;
   /** To be called by a request that waits for the next entries. */
   readonly hurry: () => void;
+  /** From now on the replica pauses this long after each slice of work, so that another one on its thread goes first; 0 ends that. */
+  readonly giveWay: (pauseMs: number) => void;
+  /** For connections of other parts to the same nodes. */
+  readonly asker: Asker;
   readonly close: () => Promise<void>;
 };
 
@@ -44,9 +48,16 @@ export type Progress = {
   readonly stage: StageName;
   /** The reason if the replica has stopped until the next start. */
   readonly failure: string | undefined;
+  /** Present for an interim replica (interim-replica.ts): it has the entries from `first` on, and the full one those up to `fetched`. */
+  readonly history?: { readonly first: LogIndex; readonly fetched: LogIndex };
 };
 
-type Options = Omit<HostOptions, "onTransferEnded"> & { readonly keepEntries?: number };
+export type InterimOption = {
+  /** Makes this an interim replica; returns the last entry of the full one. */
+  readonly fetchedHistory?: () => LogIndex;
+};
+
+type Options = Omit<HostOptions, "onTransferEnded"> & InterimOption & { readonly keepEntries?: number };
 
 /** Entries that wait to be applied. */
 type Work = {
@@ -61,7 +72,7 @@ type Work = {
   readonly renewed?: Chunk & { readonly outcomes: (Uint8Array | undefined)[] };
 };
 
-type Own = Omit<Replica, "close" | "progress" | "newest" | "restart" | "onNews" | "hurry"> & {
+type Own = Omit<Replica, "close" | "progress" | "newest" | "restart" | "onNews" | "hurry" | "giveWay" | "asker"> & {
   readonly options: Options;
   readonly reader: CommandReader;
   readonly listeners: Set<() => void>;
@@ -75,6 +86,7 @@ type Own = Omit<Replica, "close" | "progress" | "newest" | "restart" | "onNews" 
   /** The last missed checkpoint for which a transfer has ended. */
   fetchedUpTo: number;
   isWorking: boolean;
+  pauseMs: number;
   isClosed: boolean;
   failure: string | undefined;
 };
@@ -100,6 +112,7 @@ export function openReplica(options: Options): Replica {
     waiting: [],
     gathered: undefined,
     isWorking: false,
+    pauseMs: 0,
     restart: Promise.withResolvers(),
     readyAt: undefined,
     fetchedUpTo: 0,
@@ -123,6 +136,10 @@ export function openReplica(options: Options): Replica {
     hurry: () => {
       if (!own.isClosed && own.failure === undefined) own.follower?.hurry();
     },
+    giveWay: (pauseMs) => {
+      own.pauseMs = pauseMs;
+    },
+    asker: options,
     close: async () => {
       own.isClosed = true;
       clearInterval(alive);
@@ -164,6 +181,7 @@ function openFiles(options: Options, onFailure: (error: unknown) => void): Pick<
 function progressOf(own: Own): Progress {
   const applied = own.state.appliedIndex();
   const { failure } = own;
+  const { fetchedHistory } = own.options;
   const { knownIndex, isBehind = true, stage = "learning" } = own.follower?.standing() ?? {};
   own.readyAt ??= knownIndex;
   const isReady = own.readyAt !== undefined && applied >= own.readyAt && failure === undefined;
@@ -174,6 +192,7 @@ function progressOf(own: Own): Progress {
     isBehind: isBehind || !isReady,
     stage,
     failure,
+    ...(fetchedHistory && { history: { first: own.results.first, fetched: fetchedHistory() } }),
   };
 }
 
@@ -184,7 +203,8 @@ function ring({ listeners }: Own): void {
 function wake(own: Own): void {
   if (own.isWorking) return;
   own.isWorking = true;
-  setImmediate(work, own, performance.now());
+  if (own.pauseMs === 0) setImmediate(work, own, performance.now());
+  else setTimeout(() => work(own, performance.now()), own.pauseMs);
 }
 
 /** Applies what waits for a few milliseconds, then lets other work have its turn. */

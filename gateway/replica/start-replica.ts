@@ -18,7 +18,7 @@ import { type Changes, openChanges } from "./changes.ts";
 import { type Checker, closeChecker, createChecker } from "./checker-link.ts";
 import { createEntryWriter } from "./entry-text.ts";
 import type { Freshness } from "./fresh-reads.ts";
-import { openReplica, type Replica } from "./replica.ts";
+import { type InterimOption, openReplica, type Replica } from "./replica.ts";
 import { changesRoutes } from "./routes/changes-routes.ts";
 import { logRoutes } from "./routes/log-routes.ts";
 import { stateRoutes } from "./routes/state-routes.ts";
@@ -29,7 +29,11 @@ export type StartedReplica = Replica & Freshness & { readonly changes: Changes; 
 /** Keeps its files in the folder `data`. */
 export async function startReplica(
   config: ClientConfig,
-  { data: folder, keepEntries = 0 }: Pick<GatewayConfig["gateway"], "data" | "keepEntries">,
+  {
+    data: folder,
+    keepEntries = 0,
+    fetchedHistory,
+  }: Pick<GatewayConfig["gateway"], "data" | "keepEntries"> & InterimOption,
   onNote: (level: "info" | "warn", text: string) => void,
 ): Promise<Checked<StartedReplica>> {
   const identity = readClientIdentity(config);
@@ -48,7 +52,7 @@ export async function startReplica(
       urls: new Map(config.nodes.map(({ id, url }) => [id as NodeId, url])),
       ...(tls === undefined ? {} : { tls: tls.value }),
     };
-    const replica = openReplica({ ...asker, folder, keepEntries, onNote });
+    const replica = openReplica({ ...asker, folder, keepEntries, onNote, ...(fetchedHistory && { fetchedHistory }) });
     const changes = openChanges(asker, replica.newest);
     const checker = createChecker(replica.state.machine);
     const close = async (): Promise<void> =>

@@ -117,9 +117,11 @@ export function logRoutes(parts: Parts): readonly Route[] {
 
 /** The first index that a caller wants, or why it cannot get it. */
 function startOf({ results, progress }: Freshness, wanted: number): number | Answer {
-  const { isReady, failure } = progress();
+  const { isReady, failure, history } = progress();
   if (failure !== undefined || results.isRenewing || (wanted < 0 && !isReady)) return behind(progress());
-  const start = wanted < 0 ? Math.max(results.first, results.last + 1 + wanted) : Math.max(wanted, 1);
+  // While earlier entries are still being fetched, fewer than the wanted ones would be a wrong answer.
+  const lowest = history === undefined ? results.first : 1;
+  const start = wanted < 0 ? Math.max(lowest, results.last + 1 + wanted) : Math.max(wanted, 1);
   if (start >= results.first) return start;
   return gone(results.first);
 }
@@ -188,7 +190,7 @@ type Page = { readonly page: readonly string[]; readonly next: number };
 
 /** The last `-from` entries that pass the filter, however many reports lie between them. */
 async function readNewest(
-  { replica: { results }, entries }: Parts,
+  { replica: { results, progress }, entries }: Parts,
   filter: Filter,
   { query, signal }: Call<Values<typeof paging>>,
 ): Promise<Page> {
@@ -201,6 +203,7 @@ async function readNewest(
     await nextTurn()
   ) {
     const chunk = results.chunkAt(results.lastCommandBefore(before) as LogIndex);
+    if (chunk === undefined && progress().history !== undefined) return { page, next: results.first - 1 };
     if (chunk === undefined) break;
     const found = (await entries.write(chunk, 0, filter)).flatMap(({ index, json: text }) =>
       index < before ? text : [],

@@ -1,0 +1,107 @@
+/** A new gateway serves from a snapshot, says which entries it lacks, and has them all in the end. */
+import { once } from "node:events";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { join } from "node:path";
+import test, { type ExecutionContext } from "ava";
+import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { savedEntriesMin } from "../../gateway/replica/interim-replica.ts";
+import { snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import { openLedger } from "../../sdk/index.ts";
+import { open } from "../../wire/envelope.ts";
+import { clusterIdOf } from "../../wire/genesis.ts";
+import { accepted } from "../cluster/reason-of.ts";
+import { eventually, makeCluster, oneThread } from "../e2e/cluster-processes.ts";
+import { askAt, startConfigured, writeConfig } from "./configured-gateway.ts";
+
+const snapshot = 2 * savedEntriesMin;
+
+/** Puts a proxy between client 1 and the node, which holds back requests for most entries before the snapshot until the result is called. */
+async function holdOldEntries(t: ExecutionContext, layout: ClusterLayout): Promise<() => void> {
+  const id = clusterIdOf(sha256, accepted(readGenesisFile(layout.genesis)).genesis);
+  const file = layout.clients[1]?.config ?? "";
+  const text = readFileSync(file, "utf8");
+  const [url = "", port] = /(?<=^url = ")tcp:\/\/127\.0\.0\.1:(\d+)/m.exec(text) ?? [];
+  const released = Promise.withResolvers<void>();
+  const server = createServer(async (inward) => {
+    const outward = connect(Number(port), "127.0.0.1");
+    outward.on("error", () => inward.destroy()).pipe(inward);
+    // The transport's hello has eight bytes, and so has the length before each frame.
+    let [bytes, isGreeted] = [Buffer.alloc(0), false];
+    const nextLength = (): number => (bytes.length < 8 || !isGreeted ? 8 : 8 + Number(bytes.readBigUInt64BE()));
+    try {
+      for await (const more of inward) {
+        bytes = Buffer.concat([bytes, more]);
+        for (let length = nextLength(); length <= bytes.length; length = nextLength()) {
+          const opened = open(bytes.subarray(8, length), id);
+          const from = opened.ok && opened.value.body.$case === "logRequest" ? opened.value.body.value.fromIndex : 0;
+          if (from > 1 && from <= snapshot) await released.promise;
+          outward.write(bytes.subarray(0, length));
+          [bytes, isGreeted] = [bytes.subarray(length), true];
+        }
+      }
+    } catch {
+      // The gateway has closed the connection.
+    }
+    outward.destroy();
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.teardown(() => void server.close());
+  writeFileSync(file, text.replace(url, `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`));
+  return released.resolve;
+}
+
+test("a new gateway answers for the state at once, and for old entries only when it has them", async (t) => {
+  const cluster = await makeCluster(1, 2);
+  t.teardown(cluster.dispose);
+  const { dir } = cluster.layout;
+  cluster.start(0, { ...oneThread, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: String(snapshot) });
+  const client = await cluster.client();
+  t.teardown(client.close);
+  await client.send("CreateAccount a");
+  await client.flood(Array(snapshot + 10).fill("AdjustAccount a 1%1"), { batched: true });
+  await eventually("a snapshot", async () => snapshotsIn(join(dir, "node0/data"))[0]);
+
+  const release = await holdOldEntries(t, cluster.layout);
+  const gateway = await startConfigured(
+    writeConfig(join(dir, "new"), join(dir, "client1/config.toml"), "unsigned = true"),
+  );
+  t.teardown(gateway.stop);
+  const ask = (path: string) => askAt(gateway.url + path);
+  const account = await eventually("a balance", async () => {
+    const answer = await ask("/v1/accounts/a");
+    return answer.status === 200 ? answer : undefined;
+  });
+  t.is(account.balance, `${snapshot + 10}%1`);
+  t.true(
+    gateway.notes.includes(`serving from the snapshot at index ${snapshot}; earlier entries are fetched meanwhile`),
+  );
+  t.regex((await ask("/metrics")).text, new RegExp(`^juno_gateway_missing_entries ${snapshot}$`, "m"));
+
+  const ledger = openLedger(gateway.url);
+  const events = ledger.events({ from: snapshot + 1, client: 1 });
+  const sent = await ledger.send("AdjustAccount a 1%1");
+  t.is((await events.next()).value?.index, sent.index);
+  t.is((await ask("/v1/accounts/a")).balance, `${snapshot + 11}%1`);
+
+  const old = ["entries?from=1&limit=50", "entries?from=-50", "entries?from=-50&reports=0", "entries/7/proof"];
+  const early = await Promise.all(old.map((path) => ask(`/v1/${path}`)));
+  for (const answer of early) t.like(answer, { status: 503, code: "behind", first: snapshot + 1 });
+  t.regex((await ask("/readyz?verbose")).text ?? "", /earlier entries are still being fetched/);
+  release();
+  await eventually("the history", async () => gateway.notes.includes("the earlier entries are fetched") || undefined);
+  const late = await Promise.all(old.map((path) => ask(`/v1/${path}`)));
+  t.deepEqual(
+    late.map(({ entries, index }) => entries?.length ?? index),
+    [50, 50, 50, 7],
+  );
+
+  const next = await ledger.send("AdjustAccount a 1%1");
+  t.is((await events.next()).value?.index, next.index, "a reader continues across the change of replicas");
+  await events.return();
+  t.is((await ask("/v1/accounts/a")).balance, `${snapshot + 12}%1`);
+  await eventually("the interim folder to go", async () => !existsSync(join(dir, "new/data/interim")) || undefined);
+  t.regex((await ask("/metrics")).text, /^juno_gateway_missing_entries 0$/m);
+});
