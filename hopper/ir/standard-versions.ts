@@ -64,9 +64,10 @@ const versions: ReadonlyMap<string, readonly string[]> = new Map(
   }),
 );
 
-/** The versions of 0.4, where they differ. */
+/** The versions of 0.4, where they differ or are new. */
 const sinceRules4: ReadonlyMap<string, string> = new Map([
   ["std/account", "640bf154bf36d1de8ff61f4e33bdcbf79f25923a92b41ea1c2d90cec57c84d5b"],
+  ["std/books", "ba01fabd2c2074733b56a245b3e16820e80ae669651364ad58bd8f4f77ad1fa1"],
 ]);
 
 type Version = Pick<IrModule, "path" | "hash">;
@@ -103,6 +104,10 @@ const columns: ReadonlyMap<string, readonly string[]> = new Map(
     "auction.bids": ["id", "bidder"],
     "auction.used": ["id", "hidden"],
     "auction.shown": ["id", "bidder"],
+    "books.books": ["name", "keeper"],
+    "books.accounts": ["book", "name"],
+    "books.names": ["book", "number"],
+    "books.postings": ["book", "ref"],
     "coin.purse": ["u", "a"],
     "lease.stock": ["org", "id"],
     "lease.ends": ["org", "id"],

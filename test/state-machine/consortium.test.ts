@@ -147,7 +147,7 @@ test("any client publishes each standard module, but no other code under its pat
   const { send } = keyedLedger(3);
   const names = readdirSync(new URL("../../hopper/std", import.meta.url)).map((file) => file.replace(".hop", ""));
   const paths = new Set(["std/coin", "std/money", ...names.flatMap((name) => [`std/${name}`, `std/money/${name}`])]);
-  for (const path of [...paths].filter((one) => standardSource(one) !== undefined)) {
+  for (const path of [...paths].filter((one) => standardSource(one) !== undefined && one !== "std/books")) {
     t.regex(send("eve", publish(`module ${path}\n`)).text, /^Fault PathOfStandardModule/, path);
     t.regex(
       send("eve", publish(standardForRules(standard(path), 3))).text,
@@ -157,6 +157,13 @@ test("any client publishes each standard module, but no other code under its pat
   }
   t.true(keyedLedger(3).send("eve", signedBy(admins, publish("module std/money\n"))).ok);
   t.true(keyedLedger(2).send("eve", publish("module std/money\n")).ok);
+});
+
+test("rules 4 reserve the path std/books, and rules 3 do not", (t) => {
+  const { send } = keyedLedger(4);
+  t.regex(send("eve", publish("module std/books\n")).text, /^Fault PathOfStandardModule/);
+  t.regex(send("eve", publish(standard("std/books"))).text, /^Published/, "standard-versions.ts needs its hash");
+  t.true(keyedLedger(3).send("eve", publish("module std/books\n")).ok);
 });
 
 test("the admins replace a standard module of version 0.2 by the newest one, and by nothing else", (t) => {

@@ -42,6 +42,16 @@ const dataRows: Readonly<Record<string, readonly string[]>> = {
     "put terms[id] = Terms(row.seller, row.pays, row.floor, row.bidsEnd, row.showsEnd, best, Open)",
     "put terms[id] = Terms( row.seller, row.pays, row.floor, row.bidsEnd, row.showsEnd, row.best, Settled )",
   ],
+  "std/books": [
+    "put books[book.name, book.keeper] = Terms { ..terms, accounts = terms.accounts + 1 }",
+    "put names[book, terms.accounts] = name",
+    "put accounts[book, account] = Account { ..row, balance = row.balance + amount, lines = row.lines + 1, latest }",
+    "put postings[book, ref] = Posting(hash, numbered, false)",
+    "put new books[book.name, book.keeper] = Terms(code, decimals, Nothing, 0) else BookExists",
+    "put accounts[book, name] = changed",
+    "put postings[book, ref] = Posting { ..old, isReversed = true }",
+    "put books[book.name, book.keeper] = Terms { ..terms, closed = Just(day) }",
+  ],
   "std/mandate": [
     "put mandates[id] = Mandate { owner, u, giver, holder, left = left - n, until, path, isRevoked }",
     "put new mandates[id] = row else IdTaken",
@@ -151,7 +161,7 @@ for (const path of paths) {
     load(path, `${source.slice(0, start)}${text}${source.slice(end)}`);
 
   test(`${path} handles assets, or is known not to`, (t) => {
-    t.is(assets.length === 0, ["std/roles", "demo/juno"].includes(path));
+    t.is(assets.length === 0, ["std/books", "std/roles", "demo/juno"].includes(path));
   });
 
   for (const span of assets) {

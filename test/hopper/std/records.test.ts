@@ -243,3 +243,7 @@ test("a name may have the letters that the demonstration ledger's have, and thos
   }
   t.true(asked.size > 700);
 });
+
+// std/books: its rows are Data, so its own tests protect them.
+
+testStandardModule("std/books", []);
