@@ -113,6 +113,8 @@ export const entriesPerPageMax = 1_000;
 /** Rows in one answer of /v1/tables, and rows that it looks at. */
 export const rowsPerPageMax = 1_000;
 export const rowsLookedMax = 10_000;
+/** Lines in one page of a statement. */
+export const linesPerPageMax = 10_000;
 /** Estimated bytes of the old values that are kept for `at`: some 100,000 changes of `std/money.purse`. */
 export const pastBytesMax: number = 48 * 1024 * 1024;
 /** Readers that go through the pages of an earlier state: their number, the old values of all of them, and their longest pause. */

@@ -10,6 +10,14 @@
 
 export type { SignedFile } from "../state-machine/proposal.ts";
 export type { ConfigurationFile } from "../wire/configuration-json.ts";
+export {
+  type BalanceOptions,
+  type BookOptions,
+  type Books,
+  type NewPosting,
+  postingCall,
+  type StatementOptions,
+} from "./books.ts";
 export { checkAnswers } from "./check-answers.ts";
 export { checkProof, nameOfClient, type Proof, type Proven } from "./check-proof.ts";
 export { checkReceipt, type Receipt, type Verified } from "./check-receipt.ts";
@@ -30,4 +38,4 @@ export type { SendOptions } from "./send.ts";
 export { type Signer, signerOf } from "./sign.ts";
 export { addSignature, principalOf, readSignedCall, signCall } from "./sign-call.ts";
 export type { Trust } from "./trust.ts";
-export type { Account, Change, Entry, QueryResult, Result } from "./types.ts";
+export type { Account, Balances, Book, Change, Entry, FoundPosting, QueryResult, Result, Statement } from "./types.ts";

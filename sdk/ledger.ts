@@ -2,6 +2,7 @@
 import type { JsonRow } from "../hopper/json/columns.ts";
 import type { SignedFile } from "../state-machine/proposal.ts";
 import type { TypedExpectation } from "../state-machine/typed-call.ts";
+import { type Books, booksOf } from "./books.ts";
 import { checkCommand, checkOptions, queryNames, readChecked, type Warned, warned } from "./check-options.ts";
 import type { Proof } from "./check-proof.ts";
 import { type Contract, type ContractTypes, type TypedContract, typedContract } from "./contract.ts";
@@ -65,6 +66,8 @@ export type HttpLedger = Warned & {
   readonly rows: (table: string, options?: RowOptions) => AsyncGenerator<JsonRow & Warned, void, undefined>;
   /** Typed calls, rows and events of a module, from the output of `juno hopper types`. */
   readonly contract: <Types extends ContractTypes>(module: Contract<Types>) => TypedContract<Types>;
+  /** Balances, statements and postings of `std/books`. */
+  readonly books: Books;
   /** The demo's accounts, the first 256 by name. */
   readonly accounts: () => Promise<Account[]>;
   /** Every committed entry from an index on, without end, across interruptions. */
@@ -134,6 +137,7 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
         (call, options) => ledger.send(call, { interface: [module, trusted ?? []].flat(), ...options }),
         module,
       ),
+    books: booksOf(gateway),
     accounts: async () => (await json<{ accounts: Account[] }>("/v1/accounts")).accounts,
     events: (options) => readChecked(options, eventNames, (known) => eventsOf(gateway, known)),
     entries: async (from, limit, filter = {}) => {

@@ -9,6 +9,37 @@ export type Account = {
   readonly balance: string;
 };
 
+/** The balances of a book at the end of the day `at`, as of `index`. */
+export type Balances = {
+  readonly index: number;
+  readonly book: Book;
+  readonly at: string | null;
+  readonly balances: readonly {
+    readonly account: string;
+    /** With the book's decimals, such as -12.50. A debit is positive. */
+    readonly balance: string;
+    /** Absent with `depth`, like `floor`. */
+    readonly owner?: JsonValue;
+    /** The lowest balance that is allowed, if there is one. */
+    readonly floor?: string;
+  }[];
+  /** Each names a part of the request that was ignored. */
+  readonly warnings?: readonly string[];
+};
+
+/** A book of std/books. Its keeper and its name identify it. */
+export type Book = {
+  readonly name: string;
+  readonly keeper: JsonValue;
+  /** The currency, such as USD. */
+  readonly code: string;
+  readonly decimals: number;
+  /** Nothing more can be posted up to this day. */
+  readonly closed: string | null;
+  /** The number of its accounts. */
+  readonly accounts: number;
+};
+
 /** In the order of the commands. */
 export type BatchResult = {
   readonly results: readonly (Result | Pending)[];
@@ -91,6 +122,14 @@ export type Pending = {
   readonly warnings?: readonly string[];
 };
 
+/** The books, as of `index`. */
+export type BookList = {
+  readonly index: number;
+  readonly books: readonly Book[];
+  /** Each names a part of the request that was ignored. */
+  readonly warnings?: readonly string[];
+};
+
 /** A call of a published contract. */
 export type Call = {
   /** The path of a published module, such as std/money. */
@@ -167,6 +206,30 @@ export type Entry = {
   readonly cut?: true;
   readonly events?: readonly ContractEvent[];
   readonly rows?: readonly ChangedRow[];
+};
+
+/** A posting in a book. */
+export type FoundPosting = {
+  /** The posting's log entry. */
+  readonly index: number;
+  readonly book: Book;
+  readonly ref: string;
+  /** Such as 2016-03-31. */
+  readonly day: string;
+  readonly memo: string;
+  readonly legs: readonly Leg[];
+  /** The reference of the posting that this one reverses. */
+  readonly reverses: string | null;
+  readonly isReversed: boolean;
+  /** Each names a part of the request that was ignored. */
+  readonly warnings?: readonly string[];
+};
+
+/** A part of a posting. */
+export type Leg = {
+  readonly account: string;
+  /** With the book's decimals, such as -12.50. A debit is positive. */
+  readonly amount: string;
 };
 
 /** The newest version of a contract, as of `index`. */
@@ -266,4 +329,38 @@ export type QueryResult = {
   readonly noReceipt?: string;
   /** Each names a part of the request that was ignored. */
   readonly warnings?: readonly string[];
+};
+
+/** The lines of an account in a period, as of `index`. */
+export type Statement = {
+  readonly index: number;
+  readonly book: Book;
+  readonly account: string;
+  readonly from: string | null;
+  readonly to: string | null;
+  /** The balance before the whole period. */
+  readonly opening: string;
+  /** The balance after the whole period. */
+  readonly closing: string;
+  readonly lines: readonly StatementLine[];
+  /** The next page's `after`; null on the last page. */
+  readonly next: string | null;
+  /** Each names a part of the request that was ignored. */
+  readonly warnings?: readonly string[];
+};
+
+/** One leg of a posting. */
+export type StatementLine = {
+  /** The posting's log entry. */
+  readonly index: number;
+  /** Such as 2016-03-31. */
+  readonly day: string;
+  readonly ref: string;
+  readonly memo: string;
+  /** The posting's other accounts. */
+  readonly others: readonly string[];
+  /** With the book's decimals, such as -12.50. A debit is positive. */
+  readonly amount: string;
+  /** The account's balance after this line. */
+  readonly balance: string;
 };

@@ -1,6 +1,6 @@
 /** `juno contract rows`: prints all rows of a table as of one index. */
 import { once } from "node:events";
-import { stringify } from "csv-stringify/sync";
+import { csvOf } from "../../gateway/csv.ts";
 import { columnsOf, type JsonRow } from "../../hopper/json/columns.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
 import { GatewayError } from "../../sdk/errors.ts";
@@ -99,13 +99,6 @@ function titlesOf(columns: readonly CellColumn<JsonRow>[]): string[] {
     titles.add(title);
   }
   return [...titles];
-}
-
-/** A text that a spreadsheet would run gets a leading `'`. Some spreadsheets also split at semicolons and tabs, unless these are in quotes. */
-function csvOf(lines: Cell[][], bom: boolean): string {
-  const asItIs = (value: bigint | number) => ({ value: String(value), escape_formulas: false });
-  const cast = { bigint: asItIs, number: asItIs, boolean: String };
-  return stringify(lines, { bom, cast, escape_formulas: true, quoted_match: /[;\t\r\n]|^\s/ });
 }
 
 function aligned(lines: readonly Cell[][]): string {

@@ -57,7 +57,9 @@ export function parameterChecker<S extends Shape>(
     const name = String(read.path?.[0]);
     const { type, minimum, maximum } = forms.get(name) ?? {};
     const reason = type === "integer" ? `${name} must be a whole number from ${minimum} to ${maximum}` : read.reason;
-    return { ok: false, reason: `${reason}; is ${JSON.stringify(texts.value.get(name)) ?? "missing"}` };
+    const text = JSON.stringify(texts.value.get(name));
+    // A required parameter may be missing because it is misspelt, which the warnings show.
+    return { ...texts, ok: false, reason: text === undefined ? reason : `${reason}; is ${text}` };
   };
 }
 

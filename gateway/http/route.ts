@@ -116,13 +116,12 @@ export function route<Query extends Shape, Body, Params extends Shape>({
     const params = checkParams(Object.entries(call.params));
     if (!params.ok) return onMalformed(params, call);
     const query = checkQuery([...call.search], advice);
-    if (!query.ok) return onMalformed(query, call);
     const body = checkBody(description.body, advice, bytes, headers["content-type"]);
-    warnings.push(...(query.warnings ?? []), ...(body.warnings ?? []));
+    const headed = checkHeaders(description, headers, body.ok ? body.value : undefined);
+    warnings.push(...[query, body, headed].flatMap((part) => part.warnings ?? []));
+    if (!query.ok) return onMalformed(query, call);
     if (!body.ok) return onMalformed(body, call);
-    const headed = checkHeaders(description, headers, body.value);
     if (!headed.ok) return onMalformed(headed, call);
-    warnings.push(...(headed.warnings ?? []));
     if (bytes.length > turnBytesMax) await nextTurn();
     return handle({ ...call, params: params.value, query: query.value, body: body.value, warnings });
   };

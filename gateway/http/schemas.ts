@@ -235,6 +235,78 @@ export const moduleSchema: z.ZodType<Api.PublishedModule> = z
   .object({ index: z.int(), ...moduleSummary, source: z.string(), interface: interfaceSchema })
   .meta({ id: "PublishedModule", description: "The newest version of a contract, as of `index`." });
 
+const decimal = z.string().describe("With the book's decimals, such as -12.50. A debit is positive.");
+const day = z.string().describe("Such as 2016-03-31.");
+
+const book = z
+  .object({
+    name: z.string(),
+    keeper: jsonValueSchema,
+    code: z.string().describe("The currency, such as USD."),
+    decimals: z.int(),
+    closed: day.nullable().describe("Nothing more can be posted up to this day."),
+    accounts: z.int().describe("The number of its accounts."),
+  })
+  .meta({ id: "Book", description: "A book of std/books. Its keeper and its name identify it." });
+
+export const bookListSchema: z.ZodType<Api.BookList> = z
+  .object({ index: z.int(), books: z.array(book), ...withWarnings })
+  .meta({ id: "BookList", description: "The books, as of `index`." });
+
+const balance = z.object({
+  account: z.string(),
+  balance: decimal,
+  owner: jsonValueSchema.exactOptional().describe("Absent with `depth`, like `floor`."),
+  floor: decimal.exactOptional().describe("The lowest balance that is allowed, if there is one."),
+});
+
+export const balancesSchema: z.ZodType<Api.Balances> = z
+  .object({ index: z.int(), book, at: day.nullable(), balances: z.array(balance), ...withWarnings })
+  .meta({ id: "Balances", description: "The balances of a book at the end of the day `at`, as of `index`." });
+
+const statementLine = z
+  .object({
+    index: z.int().describe("The posting's log entry."),
+    day,
+    ref: z.string(),
+    memo: z.string(),
+    others: z.array(z.string()).describe("The posting's other accounts."),
+    amount: decimal,
+    balance: decimal.describe("The account's balance after this line."),
+  })
+  .meta({ id: "StatementLine", description: "One leg of a posting." });
+
+export const statementSchema: z.ZodType<Api.Statement> = z
+  .object({
+    index: z.int(),
+    book,
+    account: z.string(),
+    from: day.nullable(),
+    to: day.nullable(),
+    opening: decimal.describe("The balance before the whole period."),
+    closing: decimal.describe("The balance after the whole period."),
+    lines: z.array(statementLine),
+    next: z.string().nullable().describe("The next page's `after`; null on the last page."),
+    ...withWarnings,
+  })
+  .meta({ id: "Statement", description: "The lines of an account in a period, as of `index`." });
+
+const leg = z.object({ account: z.string(), amount: decimal }).meta({ id: "Leg", description: "A part of a posting." });
+
+export const foundPostingSchema: z.ZodType<Api.FoundPosting> = z
+  .object({
+    index: z.int().describe("The posting's log entry."),
+    book,
+    ref: z.string(),
+    day,
+    memo: z.string(),
+    legs: z.array(leg),
+    reverses: z.string().nullable().describe("The reference of the posting that this one reverses."),
+    isReversed: z.boolean(),
+    ...withWarnings,
+  })
+  .meta({ id: "FoundPosting", description: "A posting in a book." });
+
 const effect = z.enum(["done", "never", "unknown"]).meta({
   id: "Effect",
   description:

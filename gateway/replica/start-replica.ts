@@ -14,17 +14,20 @@ import { configurationOf } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Checked, ClientId, LogIndex, NodeId } from "../../wire/types.ts";
 import type { Route } from "../http/route.ts";
+import { type BooksIndex, closeBooksIndex, openBooksIndex } from "./books/books-index.ts";
 import { type Changes, openChanges } from "./changes.ts";
 import { type Checker, closeChecker, createChecker } from "./checker-link.ts";
 import { createEntryWriter } from "./entry-text.ts";
 import type { Freshness } from "./fresh-reads.ts";
 import { type InterimOption, openReplica, type Replica } from "./replica.ts";
+import { booksRoutes } from "./routes/books-routes.ts";
 import { changesRoutes } from "./routes/changes-routes.ts";
 import { logRoutes } from "./routes/log-routes.ts";
 import { stateRoutes } from "./routes/state-routes.ts";
 import { tableRoutes } from "./routes/table-routes.ts";
 
-export type StartedReplica = Replica & Freshness & { readonly changes: Changes; readonly checker: Checker };
+export type StartedReplica = Replica &
+  Freshness & { readonly changes: Changes; readonly checker: Checker; readonly books: BooksIndex };
 
 /** Keeps its files in the folder `data`. */
 export async function startReplica(
@@ -55,9 +58,13 @@ export async function startReplica(
     const replica = openReplica({ ...asker, folder, keepEntries, onNote, ...(fetchedHistory && { fetchedHistory }) });
     const changes = openChanges(asker, replica.newest);
     const checker = createChecker(replica.state.machine);
-    const close = async (): Promise<void> =>
-      void (await Promise.all([changes.close(), closeChecker(checker), replica.close()]));
-    return { ok: true, value: { ...replica, changes, checker, written: { index: 0 }, close } };
+    const cluster = Buffer.from(clusterIdOf(sha256, genesis)).toString("hex");
+    const books = openBooksIndex({ replica, cluster, warn: (text) => onNote("warn", text) }, folder);
+    const close = async (): Promise<void> => {
+      closeBooksIndex(books);
+      await Promise.all([changes.close(), closeChecker(checker), replica.close()]);
+    };
+    return { ok: true, value: { ...replica, changes, checker, books, written: { index: 0 }, close } };
   } catch (error) {
     return { ok: false, reason: because(error) };
   }
@@ -77,6 +84,7 @@ export function replicaRoutes(replica: StartedReplica, prover: Prover): readonly
   return [
     ...logRoutes({ origin: genesis.origin?.index, replica, entries, contracts }),
     ...tableRoutes(replica),
+    ...booksRoutes(replica),
     ...changesRoutes(replica),
     ...stateRoutes(replica, prover),
   ];

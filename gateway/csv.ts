@@ -1,0 +1,13 @@
+/** Writes CSV for spreadsheets, in which users' texts stay texts. */
+import { stringify } from "csv-stringify/sync";
+
+/** A `decimal` is a number that is already written out, such as "-12.50". */
+export type CsvCell = string | bigint | number | boolean | null | { readonly decimal: string };
+
+/** A text that a spreadsheet would run gets a leading `'`. Some spreadsheets also split at semicolons and tabs, unless these are in quotes. */
+export function csvOf(lines: CsvCell[][], bom: boolean): string {
+  const asItIs = (value: unknown) => ({ value: String(value), escape_formulas: false });
+  const object = ({ decimal }: Record<string, unknown>) => asItIs(decimal);
+  const cast = { bigint: asItIs, number: asItIs, boolean: String, object };
+  return stringify(lines, { bom, cast, escape_formulas: true, quoted_match: /[;\t\r\n]|^\s/ });
+}

@@ -1,0 +1,103 @@
+/** Reads books, accounts and references from the tables of `std/books`, as of one log index. */
+import { dayMs } from "../../../hopper/core/calendar.ts";
+import type { JsonRow } from "../../../hopper/json/columns.ts";
+import { type JsonValue, memberOf } from "../../../hopper/json/interface.ts";
+import { booksModule } from "../../../sdk/books.ts";
+import type { Book } from "../../../sdk/types.ts";
+import { type ProblemCode, problem } from "../../http/problems.ts";
+import type { Answer } from "../../http/route.ts";
+import { rowsPerPageMax } from "../../limits.ts";
+import type { Replica } from "../replica.ts";
+import { findTable, readPage } from "../table-pages.ts";
+import { textOfDay } from "./days.ts";
+import { justOf } from "./read-outcome.ts";
+
+/** `at` is an index that the replica has applied a moment ago. */
+export type StateAt = Pick<Replica, "state"> & { readonly at: number };
+
+export type AccountRow = {
+  readonly name: string;
+  readonly owner: JsonValue;
+  readonly floor: bigint | undefined;
+  readonly balance: bigint;
+  readonly legs: number;
+  /** The latest day of its lines; `-Infinity` without any. */
+  readonly latest: number;
+};
+
+/** Ends a read of the books with this answer. */
+export class Refusal extends Error {
+  readonly answer: Answer;
+
+  constructor(code: ProblemCode, detail: string, more: Readonly<Record<string, unknown>> = {}) {
+    super(detail);
+    this.answer = problem(code, detail, more);
+  }
+}
+
+async function rowsOf({ state, at }: StateAt, table: string, key: readonly unknown[]): Promise<JsonRow[]> {
+  const found = findTable(state.machine.contracts, `${booksModule}.${table}`);
+  if (!found.ok) throw new Refusal("not-found", found.reason);
+  const rows: JsonRow[] = [];
+  for (let after: string | null = ""; after !== null; ) {
+    const request = { key, after, limit: rowsPerPageMax };
+    const page = await readPage(found.value, request, state.appliedIndex, { past: state.past, at });
+    // All other parts of a key are texts.
+    if (!page.ok) throw new Refusal("malformed", page.reason.replace(/^key\[\d\]/, "keeper"));
+    rows.push(...page.value.rows);
+    after = page.value.next;
+  }
+  return rows;
+}
+
+/** `key` is empty, a name, or a name and a keeper. */
+export async function readBooks(source: StateAt, key: readonly unknown[]): Promise<Book[]> {
+  return (await rowsOf(source, "books", key)).map(({ key: [name, keeper = ""], value }) => {
+    const closed = justOf(memberOf(value, "closed"));
+    return {
+      name: String(name),
+      keeper,
+      code: String(memberOf(value, "code")),
+      decimals: Number(memberOf(value, "decimals")),
+      closed: closed === undefined ? null : textOfDay(Number(closed) / dayMs),
+      accounts: Number(memberOf(value, "accounts")),
+    };
+  });
+}
+
+/** Anyone can open a book of any name, so a name that several keepers use needs the keeper. */
+export async function readBook(source: StateAt, name: string, keeper: unknown): Promise<Book> {
+  const [book, ...others] = await readBooks(source, keeper === undefined ? [name] : [name, keeper]);
+  const shown = JSON.stringify(name);
+  if (book === undefined)
+    throw new Refusal("not-found", `there is no book ${shown}${keeper === undefined ? "" : " of this keeper"}`);
+  if (others.length > 0)
+    throw new Refusal("malformed", `${others.length + 1} keepers have a book ${shown}; name one of them as keeper`);
+  return book;
+}
+
+/** All accounts of a book, or the one with this name. */
+export async function readAccounts(source: StateAt, book: Book, name?: string): Promise<AccountRow[]> {
+  const prefix = [{ keeper: book.keeper, name: book.name }, ...(name === undefined ? [] : [name])];
+  return (await rowsOf(source, "accounts", prefix)).map(({ key, value }) => {
+    const floor = justOf(memberOf(value, "floor"));
+    return {
+      name: String(key[1]),
+      owner: memberOf(value, "owner") ?? "",
+      floor: floor === undefined ? undefined : BigInt(floor),
+      balance: BigInt(String(memberOf(value, "balance"))),
+      legs: Number(memberOf(value, "lines")),
+      latest: Number(justOf(memberOf(value, "latest")) ?? Number.NEGATIVE_INFINITY) / dayMs,
+    };
+  });
+}
+
+/** Undefined if the reference is not used. */
+export async function readReference(
+  source: StateAt,
+  { keeper, name }: Book,
+  ref: string,
+): Promise<{ readonly isReversed: boolean } | undefined> {
+  const [row] = await rowsOf(source, "postings", [{ keeper, name }, ref]);
+  return row && { isReversed: memberOf(row.value, "isReversed") === true };
+}

@@ -1,0 +1,217 @@
+/**
+ * Computes balances, statements and postings from the state and from `books.sqlite`, both as of one log index.
+ *
+ * Rule  a balance on a day is the state's balance less the lines of later days, so it needs no entry that has only earlier lines
+ * Rule  the file's totals are compared with the state's before they are used
+ */
+import { crc32 } from "node:zlib";
+import { showAmount } from "../../../sdk/decimals.ts";
+import type { Balances, Book, FoundPosting, Statement } from "../../../sdk/types.ts";
+import { eachInSlices, inSlices } from "../../in-slices.ts";
+import { pageBytesMax } from "../../limits.ts";
+import {
+  accountOf,
+  type BooksFile,
+  bookIdOf,
+  DamagedBooks,
+  entryOfReference,
+  type Line,
+  linesOf,
+  monthsOf,
+  postingAt,
+  sumOf,
+  type Total,
+} from "./books-file.ts";
+import { firstDay, firstDayOf, lastDay, monthOf, textOfDay } from "./days.ts";
+import { keyOfBook } from "./read-outcome.ts";
+import { type AccountRow, Refusal, readAccounts, readReference, type StateAt } from "./read-state.ts";
+
+/** The file has the postings of the entries from `first` to `at`. */
+export type Source = StateAt & { readonly book: Book; readonly file: BooksFile; readonly first: number };
+
+type History = AccountRow & {
+  readonly id: number;
+  readonly months: ReturnType<typeof monthsOf>;
+  /** The latest day of the lines that the file lacks; `-Infinity` if it has all. */
+  readonly lacksUpTo: number;
+};
+
+/** No row of the file has this id. */
+const absent = 0;
+
+function idOfBook({ file, book }: Source): number {
+  return bookIdOf(file, keyOfBook(book.name, book.keeper)) ?? absent;
+}
+
+function historyOf(source: Source, row: AccountRow): History {
+  const { id = absent, earlier = row.latest } = accountOf(source.file, idOfBook(source), row.name) ?? {};
+  const months = monthsOf(source.file, id);
+  const { amount, legs } = sumOf(months);
+  if (legs === row.legs && amount === row.balance) return { ...row, id, months, lacksUpTo: Number.NEGATIVE_INFINITY };
+  if (legs < row.legs && source.first > 1) return { ...row, id, months, lacksUpTo: earlier };
+  throw new DamagedBooks("the lines of an account do not add up to its balance");
+}
+
+function requireLinesAfter({ first }: Source, { name, lacksUpTo }: History, day: number): void {
+  if (lacksUpTo <= day) return;
+  const lack = `this gateway has the log only from entry ${first} on, so it lacks lines of ${JSON.stringify(name)}`;
+  const later = lacksUpTo < lastDay ? ` up to ${textOfDay(lacksUpTo)}; ask for later days, or` : ";";
+  throw new Refusal("gone", `${lack}${later} use a gateway that has the whole log`, { first });
+}
+
+/** At the end of the day. */
+async function balanceOn(source: Source, history: History, day: number): Promise<bigint> {
+  requireLinesAfter(source, history, day);
+  if (day >= history.latest) return history.balance;
+  const month = monthOf(day + 1);
+  const start = firstDayOf(month);
+  const later = sumOf(history.months.filter((one) => one.month >= month)).amount;
+  if (day + 1 === start) return history.balance - later;
+  let [upToDay, whole]: [bigint, Total] = [0n, sumOf([])];
+  const lines = linesOf(source.file, history.id, { day: start, entry: 0 }, firstDayOf(month + 1) - 1);
+  await eachInSlices(lines, (line) => {
+    whole = sumOf([whole, line]);
+    if (line.day <= day) upToDay += line.amount;
+  });
+  if (whole.legs !== sumOf(history.months.filter((one) => one.month === month)).legs)
+    throw new DamagedBooks("lines of a month are missing");
+  return history.balance - later + upToDay;
+}
+
+export type BalanceRequest = {
+  readonly depth: number | undefined;
+  readonly search: string;
+  /** Default: the balance in the state. */
+  readonly balanceOf?: (row: AccountRow) => Promise<bigint>;
+};
+
+/** Sorted by name, each account before its sub-accounts. */
+export async function readBalances(
+  source: StateAt,
+  book: Book,
+  { depth, search, balanceOf }: BalanceRequest,
+): Promise<Balances["balances"]> {
+  const fold = (text: string): string => text.normalize("NFC").toLowerCase();
+  const sums = new Map<string, { readonly balance: bigint; readonly row: AccountRow }>();
+  for await (const row of inSlices(await readAccounts(source, book))) {
+    // Joined by the lowest character, which gives the order of a tree.
+    const key = row.name.split(":", depth).join("\0");
+    if (!fold(key.replaceAll("\0", ":")).includes(fold(search))) continue;
+    sums.set(key, { balance: (sums.get(key)?.balance ?? 0n) + ((await balanceOf?.(row)) ?? row.balance), row });
+  }
+  return [...sums]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([key, { balance, row }]) => ({
+      account: key.replaceAll("\0", ":"),
+      balance: showAmount(balance, book.decimals),
+      ...(depth === undefined && { owner: row.owner }),
+      ...(depth === undefined && row.floor !== undefined && { floor: showAmount(row.floor, book.decimals) }),
+    }));
+}
+
+export async function accountBalanceOn(source: Source, row: AccountRow, day: number): Promise<bigint> {
+  return day >= row.latest ? row.balance : balanceOn(source, historyOf(source, row), day);
+}
+
+export type StatementRequest = {
+  readonly account: string;
+  readonly from: number | undefined;
+  readonly to: number | undefined;
+  readonly limit: number;
+  /** The `next` of the page before. */
+  readonly after: string | undefined;
+};
+
+/** Where a page ended. Postings never change, so later pages only have to skip the entries after `index`. */
+type Cursor = Pick<Line, "day" | "entry"> & {
+  readonly index: number;
+  readonly opening: bigint;
+  readonly closing: bigint;
+  readonly balance: bigint;
+};
+
+export const cursorForm: RegExp = /^\d{1,15}(_-?\d{1,60}){6}$/;
+
+/** The index of the statement that a cursor belongs to. */
+export function indexOfCursor(after: string | undefined): number {
+  return Number.parseInt(after ?? "0", 10);
+}
+
+/** It ends in a checksum of the request, so that it cannot continue another statement by mistake. */
+function textOfCursor({ book }: Source, { account, from, to }: StatementRequest, cursor: Cursor): string {
+  const text = [cursor.index, cursor.day, cursor.entry, cursor.opening, cursor.closing, cursor.balance].join("_");
+  return `${text}_${crc32(JSON.stringify([text, book.name, book.keeper, account, from, to]))}`;
+}
+
+async function startOf(source: Source, history: History, request: StatementRequest): Promise<Cursor> {
+  const { from = firstDay, to = lastDay, after } = request;
+  if (after === undefined) {
+    const [opening, closing] = [await balanceOn(source, history, from - 1), await balanceOn(source, history, to)];
+    return { index: source.at, day: from, entry: 0, opening, closing, balance: opening };
+  }
+  requireLinesAfter(source, history, from - 1);
+  const [index, day, entry, opening = 0n, closing = 0n, balance = 0n] = after.split("_").map(BigInt);
+  const cursor = { index: Number(index), day: Number(day), entry: Number(entry), opening, closing, balance };
+  if (textOfCursor(source, request, cursor) === after) return cursor;
+  throw new Refusal("malformed", "after: it belongs to another book, account or period");
+}
+
+export async function readStatement(source: Source, request: StatementRequest): Promise<Statement> {
+  const { book, file } = source;
+  const { account, from, to, limit } = request;
+  const [row] = await readAccounts(source, book, account);
+  if (row === undefined)
+    throw new Refusal("not-found", `the book ${JSON.stringify(book.name)} has no account ${JSON.stringify(account)}`);
+  const history = historyOf(source, row);
+  let cursor = await startOf(source, history, request);
+  const { index, opening, closing } = cursor;
+  const show = (units: bigint): string => showAmount(units, book.decimals);
+  const lines: Statement["lines"][number][] = [];
+  let [characters, hasMore] = [0, false];
+  for await (const { day, entry } of inSlices(linesOf(file, history.id, cursor, to ?? lastDay))) {
+    if (entry > index) continue;
+    hasMore = lines.length >= limit || characters > pageBytesMax;
+    if (hasMore) break;
+    const { ref, memo, legs } = postingAt(file, entry);
+    const others = [...new Set(legs.map(([name]) => name))].filter((name) => name !== account);
+    for (const [, units] of legs.filter(([name]) => name === account)) {
+      const amount = BigInt(units);
+      cursor = { ...cursor, day, entry, balance: cursor.balance + amount };
+      lines.push({
+        index: entry,
+        day: textOfDay(day),
+        ref,
+        memo,
+        others,
+        amount: show(amount),
+        balance: show(cursor.balance),
+      });
+      characters += memo.length + others.join().length;
+    }
+  }
+  if (!hasMore && cursor.balance !== closing) {
+    const reason = "the lines of a statement do not add up to its closing balance";
+    // A caller can make up a cursor, which must not cost the gateway its file.
+    throw request.after === undefined ? new DamagedBooks(reason) : new Refusal("internal", reason);
+  }
+  const [first, last] = [from, to].map((day) => (day === undefined ? null : textOfDay(day)));
+  const next = hasMore ? textOfCursor(source, request, cursor) : null;
+  const period = { from: first ?? null, to: last ?? null };
+  return { index, book, account, ...period, opening: show(opening), closing: show(closing), lines, next };
+}
+
+export async function readPosting(source: Source, ref: string): Promise<FoundPosting> {
+  const { book, file, first } = source;
+  const used = await readReference(source, book, ref);
+  if (used === undefined)
+    throw new Refusal("not-found", `the book ${JSON.stringify(book.name)} has no posting ${JSON.stringify(ref)}`);
+  const index = entryOfReference(file, idOfBook(source), ref);
+  if (index === undefined && first === 1) throw new DamagedBooks("a posting is missing");
+  if (index === undefined) {
+    const detail = `${JSON.stringify(ref)} was posted before entry ${first}, where this gateway's log begins`;
+    throw new Refusal("gone", `${detail}; use a gateway that has the whole log`, { first });
+  }
+  const { day, memo, reverses, legs } = postingAt(file, index);
+  const shown = legs.map(([account, units]) => ({ account, amount: showAmount(BigInt(units), book.decimals) }));
+  return { index, book, ref, day: textOfDay(day), memo, legs: shown, reverses, ...used };
+}

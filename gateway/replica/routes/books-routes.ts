@@ -1,0 +1,264 @@
+/** The books of `std/books`: their list, balances, statements, and postings by reference. */
+import { z } from "zod";
+import { booksModule } from "../../../sdk/books.ts";
+import type { Book, Statement } from "../../../sdk/types.ts";
+import { balancesCsv, statementCsv } from "../../books-csv.ts";
+import { problem } from "../../http/problems.ts";
+import { type Answer, json, type Route, route, type Values } from "../../http/route.ts";
+import {
+  atLeastParameter,
+  balancesSchema,
+  bookListSchema,
+  foundPostingSchema,
+  problemAnswer,
+  statementSchema,
+} from "../../http/schemas.ts";
+import { withList } from "../../http/with-list.ts";
+import { atLeastMs, linesPerPageMax } from "../../limits.ts";
+import { openSnapshot, rangeOf } from "../books/books-file.ts";
+import { type BooksIndex, hasBooks, repairBooks } from "../books/books-index.ts";
+import { dayOfText, firstDayOf, monthOf } from "../books/days.ts";
+import { type AccountRow, Refusal, readBook, readBooks } from "../books/read-state.ts";
+import {
+  accountBalanceOn,
+  cursorForm,
+  indexOfCursor,
+  readBalances,
+  readPosting,
+  readStatement,
+  type Source,
+} from "../books/reports.ts";
+import { type Freshness, waitForReplica, whenFresh } from "../fresh-reads.ts";
+import type { Replica } from "../replica.ts";
+import { Forgotten } from "../table-pages.ts";
+
+type Parts = Replica & Freshness & { readonly books: BooksIndex };
+
+/** A request's book. */
+type Wanted = { readonly name: string; readonly keeper: string | undefined; readonly signal: AbortSignal };
+
+const dayParameter = (about: string) =>
+  z.iso
+    .date("expected a day such as 2016-03-31")
+    .regex(/^[1-9]/, "expected a year from 1000 on")
+    .optional()
+    .describe(about);
+
+const params = { book: z.string().describe("The book's name.") };
+const ofBook = {
+  keeper: z
+    .string()
+    .optional()
+    .describe("If several keepers have a book of this name: key:HASH, or a principal as JSON."),
+  atLeast: atLeastParameter(),
+};
+const formats = {
+  format: z.enum(["json", "csv"]).default("json").describe("csv: a file for spreadsheets, in place of JSON."),
+  bom: z.int().min(0).max(1).default(0).describe("1: the CSV starts with a byte order mark, for Excel."),
+};
+const balancesQuery = {
+  ...ofBook,
+  at: dayParameter("The balances at the end of this day."),
+  depth: z
+    .int()
+    .min(1)
+    .max(200)
+    .optional()
+    .describe("Adds up accounts whose names share this many parts between colons."),
+  search: z.string().default("").describe("Only accounts whose names contain this text, in any case."),
+  ...formats,
+};
+const statementQuery = {
+  ...ofBook,
+  account: z.string().describe("The account's whole name."),
+  month: z
+    .string()
+    .regex(/^[1-9]\d{3}-(0[1-9]|1[0-2])$/, "expected a month such as 2016-03")
+    .optional()
+    .describe("In place of `from` and `to`."),
+  from: dayParameter("The first day."),
+  to: dayParameter("The last day."),
+  limit: z
+    .int()
+    .min(1)
+    .max(linesPerPageMax)
+    .default(1000)
+    .describe("A page ends with the posting that reaches this many lines."),
+  after: z
+    .string()
+    .regex(cursorForm, "expected the `next` of a page")
+    .optional()
+    .describe("The `next` of the page before."),
+  ...formats,
+};
+
+export function booksRoutes(parts: Parts): readonly Route[] {
+  const reading = { method: "GET", scope: ["read"] } as const;
+  const gone = problemAnswer("The answer needs entries before `first`, which this gateway lacks.");
+  return [
+    route({
+      ...reading,
+      id: "listBooks",
+      path: "/v1/books",
+      summary: "The books of std/books",
+      query: { name: z.string().optional().describe("Only books of this name."), atLeast: atLeastParameter() },
+      answers: { 200: { about: "The books.", schema: bookListSchema } },
+      handle: ({ query: { name, atLeast }, signal }) =>
+        answer(parts, { signal, atLeast }, async () => {
+          const at = parts.state.appliedIndex();
+          const key = name === undefined ? [] : [name];
+          const books = hasBooks(parts) ? await readBooks({ state: parts.state, at }, key) : [];
+          return withList(json({ index: at }), "books", books, JSON.stringify);
+        }),
+    }),
+    route({
+      ...reading,
+      id: "getBalances",
+      path: "/v1/books/{book}/balances",
+      summary: "The balances of a book's accounts",
+      params,
+      query: balancesQuery,
+      answers: { 200: { about: "The balances, by name.", schema: balancesSchema }, 410: gone },
+      handle: ({ params: { book: name }, query, signal }) =>
+        answer(parts, { ...query, signal }, () => balancesAnswer(parts, { name, keeper: query.keeper, signal }, query)),
+    }),
+    route({
+      ...reading,
+      id: "getStatement",
+      path: "/v1/books/{book}/statement",
+      summary: "The statement of an account",
+      about: "Lines are sorted by day, then by log index. JSON comes in pages, CSV as a whole.",
+      params,
+      query: statementQuery,
+      answers: { 200: { about: "A page of the statement.", schema: statementSchema }, 410: gone },
+      handle: ({ params: { book: name }, query, signal }) =>
+        answer(parts, { signal, atLeast: Math.max(query.atLeast, indexOfCursor(query.after)) }, () =>
+          statementAnswer(parts, { name, keeper: query.keeper, signal }, query),
+        ),
+    }),
+    route({
+      ...reading,
+      id: "getPosting",
+      path: "/v1/books/{book}/posting",
+      summary: "The posting with a reference",
+      params,
+      query: { ...ofBook, ref: z.string().describe("The reference.") },
+      answers: { 200: { about: "The posting.", schema: foundPostingSchema }, 410: gone },
+      handle: ({ params: { book: name }, query: { keeper, atLeast, ref }, signal }) =>
+        answer(parts, { signal, atLeast }, async () =>
+          json(await withLines(parts, { name, keeper, signal }, (source) => readPosting(source, ref))),
+        ),
+    }),
+  ];
+}
+
+function answer(parts: Parts, wait: Parameters<typeof whenFresh>[1], read: () => Promise<Answer>): Promise<Answer> {
+  return whenFresh(parts, wait, async () => {
+    try {
+      return await read();
+    } catch (error) {
+      if (error instanceof Refusal) return error.answer;
+      if (error instanceof Forgotten) return problem("behind", "the books have changed too much meanwhile; ask again");
+      if (repairBooks(parts.books, error)) return problem("behind", "books.sqlite was damaged, and is computed again");
+      throw error;
+    }
+  });
+}
+
+function requireModule(parts: Parts, { name }: Wanted): void {
+  if (hasBooks(parts)) return;
+  const why = `this cluster has not published the standard module ${booksModule}`;
+  throw new Refusal("not-found", `there is no book ${JSON.stringify(name)}: ${why}`);
+}
+
+function bookAt({ state }: Parts, at: number, { name, keeper }: Wanted): Promise<Book> {
+  let principal: unknown = keeper;
+  try {
+    if (keeper?.startsWith("{")) principal = JSON.parse(keeper);
+  } catch {
+    throw new Refusal("malformed", "keeper: expected key:HASH, or a principal as JSON");
+  }
+  return readBook({ state, at }, name, principal);
+}
+
+/** Calls `read` with the state and the file as of one index, which is no earlier than the replica's at this moment. */
+async function withLines<T>(parts: Parts, wanted: Wanted, read: (source: Source) => Promise<T>): Promise<T> {
+  requireModule(parts, wanted);
+  const { books, state, results } = parts;
+  const least = Math.min(state.appliedIndex(), results.last);
+  const isLevel = (): boolean =>
+    books.file !== undefined && least <= books.range.last && books.range.last <= state.appliedIndex();
+  await waitForReplica(parts, () => isLevel() || books.failure !== undefined, atLeastMs, wanted.signal);
+  if (books.failure !== undefined) throw new Refusal("internal", `books.sqlite: ${books.failure}`);
+  const { first, last: at } = books.range;
+  if (!isLevel())
+    throw new Refusal("behind", `read the postings of ${at} of ${least} entries`, { applied: at, committed: least });
+  using file = openSnapshot(books.path);
+  // The first read fixes the snapshot.
+  rangeOf(file, books.cluster);
+  return await read({ state, at, first, file, book: await bookAt(parts, at, wanted) });
+}
+
+async function balancesAnswer(parts: Parts, wanted: Wanted, query: Values<typeof balancesQuery>): Promise<Answer> {
+  const { depth, search, at: day = null, format, bom } = query;
+  const write = async (source: Pick<Source, "state" | "at" | "book">, more = {}): Promise<Answer> => {
+    const { at: index, book } = source;
+    const balances = await readBalances(source, book, { depth, search, ...more });
+    if (format === "csv") return csvAnswer([book.name, "balances", day], index, balancesCsv(balances, bom === 1));
+    return withList(json({ index, book, at: day }), "balances", balances, JSON.stringify);
+  };
+  if (day !== null) {
+    return withLines(parts, wanted, (source) =>
+      write(source, { balanceOf: (row: AccountRow) => accountBalanceOn(source, row, dayOfText(day)) }),
+    );
+  }
+  requireModule(parts, wanted);
+  const at = parts.state.appliedIndex();
+  return write({ state: parts.state, at, book: await bookAt(parts, at, wanted) });
+}
+
+function periodOf({ month, from, to }: Values<typeof statementQuery>): Record<"from" | "to", number | undefined> {
+  if (month === undefined) {
+    if (from !== undefined && to !== undefined && to < from) throw new Refusal("malformed", "`to` is before `from`");
+    return { from: from === undefined ? from : dayOfText(from), to: to === undefined ? to : dayOfText(to) };
+  }
+  if ((from ?? to) !== undefined) throw new Refusal("malformed", "give either `month`, or `from` and `to`");
+  const first = dayOfText(`${month}-01`);
+  return { from: first, to: firstDayOf(monthOf(first) + 1) - 1 };
+}
+
+async function statementAnswer(parts: Parts, wanted: Wanted, query: Values<typeof statementQuery>): Promise<Answer> {
+  const request = { ...query, ...periodOf(query) };
+  const pageAfter = (after: string | undefined, of = wanted): Promise<Statement> =>
+    withLines(parts, of, (source) => readStatement(source, { ...request, after }));
+  const first = await pageAfter(query.after);
+  const { lines, ...head } = first;
+  if (query.format === "json") return withList(json(head), "lines", lines, JSON.stringify);
+  const { keeper } = first.book;
+  async function* pieces(): AsyncGenerator<string> {
+    let page = first;
+    yield statementCsv(page, query.after === undefined, query.bom === 1);
+    while (page.next !== null) {
+      page = await pageAfter(page.next, {
+        ...wanted,
+        keeper: typeof keeper === "string" ? keeper : JSON.stringify(keeper),
+      });
+      yield statementCsv(page, false, false);
+    }
+  }
+  return csvAnswer([first.book.name, query.account, first.from, first.to], first.index, pieces());
+}
+
+/** The file's name has only harmless characters, since users choose the names of books and accounts. */
+function csvAnswer(nameParts: readonly (string | null)[], index: number, content: Answer["content"]): Answer {
+  const name = nameParts
+    .join("-")
+    .replaceAll(/[^A-Za-z\d]+/g, "-")
+    .replaceAll(/^-|-$/g, "")
+    .slice(0, 120);
+  const headers = {
+    "Content-Disposition": `attachment; filename="${name || "books"}.csv"`,
+    "Juno-Index": String(index),
+  };
+  return { status: 200, type: "text/csv; charset=utf-8", headers, content };
+}
