@@ -70,7 +70,7 @@ async function measure(flags: AgainstFlags, session: Session): Promise<Measured>
   const checkouts = { this: ownRoot, other };
   const workload = workloadOf(flags);
   const isAll = flags.workload === undefined;
-  const rows: Row[] = [];
+  const rows = session.keptRows();
   const canRun = workload.name === "demo" || hasMoney(other);
   if (!canRun && !isAll) throw new Error(`${other} has no std/money; take --workload demo`);
   for (const one of [...(isAll ? [demoOf(1)] : []), ...(canRun ? [workload] : [])])

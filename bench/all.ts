@@ -9,6 +9,7 @@ import { floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
 import { type PartName, partNames } from "./harness/flags.ts";
 import { type Benchmark, type CommonFlags, outFolder, runBenchmark } from "./harness/session.ts";
+import { historyBenchmark } from "./history.ts";
 import { hopperBenchmark } from "./hopper.ts";
 import { hostsBenchmark } from "./hosts.ts";
 import { latencyBenchmark } from "./latency.ts";
@@ -64,6 +65,7 @@ function partsOf(
     latency: part(latencyBenchmark, onFour, { rates, seconds: 3, runs: 1 }),
     flood: part(floodBenchmark, { ...onFour, batched: false, every: 100 }, { runs: 1, commands: 20_000 }),
     recovery: part(recoveryBenchmark, { ...onFour, rate: 500 }, { runs: 3 }),
+    history: part(historyBenchmark, common),
     hopper: part(hopperBenchmark, common, { runs: 5 }),
     micro: part(microBenchmark, common, { runs: 3, ms: 100 }),
     gas: part(gasBenchmark, common, { runs: 3 }),

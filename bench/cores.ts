@@ -59,7 +59,7 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured | 
   const seconds = flags.seconds ?? base.seconds;
   const { nodes } = flags;
   const { engine, signal } = session;
-  const rows: Row[] = [];
+  const rows = session.keptRows();
   const workload = workloadOf(flags);
   const sizes = { commands, runs, warmUp: base.warmUp };
   // A warm cluster takes long to make, so one for each number of cores serves all runs.

@@ -6,7 +6,6 @@ import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { demoOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
-import type { Row } from "./report/series.ts";
 
 export type FirstFlags = CommonFlags & {
   readonly nodes: number;
@@ -29,7 +28,7 @@ async function measure(flags: FirstFlags, session: Session): Promise<Measured> {
   const commands = flags.commands ?? base.commands;
   const runs = flags.runs ?? base.runs;
   const alone = Math.min(base.alone, commands);
-  const rows: Row[] = [];
+  const rows = session.keptRows();
   await using cluster = await startLoadedCluster({ nodes, threads: flags.threads }, demoOf(1), session);
   const { warmUp, warmUpAlone } = base;
   const bar = session.bar("commands", 2 * warmUp + warmUpAlone + runs * (2 * commands + alone));

@@ -31,7 +31,7 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
   const { nodes, batched, every } = flags;
   const commands = flags.commands ?? base.commands;
   const runs = flags.runs ?? base.runs;
-  const rows: Row[] = [];
+  const rows = session.keptRows();
   const samples: Row[] = [];
   const workload = workloadOf(flags);
   const bar = session.bar("commands", runs * commands);

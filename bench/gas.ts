@@ -49,7 +49,7 @@ async function measureAll(session: Session, gas: number, runs: number): Promise<
     const run = runnerOf(of);
     ready.push({ of, run, rounds: roundsFor(run, gas) });
   }
-  const rows: Row[] = [];
+  const rows = session.keptRows();
   for (let run = 1; run <= runs; run++) {
     for (const one of session.random.shuffled(ready)) {
       await step();

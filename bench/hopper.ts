@@ -9,7 +9,6 @@ import { requireOk } from "./harness/workloads.ts";
 import { yieldToSignals } from "./harness/yield-to-signals.ts";
 import { barPanel, type Picture, picture } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
-import type { Row } from "./report/series.ts";
 
 export type HopperFlags = CommonFlags & { readonly accounts?: readonly number[] };
 
@@ -28,7 +27,7 @@ async function measure(flags: HopperFlags, session: Session): Promise<Measured> 
   const { warmUps, blocks, ...base } = flags.quick ? quick : full;
   const { accounts = base.accounts, runs = base.runs } = flags;
   const bar = session.bar("machines", accounts.length + 1);
-  const rows: Row[] = [];
+  const rows = session.keptRows();
   const measureMachine = async (x: string, prepare: Prepare): Promise<void> => {
     for (let run = 1 - warmUps; run <= runs; run++) {
       const value = await rateOf(prepare, blocks, session.signal);

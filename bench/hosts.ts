@@ -6,7 +6,7 @@ import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { demoOf, settingsOf, workloadOf } from "./harness/workloads.ts";
 import { barPanel, type Picture, picture } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
-import { ofMetric, type Row } from "./report/series.ts";
+import { ofMetric } from "./report/series.ts";
 
 export type HostsFlags = CommonFlags &
   WorkloadFlags & {
@@ -41,7 +41,7 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
   );
   const workloads = flags.workload === undefined ? [demoOf(1), workload] : [workload];
   const isChosen = mbit !== undefined || delay !== undefined;
-  const rows: Row[] = [];
+  const rows = session.keptRows();
   for (const network of isChosen ? [{ mbit: mbit ?? 1000, delayMs: delay ?? 0 }] : networks) {
     const x = `${network.mbit} Mbit/s, ${network.delayMs} ms`;
     session.say(`${x} one way`);

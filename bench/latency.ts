@@ -1,12 +1,16 @@
 /**
- * `juno bench latency`: latency by load, in an open loop at fixed rates until the cluster saturates. A latency counts from when its
+ * `juno bench latency`: latency by load, in an open loop at fixed rates until the cluster saturates: by the library, and through the
+ * gateway with and without idempotency keys. A latency counts from when its
  * command was due (see open-loop.ts).
  */
 
-import { startLoadedCluster } from "./harness/bench-cluster.ts";
-import type { WorkloadFlags } from "./harness/flags.ts";
+import { demoPath } from "../state-machine/demo/front.ts";
+import { type BenchCluster, startLoadedCluster } from "./harness/bench-cluster.ts";
+import { startBenchGateway } from "./harness/bench-gateway.ts";
+import { type Via, viaNames, type WorkloadFlags } from "./harness/flags.ts";
+import { gatewayDriver, openGatewayAccounts } from "./harness/gateway-driver.ts";
 import { createLatencyHistogram, percentileCurve, percentileMs, recordMs, reportedPercentiles } from "./harness/hdr.ts";
-import { measureFlood, type Target, warmUp, warmUpCommands } from "./harness/measure-flood.ts";
+import { measureLoad, type Target, warmUp, warmUpCommands } from "./harness/measure-flood.ts";
 import { type OpenLoop, runOpenLoop } from "./harness/open-loop.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { settingsOf, workloadOf, workloadTitle } from "./harness/workloads.ts";
@@ -18,6 +22,7 @@ export type LatencyFlags = CommonFlags &
   WorkloadFlags & {
     readonly nodes: number;
     readonly rates?: readonly number[];
+    readonly via?: readonly Via[];
     readonly seconds?: number;
     readonly threads?: number;
   };
@@ -47,59 +52,110 @@ type Figures = {
   readonly answeredRate: number;
   readonly lateP99Ms: number;
   readonly cpuUsPerCommand: number;
+  readonly gatewayUsPerCommand?: number;
   readonly unanswered: number;
   readonly refused: number;
   readonly saturated: boolean;
 };
 
+/** One way into the cluster. `gatewayUs` is the gateway's processor time so far. */
+type Way = { readonly via: Via; readonly target: Target; readonly gatewayUs?: () => number };
+
+type Sizes = { readonly rates: readonly number[]; readonly seconds: number; readonly runs: number };
+
+type Collected = { readonly rows: Row[]; readonly samples: Row[]; readonly errors: string[] };
+
+const titles: Readonly<Record<Via, string>> = { library: "library", gateway: "gateway", keyed: "gateway with keys" };
+
 async function measure(flags: LatencyFlags, session: Session): Promise<Measured> {
   const base = flags.quick ? quick : full;
   const { nodes } = flags;
   const rates = [...(flags.rates ?? base.rates)].sort((a, b) => a - b);
-  const seconds = flags.seconds ?? base.seconds;
-  const runs = flags.runs ?? base.runs;
-  const rows: Row[] = [];
-  const samples: Row[] = [];
-  const errors: string[] = [];
+  const sizes = { rates, seconds: flags.seconds ?? base.seconds, runs: flags.runs ?? base.runs };
+  const collected: Collected = { rows: session.keptRows(), samples: [], errors: [] };
   const workload = workloadOf(flags);
-  await using cluster = await startLoadedCluster({ nodes, threads: flags.threads }, workload, session);
+  // A query has no idempotency key.
+  const via = (flags.via ?? viaNames).filter((name) => name !== "keyed" || workload.name !== "balances");
+  if (via.length === 0) throw new Error("queries have no idempotency keys; take --via gateway");
+  const overHttp = via.filter((name) => name !== "library");
+  await using cluster = await startLoadedCluster(
+    { nodes, threads: flags.threads, gateway: overHttp.length > 0 },
+    workload,
+    session,
+  );
   // Low rates alone would never warm a cluster up.
-  await warmUp(cluster, Math.min(warmUpCommands, 5 * Math.max(...rates)));
-  const bar = session.bar("seconds", runs * rates.length * (seconds + warmUpSeconds));
-  let before = 0;
-  let saturated: number[] = [];
-  let highest = Number.POSITIVE_INFINITY;
-  for (let run = 1; run <= runs; run++) {
-    // The first run ascends to find the saturating rate; later ones shuffle the same rates.
-    const wanted = rates.filter((rate) => rate <= highest);
-    for (const rate of run === 1 ? wanted : session.random.shuffled(wanted)) {
-      if (rate > highest) continue;
-      const progress = (done: number) => bar(Math.round(before + done));
-      const figures = await measureRate(cluster, rate, seconds, progress);
-      before += seconds + warmUpSeconds;
-      saturated = figures.saturated ? [...saturated, rate] : [];
-      if (run === 1 && saturated.length >= saturatedMax) highest = rate;
-      addRows(rows, samples, rate, run, figures);
-      if (figures.refused > 0) errors.push(`${rate}/s, run ${run}: ${figures.refused} commands were refused`);
-      session.say(`run ${run} of ${runs}, ${rate}/s: ${line(figures)}`);
-    }
-  }
+  const warmUpCount = Math.min(warmUpCommands, 5 * Math.max(...rates));
+  await warmUp(cluster, warmUpCount);
+  // The gateway applies every command, so it must not run while the library is measured.
+  if (overHttp.length > 0)
+    await measureGateway(cluster, overHttp, { ...sizes, warmUpCount: warmUpCount / 8 }, collected, session);
+  if (via.includes("library")) await measureWays([{ via: "library", target: cluster }], sizes, collected, session);
   const settings = {
     ...settingsOf(workload),
     nodes,
-    rates,
-    seconds,
-    runs,
+    via,
+    ...sizes,
     warmUpSeconds,
     drainSeconds,
     answeredPartMin,
     p99MsMax,
   };
-  return { settings, rows, samples, errors, notes: notesOf(rows) };
+  return { settings, ...collected, notes: notesOf(collected.rows, via) };
+}
+
+async function measureGateway(
+  cluster: BenchCluster & Target,
+  via: readonly Via[],
+  sizes: Sizes & { readonly warmUpCount: number },
+  collected: Collected,
+  session: Session,
+): Promise<void> {
+  const accounts = await openGatewayAccounts(cluster, cluster.driver);
+  await using gateway = startBenchGateway(cluster.layout);
+  await gateway.untilAnswered({ module: demoPath, expression: "0" }, cluster.signal);
+  await gateway.untilWhole(cluster.signal);
+  const ways = via.map((name): Way => {
+    const driver = gatewayDriver(cluster.driver, gateway, {
+      accounts,
+      random: session.random,
+      isKeyed: name === "keyed",
+    });
+    return { via: name, target: { ...cluster, driver }, gatewayUs: gateway.cpuUs };
+  });
+  for (const { target } of ways) await measureLoad(target, { open: 64, perMessage: 1 }, sizes.warmUpCount);
+  await measureWays(ways, sizes, collected, session);
+}
+
+/** The ways take turns at each rate. */
+async function measureWays(
+  ways: readonly Way[],
+  { rates, seconds, runs }: Sizes,
+  collected: Collected,
+  session: Session,
+): Promise<void> {
+  const bar = session.bar("seconds", ways.length * runs * rates.length * (seconds + warmUpSeconds));
+  const limits = ways.map((way) => ({ way, saturated: 0, highest: Number.POSITIVE_INFINITY }));
+  let before = 0;
+  for (let run = 1; run <= runs; run++) {
+    // The first run ascends to find the saturating rate; later ones shuffle the same rates.
+    for (const rate of run === 1 ? rates : session.random.shuffled(rates)) {
+      for (const limit of limits.filter(({ highest }) => rate <= highest)) {
+        const { way } = limit;
+        const figures = await measureRate(way, rate, seconds, (done) => bar(Math.round(before + done)));
+        before += seconds + warmUpSeconds;
+        limit.saturated = figures.saturated ? limit.saturated + 1 : 0;
+        if (run === 1 && limit.saturated >= saturatedMax) limit.highest = rate;
+        addRows(collected, way.via, rate, run, figures);
+        const place = `${titles[way.via]}, ${rate}/s, run ${run}`;
+        if (figures.refused > 0) collected.errors.push(`${place}: ${figures.refused} commands were refused`);
+        session.say(`${place} of ${runs}: ${line(figures)}`);
+      }
+    }
+  }
 }
 
 async function measureRate(
-  cluster: Target,
+  { target: cluster, gatewayUs = () => 0 }: Way,
   rate: number,
   seconds: number,
   progress: (doneSeconds: number) => void,
@@ -107,7 +163,7 @@ async function measureRate(
   const { signal, driver } = cluster;
   const onProgress = (offset: number) => (sent: number) => progress(offset + sent / rate);
   await runOpenLoop(driver, { rate, seconds: warmUpSeconds, drainSeconds, signal, onProgress: onProgress(0) });
-  const cpuBefore = await cluster.cpuMs();
+  const [cpuBefore, gatewayBefore] = [await cluster.cpuMs(), gatewayUs()];
   const loop = await runOpenLoop(driver, {
     rate,
     seconds,
@@ -116,9 +172,11 @@ async function measureRate(
     onProgress: onProgress(warmUpSeconds),
   });
   const cpuMs = (await cluster.cpuMs()) - cpuBefore;
+  const gatewayUsPerCommand = (gatewayUs() - gatewayBefore) / Math.max(1, loop.sent);
   // Queued behind the unanswered commands, which would otherwise delay the next rate.
-  if (loop.unanswered.length > 0) await measureFlood(cluster, { batched: false, count: driver.workload.keys });
-  return figuresOf(loop, rate, seconds, cpuMs);
+  if (loop.unanswered.length > 0)
+    await measureLoad(cluster, { open: driver.workload.keys, perMessage: 1 }, driver.workload.keys);
+  return { ...figuresOf(loop, rate, seconds, cpuMs), gatewayUsPerCommand };
 }
 
 /** Unanswered commands count with the time they waited until the end. */
@@ -144,9 +202,17 @@ export function figuresOf(loop: OpenLoop, rate: number, seconds: number, cpuMs: 
   };
 }
 
-function addRows(rows: Row[], samples: Row[], rate: number, run: number, figures: Figures): void {
+function addRows({ rows, samples }: Collected, via: Via, rate: number, run: number, figures: Figures): void {
   const row = (series: string, metric: string, unit: string, value: number) =>
     rows.push({ series, xName: "offered/s", x: rate, run, metric, unit, value });
+  for (const [name, ms] of figures.percentiles)
+    if (name === "p50" || name === "p99") row(`${titles[via]}, ${name}`, "latency by way", "ms", ms);
+  if (via !== "library") {
+    row(titles[via], "answered by the gateway", "commands/s", figures.answeredRate);
+    row(titles[via], "CPU of the gateway per command", "µs", figures.gatewayUsPerCommand ?? 0);
+    row(titles[via], "gateway saturated", "0 or 1", figures.saturated ? 1 : 0);
+    return;
+  }
   for (const [name, ms] of figures.percentiles) row(name, "latency", "ms", ms);
   row(seriesName, "answered", "commands/s", figures.answeredRate);
   row(seriesName, "CPU of all nodes per command", "µs", figures.cpuUsPerCommand);
@@ -164,12 +230,17 @@ function line({ percentiles, answeredRate, saturated }: Figures): string {
   return `${shown} ms; answered ${Math.round(answeredRate)}/s${saturated ? ": saturated" : ""}`;
 }
 
-function notesOf(rows: readonly Row[]): string[] {
+function notesOf(rows: readonly Row[], via: readonly Via[]): string[] {
   const base = "latencies count from when a command was due; delays of the client's own sending are included.";
   const saturating = summarize(rows).find(({ metric, median }) => metric === "saturated" && median > 0.5);
   const limit =
     saturating === undefined ? "no rate saturates the cluster." : `${saturating.x}/s saturates the cluster.`;
-  return [base, limit];
+  const ofGateway = "the gateway sends from one key, and runs only while it is measured.";
+  return [
+    base,
+    ...(via.includes("library") ? [limit] : []),
+    ...(via.some((name) => name !== "library") ? [ofGateway] : []),
+  ];
 }
 
 function pictures({ setup, settings, summary, samples }: RunFile): Picture[] {
@@ -198,8 +269,15 @@ function pictures({ setup, settings, summary, samples }: RunFile): Picture[] {
     marks: [{ kind: "line", dots: false, points: inverse(samplePoints(samples.filter(({ run }) => run === 1))) }],
   };
   const title = `Latency by load, ${settings.nodes} nodes: ${workloadTitle(settings)}`;
+  const byWay = ofMetric(summary, "latency by way").filter(({ series }) => series.endsWith("p50"));
+  const ways: Panel = {
+    ...offered,
+    title: "Median latency, by library and gateway",
+    marks: [{ kind: "line", dots: true, points: pointsOf(byWay) }],
+  };
+  if (latencies.length === 0) return [picture("latency", setup, title, [ways])];
   return [
-    picture("latency", setup, title, [hockey, offered]),
+    picture("latency", setup, title, [hockey, offered, ...(byWay.length > 0 ? [ways] : [])]),
     picture("latency-percentiles", setup, title, [percentiles]),
   ];
 }

@@ -42,7 +42,7 @@ async function measureMicro(
 ): Promise<Row[]> {
   const { tasks, close } = await microTasks(engines, sizes);
   const bar = session.bar("measurements", runs * tasks.length);
-  const rows: Row[] = [];
+  const rows = session.keptRows();
   let done = 0;
   try {
     for (let run = 1; run <= runs; run++) {

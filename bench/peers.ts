@@ -1,6 +1,6 @@
 /**
- * `juno bench peers`: Juno next to etcd, which replicates a log by Raft too, but tolerates crashes only. Clusters of four run at the same
- * time and get the same loads in turn, from the same driver, so that load from other processes affects both alike.
+ * `juno bench peers`: Juno next to etcd, which replicates a log by Raft too, but tolerates crashes only, and to PostgreSQL with two standbys.
+ * They run at the same time and get the same loads in turn, from the same driver, so that load from other processes affects both alike.
  */
 import { once } from "node:events";
 import { connect } from "node:http2";
@@ -10,35 +10,50 @@ import { floodCommand } from "../client/flood.ts";
 import { type BenchCluster, startBenchCluster } from "./harness/bench-cluster.ts";
 import { type Put, put, putAll } from "./harness/etcd-calls.ts";
 import { type EtcdCluster, findEtcd, startEtcdCluster } from "./harness/etcd-cluster.ts";
-import type { WorkloadFlags } from "./harness/flags.ts";
+import { steadyMark, type WorkloadFlags } from "./harness/flags.ts";
 import { hasH2load, putByH2load } from "./harness/h2load.ts";
-import { keepOpen, type Load } from "./harness/keep-open.ts";
+import { createLatencyHistogram, percentileMs, recordMs } from "./harness/hdr.ts";
+import { keepOpen, type Load, type LoadFigures, silenceMs } from "./harness/keep-open.ts";
 import { payloadOf, transferCall } from "./harness/money-accounts.ts";
+import { runOpenLoop } from "./harness/open-loop.ts";
+import { findPostgres, type PostgresCluster, startPostgresCluster } from "./harness/postgres-cluster.ts";
 import { type Benchmark, type CommonFlags, runBenchmark, type Session } from "./harness/session.ts";
 import { at, type Driver, demoOf, settingsOf, startDriver, type Workload, workloadOf } from "./harness/workloads.ts";
 import { barPanel, type Picture, picture } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric, type Row } from "./report/series.ts";
 
-export type PeersFlags = CommonFlags & WorkloadFlags;
+export type PeersFlags = CommonFlags & WorkloadFlags & { readonly rates?: readonly number[] };
 
 /**
  * In each run, each place of a load sends `singles` commands or `batches`; a load has at least `alone` commands. With 256 places, the
- * warm-ups of each load have about `warmUpCommands`.
+ * warm-ups of each load have about `warmUpCommands`. A steady rate lasts for `seconds`.
  */
-const full = { runs: 5, singles: 40, batches: 3, alone: 400, warmUps: 4 };
-const quick = { runs: 2, singles: 1, batches: 0.125, alone: 20, warmUps: 0 };
-type Sizes = typeof full;
+const full = { runs: 5, singles: 40, batches: 3, alone: 400, warmUps: 4, rates: [500, 1000], seconds: 3 };
+const quick = { runs: 2, singles: 1, batches: 0.125, alone: 20, warmUps: 0, rates: [100], seconds: 0.5 };
+type Sizes = Omit<typeof full, "rates"> & { readonly rates: readonly number[] };
 
 const members = 4;
 const byH2load = "etcd by h2load";
 
-/** Juno's driver, and for etcd as many connections as it has keys, and puts as long as its commands. */
-type PeerLoad = Load & { readonly name: string; readonly driver: Driver; readonly bytes: number };
+/**
+ * Juno's driver, and for the others as many connections as it has keys, and puts as long as its commands. With a `rate`, commands are sent
+ * in an open loop.
+ */
+type PeerLoad = Load & {
+  readonly name: string;
+  readonly driver: Driver;
+  readonly bytes: number;
+  readonly rate?: number;
+};
 
 type Figure = { readonly metric: string; readonly unit: string; readonly value: number };
 
-type Systems = { readonly juno: BenchCluster; readonly etcd: EtcdCluster };
+type Systems = {
+  readonly juno: BenchCluster;
+  readonly etcd: EtcdCluster;
+  readonly postgres: PostgresCluster | undefined;
+};
 
 export const peersBenchmark: Benchmark<PeersFlags> = { name: "peers", measure, pictures };
 
@@ -59,22 +74,39 @@ async function measure(flags: PeersFlags, session: Session): Promise<Measured | 
   if (!hasH2load())
     session.say("peers: etcd is driven from Node only, without h2load (Debian: apt-get install nghttp2-client)");
   const base = flags.quick ? quick : full;
-  const sizes = { ...base, runs: flags.runs ?? base.runs };
+  const sizes = { ...base, runs: flags.runs ?? base.runs, rates: flags.rates ?? base.rates };
   const { engine, signal } = session;
   const { keys } = workloadOf({ ...flags, workload: "money" });
   const workload = workloadOf({ ...flags, keys });
   await using etcd = await startEtcdCluster(members, signal);
+  const found = findPostgres();
+  if (!found.ok) session.say(`peers: without PostgreSQL, since ${found.reason}`);
+  await using postgres = found.ok ? await startPostgresCluster(found.value, keys, signal) : undefined;
   await using juno = await startBenchCluster({ nodes: members, clients: keys, engine, signal });
   const loads = await loadsOf(juno, workload, flags.workload === undefined, session);
-  const rows = await measureInTurn({ juno, etcd }, loads, sizes, session);
-  const settings = { ...settingsOf(workload), ...sizes, nodes: members, etcd: version.value };
-  return { settings, rows, samples: [], errors: [], notes };
+  const steady = sizes.rates.map((rate) => ({
+    ...at(loads, 0),
+    name: `${at(loads, 0).name}, ${steadyMark} ${rate}/s`,
+    rate,
+  }));
+  const rows = await measureInTurn({ juno, etcd, postgres }, [...loads, ...steady], sizes, session);
+  const settings = {
+    ...settingsOf(workload),
+    ...sizes,
+    nodes: members,
+    etcd: version.value,
+    ...(found.ok && { postgres: found.value.version }),
+  };
+  return { settings, rows, samples: [], errors: [], notes: found.ok ? [...notes, postgresNote] : notes };
 }
+
+const postgresNote =
+  "PostgreSQL stores the same keys and values as etcd. A commit waits until the primary and one of two standbys have synced it; nothing elects a new primary.";
 
 const notes = [
   "etcd tolerates crash faults only, and checks no client's signature; each member syncs its log.",
   "Juno tolerates Byzantine faults: every node checks every client's signature and syncs its log, and the client waits for f+1 equal signed answers.",
-  "both clusters ran at the same time and got the same loads in turn, in commands of the same size; ratios are of neighbouring runs.",
+  "all systems ran at the same time and got the same loads in turn, in commands of the same size; ratios are of neighbouring runs.",
   "the clients are one Node process on the same processors, so its own time limits the rates too; h2load takes less, and puts one key.",
 ];
 
@@ -116,16 +148,24 @@ async function measureInTurn(
 ): Promise<Row[]> {
   const { runs, warmUps } = sizes;
   const withH2load = hasH2load();
-  const rows: Row[] = [];
+  const rows = session.keptRows();
   const bar = session.bar("runs", warmUps + runs);
   for (let run = 1 - warmUps; run <= runs; run++) {
     for (const load of session.random.shuffled(loads)) {
-      const { open, perMessage } = load;
-      const count = Math.max(sizes.alone, open * perMessage * (perMessage === 1 ? sizes.singles : sizes.batches));
-      const measures = { Juno: measureJuno, etcd: measureEtcd, [byH2load]: measureByH2load };
-      const names = (["Juno", "etcd", byH2load] as const).filter(
-        (name) => name !== byH2load || (withH2load && run > 0 && load.perMessage === 1),
-      );
+      const { open, perMessage, rate } = load;
+      // Floods have warmed the systems up.
+      if (rate !== undefined && run < 1) continue;
+      const flood = Math.max(sizes.alone, open * perMessage * (perMessage === 1 ? sizes.singles : sizes.batches));
+      const count = rate === undefined ? flood : rate * sizes.seconds;
+      const measures = {
+        Juno: measureJuno,
+        etcd: measureEtcd,
+        PostgreSQL: measurePostgres,
+        [byH2load]: measureByH2load,
+      };
+      const names: (keyof typeof measures)[] = ["Juno", "etcd"];
+      if (withH2load && run > 0 && perMessage === 1 && rate === undefined) names.push(byH2load);
+      if (systems.postgres !== undefined) names.push("PostgreSQL");
       const figures = new Map<string, readonly Figure[]>();
       for (const name of session.random.shuffled(names)) figures.set(name, await measures[name](systems, load, count));
       if (run > 0) rows.push(...names.flatMap((name) => rowsOf(run, load.name, name, figures)));
@@ -157,6 +197,17 @@ async function measureEtcd({ etcd }: Systems, load: PeerLoad, count: number): Pr
   );
 }
 
+function measurePostgres({ postgres }: Systems, load: PeerLoad, count: number): Promise<Figure[]> {
+  if (postgres === undefined) throw new Error("assert: only a running system is measured");
+  // A connection runs one transaction at a time, so a client with many under way needs as many connections.
+  return figuresOf(postgres, load, count, (length, key) =>
+    postgres.putAll(
+      key,
+      Array.from({ length }, () => nextPut(load.bytes)),
+    ),
+  );
+}
+
 async function measureByH2load({ etcd }: Systems, { driver, open, bytes }: PeerLoad, count: number): Promise<Figure[]> {
   const value = await putByH2load(etcd, nextPut(bytes), { connections: driver.workload.keys, open, count });
   return [{ metric: "rate", unit: "commands/s", value }];
@@ -164,25 +215,45 @@ async function measureByH2load({ etcd }: Systems, { driver, open, bytes }: PeerL
 
 /** Gives a system one load. */
 async function figuresOf(
-  { cpuMs, signal }: BenchCluster | EtcdCluster,
-  load: Load,
+  { cpuMs, signal }: BenchCluster | EtcdCluster | PostgresCluster,
+  load: PeerLoad,
   count: number,
   send: (commands: number, key: number) => Promise<void>,
 ): Promise<Figure[]> {
   const cpuBefore = await cpuMs();
   const clientBefore = process.cpuUsage();
-  const { commands, commandsPerSecond, p50Ms } = await keepOpen(load, count, send, signal);
+  const { commands, commandsPerSecond, p50Ms, p99Ms } = await (load.rate === undefined
+    ? keepOpen(load, count, send, signal)
+    : sendSteadily(load.rate, count, send, signal));
   const { user, system } = process.cpuUsage(clientBefore);
   const cpuUs = ((await cpuMs()) - cpuBefore) * 1000;
   return [
     { metric: "rate", unit: "commands/s", value: commandsPerSecond },
     { metric: "latency p50", unit: "ms", value: p50Ms },
+    { metric: "latency p99", unit: "ms", value: p99Ms },
     { metric: "CPU of all members", unit: "µs/command", value: cpuUs / commands },
     { metric: "CPU of the client", unit: "µs/command", value: (user + system) / commands },
   ];
 }
 
-/** The figures of one system, and for etcd their ratios to Juno's. */
+/** Latencies count from when a command was due. */
+async function sendSteadily(
+  rate: number,
+  count: number,
+  send: (commands: number, key: number) => Promise<void>,
+  signal: AbortSignal,
+): Promise<LoadFigures> {
+  const options = { rate, seconds: count / rate, drainSeconds: silenceMs / 1000, signal };
+  const { answers, unanswered, refused, endedMs } = await runOpenLoop({ send: (key) => send(1, key) }, options);
+  if (unanswered.length + refused > 0)
+    throw new Error(`at ${rate}/s, ${unanswered.length + refused} commands failed or got no answer`);
+  const latencies = createLatencyHistogram();
+  for (const { dueMs, answeredMs } of answers) recordMs(latencies, answeredMs - dueMs);
+  const [p50Ms, p99Ms] = [percentileMs(latencies, 50), percentileMs(latencies, 99)];
+  return { commands: answers.length, commandsPerSecond: (answers.length * 1000) / endedMs, p50Ms, p99Ms };
+}
+
+/** The figures of one system, and for the others their ratios to Juno's. */
 function rowsOf(run: number, x: string, series: string, all: ReadonlyMap<string, readonly Figure[]>): Row[] {
   return (all.get(series) ?? []).flatMap(({ metric, unit, value }, i): Row[] => {
     const own = { xName: "load", x, run, series, metric, unit, value };
@@ -204,7 +275,9 @@ export function nextPut(bytes: number): Put {
 }
 
 function pictures({ setup, summary }: RunFile): Picture[] {
-  const loads = [...new Set(summary.map(({ x }) => x))];
+  const all = [...new Set(summary.map(({ x }) => x))];
+  const steady = all.filter((x) => String(x).includes(steadyMark));
+  const loads = all.filter((x) => !steady.includes(x));
   const panel = (title: string, metric: string, shown: readonly Row["x"][]) =>
     barPanel(
       title,
@@ -212,6 +285,7 @@ function pictures({ setup, summary }: RunFile): Picture[] {
     );
   const floods = loads.filter((x) => !String(x).endsWith("one at a time"));
   const panels = [panel("Rate", "rate", loads), panel("Processor time of all members", "CPU of all members", floods)];
-  const title = "Four members each: Juno (Byzantine faults, signed commands) and etcd (crash faults, no signatures)";
+  if (steady.length > 0) panels.push(panel("Median latency at a steady rate", "latency p50", steady));
+  const title = "Juno (Byzantine faults, signed commands) next to systems that tolerate only crashes";
   return [picture("peers", setup, title, panels)];
 }

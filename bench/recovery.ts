@@ -43,7 +43,7 @@ async function measure(flags: RecoveryFlags, session: Session): Promise<Measured
   const base = flags.quick ? quick : full;
   const runs = flags.runs ?? base.runs;
   const seconds = base.secondsBefore + base.secondsAfter;
-  const rows: Row[] = [];
+  const rows = session.keptRows();
   const samples: Row[] = [];
   const errors: string[] = [];
   const bar = session.bar("commands", runs * seconds * rate);

@@ -7,7 +7,7 @@ import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { settingsOf, workloadOf, workloadTitle } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
-import { ofMetric, type Row } from "./report/series.ts";
+import { ofMetric } from "./report/series.ts";
 
 export type ThroughputFlags = CommonFlags &
   WorkloadFlags & {
@@ -30,7 +30,7 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
   const commands = flags.commands ?? base.commands;
   const runs = flags.runs ?? base.runs;
   const warmUp = Math.min(2 * commands, base.warmUp);
-  const rows: Row[] = [];
+  const rows = session.keptRows();
   const workload = workloadOf(flags);
   const bar = session.bar("commands", runs * sizes.length * 2 * (warmUp + commands));
   let before = 0;

@@ -14,6 +14,7 @@ import {
   coresCommand,
   firstCommand,
   floodCommand,
+  historyCommand,
   hostsCommand,
   latencyCommand,
   recoveryCommand,
@@ -23,6 +24,7 @@ import {
 import {
   commandsFlag,
   commonFlags,
+  listFlag,
   namesFlag,
   nodesFlag,
   partNames,
@@ -128,12 +130,13 @@ const peersCommand: Command<Context> = buildCommand<PeersFlags, [], Context>({
         ...workloadFlags.workload,
         brief: "Only this load from many keys (money, the demo, and the demo from one key)",
       },
-      keys: { ...workloadFlags.keys, brief: "Clients of Juno, and connections to etcd (256)" },
+      keys: { ...workloadFlags.keys, brief: "Clients of Juno, and connections to the others (256)" },
+      rates: listFlag("Steady commands per second (500,1000)", 1, 1_000_000),
       ...commonFlags,
     },
   },
   docs: {
-    brief: "Juno next to etcd: four members each, with the same loads in turn",
+    brief: "Juno next to etcd, and to PostgreSQL if it is installed, with the same loads in turn",
     customUsage: [{ input: "--runs 5", brief: "needs etcd on PATH (Debian: apt-get install etcd-server)" }],
   },
 });
@@ -171,6 +174,7 @@ type Verb =
   | "flood"
   | "latency"
   | "recovery"
+  | "history"
   | "hosts"
   | "cluster"
   | "micro"
@@ -191,6 +195,7 @@ const routes = buildRouteMap<Verb, Context>({
     flood: floodCommand,
     latency: latencyCommand,
     recovery: recoveryCommand,
+    history: historyCommand,
     hosts: hostsCommand,
     cluster: clusterCommand,
     micro: microCommand,

@@ -25,7 +25,7 @@ import type { Target } from "./measure-flood.ts";
 import { hasMoney, ownerOf } from "./money-accounts.ts";
 import type { Session } from "./session.ts";
 import { processUs, threadsObstacle } from "./thread-times.ts";
-import { type Sender, startDriver, type Workload } from "./workloads.ts";
+import { at, type Sender, startDriver, type Workload } from "./workloads.ts";
 
 export type Host = { readonly address: string; readonly enter: readonly string[] };
 
@@ -41,6 +41,8 @@ export type BenchClusterOptions = {
   readonly gateway?: boolean;
   /** As each node chooses unless given. */
   readonly layout?: Layout | undefined;
+  /** Further settings of each node, as for `--set`. */
+  readonly settings?: readonly string[];
   /** Runs the nodes and clients of this checkout, with rules that have std/money if it knows them. */
   readonly checkout?: string;
   /** For each node its address, and the command that enters its network. */
@@ -66,6 +68,8 @@ export type BenchCluster = AsyncDisposable & {
   readonly leader: () => Promise<number>;
   /** Sends a node a signal that ends it; returns the time of the signal, on the clock of `performance.now`. */
   readonly kill: (node: number, by: "SIGKILL" | "SIGTERM") => number;
+  /** Stops a node and starts it again, as this checkout if one is given. Returns the seconds from its start until it listens. */
+  readonly restart: (node: number, checkout?: string) => Promise<number>;
   /** Stops all processes and removes the folder; may be called again. */
   readonly stop: () => Promise<void>;
 };
@@ -128,27 +132,19 @@ export function mustHave<Value>(outcome: Checked<Value>): Value {
 }
 
 function runCluster(layout: ClusterLayout, options: BenchClusterOptions): BenchCluster {
-  const { signal: given, checkout, hosts } = options;
-  const threads = options.layout === undefined ? [] : ["--set", `threads.layout=${options.layout}`];
+  const { signal: given, checkout } = options;
   const broken = new AbortController();
   const signal = AbortSignal.any([given, broken.signal]);
-  /** Undefined for a node that was killed on purpose. */
-  const children: (ChildProcess | undefined)[] = layout.nodes.map((node, id) => {
-    const command = [...(hosts?.[id]?.enter ?? []), process.execPath, junoEntry(checkout), "start"];
-    const flags = ["--config", node.config, "--set", "log.level=warn", ...threads];
-    const child = spawnLogged([...command, ...flags], join(layout.dir, `${node.name}.log`));
-    child.once("exit", (code, by) => {
-      if (children[id] === undefined || stopping !== undefined || given.aborted) return;
-      const last = readFileSync(join(layout.dir, `${node.name}.log`), "utf8")
-        .trimEnd()
-        .split("\n")
-        .at(-1);
-      broken.abort(new Error(`${node.name} ended by itself (${by ?? code}): ${last ?? ""}`));
+  const started: ChildProcess[] = [];
+  const start = (id: number, version = checkout): ChildProcess => {
+    const child = spawnNode(layout, id, { ...options, ...(version && { checkout: version }) }, (error) => {
+      if (children[id] === child && stopping === undefined && !given.aborted) broken.abort(error);
     });
-    child.once("error", (error) => broken.abort(error));
+    started.push(child);
     return child;
-  });
-  const started = children.filter((child) => child !== undefined);
+  };
+  /** Undefined for a node that was killed on purpose. */
+  const children: (ChildProcess | undefined)[] = layout.nodes.map((_, id) => start(id));
   const senders: Sender[] = [];
   let stopping: Promise<void> | undefined;
 
@@ -195,9 +191,52 @@ function runCluster(layout: ClusterLayout, options: BenchClusterOptions): BenchC
       child.kill(by);
       return performance.now();
     },
+    restart: async (node, version) => {
+      const child = children[node];
+      children[node] = undefined;
+      if (child !== undefined) await endChild(child);
+      const startedAt = performance.now();
+      children[node] = start(node, version);
+      await untilStarted(join(at(layout.nodes, node).dir, "data"), signal);
+      const seconds = (performance.now() - startedAt) / 1000;
+      await untilLed(statuses, signal);
+      return seconds;
+    },
     stop: stopOnce,
     [Symbol.asyncDispose]: stopOnce,
   };
+}
+
+/** `onEnd` gets the reason when the process ends, or cannot start. */
+function spawnNode(
+  layout: ClusterLayout,
+  id: number,
+  options: BenchClusterOptions,
+  onEnd: (error: Error) => void,
+): ChildProcess {
+  const { checkout, hosts, settings = [] } = options;
+  const { name, config } = at(layout.nodes, id);
+  const all = [
+    "log.level=warn",
+    ...(options.layout === undefined ? [] : [`threads.layout=${options.layout}`]),
+    ...settings,
+  ];
+  const command = [...(hosts?.[id]?.enter ?? []), process.execPath, junoEntry(checkout), "start", "--config", config];
+  const log = join(layout.dir, `${name}.log`);
+  const child = spawnLogged([...command, ...all.flatMap((one) => ["--set", one])], log);
+  child.once("exit", (code, by) => {
+    const last = readFileSync(log, "utf8").trimEnd().split("\n").at(-1);
+    onEnd(new Error(`${name} ended by itself (${by ?? code}): ${last ?? ""}`));
+  });
+  return child.once("error", onEnd);
+}
+
+async function untilStarted(dataFolder: string, signal: AbortSignal): Promise<void> {
+  for (;;) {
+    const status = await readStatus(dataFolder, 10_000, "brief");
+    if (status.ok && status.value.starting === undefined) return;
+    await sleep(20, undefined, { signal });
+  }
 }
 
 /** Waits for a leader that most nodes follow; nodes that do not answer yet are ignored. */

@@ -7,6 +7,7 @@ import type { ClusterFlags } from "../cluster.ts";
 import type { CoresFlags } from "../cores.ts";
 import type { FirstFlags } from "../first.ts";
 import type { FloodFlags } from "../flood.ts";
+import type { HistoryFlags } from "../history.ts";
 import type { HostsFlags } from "../hosts.ts";
 import type { LatencyFlags } from "../latency.ts";
 import type { RecoveryFlags } from "../recovery.ts";
@@ -17,11 +18,13 @@ import {
   commonFlags,
   countFlag,
   listFlag,
+  namesFlag,
   nodesFlag,
   nodesMax,
   secondsFlag,
   threadsFlag,
   toggle,
+  viaNames,
   workloadFlags,
 } from "./flags.ts";
 import { loaderOf } from "./load-benchmark.ts";
@@ -112,6 +115,7 @@ export const latencyCommand: Command<Context> = buildCommand<LatencyFlags, [], C
     flags: {
       nodes: nodesFlag,
       rates: listFlag("Offered commands per second, up to the first saturating rate (50 to 16000)", 1, 1_000_000),
+      via: namesFlag("Only these ways; keyed is the gateway with idempotency keys", viaNames),
       seconds: secondsFlag("Seconds at each rate (5)"),
       ...workloadFlags,
       threads: threadsFlag,
@@ -121,7 +125,10 @@ export const latencyCommand: Command<Context> = buildCommand<LatencyFlags, [], C
   },
   docs: {
     brief: "Latency at fixed rates, from when each command was due, up to saturation",
-    customUsage: [{ input: "--rates 100,1000,3000 --seconds 10", brief: "three rates" }],
+    customUsage: [
+      { input: "--rates 100,1000,3000 --seconds 10", brief: "three rates" },
+      { input: "--via gateway,keyed", brief: "only through the gateway" },
+    ],
   },
 });
 
@@ -145,6 +152,22 @@ export const recoveryCommand: Command<Context> = buildCommand<RecoveryFlags, [],
   docs: {
     brief: "Time without commits after the leader is killed under steady load",
     customUsage: [{ input: "--nodes 7 --rate 200", brief: "a larger cluster, less load" }],
+  },
+});
+
+export const historyCommand: Command<Context> = buildCommand<HistoryFlags, [], Context>({
+  loader: loaderOf<HistoryFlags>(async () => (await import("../history.ts")).historyBenchmark),
+  parameters: {
+    flags: {
+      entries: listFlag("Least lengths of the log (60000,600000)", 100, 100_000_000),
+      tail: countFlag("Entries after the last checkpoint (5000)", 0, 1_000_000),
+      accounts: { ...workloadFlags.accounts, brief: "Accounts of std/money (10000)" },
+      ...commonFlags,
+    },
+  },
+  docs: {
+    brief: "A node's start, an audit and a new gateway, by the length of the log",
+    customUsage: [{ input: "--entries 100000,1000000 --runs 1", brief: "ten times the entries" }],
   },
 });
 

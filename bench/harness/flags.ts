@@ -79,6 +79,13 @@ export const workloadFlags: {
   accounts: countFlag("Accounts of std/money (100000)", 2, 10_000_000),
 };
 
+/** How commands reach the cluster: by the library, or through the gateway without or with idempotency keys. */
+export const viaNames = ["library", "gateway", "keyed"] as const;
+export type Via = (typeof viaNames)[number];
+
+/** In the names of the loads of `juno bench peers` that have a fixed rate. */
+export const steadyMark = "steady";
+
 export const ratioGroupNames = [
   "engines",
   "keys",
@@ -107,6 +114,7 @@ export const partNames = [
   "latency",
   "flood",
   "recovery",
+  "history",
   "hopper",
   "micro",
   "gas",

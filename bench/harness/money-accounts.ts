@@ -80,6 +80,15 @@ export function writtenTransferCall(accounts: Accounts, owner: number, random: R
   return { module: moneyPath, command: `transfer(${writtenUnit(accounts)}, ${written(from)}, ${written(to)}, 1)` };
 }
 
+/** The first owner issues 1 to this account. */
+export function issueCall(accounts: Accounts, number: number): ContractCall {
+  return {
+    module: moneyPath,
+    command: "issue",
+    args: { u: unitOf(accounts), to: typed(accountAt(accounts, number)), n: "1" },
+  };
+}
+
 /** An expression of std/money for the balance of an account. */
 export function balanceExpression(accounts: Accounts, number: number): string {
   return `get purse[${writtenUnit(accounts)}, ${written(accountAt(accounts, number))}].amount`;

@@ -51,7 +51,7 @@ export type OpenLoopOptions = {
 };
 
 /** Runs the loop to its end; rejects if the signal aborts. Unanswered commands stay under way. */
-export async function runOpenLoop(driver: Driver, options: OpenLoopOptions): Promise<OpenLoop> {
+export async function runOpenLoop(driver: Pick<Driver, "send">, options: OpenLoopOptions): Promise<OpenLoop> {
   const { rate, seconds, drainSeconds, signal } = options;
   const total = Math.round(rate * seconds);
   const answers: Answer[] = [];

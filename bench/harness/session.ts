@@ -12,6 +12,7 @@ import type { Picture } from "../report/charts.ts";
 import { writeFiguresPage } from "../report/figures-page.ts";
 import { renderResult } from "../report/result-table.ts";
 import { type Measured, type RunFile, runFileOf, writeRunFile } from "../report/run-file.ts";
+import type { Row } from "../report/series.ts";
 import { writePages } from "../report/write-pages.ts";
 import { isCheckout, isInstalled, ownRoot } from "./installation.ts";
 import { createRandom, type Random } from "./random.ts";
@@ -36,6 +37,8 @@ export type Session = {
   /** Shows a progress bar for `total` of the named unit; a new bar replaces the one before. */
   readonly bar: (unit: string, total: number) => (done: number) => void;
   readonly endBar: () => void;
+  /** A list for measured rows. If the benchmark is interrupted, the rows in it are still printed and written. */
+  readonly keptRows: () => Row[];
   readonly random: Random;
   /** The engine of all nodes. */
   readonly engine: EngineName;
@@ -51,7 +54,7 @@ export type Benchmark<Flags extends CommonFlags> = {
   readonly pictures: (file: RunFile) => readonly Picture[];
 };
 
-/** Measures, writes, draws and prints; sets the exit code. Returns false after an error or Ctrl-C. */
+/** Measures, prints, writes and draws; sets the exit code. Returns false after an error or Ctrl-C. */
 export function runBenchmark<Flags extends CommonFlags>(
   context: Context,
   benchmark: Benchmark<Flags>,
@@ -61,7 +64,24 @@ export function runBenchmark<Flags extends CommonFlags>(
   return openSession(context, name, flags, async (session) => {
     const setup = { ...readSetup(session.engine, flags.seed), ...(placed !== undefined && { placed }) };
     session.say(`${name}: ${setup.placed}; load before ${setup.load}`);
-    const measured = await measure(flags, session);
+    const kept: Row[][] = [];
+    const keptRows = (): Row[] => {
+      const rows: Row[] = [];
+      kept.push(rows);
+      return rows;
+    };
+    const measured = await measure(flags, { ...session, keptRows }).catch((error: unknown): Measured => {
+      const rows = kept.flat();
+      if (rows.length === 0) throw error;
+      const reason = session.signal.aborted ? "stopped before its end" : reasonOf(error);
+      return {
+        settings: {},
+        rows,
+        samples: [],
+        errors: [`${reason}; these figures were measured until then`],
+        notes: [],
+      };
+    });
     session.endBar();
     if (measured === undefined) return true;
     const file = runFileOf(
@@ -70,13 +90,13 @@ export function runBenchmark<Flags extends CommonFlags>(
       flags.quick ? { ...measured, settings: { ...measured.settings, quick: true } } : measured,
     );
     const folder = outFolder(flags.out, name, setup.startedAt);
+    context.process.stdout.write(flags.json ? `${JSON.stringify(file)}\n` : renderResult(file));
     const written = [
       ...writeRunFile(folder, file),
       ...(await drawAll(folder, pictures, file, session.say)),
       writeFiguresPage(folder),
       ...writePages(folder),
     ];
-    context.process.stdout.write(flags.json ? `${JSON.stringify(file)}\n` : renderResult(file));
     for (const path of written) session.say(path);
     if (file.errors.length === 0) return true;
     fail(context, exitCodes.failed, `no pictures, because of errors: ${file.errors[0]}`);
@@ -115,6 +135,7 @@ export async function openSession(
       return (done) => bar.update(done, total);
     },
     endBar,
+    keptRows: () => [],
     random: createRandom(flags.seed),
     engine: flags.engine ?? nodeDefaults(0, "node0").verifier.engine,
   };

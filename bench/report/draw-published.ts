@@ -11,6 +11,7 @@ import { coresBenchmark } from "../cores.ts";
 import { floodBenchmark } from "../flood.ts";
 import { gasBenchmark } from "../gas.ts";
 import { drawAll } from "../harness/session.ts";
+import { historyBenchmark } from "../history.ts";
 import { hopperBenchmark } from "../hopper.ts";
 import { hostsBenchmark } from "../hosts.ts";
 import { latencyBenchmark } from "../latency.ts";
@@ -29,6 +30,7 @@ const benchmarks = [
   latencyBenchmark,
   floodBenchmark,
   recoveryBenchmark,
+  historyBenchmark,
   coresBenchmark,
   microBenchmark,
   hopperBenchmark,

@@ -14,6 +14,7 @@ export const pageOrder: readonly string[] = [
   "flood",
   "latency",
   "recovery",
+  "history",
   "micro",
   "hopper",
   "gas",

@@ -4,17 +4,17 @@ import { setupLines } from "../harness/setup.ts";
 import type { RunFile } from "./run-file.ts";
 import type { Summary } from "./series.ts";
 
-/** Renders the setup, then a line for each metric, series and x. */
+/** Renders a line for each metric, series and x, and then the setup. */
 export function renderResult({ setup, settings, summary, notes, errors }: RunFile): string {
   const asked = Object.entries(settings).map(([name, value]) => `${name} ${[value].flat().join(",")}`);
   const lines = summary.map((one) => [titleOf(one), shown(one.median), shown(one.min), shown(one.max), one.unit]);
   return [
-    ...setupLines(setup),
-    `${"settings".padEnd(10)} ${asked.join("; ")}`,
-    "",
     ...renderTable([["", "median", "min", "max", ""], ...lines]),
     ...notes.map((note) => `Note: ${note}`),
     ...errors.map((error) => `ERROR: ${error}`),
+    "",
+    ...setupLines(setup),
+    `${"settings".padEnd(10)} ${asked.join("; ")}`,
     "",
   ].join("\n");
 }

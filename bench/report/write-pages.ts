@@ -8,7 +8,7 @@
 
 import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { partNames } from "../harness/flags.ts";
+import { partNames, steadyMark } from "../harness/flags.ts";
 import { ownRoot } from "../harness/installation.ts";
 import { boundsFile, boundText, judge, readBounds } from "../harness/judge.ts";
 import { workloadTitle } from "../harness/workloads.ts";
@@ -31,7 +31,7 @@ const ownBlocks: Readonly<Record<string, Writers>> = {
   scaling: scalingBlocks,
   check: { ratios: boundedRatios },
   against: { ratios: versionRatios },
-  peers: { rates: peerRates },
+  peers: { rates: peerRates, steady: peerLatencies },
 };
 
 if (import.meta.main) {
@@ -120,7 +120,7 @@ function versionRatios({ summary, settings }: RunFile): string {
 
 /** Each system's rate; next to those of etcd, Juno's rate over it. */
 function peerRates({ summary }: RunFile): string {
-  const rates = ofMetric(summary, "rate");
+  const rates = ofMetric(summary, "rate").filter(({ x }) => !String(x).includes(steadyMark));
   const systems = [...new Set(rates.map(({ series }) => series))];
   const cell = (load: Summary["x"], system: string): string => {
     const rate = rates.find(({ x, series }) => x === load && series === system);
@@ -131,6 +131,24 @@ function peerRates({ summary }: RunFile): string {
   const loads = [...new Set(rates.map(({ x }) => x))];
   return markdownTable([
     ["commands/s", ...systems.map((system) => (system === "etcd" ? "etcd from Node" : system))],
+    ...loads.map((load) => [String(load), ...systems.map((system) => cell(load, system))]),
+  ]);
+}
+
+/** Each system's median and p99 at the steady rates. */
+function peerLatencies({ summary }: RunFile): string {
+  const [medians, tails] = ["latency p50", "latency p99"].map((metric) =>
+    ofMetric(summary, metric).filter(({ x }) => String(x).includes(steadyMark)),
+  );
+  if (medians?.[0] === undefined) return "This run has no steady rates.";
+  const systems = [...new Set(medians.map(({ series }) => series))];
+  const cell = (load: Summary["x"], system: string): string =>
+    [medians, tails]
+      .map((all) => shown(all?.find(({ x, series }) => x === load && series === system)?.median ?? 0))
+      .join(", ");
+  const loads = [...new Set(medians.map(({ x }) => x))];
+  return markdownTable([
+    ["median, p99 in ms", ...systems],
     ...loads.map((load) => [String(load), ...systems.map((system) => cell(load, system))]),
   ]);
 }

@@ -1,5 +1,6 @@
-/** `juno bench` stops early on Ctrl-C, which leaves nothing, and on wrong flags, with a message that names valid values. */
-import { existsSync, readdirSync } from "node:fs";
+/** `juno bench` stops early on Ctrl-C, which leaves only what was measured, and on wrong flags, with a message that names valid values. */
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import test from "ava";
 import { findEtcd } from "../../bench/harness/etcd-cluster.ts";
 import { type BenchFolders, benchFolders, hasNodes, processesOf, runBench, runBenchHere } from "./bench-process.ts";
@@ -45,6 +46,19 @@ for (const [line, when, where] of longRuns) {
     },
   );
 }
+
+onLinux("Ctrl-C keeps what was measured, and prints it first (needs Linux)", async (t) => {
+  const folders = benchFolders(t);
+  const line = "latency --via library --workload demo --nodes 1 --rates 50 --seconds 1 --runs 100 --out";
+  const { code, stdout } = await runBench(folders, [...line.split(" "), folders.out], (text) =>
+    text.includes("run 1 of"),
+  );
+  t.is(code, 1);
+  t.regex(stdout, /^ +median +min +max\n.*p50.* ms\n[\s\S]*ERROR: stopped before its end/);
+  const { rows, errors } = JSON.parse(readFileSync(join(folders.out, "latency.json"), "utf8"));
+  t.true(rows.length > 0 && errors.length === 1);
+  t.deepEqual([processesOf(folders), readdirSync(folders.temporary)], [[], []]);
+});
 
 /** Network namespaces that a process has made. */
 function networksOf(pid: number): string[] {

@@ -9,6 +9,7 @@ import { findEtcd } from "../../bench/harness/etcd-cluster.ts";
 import { hasH2load } from "../../bench/harness/h2load.ts";
 import type { Verdict } from "../../bench/harness/judge.ts";
 import { namespacesObstacle } from "../../bench/harness/network-namespace.ts";
+import { findPostgres } from "../../bench/harness/postgres-cluster.ts";
 import { ratioGroups } from "../../bench/harness/ratios/groups.ts";
 import type { Setup } from "../../bench/harness/setup.ts";
 import { serialThreads, threadsObstacle } from "../../bench/harness/thread-times.ts";
@@ -127,13 +128,16 @@ inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)
   const { rows, settings, notes } = await measured(t, "peers --quick --runs 1 --keys 2 --accounts 10");
   t.like(settings, { nodes: 4, runs: 1, keys: 2, accounts: 10 });
   const loads = new Set(rows.map(({ x }) => x));
-  t.is(loads.size, 5);
+  t.is(loads.size, 6);
+  t.true(loads.has("std/money, 2 clients, steady 100/s"));
   for (const load of loads) {
     const own = rows.filter(({ x }) => x === load);
     for (const metric of ["rate", "latency p50", "CPU of all members", "CPU of the client"]) {
       const [juno, etcd] = [oneOf(own, metric, "Juno"), oneOf(own, metric, "etcd")];
       t.true(juno > 0 && etcd > 0, `${metric}, ${load}`);
       isNear(t, oneOf(own, "Juno / etcd", metric), juno / etcd);
+      if (findPostgres().ok)
+        isNear(t, oneOf(own, "Juno / PostgreSQL", metric), juno / oneOf(own, metric, "PostgreSQL"));
     }
   }
   if (hasH2load()) {
@@ -206,7 +210,8 @@ test.serial("flood", async (t) => {
 });
 
 test.serial("latency", async (t) => {
-  const line = "latency --nodes 1 --rates 50,100 --seconds 1 --runs 1 --workload balances --keys 2 --accounts 10";
+  const line =
+    "latency --via library --nodes 1 --rates 50,100 --seconds 1 --runs 1 --workload balances --keys 2 --accounts 10";
   const { rows, samples } = await measured(t, line, { pictures: ["latency", "latency-percentiles"] });
   for (const rate of [50, 100]) {
     const at = rows.filter(({ x }) => x === rate);
@@ -224,6 +229,26 @@ test.serial("latency", async (t) => {
       [...curve].sort((a, b) => a - b),
     );
     isNear(t, curve.at(-1) ?? 0, oneOf(at, "latency", "max"), 0.01);
+  }
+});
+
+test.serial("latency through the gateway", async (t) => {
+  const { rows } = await measured(
+    t,
+    "latency --via gateway,keyed --nodes 1 --rates 50 --seconds 1 --runs 1 --keys 2 --accounts 10",
+  );
+  for (const way of ["gateway", "gateway with keys"]) {
+    t.true(oneOf(rows, "latency by way", `${way}, p50`) <= oneOf(rows, "latency by way", `${way}, p99`));
+    t.true(oneOf(rows, "answered by the gateway", way) > 0);
+  }
+});
+
+test.serial("history", async (t) => {
+  const { rows } = await measured(t, "history --quick --entries 500,1000 --accounts 10");
+  for (const task of ["a node's start", "audit", "a new gateway's first balance"]) {
+    const [short, long] = rowsOf(rows, "time", task);
+    t.true(Number(short?.x) > 500 && Number(long?.x) > 1000);
+    isNear(t, oneOf(rows, "time / with the shortest log", task), (long?.value ?? 0) / (short?.value ?? 0));
   }
 });
 
