@@ -1,11 +1,11 @@
 /**
  * Applier: runs the committed commands on the state machine, in order, each request at most once.
  *
- * In    `apply`, `repeat` from consensus; `replay` and `apply` from log; `query` from receiver; `later`, `hashState`, `hashed`
+ * In    `apply`, `repeat` from consensus; `replay` and `apply` from log; `query`, `timeWanted` from receiver; `later`, `hashState`, `hashed`
  *       from its host; `drained` from its shell
  * Out   `results` to sender, for many clients together; `queryResponse` to sender and `queried` to receiver for each
  *       query; `charge` to receiver for repeats; `applied` to consensus, if it asks for progress
- * Owns  the state machine, request windows, results, queries, checkpoints
+ * Owns  the state machine, request windows, results, queries, checkpoints, the right edge of the outcome tree
  * Rule  docs/internals/requests.md, Clients, Validators as clients
  */
 import type { RepeatedCommand } from "../consensus/protocol.ts";
@@ -35,6 +35,8 @@ export type Mail =
   | { readonly kind: "repeat"; readonly requests: readonly RepeatedCommand[] }
   /** From receiver; the signature is valid. */
   | { readonly kind: "query"; readonly query: Query }
+  /** From receiver: it holds commands until the agreed time is fresh. */
+  | { readonly kind: "timeWanted" }
   /** The answer to `io.later`. */
   | { readonly kind: "later" }
   /** Requests the hash of the state at index `at`, or at a later one if that has passed. */
@@ -58,6 +60,10 @@ export function start({ restored, checkpointEvery }: Config, io: Io): State {
     hashes: createStateHashes(),
     pace: createPace(),
     reports: new Map(),
+    tree: restored?.tree,
+    differing: new Map(),
+    lastToReport: appliedIndex,
+    isTimeWanted: false,
     results: restored?.results ?? createResultsMemory(io.spill),
     spent: createTimeSpent(),
     answered: [],
@@ -86,6 +92,9 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     case "query":
       tally(state.counters, "queries");
       return addOrDropQuery(state, mail.query);
+    case "timeWanted":
+      state.isTimeWanted = true;
+      return [];
     case "later":
       encode(state);
       compare(state);

@@ -2,8 +2,8 @@
  * Receiver: gets frames from the listeners, has them verified, and passes on the valid messages.
  *
  * In    `frame`, `closed`, `later`, `drained` from its host; `verdict` from the verifier; `credit`, `committedUpTo`,
- *       `term` from consensus; `certified` from commit tracker; `queried`, `charge` from applier; `reply` from sender
- * Out   votes to commit tracker, queries to applier, all other verified messages to consensus
+ *       `term` from consensus; `certified` from commit tracker; `queried`, `charge`, `time` from applier; `reply` from sender
+ * Out   votes to commit tracker, queries and `timeWanted` to applier, all other verified messages to consensus
  * Owns  listening sockets, lanes, accounts, the owner of each connection
  * Rule  docs/internals/flow-control.md, Lanes and back-pressure: a flood of commands costs latency, but neither memory nor
  *       votes
@@ -59,6 +59,7 @@ import { createPeerLane } from "./receiver/peer-lane.ts";
 import { createPeers, leave } from "./receiver/peers.ts";
 import type { Config, Io, State } from "./receiver/receiver-state.ts";
 import { startBatches } from "./receiver/start-batches.ts";
+import { createTimeGate, dropHeld, passTimeGate, receiveTime, type TimeNews } from "./receiver/time-gate.ts";
 import { chargeFailures, forged, unpack } from "./receiver/verification.ts";
 
 export type { Config, Io, State } from "./receiver/receiver-state.ts";
@@ -90,6 +91,7 @@ export type Mail =
   /** A query of this client was answered or dropped. */
   | { readonly kind: "queried"; readonly client: ClientId }
   | { readonly kind: "reply"; readonly client: ClientId; readonly frame: Uint8Array; readonly hasPath?: boolean }
+  | TimeNews
   | Configured;
 
 export function start(config: Config, io: Io): State {
@@ -114,6 +116,7 @@ export function start(config: Config, io: Io): State {
     tasks: 0,
     votes: createKnownVotes(config.members.quorum, config.commitIndex),
     queries: createOpenQueries(),
+    timeGate: createTimeGate(),
     spare: [],
     isTimed: false,
   };
@@ -172,6 +175,8 @@ export function receive(state: State, mail: Mail): readonly Post[] {
       for (const connection of connectionsOf(state.clients, mail.client))
         if (!mail.hasPath || state.clients.modes.has(connection)) state.io.reply(connection, mail.frame);
       return [];
+    case "time":
+      return [...receiveTime(state, mail), ...startBatches(state)];
     case "configured":
       return enterConfiguration(state, mail);
     default:
@@ -193,6 +198,7 @@ function enterConfiguration(state: State, configured: Configured): readonly Post
   state.earlier.add(textOfBytes(origin.hash));
   state.members = membersOf(hash, checks, configured);
   disownOldKeys(state, clients);
+  dropHeld(state);
   const { quorum, validators } = state.members;
   state.votes = createKnownVotes(quorum, configured.origin.index);
   state.peers.others = validators.size - 1;
@@ -297,7 +303,11 @@ function release(state: State, { task, verdict }: Verified): readonly Post[] {
     else tally(state.rejects, reason, count);
   }
   if (task.packed[0]?.admitted.lane === "commands") returnRoomOfRefused(state.lanes.commands, task, verdict);
-  return posts.filter(({ mail }) => mail.kind !== "query" || mayPass(state, mail.query.client));
+  return posts.flatMap((post) => {
+    const { mail } = post;
+    if (mail.kind === "commands") return passTimeGate(state, mail.entries);
+    return mail.kind !== "query" || mayPass(state, mail.query.client) ? post : [];
+  });
 }
 
 /** Former members get nothing that is newer than their removal. */

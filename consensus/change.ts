@@ -4,16 +4,16 @@
  * votes or locks. So quorums of the two configurations need not overlap.
  * Source: docs/internals/reconfiguration.md.
  */
-import { isConfigurationCommand } from "../wire/configuration.ts";
+import { mayBeLogged } from "../wire/configuration.ts";
 import type { Segment } from "../wire/entries.ts";
 import type { ClientId, Configuration, LogIndex } from "../wire/types.ts";
 import { isChange } from "./committed-change.ts";
 import { commitIndexOf, type State } from "./state.ts";
 import { slice } from "./tail.ts";
 
-/** False for a client whose commands may not enter the log: in read-only mode only the configuration can change. */
+/** False for a client whose commands may not enter the log. */
 export function mayCommand({ configuration }: { readonly configuration: Configuration }, client: ClientId): boolean {
-  return configuration.readOnly === "" || isConfigurationCommand(configuration, client);
+  return mayBeLogged(configuration, client);
 }
 
 /** True if the log ends in a change that is not committed: nothing may follow it. */

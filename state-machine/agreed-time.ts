@@ -6,7 +6,9 @@
  * Rule   docs/decisions/0013-agreed-time.md
  */
 import type { IrModule } from "../hopper/ir/ir.ts";
+import { textOfBytes } from "../hopper/run/codec/canonical.ts";
 import type { Table } from "../hopper/run/tables/table.ts";
+import { mayPublish } from "./contract-command.ts";
 
 /** The row with the time reached at the last change of the validators. Their own rows are named by their ids, which are below. */
 const reachedRow = 2 ** 32;
@@ -18,7 +20,11 @@ export function agreedTime(clocks: Table, faulty: number): number {
     .filter(({ key }) => key !== reachedRow)
     .map(({ value }) => value as number)
     .sort((a, b) => b - a);
-  return Math.max(shown[faulty] ?? 0, lastReportedTime(clocks, reachedRow) ?? 0);
+  return Math.max(shown[faulty] ?? 0, reachedTime(clocks));
+}
+
+export function reachedTime(clocks: Table): number {
+  return lastReportedTime(clocks, reachedRow) ?? 0;
 }
 
 /** To be called before clocks are removed or f grows: the agreed time must not go back. */
@@ -48,4 +54,9 @@ export function asksTime({ functions }: IrModule): boolean {
     for (const part of Object.values(at)) if (typeof part === "object") open.push(part);
   }
   return false;
+}
+
+/** False unless the payload is a publication whose source has the word `now`. */
+export function mayBeginToAskTime(payload: Uint8Array): boolean {
+  return mayPublish(payload) && /\bnow(?![a-z])/.test(textOfBytes(payload));
 }

@@ -20,6 +20,10 @@ export type Members = {
   /** Validators by the client ids that they report under, and how many of them may be faulty. */
   readonly validators: ReadonlyMap<number, number>;
   readonly faulty: number;
+  /** How many validators' reports give an entry its time. Default: all but the faulty ones. */
+  readonly quorum?: number;
+  /** The log index of the change that put these members into force. Default: 0. */
+  readonly since?: number;
   /** Public keys that sign nothing any more, each as a string of 32 characters below 256. Default: none. */
   readonly retired?: ReadonlySet<string>;
   /** The public keys that approve changes, and how many of them must. Default: nobody. */
@@ -72,6 +76,13 @@ export function forgetValidators(own: OwnTables, before: Members, after: Members
     const [old, key] = [before.clients.get(client), after.clients.get(client)];
     if (!isPresent || old?.join() !== key?.join()) removeRow(own.states, validator);
   }
+}
+
+/** After any change, validators report again how far they have applied the log. The times of entries must not go back meanwhile. */
+export function forgetApplied({ rules, own, applied }: Machine, now: number): void {
+  if (rules.number < 4) return;
+  keepReachedTime(own.clocks, now);
+  for (const { key } of applied.unsortedRows()) removeRow(applied, key as number);
 }
 
 function removeRow(table: Table, key: number): void {

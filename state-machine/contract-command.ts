@@ -6,7 +6,8 @@
  *   call      [1, module: path or hash, command, [each argument's canonical bytes], gas limit, [expectation]]
  *   policy    [2, who: principal, policy: principal]
  *   signed    [3, one of the above, until: log index, [public key], [signature]]
- *   clock     [4, time: milliseconds since 1970]: a validator reports its clock
+ *   clock     [4, time: milliseconds since 1970]: a validator reports its clock. From rules 4 on, this form asks the others to report
+ *             [4, time, index, root]: from rules 4 on, with the last entry that it has applied and the outcome tree's root there
  *   state     [5, index, format, hash]: a validator reports its state at that log index
  *
  *   expectation   [table: path.name, account, unit, least]: the account's rows in the table have to change by at least `least` of the
@@ -40,7 +41,12 @@ export type SignedCommand = {
   readonly signatures: readonly string[];
 };
 
-export type ClockCommand = { readonly kind: "clock"; readonly time: number };
+export type ClockCommand = {
+  readonly kind: "clock";
+  readonly time: number;
+  /** `root` has 32 characters below 256. */
+  readonly applied?: { readonly index: number; readonly root: string };
+};
 
 export type StateCommand = { readonly kind: "state" } & ReportedState;
 
@@ -60,7 +66,7 @@ const expectation = { of: "tuple", items: [text, bytes, bytes, { of: "Int" }] } 
 const publishShape = { of: "tuple", items: [number, text, text] } as const;
 const policyShape = { of: "tuple", items: [number, principal, principal] } as const;
 const clockShape = { of: "tuple", items: [number, number] } as const;
-const stateShape = { of: "tuple", items: [number, number, number, bytes] } as const;
+const reportShape = { of: "tuple", items: [number, number, number, bytes] } as const;
 const signedShape = { of: "tuple", items: [number, bytes, number, many, many] } as const;
 const callShape = {
   of: "tuple",
@@ -118,10 +124,13 @@ function bytesOf(command: ContractCommand): string {
   switch (command.kind) {
     case "publish":
       return encode([0, tags.publish, command.path, command.source], publishShape, noShapes);
-    case "clock":
-      return encode([0, tags.clock, command.time], clockShape, noShapes);
+    case "clock": {
+      const { time, applied } = command;
+      if (applied === undefined) return encode([0, tags.clock, time], clockShape, noShapes);
+      return encode([0, tags.clock, time, applied.index, asBytes(applied.root)], reportShape, noShapes);
+    }
     case "state":
-      return encode([0, tags.state, command.index, command.format, asBytes(command.hash)], stateShape, noShapes);
+      return encode([0, tags.state, command.index, command.format, asBytes(command.hash)], reportShape, noShapes);
     case "policy":
       return encode([0, tags.policy, command.who, command.policy], policyShape, noShapes);
     case "signed": {
@@ -151,7 +160,7 @@ function commandOf(payload: string): ContractCommand | undefined {
     case lead.three:
       return publishOf(payload) ?? policyOf(payload);
     case lead.four:
-      return stateOf(payload);
+      return reportOf(payload);
     case lead.five:
       return signedOf(payload);
     case lead.six:
@@ -182,12 +191,15 @@ function clockOf(payload: string): ClockCommand | undefined {
   return tag === tags.clock && typeof time === "number" ? { kind: "clock", time } : undefined;
 }
 
-function stateOf(payload: string): StateCommand | undefined {
-  const read = decode(payload, stateShape, noShapes);
+/** Both kinds of reports have two numbers and a hash. */
+function reportOf(payload: string): ValidatorCommand | undefined {
+  const read = decode(payload, reportShape, noShapes);
   if (!read.ok) return undefined;
-  const [, tag, index, format, hash] = read.value as Data;
-  if (tag !== tags.state || typeof index !== "number" || typeof format !== "number") return undefined;
-  return stringOf(hash).length === 32 ? { kind: "state", index, format, hash: stringOf(hash) } : undefined;
+  const [, tag, first, second, last] = read.value as Data;
+  const hash = stringOf(last);
+  if (typeof first !== "number" || typeof second !== "number" || hash.length !== 32) return undefined;
+  if (tag === tags.clock) return { kind: "clock", time: first, applied: { index: second, root: hash } };
+  return tag === tags.state ? { kind: "state", index: first, format: second, hash } : undefined;
 }
 
 function callOf(payload: string): PlainCommand | undefined {

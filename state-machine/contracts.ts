@@ -26,9 +26,10 @@ import { exportState, importState, type Recompile } from "../hopper/run/tables/s
 import { partsOfKey } from "../hopper/run/tables/table.ts";
 import { giveUp } from "../hopper/run/upgrade.ts";
 import { type ReportedState, reportState } from "./agreed-state.ts";
-import { reportClock } from "./agreed-time.ts";
+import { reachedTime, reportClock } from "./agreed-time.ts";
 import {
   beginsCall,
+  type ClockCommand,
   type ContractExpectation,
   decodeContractCommand,
   isValidatorCommand,
@@ -37,6 +38,7 @@ import {
 } from "./contract-command.ts";
 import { type Call, decodeCall } from "./decode-call.ts";
 import { demoPath } from "./demo/front.ts";
+import { clockText, type Reporters, reportApplied, stampText, timeMax } from "./entry-times.ts";
 import { failed, type Outcome } from "./outcome.ts";
 import { applyPublish } from "./publish-command.ts";
 import { importsAmong, publishedSources, type Recheck, recheck, startRecheck } from "./recheck.ts";
@@ -112,6 +114,8 @@ export type CommandContext = {
   readonly index: number;
   /** The validator that sent the command; undefined if a client did. */
   readonly validator?: number | undefined;
+  /** For a validator's command. Default: it is the only validator. */
+  readonly reporters?: Reporters;
   /** The keys that members no longer have, in the form of `signers`. */
   readonly retired?: ReadonlySet<string>;
   /** For a signed command whose signatures were checked before: the result of `verifyCommand`. */
@@ -130,12 +134,13 @@ export function runContractCommand(contracts: Contracts, payload: Uint8Array, gi
   const early = applyVerified(contracts, given, applyPlain);
   if (early !== undefined) return early;
   const command = beginsCall(payload[0]) ? decodeCall(payload) : decodeContractCommand(payload);
-  if (command === undefined) return failed("Error: not a command for contracts in its canonical form");
+  const isTooNew = command?.kind === "clock" && command.applied !== undefined && contracts.machine.rules.number < 4;
+  if (command === undefined || isTooNew) return failed("Error: not a command for contracts in its canonical form");
   if (isValidatorCommand(command)) {
     if (given.validator === undefined)
       return failed("Error: only validators say what clocks show and what the state is");
     return command.kind === "clock"
-      ? applyClock(contracts, command.time, given.validator)
+      ? applyClock(contracts, command, given.validator, given)
       : applyState(contracts, command, given.validator, given.index);
   }
   if (given.validator !== undefined)
@@ -144,11 +149,21 @@ export function runContractCommand(contracts: Contracts, payload: Uint8Array, gi
   return applySigned(contracts, command, given, applyPlain);
 }
 
-function applyClock({ machine }: Contracts, time: number, validator: number): Outcome {
+function applyClock(
+  { machine }: Contracts,
+  { time, applied }: ClockCommand,
+  validator: number,
+  { index: entry, reporters = { faulty: 0, quorum: 1, since: 0 } }: CommandContext,
+): Outcome {
+  if (machine.rules.number >= 4 && time > timeMax) return failed("Error: this clock shows a time after the year 9999");
+  if (applied !== undefined && applied.index >= entry) return failed(`Error: entry ${applied.index} is still to come`);
   const shown = reportClock(machine.own.clocks, validator, time);
   if (shown === false) return failed("Error: this clock has shown as late a time before");
   const before = shown.before === null ? null : String(shown.before);
-  return { ok: true, text: "Clock read", diff: [{ key: `clock[${validator}]`, before, after: String(time) }] };
+  const stamp = applied && reportApplied(machine.applied, validator, { entry, index: applied.index, time }, reporters);
+  const reached = reachedTime(machine.own.clocks);
+  const text = stamp === undefined ? clockText : stampText({ ...stamp, time: Math.max(stamp.time, reached) });
+  return { ok: true, text, diff: [{ key: `clock[${validator}]`, before, after: String(time) }] };
 }
 
 function applyState({ machine }: Contracts, said: ReportedState, validator: number, index: number): Outcome {

@@ -15,7 +15,14 @@ import { freezeMachine } from "../hopper/run/tables/state-bytes.ts";
 import { agreedState, lastReport, type ReportedState } from "./agreed-state.ts";
 import { agreedTime, asksTime, keepReachedTime, lastReportedTime } from "./agreed-time.ts";
 import { answerAuthority } from "./authority-listing.ts";
-import { appointConsortium, forgetValidators, type KeyChange, type Members, replaceKey } from "./change-members.ts";
+import {
+  appointConsortium,
+  forgetApplied,
+  forgetValidators,
+  type KeyChange,
+  type Members,
+  replaceKey,
+} from "./change-members.ts";
 import { isContractCommand } from "./contract-command.ts";
 import {
   type ContractOptions,
@@ -28,6 +35,7 @@ import {
   type SignatureCheck,
 } from "./contracts.ts";
 import { demoRefusal } from "./demo-access.ts";
+import { appliedBy, type Reporters, timedUpTo } from "./entry-times.ts";
 import { answerListing } from "./module-listing.ts";
 import { failed, type Outcome } from "./outcome.ts";
 import { encodeOutcomeInPlace } from "./outcome-bytes.ts";
@@ -76,6 +84,12 @@ export type StateMachine = {
   readonly stateHash: () => Uint8Array;
   /** This validator's last report of its clock, in milliseconds since 1970, or 0; undefined while no contract uses the time. */
   readonly clockShown: (validator: number) => number | undefined;
+  /** From rules 4 on: this validator's newest report, with zeros before the first, and the highest index that a quorum has reported. */
+  readonly reported: (validator: number) => {
+    readonly time: number;
+    readonly index: number;
+    readonly timedUpTo: number;
+  };
   /** The whole state as canonical bytes. */
   readonly snapshot: () => Uint8Array;
   /** A snapshot of this moment, encoded piece by piece while commands go on. It ends an earlier freeze. */
@@ -93,15 +107,17 @@ type InForce = {
   readonly members: Members;
   readonly signersOf: ReadonlyMap<number, ReadonlySet<string>>;
   readonly honest: number;
+  readonly reporters: Reporters;
   /** A cache of `demoRefusal` by client, so that transfers get no slower. Any command for contracts may change a policy. */
   readonly demoRefusals: Map<number, Outcome | null>;
 };
 
 function inForce(members: Members, sha256: StateMachineOptions["sha256"]): InForce {
-  const { clients, validators, faulty } = members;
+  const { clients, validators, faulty, quorum = validators.size - faulty, since = 0 } = members;
+  const reporters = { faulty, quorum, since };
   const signersOf = new Map([...clients].map(([id, key]) => [id, new Set([textOfBytes(sha256(key))])]));
   const retired = new Set([...(members.retired ?? [])].map((key) => textOfBytes(sha256(bytesOfText(key)))));
-  return { members, retired, signersOf, honest: validators.size - faulty, demoRefusals: new Map() };
+  return { members, retired, signersOf, honest: validators.size - faulty, reporters, demoRefusals: new Map() };
 }
 
 /** Each becomes two series of metrics. */
@@ -140,15 +156,18 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
   let hash: Uint8Array | undefined;
   let lastGas = 0;
   const needsTime = timeWatcher(modules);
+  // Rules before 4 give contracts the year 1970 until validators have reported.
+  const knownTime = (): number => (now === 0 && contracts.machine.rules.number >= 4 ? Number.NaN : now);
 
   function applyContract(payload: Uint8Array, client: number, index: number, verified?: Verified): Applied {
     if (present.demoRefusals.size > 0) present.demoRefusals.clear();
     const validator = present.members.validators.get(client);
     const outcome = runContractCommand(contracts, payload, {
       signers: present.signersOf.get(client) ?? nobody,
-      now,
+      now: knownTime(),
       index,
       validator,
+      reporters: present.reporters,
       retired: present.retired,
       verified,
     });
@@ -188,6 +207,7 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
       setPayer(contracts.machine, undefined);
       for (const keys of replaced) replaceKey(contracts.machine, keys, now, present.retired);
       forgetValidators(own, present.members, next, now);
+      forgetApplied(contracts.machine, now);
       // Under rules 1 and 2 the time stays as it is until a validator's next command, and may then go back.
       if (contracts.machine.rules.number >= 3) {
         if (next.faulty > present.members.faulty) keepReachedTime(own.clocks, now);
@@ -198,9 +218,14 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
     },
     query: (bytes) => {
       home.openRows.trim();
-      return answerBytes(contracts, bytes, now);
+      return answerBytes(contracts, bytes, knownTime());
     },
     clockShown: (validator) => (needsTime() ? (lastReportedTime(own.clocks, validator) ?? 0) : undefined),
+    reported: (validator) => ({
+      time: lastReportedTime(own.clocks, validator) ?? 0,
+      index: appliedBy(contracts.machine.applied, validator),
+      timedUpTo: timedUpTo(contracts.machine.applied, present.reporters.quorum),
+    }),
     snapshot: () => exportContracts(contracts),
     freeze: () => freezeMachine(contracts.machine),
     agreed: () => agreed,

@@ -5,7 +5,7 @@
  * A configuration begins at its origin: the log entry that created it. The chain hash there is the id under which its
  * validators sign votes; for the genesis, that is the cluster's id.
  */
-import { changersFrom, clientIdOf, standbyClientsFrom } from "./commanders.ts";
+import { changersFrom, clientIdOf, standbyClientsFrom, validatorClientsFrom } from "./commanders.ts";
 import * as proto from "./gen/juno.ts";
 import { originIndexOf } from "./genesis.ts";
 import { quorumOf } from "./quorum.ts";
@@ -104,4 +104,13 @@ export function signersOf(configuration: Configuration): Map<ClientId, Uint8Arra
   for (const { id, publicKey } of clients) signers.set(id as ClientId, publicKey);
   for (const { id, publicKey } of validators) signers.set(clientIdOf(id as NodeId), publicKey);
   return signers;
+}
+
+/**
+ * In read-only mode only the configuration can change. From rules 4 on validators go on reporting too, so that the last entries get
+ * their times and receipts, and the agreed time does not stand still.
+ */
+export function mayBeLogged(configuration: Configuration, client: ClientId): boolean {
+  if (configuration.readOnly === "" || isConfigurationCommand(configuration, client)) return true;
+  return configuration.rules >= 4 && client >= validatorClientsFrom;
 }

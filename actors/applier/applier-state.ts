@@ -5,6 +5,8 @@ import type { Counters, Post } from "../mailbox.ts";
 import type { Checkpoint, Checkpoints, Hashes, Sink } from "./checkpoints.ts";
 import type { Pace } from "./encode-state.ts";
 import type { Queries } from "./queries.ts";
+import type { RecentTree } from "./recent-tree.ts";
+import type { DifferingRoots } from "./reported-roots.ts";
 import type { ReportedStates } from "./reported-states.ts";
 import type { ResultsKept } from "./results-kept.ts";
 import type { ResultsMemory, SpillFile } from "./results-memory.ts";
@@ -32,6 +34,8 @@ export type StateMachine = {
   readonly boundsStorage?: () => boolean;
   /** The gas of the command that was applied last, under rules that space checkpoints by it. Default: 0. */
   readonly lastGas?: () => number;
+  /** Under rules that hash outcomes into a tree: how many validators' roots must differ to stop this node. Default: no tree. */
+  readonly rootQuorum?: () => number | undefined;
   /** Why commands of clients are refused now; "" if they are not, as by default. */
   readonly readOnly?: () => string;
   /**
@@ -93,6 +97,13 @@ export type State = {
   readonly hashes: StateHashes;
   readonly pace: Pace;
   readonly reports: ReportedStates;
+  /** Undefined before the first entry under rules that hash outcomes. */
+  tree: RecentTree | undefined;
+  readonly differing: DifferingRoots;
+  /** The last entry after which validators have to report: any but their own reports. */
+  lastToReport: number;
+  /** True while the receiver holds commands until the agreed time is fresh. */
+  isTimeWanted: boolean;
   readonly results: ResultsMemory;
   spent: TimeSpent;
   /** Mail for answered queries that is not posted yet. */

@@ -1,9 +1,11 @@
 /** Runs committed entries on the state machine, each request at most once, and queues the answers. */
 import type { RepeatedCommand } from "../../consensus/protocol.ts";
 import { createRequestWindow, mark, standingOf, tookNoEffect } from "../../consensus/request-window.ts";
+import { decodeContractCommand } from "../../state-machine/contract-command.ts";
+import { saysOk } from "../../state-machine/outcome-bytes.ts";
 import { tagAt } from "../../wire/answer-trailer.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
-import { digestAt, lastOf, payloadAt, type Segment } from "../../wire/entries.ts";
+import { digestAt, type Entries, lastOf, payloadAt, type Segment } from "../../wire/entries.ts";
 import type { ClientId, Digest, LogIndex, RequestId } from "../../wire/types.ts";
 import { tally } from "../mailbox.ts";
 import { answerDue } from "./answer-queries.ts";
@@ -11,6 +13,8 @@ import type { State } from "./applier-state.ts";
 import { isCheckpointDue, keepPace } from "./checkpoints.ts";
 import { startCheckpoint, startHash } from "./encode-state.ts";
 import { expireResults, expiryEntries } from "./expire-results.ts";
+import { addLeaf, createRecentTree } from "./recent-tree.ts";
+import { compareRoot } from "./reported-roots.ts";
 import { keepReport } from "./reported-states.ts";
 import { addResult, createResultsKept, dropResults, queueRefusal, queueResultAgain } from "./results-kept.ts";
 import type { Client } from "./snapshot.ts";
@@ -18,6 +22,8 @@ import { spendOn } from "./time-spent.ts";
 
 /** A larger result is sent again only if a client asks: a peer or leader could flood the client with it. */
 export const unaskedBytesMax = 1024;
+
+const noOutcome = new Uint8Array();
 
 /** Runs the next entries of the log. */
 export function applySegment(state: State, segment: Segment): void {
@@ -60,6 +66,7 @@ function applyUpTo(
   // Neighbouring entries are mostly of one client.
   let lastId: ClientId | undefined;
   let client: Client | undefined;
+  let hashesOutcomes = state.io.machine.rootQuorum?.() !== undefined;
   for (let row = state.appliedIndex + 1 - first; row <= last - first; row++) {
     const index = (first + row) as LogIndex;
     const request = (entries.requests[row] ?? 0) as RequestId;
@@ -68,17 +75,18 @@ function applyUpTo(
     lastId = id;
     if (id !== state.spent.client) spendOn(state.spent, id, state.io.now());
     const standing = standingOf(client.window, request);
+    let outcome: Uint8Array = noOutcome;
     // Its answer is that of a repeat; the change itself must not be lost.
     if (standing !== "fresh" && state.io.machine.isChange?.(id))
-      state.io.machine.apply(payloadAt(entries, row), id, index);
+      outcome = state.io.machine.apply(payloadAt(entries, row), id, index);
     switch (standing) {
       case "fresh": {
         mark(client.window, request);
-        const outcome = state.io.machine.apply(payloadAt(entries, row), id, index, verified?.[row]);
+        outcome = state.io.machine.apply(payloadAt(entries, row), id, index, verified?.[row]);
         addResult(client.results, request, tagAt(entries.leaves, row * 32), index, outcome);
         checkpoints.gas += state.io.machine.lastGas?.() ?? 0;
         applied++;
-        if (id >= validatorClientsFrom) keepReport(state.reports, id, entries, row);
+        if (id >= validatorClientsFrom) readReport(state, entries, row, saysOk(outcome));
         break;
       }
       case "repeat":
@@ -93,11 +101,28 @@ function applyUpTo(
     if (state.io.machine.isChange?.(id)) {
       renumber(state);
       client = undefined;
+      state.differing.clear();
+      hashesOutcomes = state.io.machine.rootQuorum?.() !== undefined;
     }
+    if (hashesOutcomes) {
+      state.tree ??= createRecentTree(index);
+      addLeaf(state.tree, entries.leaves, row, outcome);
+    }
+    if (id < validatorClientsFrom) state.lastToReport = index;
     state.appliedIndex = index;
     if (checkpoints.gas >= gasMax) break;
   }
   if (applied > 0) tally(state.counters, "applied", applied);
+}
+
+/** For the validator's command that follows the applied entries. */
+function readReport(state: State, entries: Entries, row: number, isAccepted: boolean): void {
+  const command = decodeContractCommand(payloadAt(entries, row));
+  if (command?.kind === "state") keepReport(state.reports, command, entries, row);
+  if (command?.kind !== "clock" || !isAccepted) return;
+  // A clock without an index asks all validators to report.
+  if (command.applied === undefined) state.lastToReport = state.appliedIndex + 1;
+  else compareRoot(state, (entries.clients[row] ?? 0) as ClientId, command);
 }
 
 /** Forgets the numbers and results of the clients whose stolen keys a change has replaced. */

@@ -7,14 +7,14 @@ import { freezeSnapshot } from "./snapshot.ts";
 import { beginHash, hashPiece, interruptHash, wantHash } from "./state-hash.ts";
 
 export function startCheckpoint(
-  { io, clients, results, checkpoints, hashes }: State,
+  { io, clients, results, checkpoints, hashes, tree }: State,
   index: LogIndex,
   logHash: Digest,
 ): void {
   interruptHash(hashes);
   checkpoints.isBounded = io.machine.boundsStorage?.() ?? false;
   // `logHash` may be a view of a large piece of the log.
-  const moment = { index, logHash: logHash.slice() as Digest, clients, results, machine: io.machine.freeze() };
+  const moment = { index, logHash: logHash.slice() as Digest, clients, results, tree, machine: io.machine.freeze() };
   beginCheckpoint(checkpoints, index, freezeSnapshot(moment), io.checkpoint(index));
 }
 

@@ -2,18 +2,17 @@
  * The validators' last commands that report their state. Equal ones from n-f validators certify a snapshot: anyone who
  * knows the validators can check their signatures.
  */
-import { decodeContractCommand } from "../../state-machine/contract-command.ts";
-import { commandAt, type Entries, payloadAt } from "../../wire/entries.ts";
+import type { StateCommand } from "../../state-machine/contract-command.ts";
+import { commandAt, type Entries } from "../../wire/entries.ts";
 import type { ClientId } from "../../wire/types.ts";
 import type { Checkpoint } from "./checkpoints.ts";
 
 /** By the client id of the validator. */
 export type ReportedStates = Map<ClientId, { readonly said: Checkpoint; readonly command: Uint8Array }>;
 
-/** Keeps a validator's command if it reports a state. */
-export function keepReport(reports: ReportedStates, client: ClientId, entries: Entries, row: number): void {
-  const command = decodeContractCommand(payloadAt(entries, row));
-  if (command?.kind === "state") reports.set(client, { said: command, command: commandAt(entries, row).slice() });
+/** Keeps the command in which a validator reports this state. */
+export function keepReport(reports: ReportedStates, said: StateCommand, entries: Entries, row: number): void {
+  reports.set((entries.clients[row] ?? 0) as ClientId, { said, command: commandAt(entries, row).slice() });
 }
 
 /** The signed commands that report this state, by ascending validator. */

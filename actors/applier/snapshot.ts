@@ -8,6 +8,7 @@
  *     for each request in the window that has taken effect, ascending:
  *       how far it lies below the highest u32, mark of its command u32, length u32, the result in its wire form
  *       (none if it has expired)
+ *   from rules 4 on: the right edge of the outcome tree (recent-tree.ts)
  *   the state machine's own bytes, to the end
  *
  * Numbers are big-endian. Results are part of the state, since a client that repeats a request gets the same answer.
@@ -17,6 +18,7 @@ import { createRequestWindow, mark, type RequestWindow, requestWindowWidth } fro
 import type { Source } from "../../ledger/snapshots/checkpoint-file.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { type Digest, type LogIndex, type RequestId, textOfBytes } from "../../wire/types.ts";
+import { decodeEdge, encodeEdge, type RecentTree } from "./recent-tree.ts";
 import {
   addEncodedResult,
   createResultsKept,
@@ -60,6 +62,8 @@ type Moment = {
   readonly logHash: Digest;
   readonly clients: ReadonlyMap<number, Client>;
   readonly results: ResultsMemory;
+  /** Absent under rules before 4, and in the first state of a recovered cluster, whose tree begins again. */
+  readonly tree?: RecentTree | undefined;
   readonly machine: FrozenStateMachine;
 };
 
@@ -82,8 +86,9 @@ const pieceResults = 200;
  * Freezes the clients' windows and results, which ends an earlier snapshot. The state machine must be frozen at the
  * same moment.
  */
-export function freezeSnapshot({ index, logHash, clients, results, machine }: Moment): FrozenSnapshot {
+export function freezeSnapshot({ index, logHash, clients, results, tree, machine }: Moment): FrozenSnapshot {
   freeze(results);
+  const edge = tree && encodeEdge(tree);
   const known = [...clients].filter(([, { results: kept }]) => kept.highest > 0).sort(([a], [b]) => a - b);
   const head = new Uint8Array(headBytes);
   const view = new DataView(head.buffer);
@@ -99,6 +104,7 @@ export function freezeSnapshot({ index, logHash, clients, results, machine }: Mo
       for (const [id, { results: kept }] of known) yield* piecesOfClient(id, kept, progress);
       progress.resultsLeft = 0;
       thaw(results);
+      if (edge !== undefined) yield edge;
       let length = 0;
       for (let next = machine.pieces.next(); next.done !== true; next = machine.pieces.next()) {
         length += next.value.length;
@@ -189,7 +195,7 @@ function writeResults(memory: ResultsMemory, places: readonly Place[], size: num
   return into;
 }
 
-export type ReadSnapshot = Pick<Moment, "index" | "logHash" | "clients" | "results"> & {
+export type ReadSnapshot = Pick<Moment, "index" | "logHash" | "clients" | "results" | "tree"> & {
   readonly machine: Uint8Array;
   /** Its size in bytes. */
   readonly size: number;
@@ -220,13 +226,10 @@ export function decodeSnapshot(source: Source, results: ResultsMemory): ReadSnap
     }
     clients.set(client.getUint32(0), { window, results: kept });
   }
-  return {
-    ...placeOf(source.read(0, headBytes)),
-    clients,
-    results,
-    machine: source.read(at, size - at),
-    size,
-  };
+  const place = placeOf(source.read(0, headBytes));
+  const machineAt = Math.max(at, size - Number(head.getBigUint64(40)));
+  const tree = machineAt > at ? decodeEdge(source.read(at, machineAt - at), place.index) : undefined;
+  return { ...place, clients, results, tree, machine: source.read(machineAt, size - machineAt), size };
 }
 
 function viewOf(bytes: Uint8Array): DataView {

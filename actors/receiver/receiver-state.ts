@@ -11,6 +11,7 @@ import type { Members } from "./members.ts";
 import type { OpenQueries } from "./open-queries.ts";
 import type { PeerEntrance } from "./peer-entrance.ts";
 import type { PeerLane } from "./peer-lane.ts";
+import type { TimeGate } from "./time-gate.ts";
 
 export type Config = {
   /** Those of the configuration in force when the node starts. */
@@ -50,6 +51,8 @@ export type Io = {
    * after the last one, so a timer is needed only while something waits.
    */
   readonly later: () => void;
+  /** Milliseconds since 1970. Without it, no command waits for a fresh agreed time. */
+  readonly clock?: () => number;
   /** Closes a connection. */
   readonly close: (connection: number, reason: string) => void;
 };
@@ -69,5 +72,6 @@ export type State = PeerEntrance & {
   readonly lanes: { readonly votes: PeerLane; readonly appends: PeerLane; readonly commands: CommandLane };
   readonly clients: ClientConnections;
   tasks: number;
+  timeGate: TimeGate;
   readonly queries: OpenQueries;
 };

@@ -1,32 +1,42 @@
 /**
- * The applier's statements: a validator puts the time into the log while a contract asks for it, and the hash of its state at each
- * checkpoint.
+ * The applier's statements: a validator puts its clock into the log, and the hash of its state at each checkpoint. From rules 4 on it
+ * reports its clock after any other entry, with the root of the outcome tree. Under all rules it does so while a contract asks for the time.
  *
  * In    ticks of the applier's host
- * Out   `frame` to receiver: commands that are signed with the node's key
+ * Out   `frame` to receiver: commands that are signed with the node's key; `time` to receiver, for its time gate
  * Owns  their request numbers, and the pauses between repeats
  * Rule  docs/decisions/0013-agreed-time.md, 0020-checkpoints.md
  */
-import { encodeContractCommand, type ValidatorCommand } from "../../state-machine/contract-command.ts";
+import {
+  type ClockCommand,
+  encodeContractCommand,
+  type ValidatorCommand,
+} from "../../state-machine/contract-command.ts";
+import { timeMax } from "../../state-machine/entry-times.ts";
+import type { StateMachine } from "../../state-machine/state-machine.ts";
 import { clientIdOf } from "../../wire/commanders.ts";
-import type { Configuration, NodeId, RequestId } from "../../wire/types.ts";
+import { type Configuration, type NodeId, type RequestId, textOfBytes } from "../../wire/types.ts";
 import type { State as Applier } from "../applier/applier-state.ts";
+import { type RecentTree, recentRoot } from "../applier/recent-tree.ts";
 import type { Post } from "../mailbox.ts";
+import type { TimeNews } from "./time-gate.ts";
 
-/** How old the last statement of the time may get. */
+/** How old the last statement of the time may get while a contract asks for it. */
 const sayEveryMs = 5_000;
-/** While statements do not reach the log, because there is no quorum, they are repeated less and less often, down to this. */
+/** From rules 4 on, commands that may read `now` wait while it is older than this. It is above `sayEveryMs`, so usually none waits. */
+export const timeAgeMsMax = 7_000;
+/** After other entries, a validator reports at most once in each such interval of its clock. */
+const reportEveryMs = 1_000;
+/** While statements do not reach the log, because there is no quorum, new ones are made less and less often, down to this. */
 const sayAtLeastEveryMs = 60_000;
+/** Meanwhile the last report of the clock is sent again this often: a change of the leader may have dropped it. */
+const sendAgainMs = 1_000;
 /** Stands for the connection of a node's own commands; real connections are numbered from 1. */
 export const ownConnection = 0;
 
 /** The state machine's record of validators' statements. */
-export type Heard = {
-  readonly configuration: () => Pick<Configuration, "validators" | "readOnly">;
-  /** The last time that a validator stated, in milliseconds since 1970; undefined while no contract asks for the time. */
-  readonly clockShown: (validator: number) => number | undefined;
-  /** The last checkpoint whose state it has stated. */
-  readonly saidUpTo: (validator: number) => number;
+export type Heard = Pick<StateMachine, "clockShown" | "saidUpTo" | "reported" | "now"> & {
+  readonly configuration: () => Pick<Configuration, "validators" | "readOnly" | "rules">;
 };
 
 /** `heard` is the last statement of this kind that had reached the log at `saidAt`. */
@@ -34,34 +44,120 @@ type Patience = { saidAt: number; heard: number; waitMs: number };
 
 type Config = {
   readonly self: NodeId;
-  readonly applier: Pick<Applier, "checkpoints" | "clients">;
+  readonly applier: Pick<
+    Applier,
+    "checkpoints" | "clients" | "tree" | "lastToReport" | "isTimeWanted" | "appliedIndex"
+  >;
   readonly machine: Heard;
   /** Signs a command as this validator. */
   readonly write: (request: RequestId, payload: Uint8Array) => Uint8Array;
 };
 
-export type Statements = Config & { readonly clock: Patience; readonly state: Patience; lastRequest: number };
+/**
+ * A request for all validators' reports. Once a quorum has reported its `index`, the agreed time is no older than `sentAt`, even if
+ * this node's clock is wrong. `time` is the one in the request.
+ */
+type Probe = { readonly sentAt: number; readonly time: number; index: number | undefined };
+
+export type Statements = Config & {
+  readonly clock: Patience;
+  readonly state: Patience;
+  lastRequest: number;
+  /** The last command that reported the clock, and when it was last sent. */
+  lastClock: { readonly frame: Uint8Array; sentAt: number } | undefined;
+  /** The number of the interval in which the last root was reported. */
+  reportedIn: number;
+  probe: Probe | undefined;
+  /** The agreed time at the last tick, and the latest reading of this node's clock that it is known to have reached. */
+  agreed: number;
+  freshAt: number;
+  news: TimeNews | undefined;
+};
 
 export function createStatements(config: Config): Statements {
   const patience = (): Patience => ({ saidAt: 0, heard: -1, waitMs: sayEveryMs });
-  return { ...config, clock: patience(), state: patience(), lastRequest: 0 };
+  const time = { lastClock: undefined, reportedIn: -1, probe: undefined, agreed: 0, freshAt: 0, news: undefined };
+  return { ...config, ...time, clock: patience(), state: patience(), lastRequest: 0 };
 }
 
 /** The statements that are due. `time` is the clock that contracts see, which may be set back; `now` never goes back. */
 export function tickStatements(own: Statements, time: number, now: number): readonly Post[] {
   const { self, applier, machine } = own;
-  const { validators, readOnly } = machine.configuration();
-  if (readOnly !== "" || !validators.some(({ id }) => id === self)) return [];
-  const due: ValidatorCommand[] = [];
-  const shown = machine.clockShown(self);
-  if (shown !== undefined && time - shown >= sayEveryMs && isDue(own.clock, shown, now))
-    due.push({ kind: "clock", time });
+  const { validators, readOnly, rules } = machine.configuration();
+  const posts = rules >= 4 ? timeNews(own, time) : [];
+  if ((readOnly !== "" && rules < 4) || !validators.some(({ id }) => id === self)) return posts;
+  const { heard, command } = rules >= 4 ? reportDue(own, time) : clockDue(own, time);
+  if (command !== undefined && isDue(own.clock, heard, now)) {
+    own.lastClock = { frame: signed(own, command), sentAt: now };
+    if (command.applied !== undefined) own.reportedIn = Math.floor(time / reportEveryMs);
+    else if (rules >= 4) own.probe ??= { sentAt: time, time: command.time, index: undefined };
+    posts.push(ownCommand(own.lastClock.frame));
+  } else if (rules >= 4 && heard === own.clock.heard && own.lastClock && now - own.lastClock.sentAt >= sendAgainMs) {
+    own.lastClock.sentAt = now;
+    posts.push(ownCommand(own.lastClock.frame));
+  }
   const [checkpoint, saidUpTo] = [applier.checkpoints.own.at(-1), machine.saidUpTo(self)];
   if (checkpoint !== undefined && checkpoint.index > saidUpTo && isDue(own.state, saidUpTo, now))
-    due.push({ kind: "state", ...checkpoint });
+    posts.push(ownCommand(signed(own, { kind: "state", ...checkpoint })));
+  return posts;
+}
+
+/** `heard` is the time of this validator's last report in the log. */
+type Due = { readonly heard: number; readonly command?: ClockCommand | undefined };
+
+/** Under rules before 4. */
+function clockDue({ machine, self }: Statements, time: number): Due {
+  const heard = machine.clockShown(self);
+  const isOld = heard !== undefined && time - heard >= sayEveryMs;
+  return { heard: heard ?? 0, command: isOld ? { kind: "clock", time } : undefined };
+}
+
+function reportDue(own: Statements, clock: number): Due {
+  const { self, applier, machine, probe } = own;
+  const { time: heard, index } = machine.reported(self);
+  // Roots have to be reported also after the clock was set back, and the log takes only later times.
+  const time = Math.max(Math.min(clock, timeMax), heard + 1);
+  const mustAsk = probe === undefined ? applier.isTimeWanted && !isFresh(own, clock) : probe.index === undefined;
+  if (mustAsk) return { heard, command: { kind: "clock", time } };
+  const isOld = machine.clockShown(self) !== undefined && clock - heard >= sayEveryMs;
+  const hasNews = applier.lastToReport > index && Math.floor(clock / reportEveryMs) !== own.reportedIn;
+  const applied = isOld || hasNews ? appliedIn(applier.tree, applier.appliedIndex) : undefined;
+  return { heard, command: applied && { kind: "clock", time, applied } };
+}
+
+function appliedIn(tree: RecentTree | undefined, index: number): ClockCommand["applied"] {
+  const root = tree && recentRoot(tree, index);
+  return root && { index, root: textOfBytes(root) };
+}
+
+function isFresh({ freshAt }: Statements, time: number): boolean {
+  return time < freshAt + timeAgeMsMax;
+}
+
+/** Tells the receiver how fresh the agreed time is, if that has changed. */
+function timeNews(own: Statements, time: number): Post[] {
+  const { self, applier, machine, probe } = own;
+  const [agreed, { time: heard, timedUpTo }] = [machine.now(), machine.reported(self)];
+  // A clock that is behind the others, or was set back, must not take the time for fresh any longer than they do.
+  own.freshAt = Math.min(agreed > own.agreed ? Math.max(own.freshAt, agreed) : own.freshAt, time);
+  own.agreed = agreed;
+  if (probe !== undefined && heard >= probe.time) probe.index ??= applier.lastToReport;
+  if (probe?.index !== undefined && timedUpTo >= probe.index) {
+    own.freshAt = Math.max(own.freshAt, probe.sentAt);
+    own.probe = undefined;
+  }
+  const [freshUntil, isAsked] = [own.freshAt + timeAgeMsMax, machine.clockShown(self) !== undefined];
+  if (freshUntil === own.news?.freshUntil && isAsked === own.news.isAsked) return [];
+  own.news = { kind: "time", freshUntil, isAsked };
+  // The receiver asks again if it still holds commands after this news.
+  applier.isTimeWanted = false;
+  return [{ to: "receiver", mail: own.news }];
+}
+
+function signed(own: Statements, command: ValidatorCommand): Uint8Array {
   // Numbers continue from the log, not from the clock: after a clock was set back, its numbers would be refused.
-  own.lastRequest = Math.max(own.lastRequest, applier.clients.get(clientIdOf(self))?.window.highest ?? 0);
-  return due.map((command) => ownCommand(own.write(++own.lastRequest as RequestId, encodeContractCommand(command))));
+  own.lastRequest = Math.max(own.lastRequest, own.applier.clients.get(clientIdOf(own.self))?.window.highest ?? 0);
+  return own.write(++own.lastRequest as RequestId, encodeContractCommand(command));
 }
 
 /** A node's own command takes the same way as a client's. */

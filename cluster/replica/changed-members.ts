@@ -5,7 +5,7 @@ import type { KeyChange, Members } from "../../state-machine/change-members.ts";
 import { decodeChange } from "../../wire/change.ts";
 import { clientIdOf, standbyClientsFrom } from "../../wire/commanders.ts";
 import { approversOf, signersOf, thresholdOf } from "../../wire/configuration.ts";
-import { faultyMax } from "../../wire/quorum.ts";
+import { faultyMax, quorumOf } from "../../wire/quorum.ts";
 import { type ClientId, type Configuration, type NodeId, sameBytes } from "../../wire/types.ts";
 
 type ChangeCommand = { readonly client: ClientId; readonly payload: Uint8Array };
@@ -16,6 +16,8 @@ export function membersOf(configuration: Configuration): Members {
     clients: signersOf(configuration),
     validators: new Map(validators),
     faulty: faultyMax(validators.length),
+    quorum: quorumOf(validators.length),
+    since: configuration.index,
     approvers: {
       keys: approversOf(configuration).map(({ publicKey }) => publicKey),
       threshold: thresholdOf(configuration),

@@ -10,6 +10,7 @@ import { sha256 } from "../../pools/sha256.ts";
 import { encodeOutcomeInPlace } from "../../state-machine/outcome-bytes.ts";
 import { createStateMachine, type StateMachine } from "../../state-machine/state-machine.ts";
 import { isConfigurationCommand } from "../../wire/configuration.ts";
+import { quorumOf } from "../../wire/quorum.ts";
 import { renumberedBy } from "../../wire/stolen-keys.ts";
 import type { ClientId, Configuration, Digest, LogIndex } from "../../wire/types.ts";
 import { keysReplaced, membersOf } from "./changed-members.ts";
@@ -24,6 +25,8 @@ export type NodeStateMachine = StateMachine & {
   readonly renumbered: () => readonly ClientId[];
   /** True under rules that bound the kept results and the distance of checkpoints. */
   readonly boundsStorage: () => boolean;
+  /** The quorum of validators under rules that hash outcomes; undefined under older ones. */
+  readonly rootQuorum: () => number | undefined;
   /** Why commands of clients are refused now; "" if they are not. */
   readonly readOnly: () => string;
   /** The configuration that decides about the next entry. */
@@ -56,6 +59,7 @@ export function createNodeStateMachine(
     isChange,
     renumbered: () => renumbered,
     boundsStorage: () => present.rules >= 3,
+    rootQuorum: () => (present.rules >= 4 ? quorumOf(present.validators.length) : undefined),
     readOnly: () => present.readOnly,
     configuration: () => present,
     apply: (payload, client, index, verified) => {

@@ -124,7 +124,7 @@ function offlineIo(machine: NodeStateMachine): Omit<Io, "spill"> {
     throw new Error("assert: no checkpoint is due, and no state is compared");
   };
   return {
-    machine: { ...machine, agreed: () => undefined, lastGas: () => 0 },
+    machine: { ...machine, agreed: () => undefined, rootQuorum: () => undefined, lastGas: () => 0 },
     checkpoint: never,
     hashState: never,
     agreed: never,

@@ -25,8 +25,8 @@ import { closeSignedPool, createSignedPool, holdsBack, type SignedPool, verified
 
 /** How long results may wait here while more entries are applied. */
 const turnMs = 5;
-/** How often the node checks whether a statement is due. */
-const statementsMs = 1_000;
+/** The node checks whether a statement is due at each multiple of this on its clock, so that all validators' reports share a batch. */
+const statementsMs = 100;
 
 type Warn = (text: string) => void;
 
@@ -111,7 +111,7 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
     },
     stop: async () => {
       own.timer.stop();
-      clearInterval(own.statementsTimer);
+      clearTimeout(own.statementsTimer);
       shell.close();
       own.spill.close();
       await closeSignedPool(own.signed);
@@ -229,9 +229,11 @@ async function beginStatements(own: HostState, { state: applier, machine }: Open
   const { self, cluster } = own.setup;
   const write = commandWriter(cluster, clientIdOf(self), (await askerOf(own.setup)).sign);
   const statements = createStatements({ self, applier, machine, write });
-  own.statementsTimer = setInterval(() => {
+  const tick = (): void => {
     for (const post of tickStatements(statements, Date.now(), performance.now())) own.shell.send(post);
-  }, statementsMs);
+    own.statementsTimer = setTimeout(tick, statementsMs - (Date.now() % statementsMs));
+  };
+  tick();
 }
 
 type Timer = { readonly within: (ms: number) => void; readonly stop: () => void };

@@ -147,6 +147,7 @@ function ioOf(own: HostState): Io {
     verify: (task, batch, lane) => verify(own, task, batch, lane),
     reply: (number, frame) => socketsFor(own, number).reply(number, frame),
     askReader: own.reader.ask,
+    clock: () => Date.now(),
     later: () => {
       own.laterTimer ??= setTimeout(beginInterval, laterMs, own);
     },

@@ -53,7 +53,7 @@ function textOf(command: ContractCommand, machine: Machine): string {
     case "signed":
       return `${textOf(command.inner, machine)}, signed by ${command.keys.length} keys`;
     case "clock":
-      return `clock ${new Date(command.time).toJSON() ?? command.time}`;
+      return `clock ${new Date(command.time).toJSON() ?? command.time}${command.applied ? ` at index ${command.applied.index}` : ""}`;
     case "state":
       return `state at index ${command.index}`;
   }

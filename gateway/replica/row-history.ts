@@ -2,6 +2,7 @@
 import { crc32 } from "node:zlib";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { type Database, integerOf } from "../../ledger/sqlite.ts";
+import { clockText } from "../../state-machine/entry-times.ts";
 import { type Chunk, lastIndexOf } from "./chunk.ts";
 import { checked, rowWriter } from "./results-file.ts";
 
@@ -61,7 +62,7 @@ function forRows(act: (row: number, entry: number) => void, { first, outcomes }:
   for (const [i, outcome] of outcomes.entries()) {
     // The demo's transfers are not even decoded.
     const { text = "", diff = [] } = outcome?.includes(openingBracket) ? showOutcome(outcome) : {};
-    hasCommands ||= text !== "Clock read" && text !== "State said";
+    hasCommands ||= !text.startsWith(clockText) && text !== "State said";
     for (const { key } of diff) if (/^[\w/]+\./.test(key)) act(crc32(rowNameOf(key)), first + i);
   }
   if (hasCommands) act(anyCommand, first);

@@ -59,7 +59,7 @@ export type Signers = Pick<ReadonlySet<string>, "has">;
 export type Circumstances = {
   /** SHA-256 of the public keys that signed, each as a string of 32 characters below 256. */
   readonly signers: Signers;
-  /** Milliseconds since 1970. */
+  /** Milliseconds since 1970; NaN if the time is unknown, so that reading it faults. */
   readonly now: number;
   readonly gasLimit: number;
   readonly expect?: readonly Expectation[];

@@ -24,7 +24,7 @@ import { charge, createUsage, type Usage } from "./quota.ts";
 import { eventWeigher, refuseUnstorable } from "./steps.ts";
 import { type Home, homeOf } from "./tables/home.ts";
 import type { Change } from "./tables/journal.ts";
-import { createOwnTables, type OwnTables } from "./tables/own-tables.ts";
+import { createAppliedTable, createOwnTables, type OwnTables } from "./tables/own-tables.ts";
 import { Table } from "./tables/table.ts";
 import type { Upgrade } from "./upgrade.ts";
 import type { Data, Value } from "./value.ts";
@@ -51,6 +51,8 @@ export type Machine = {
   readonly own: OwnTables;
   /** How many bytes each client has added. Its table is among `tables` from rules 4 on. */
   readonly usage: Usage;
+  /** How far each validator has applied the log. It is among `tables` from rules 4 on. */
+  readonly applied: Table;
   /** The execution of the last command, for the next one to reuse; undefined while a command runs. */
   idle: Execution | undefined;
 };
@@ -80,8 +82,9 @@ export function createMachine(options: MachineOptions): Machine {
   const own = createOwnTables(home);
   const tables = new Map(Object.values(own).map((table) => [table.id, table]));
   const usage = createUsage(home);
-  if (rules.number >= 4) tables.set(usage.table.id, usage.table);
-  const machine = { sha256, evaluator, rules, lower, home, tables, own, usage, idle: undefined };
+  const applied = createAppliedTable(home);
+  if (rules.number >= 4) for (const table of [usage.table, applied]) tables.set(table.id, table);
+  const machine = { sha256, evaluator, rules, lower, home, tables, own, usage, applied, idle: undefined };
   return { ...machine, modules, names: new Map(), upgrades: new Map() };
 }
 
@@ -92,7 +95,8 @@ function noLower(): never {
 /** Other rules decide about commands from now on. Each module is compiled again at its next call. */
 export function changeRules(machine: Machine, rules: Rules): void {
   machine.rules = rules;
-  if (rules.number >= 4) machine.tables.set(machine.usage.table.id, machine.usage.table);
+  if (rules.number >= 4)
+    for (const table of [machine.usage.table, machine.applied]) machine.tables.set(table.id, table);
   machine.idle = undefined;
 }
 

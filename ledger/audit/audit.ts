@@ -8,7 +8,7 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { sha256 } from "../../pools/sha256.ts";
 import { flawOfCertificate } from "../../wire/certificate-flaw.ts";
 import { type CommandReader, createCommandReader } from "../../wire/command-reader.ts";
-import { isConfigurationCommand, signersOf } from "../../wire/configuration.ts";
+import { mayBeLogged, signersOf } from "../../wire/configuration.ts";
 import type { ChainPoint } from "../../wire/durable.ts";
 import { open } from "../../wire/envelope.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
@@ -218,7 +218,7 @@ function flawOfCommand(
     !verify(command.subarray(reader.signatureStart), command.subarray(reader.signedStart, reader.signedEnd), key)
   )
     return invalidSignatureOf(client);
-  if (configuration.readOnly === "" || isConfigurationCommand(configuration, client)) return undefined;
+  if (mayBeLogged(configuration, client)) return undefined;
   return "a command from the time when the cluster was read-only";
 }
 

@@ -7,12 +7,13 @@ import { createStatements, tickStatements } from "../../actors/receiver/statemen
 import { createRequestWindow, mark } from "../../consensus/request-window.ts";
 import { clientIdOf } from "../../wire/commanders.ts";
 import { configurationOf } from "../../wire/configuration.ts";
-import type { NodeId, RequestId } from "../../wire/types.ts";
+import type { LogIndex, NodeId, RequestId } from "../../wire/types.ts";
 import { genesis } from "../wire/cluster.ts";
 import { fileInMemory } from "./echo-machine.ts";
 
 const time = 1_800_000_000_000;
 const last = time + 365 * 24 * 3600 * 1000;
+const idle = { tree: undefined, lastToReport: 0, isTimeWanted: false, appliedIndex: 0 as LogIndex };
 
 test("numbers go on from the last one in the log, also with a clock that is a year behind it", (t) => {
   const self = 0 as NodeId;
@@ -23,11 +24,13 @@ test("numbers go on from the last one in the log, also with a clock that is a ye
   const said: number[] = [];
   const statements = createStatements({
     self,
-    applier: { checkpoints, clients: new Map([[clientIdOf(self), client]]) },
+    applier: { ...idle, checkpoints, clients: new Map([[clientIdOf(self), client]]) },
     machine: {
       configuration: () => configurationOf(genesis),
       clockShown: () => log.clockShown,
       saidUpTo: () => log.saidUpTo,
+      now: () => 0,
+      reported: () => ({ time: 0, index: 0, timedUpTo: 0 }),
     },
     write: (request, payload) => {
       said.push(request);

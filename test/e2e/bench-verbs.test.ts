@@ -206,7 +206,9 @@ test.serial("flood", async (t) => {
     samples
       .filter(({ metric }) => metric === "throughput")
       .reduce((sum, { x, value }, at) => sum + (value * (Number(x) - (times[at] ?? 0) + errorMs)) / 1000, 0);
-  t.true(committed(-1) <= 500 && committed(1) >= 500, `${committed(0)} of 500 committed`);
+  // The validator adds at most one report in each second.
+  const reportsMax = 2 + Math.ceil(((times.at(-1) ?? 0) - (times[0] ?? 0)) / 1000);
+  t.true(committed(-1) <= 500 + reportsMax && committed(1) >= 500, `${committed(0)} of 500 committed`);
 });
 
 test.serial("latency", async (t) => {

@@ -121,7 +121,7 @@ const ledger = await connect("juno-data/client1/config.toml");
 const { index, text, ok, changes, nodes } = await ledger.send("CreateAccount Acct1");
 const again = await ledger.send("CreateAccount Acct1").catch((error) => error);
 const results = await ledger.sendAll(["AdjustAccount Acct1 5%1", "AdjustAccount Acct2 5%1"]);
-console.log(JSON.stringify({ text, ok, changes, agree: nodes.length, refused: again instanceof Refused, at: again.result.index - index, all: results.map((one) => one.ok) }));
+console.log(JSON.stringify({ text, ok, changes, agree: nodes.length, refused: again instanceof Refused, isLater: again.result.index > index, all: results.map((one) => one.ok) }));
 await ledger.close();
 `;
   writeFileSync(join(reader.folder, "program.js"), program);
@@ -132,7 +132,7 @@ await ledger.close();
     changes: [{ key: "Acct1", before: null, after: "0%1" }],
     agree: 2,
     refused: true,
-    at: 1,
+    isLater: true,
     all: [true, false],
   });
 });

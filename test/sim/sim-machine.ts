@@ -27,6 +27,8 @@ export function plainMachine(configuration: Configuration): SimMachine {
     configuration: () => configuration,
     clockShown: () => undefined,
     saidUpTo: () => 0,
+    now: () => 0,
+    reported: () => ({ time: 0, index: 0, timedUpTo: 0 }),
   };
 }
 

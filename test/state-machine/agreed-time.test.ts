@@ -1,6 +1,8 @@
 /** Contracts see the time that the validators' clocks agree on. Faulty clocks cannot move it beyond the honest ones. */
 import test from "ava";
 import fc from "fast-check";
+import { rules3, rules4 } from "../../hopper/ir/rules.ts";
+import { timeMax } from "../../state-machine/entry-times.ts";
 import { clientIdOf } from "../../wire/commanders.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import type { NodeId } from "../../wire/types.ts";
@@ -73,4 +75,20 @@ test("with at most f faulty clocks, now stays between the honest ones and never 
     ),
     { numRuns: 60 },
   );
+});
+
+test("rules before 4 know no roots, and from rules 4 on `now` faults instead of showing 1970", (t) => {
+  const { stateMachine, step, speak } = withValidators(4);
+  const report = (time: number, index: number) => ({ ...shows(time), applied: { index, root: "r".repeat(32) } });
+  stateMachine.changeRules(rules3);
+  step(1, { kind: "publish", path: "watch", source });
+  t.is(speak(0, report(5, 1)).text, "Error: not a command for contracts in its canonical form");
+  t.true(step(1, asked).ok);
+  stateMachine.changeRules(rules4);
+  t.regex(step(1, asked).text, /^Fault TimeUnknown/);
+  t.is(speak(0, report(5, 5)).text, "Error: entry 5 is still to come");
+  t.regex(speak(0, report(timeMax + 1, 4)).text, /after the year 9999/);
+  t.deepEqual([speak(0, report(timeMax, 4)).text, speak(1, report(7_000, 6)).text], ["Clock read", "Clock read"]);
+  t.is(speak(2, report(6_000, 7)).text, "Clock read; entries up to 4 were committed by 7000, as entries 7, 8, 9 show");
+  t.true(step(1, asked).ok);
 });

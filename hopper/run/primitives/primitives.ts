@@ -249,7 +249,7 @@ export const primitives: ReadonlyMap<string, Primitive> = new Map<string, Primit
   ["minutes", durations(60_000)],
   ["hours", durations(3_600_000)],
   ["days", durations(86_400_000)],
-  ["now", (execution) => execution.circumstances.now],
+  ["now", ({ circumstances: { now } }) => (Number.isNaN(now) ? fault("Missing", "TimeUnknown") : now)],
   [
     "principalKey",
     (execution, name) => {

@@ -16,6 +16,17 @@ export type OwnTables = {
   readonly states: Table;
 };
 
+/** Each validator's newest report of the entries that it has applied: the report's own index, the last applied one, and the time. */
+export function createAppliedTable(home: Home): Table {
+  const value = { of: "tuple", items: [{ of: "Nat" }, { of: "Nat" }, { of: "Time" }] } as const;
+  return new Table(
+    `${lineage}/applied`,
+    { name: "applied", key: { of: "Nat" }, value, withFunctions: false },
+    [],
+    home,
+  );
+}
+
 export function createOwnTables(home: Home): OwnTables {
   const table = (shape: IrTable): Table => new Table(`${lineage}/${shape.name}`, shape, [], home);
   return {

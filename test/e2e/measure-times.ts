@@ -1,0 +1,92 @@
+/**
+ * Measures what times and roots cost: `node test/e2e/measure-times.ts applier` for the hashing in the applier, and `lone` for the latency
+ * of one command at a time under rules 3 and 4. Both sides take turns, which cancels out load from other processes.
+ */
+import { receive, start } from "../../actors/applier.ts";
+import { startBenchMachine, startMoneyMachine } from "../../bench/harness/bench-machine.ts";
+import { payloadOf, transferCall } from "../../bench/harness/money-accounts.ts";
+import { createRandom } from "../../bench/harness/random.ts";
+import { benchPayload } from "../../bench/harness/signed-commands.ts";
+import { type Entries, emptyColumns } from "../../wire/entries.ts";
+import type { LogIndex } from "../../wire/types.ts";
+import { echoMachine, idleIo } from "../actors/echo-machine.ts";
+import { makeCluster } from "./cluster-processes.ts";
+
+const batchCommands = 2_000;
+const turns = 60;
+
+const quantile = (values: readonly number[], part: number): number =>
+  values.toSorted((a, b) => a - b)[Math.floor(part * values.length)] ?? 0;
+
+function batchOf(payloads: readonly Uint8Array[], firstRequest: number): Entries {
+  const columns = emptyColumns(payloads.length);
+  let at = 0;
+  for (const [row, { length }] of payloads.entries()) {
+    [columns.payloadStarts[row], columns.payloadEnds[row], columns.requests[row]] = [
+      at,
+      at + length,
+      firstRequest + row,
+    ];
+    at += length;
+  }
+  return { count: payloads.length, data: Uint8Array.from(Buffer.concat(payloads)), ...columns };
+}
+
+function measureApplier(name: string, apply: (payload: Uint8Array) => Uint8Array, payload: () => Uint8Array): void {
+  const sides = [undefined, 3].map((quorum) => {
+    const machine = { ...echoMachine(), apply, rootQuorum: () => quorum };
+    return { state: start({ checkpointEvery: 1e9 }, { ...idleIo, machine }), times: [] as number[] };
+  });
+  for (let turn = 0; turn < turns; turn++) {
+    for (const { state, times } of turn % 2 === 0 ? sides : sides.toReversed()) {
+      const first = (state.appliedIndex + 1) as LogIndex;
+      const entries = batchOf(Array.from({ length: batchCommands }, payload), first);
+      const before = performance.now();
+      receive(state, { kind: "apply", segments: [{ first, entries, hashes: entries.leaves }], tell: true });
+      times.push((1000 * (performance.now() - before)) / batchCommands);
+    }
+  }
+  // The fastest turns are those that no other process has interrupted.
+  const [plain = 0, hashing = 0] = sides.map(({ times }) => quantile(times, 0.1));
+  console.log(
+    `${name}: ${plain.toFixed(2)} µs, with the tree ${hashing.toFixed(2)} µs: ${(hashing / plain).toFixed(2)}`,
+  );
+}
+
+async function measureLone(): Promise<void> {
+  const sides = [];
+  for (const rules of [3, 4]) {
+    const cluster = await makeCluster(4, 1, 1, rules);
+    for (const node of [0, 1, 2, 3])
+      cluster.start(node, { JUNO_THREADS_LAYOUT: "single", JUNO_CONSENSUS_TICK_MS: "10" });
+    await cluster.leader();
+    sides.push({ rules, cluster, client: await cluster.client(), times: [] as number[] });
+  }
+  for (let turn = 0; turn < 22; turn++) {
+    for (const { client, times } of turn % 2 === 0 ? sides : sides.toReversed()) {
+      for (const until = performance.now() + 1_000; performance.now() < until; ) {
+        const before = performance.now();
+        await client.send("ObserveAccounts");
+        if (turn >= 2) times.push(performance.now() - before);
+      }
+    }
+  }
+  for (const { rules, cluster, client, times } of sides) {
+    const [p50, p99] = [0.5, 0.99].map((part) => quantile(times, part).toFixed(2));
+    console.log(`rules ${rules}: ${times.length} commands, median ${p50} ms, 99 % within ${p99} ms`);
+    await client.close();
+    await cluster.dispose();
+  }
+}
+
+if (process.argv[2] === "lone") await measureLone();
+else {
+  const money = await startMoneyMachine(100_000, new AbortController().signal);
+  const random = createRandom(1);
+  measureApplier(
+    "std/money",
+    (payload) => money.apply(payload, 0),
+    () => payloadOf(transferCall(money.accounts, 0, random)),
+  );
+  measureApplier("demo", startBenchMachine(), () => benchPayload);
+}
