@@ -36,7 +36,14 @@ import { adminRoutes, changeRoutes, readonlyRoutes, rulesCommand } from "./membe
 import { clientRoutes, memberRoutes, restoreCommand } from "./members/member-commands.ts";
 import { demoRoutes, publishersCommand, quotaCommand } from "./members/role-commands.ts";
 import { backupCommand } from "./storage/backup-commands.ts";
-import { auditCommand, replCommand, sendCommand, verifyCommand } from "./storage/ledger-commands.ts";
+import {
+  auditCommand,
+  entriesCommand,
+  receiptCommand,
+  replCommand,
+  sendCommand,
+  verifyCommand,
+} from "./storage/ledger-commands.ts";
 
 /** Only listed here: `runJuno` passes its arguments on unread, since bench/ has its own verbs. */
 const benchCommand = buildCommand<object, [], Context>({
@@ -57,6 +64,8 @@ const routes = buildRouteMap<
   | "mirror"
   | "status"
   | "audit"
+  | "entries"
+  | "receipt"
   | "verify"
   | "backup"
   | "restore"
@@ -92,6 +101,8 @@ const routes = buildRouteMap<
     mirror: mirrorCommand,
     status: statusCommand,
     audit: auditCommand,
+    entries: entriesCommand,
+    receipt: receiptCommand,
     verify: verifyCommand,
     backup: backupCommand,
     restore: restoreCommand,

@@ -117,3 +117,34 @@ export const setFlag: Flag<string> & Optional & { readonly variadic: true } = {
 export function oneArgument(brief: string, placeholder: string): OneArgument {
   return { kind: "tuple", parameters: [{ brief, placeholder, parse: pathOf }] };
 }
+
+/** For verbs that read the ledger from a gateway. */
+export const gatewayFlags: {
+  readonly dir: typeof dirFlag;
+  readonly gateway: Flag<string> & Optional;
+  readonly tokenFile: Flag<string> & Optional;
+  readonly ca: Flag<string> & Optional;
+} = {
+  dir: dirFlag,
+  gateway: {
+    kind: "parsed",
+    parse: textOf,
+    brief: "The gateway's address; default: that of the cluster's folder",
+    placeholder: "url",
+    optional: true,
+  },
+  tokenFile: {
+    kind: "parsed",
+    parse: pathOf,
+    brief: "The file with its token, if it needs one",
+    placeholder: "file",
+    optional: true,
+  },
+  ca: {
+    kind: "parsed",
+    parse: pathOf,
+    brief: "The certificate of a private authority, for https",
+    placeholder: "file",
+    optional: true,
+  },
+};

@@ -12,7 +12,7 @@
  */
 
 export type { JsonValue } from "../hopper/json/interface.ts";
-export { checkReceipt, type Receipt, type Verified } from "../sdk/check-receipt.ts";
+export { checkReceipt, type EntryReceipt, type Receipt, type Verified } from "../sdk/check-receipt.ts";
 export { withConfiguration } from "../sdk/members.ts";
 export type { Trust } from "../sdk/trust.ts";
 export type { Change } from "../state-machine/outcome.ts";

@@ -134,3 +134,5 @@ export const dearResultsMin = 64;
 export const dearOutcomeBytesMin: number = 64 * 1024;
 /** The longest wait for the replica if nothing shows that the wanted entry or module exists. */
 export const lagMs = 2_000;
+/** The longest wait for the reports that give an entry its time and its receipt. They usually come within a second. */
+export const timeMs = 10_000;

@@ -32,7 +32,7 @@ export const commandGuards: NonNullable<Names["guarded"]> = {
 
 /** For a batch, which has no receipts. */
 export const noReceipts: NonNullable<Names["elsewhere"]> = {
-  receipt: "a batch has no receipts: use send for a command that needs one",
+  receipt: "a batch has no receipts: ask a gateway for that of each entry, as with ledger.receipt(index)",
 };
 
 export const queryNames: Names = {

@@ -124,7 +124,8 @@ function check(
   return { ok: true, value: { index, client, request, ...content, signers: signers.value, trust } };
 }
 
-function contentOf(
+/** What a command's payload says, for people and programs. */
+export function contentOf(
   cluster: Digest,
   payload: Uint8Array,
   called: ModuleInterface | undefined,

@@ -10,6 +10,7 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import type { ModuleInterface } from "../hopper/json/interface.ts";
 import { type TypedOutcome, typedAnswer, typedOutcome } from "../state-machine/typed-outcome.ts";
+import { createCommandReader } from "../wire/command-reader.ts";
 import type { InForce } from "../wire/configuration.ts";
 import { decode, open } from "../wire/envelope.ts";
 import * as proto from "../wire/gen/juno.ts";
@@ -19,7 +20,8 @@ import { innerOutcomeOf, readResultQuestion } from "../wire/receipt-question.ts"
 import { signatureInput } from "../wire/signature-input.ts";
 import { type Checked, sameBytes } from "../wire/types.ts";
 import { bytesOfBase64 } from "./base64.ts";
-import { checkProofUnder, type Proof, type Proven } from "./check-proof.ts";
+import { checkProofUnder, contentOf, type Proof, type Proven } from "./check-proof.ts";
+import { checkReportedEntry, type ReportedEntry } from "./check-reported-entry.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { inForceAt, keysOf, type Members, membersOf } from "./members.ts";
 import { type Outcome, readOutcome } from "./outcome.ts";
@@ -39,6 +41,12 @@ export type Receipt = {
   readonly changes: readonly string[];
 };
 
+/** The receipt of a past entry. It has only a `proof` if no validator has reported the result, as under rules before 4. */
+export type EntryReceipt = { readonly version: 2; readonly changes: readonly string[] } & (
+  | ReportedEntry
+  | { readonly proof: Proof }
+);
+
 /** All of it is read from signed bytes. A receipt can also show a refusal: look at `ok`. */
 export type Verified = Outcome &
   TypedOutcome &
@@ -49,6 +57,12 @@ export type Verified = Outcome &
     /** The validators that signed the answer. */
     readonly nodes: readonly number[];
     readonly trust: Trust;
+    /** For the receipt of a past entry: it was committed no later, in RFC 3339. */
+    readonly time?: string;
+    /** For the receipt of a past entry. If false, it proves only that the command is in the log, and `ok` is false too. */
+    readonly isResultProved?: boolean;
+    /** The entry repeats an earlier command, and had no effect. `ok` is false. */
+    readonly repeat?: true;
   };
 
 type Agreed = Pick<Verified, "index" | "nodes" | "trust"> & { readonly outcome: Uint8Array };
@@ -57,11 +71,19 @@ type Agreed = Pick<Verified, "index" | "nodes" | "trust"> & { readonly outcome: 
  * The genesis has to be yours; add your newest configuration by `withConfiguration`. With the `called` module's interface, a call's
  * arguments have names and values. Never throws.
  */
-export function checkReceipt(genesis: GenesisFile, receipt: Receipt, called?: ModuleInterface): Checked<Verified> {
+export function checkReceipt(
+  genesis: GenesisFile,
+  receipt: Receipt | EntryReceipt,
+  called?: ModuleInterface,
+): Checked<Verified> {
   try {
-    if (receipt.version !== 1) return refuse("not a receipt of version 1");
+    if (receipt.version !== 1 && receipt.version !== 2) return refuse("not a receipt of version 1 or 2");
     const members = membersOf(genesis, receipt.changes);
     if (!members.ok) return members;
+    if (receipt.version === 2)
+      return "proof" in receipt
+        ? provenOnly(members.value, receipt, called)
+        : pastResultOf(members.value, receipt, called);
     const agreed = agreementOf(members.value, receipt.answers);
     if (!agreed.ok) return agreed;
     const question = bytesOfBase64(receipt.question);
@@ -75,6 +97,32 @@ export function checkReceipt(genesis: GenesisFile, receipt: Receipt, called?: Mo
   } catch {
     return refuse("malformed receipt");
   }
+}
+
+function pastResultOf(members: Members, entry: ReportedEntry, called?: ModuleInterface): Checked<Verified> {
+  const reported = checkReportedEntry(members, entry);
+  if (!reported.ok) return reported;
+  const [envelope, outcome] = [bytesOfBase64(entry.signed), bytesOfBase64(entry.outcome)];
+  const command = createCommandReader(members.cluster);
+  if (!command.read(envelope, 0, envelope.length)) return refuse("not a command of this cluster");
+  const { client, request, payloadStart, payloadEnd } = command;
+  const content = contentOf(members.cluster, envelope.subarray(payloadStart, payloadEnd), called);
+  const shown = { index: entry.index, client, request, ...content, ...reported.value, isResultProved: true };
+  if (outcome.length === 0) {
+    const text = "The entry had no effect: its request number was used before";
+    return { ok: true, value: { ...shown, repeat: true, ok: false, text, changes: [] } };
+  }
+  const read = readOutcome(outcome);
+  return { ok: true, value: { ...shown, ...read, ...typedOutcome(read) } };
+}
+
+function provenOnly(members: Members, receipt: { readonly proof: Proof }, called?: ModuleInterface): Checked<Verified> {
+  if ("outcome" in receipt) return refuse("it has both a proof and an outcome");
+  const proven = checkProofUnder(members, receipt.proof, called);
+  if (!proven.ok) return proven;
+  const { signers: nodes, ...entry } = proven.value;
+  const text = "The command is in the log, but its result and its time are not proved";
+  return { ok: true, value: { ...entry, nodes, isResultProved: false, ok: false, text, changes: [] } };
 }
 
 function refuse(reason: string): Checked<never> {

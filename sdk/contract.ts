@@ -42,6 +42,8 @@ type CallOptions = SendOptions & Pick<TypedCall, "gas" | "expect">;
 export type TypedEvent<Fields> = Warned & {
   readonly index: number;
   readonly position: number;
+  /** When its entry was committed at the latest. A new event has it only with the option `timed`. */
+  readonly time?: Date;
   readonly fields: Fields;
   readonly cut?: true;
 };
@@ -64,7 +66,7 @@ export type TypedContract<Types extends ContractTypes> = {
   /** Without end, until the `signal` aborts. */
   readonly events: <Name extends keyof Types["events"] & string>(
     event: Name,
-    options?: Pick<EventOptions, "from" | "signal">,
+    options?: Pick<EventOptions, "from" | "signal" | "timed" | "since" | "until">,
   ) => AsyncGenerator<TypedEvent<Types["events"][Name]>, void, undefined>;
 };
 
@@ -118,14 +120,15 @@ async function* typedEvents(
 ): AsyncGenerator<TypedEvent<object>> {
   const declared = events.find((one) => one.name === name);
   if (declared === undefined) throw new TypeError(`${path} has no event ${name}`);
-  for await (const { index, cut, events: all = [] } of eventsOf(gateway, {
+  for await (const { index, time, cut, events: all = [] } of eventsOf(gateway, {
     ...options,
     event: `${path}.${name}`,
     typed: true,
   })) {
     for (const [position, event] of all.entries()) {
       if (event.module !== path || event.name !== name) continue;
-      yield { index, position, fields: fieldsFromJson(event.fields, declared.fields, shapes), ...(cut && { cut }) };
+      const fields = fieldsFromJson(event.fields, declared.fields, shapes);
+      yield { index, position, ...(time !== undefined && { time: new Date(time) }), fields, ...(cut && { cut }) };
     }
   }
 }

@@ -28,6 +28,12 @@ export type EntryFilter = {
   readonly key?: readonly unknown[];
   /** False: without the validators' reports of their clocks and states. */
   readonly reports?: boolean;
+  /** True: each entry waits for its `time`, which takes up to a second. */
+  readonly timed?: boolean;
+  /** Only entries of this time or later: a `Date`, a time in RFC 3339, or a day in UTC. It implies `timed`. */
+  readonly since?: Date | string;
+  /** Only entries of this time or earlier. A feed ends at the first later entry. */
+  readonly until?: Date | string;
 };
 
 export type EventOptions = EntryFilter & {
@@ -38,7 +44,7 @@ export type EventOptions = EntryFilter & {
 };
 
 /** A line without an entry: none before `next` is missing. Gateways before version 0.4 send only `last`, and only at the end of the log. */
-type Mark = { readonly last?: number; readonly next?: number };
+type Mark = { readonly last?: number; readonly next?: number; readonly end?: true };
 
 /** The gateway sends a line at least every 15 s, so after three times that the connection is dead, whatever TCP says. */
 const silenceMsMax = 45_000;
@@ -61,6 +67,7 @@ export async function* eventsOf(gateway: Gateway, options: EventOptions): AsyncG
       for await (const line of linesOf(body, silence)) {
         const entry: Partial<Entry> & Mark = JSON.parse(line);
         pauseMs = pauseMsMin;
+        if (entry.end) return;
         if (entry.last !== undefined) next = Math.max(next, entry.next ?? entry.last + 1);
         if (entry.index === undefined || entry.index < next) continue;
         next = entry.index + 1;
@@ -82,10 +89,16 @@ export async function* eventsOf(gateway: Gateway, options: EventOptions): AsyncG
 /** The query part of an address; undefined values are left out. */
 export function queryOf(
   range: { readonly from: number; readonly limit?: number | undefined },
-  { client, account, text, typed, module, event, table, key, reports }: EntryFilter,
+  { client, account, text, typed, module, event, table, key, reports, timed, since, until }: EntryFilter,
 ): string {
   const switches = { ...(text && { text: 1 }), ...(typed && { typed: 1 }), ...(!(reports ?? true) && { reports: 0 }) };
-  return searchOf({ ...range, client, account, module, event, table, key, ...switches });
+  const times = { ...(timed && { timed: 1 }), since: textOf(since), until: textOf(until) };
+  return searchOf({ ...range, client, account, module, event, table, key, ...switches, ...times });
+}
+
+/** The gateway refuses the text of an invalid date. */
+function textOf(time: Date | string | undefined): string | undefined {
+  return time instanceof Date ? (time.toJSON() ?? String(time)) : time;
 }
 
 function unlessSilent<T>(waiting: Promise<T>, silence: AbortController): Promise<T> {

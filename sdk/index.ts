@@ -20,7 +20,7 @@ export {
 } from "./books.ts";
 export { checkAnswers } from "./check-answers.ts";
 export { checkProof, nameOfClient, type Proof, type Proven } from "./check-proof.ts";
-export { checkReceipt, type Receipt, type Verified } from "./check-receipt.ts";
+export { checkReceipt, type EntryReceipt, type Receipt, type Verified } from "./check-receipt.ts";
 export type { Contract, Principal, TypedContract, TypedEvent } from "./contract.ts";
 export { GatewayError, Refused, StillPending } from "./errors.ts";
 export type { EntryFilter, EventOptions } from "./events.ts";

@@ -5,6 +5,7 @@ import type { TypedExpectation } from "../state-machine/typed-call.ts";
 import { type Books, booksOf } from "./books.ts";
 import { checkCommand, checkOptions, queryNames, readChecked, type Warned, warned } from "./check-options.ts";
 import type { Proof } from "./check-proof.ts";
+import type { EntryReceipt } from "./check-receipt.ts";
 import { type Contract, type ContractTypes, type TypedContract, typedContract } from "./contract.ts";
 import { Refused, StillPending } from "./errors.ts";
 import { type EntryFilter, type EventOptions, eventsOf, queryOf } from "./events.ts";
@@ -76,6 +77,8 @@ export type HttpLedger = Warned & {
   readonly entries: (from: number, limit?: number, filter?: EntryFilter) => Promise<(Entry & Warned)[]>;
   /** For `checkProof`. */
   readonly proof: (index: number) => Promise<Proof>;
+  /** The receipt of any past entry, with its result and its time, for `checkReceipt`. For a new entry it takes up to a second. */
+  readonly receipt: (index: number) => Promise<EntryReceipt>;
   readonly genesis: () => Promise<GenesisFile>;
 };
 
@@ -151,6 +154,7 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
       // The next request may reach another gateway, which is late.
       return { ...proof, changes: await changesOf(gateway, undefined, proof.configuration) };
     },
+    receipt: (index) => json<EntryReceipt>(`/v1/entries/${index}/receipt`),
     genesis,
   };
   return warned(ledger, ownWarnings);

@@ -9,6 +9,7 @@ import type { Fits, Names } from "./stray-names.ts";
 type Known<Options> = Readonly<Record<keyof Options, Fits>>;
 
 const { text, number, object } = kinds;
+const time: Fits = (value) => text(value) || value instanceof Date;
 
 /** Without its `signer` or `genesis`, a ledger would trust the gateway unnoticed. */
 export const ledgerNames: Names = {
@@ -44,11 +45,14 @@ const filter: Known<EntryFilter> = {
   table: text,
   key: object,
   reports: kinds.switch,
+  timed: kinds.switch,
+  since: time,
+  until: time,
 };
 
 export const filterNames: Names = {
   known: filter,
-  strict: ["client", "account", "module", "event", "table", "key", "from"],
+  strict: ["client", "account", "module", "event", "table", "key", "from", "since", "until"],
   guarded: { where: "cannot be done here; filter by module, event, table, key, client or account" },
   elsewhere: { from: "it is the first argument", limit: "it is the second argument" },
 };

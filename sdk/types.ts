@@ -178,6 +178,8 @@ export type Entry = {
   readonly request: number;
   /** The command as text. */
   readonly command: string;
+  /** It was committed no later, in RFC 3339. Absent for up to a second, and before rules 4. */
+  readonly time?: string;
   /** Absent with `repeat`. */
   readonly ok?: boolean;
   readonly text?: string;

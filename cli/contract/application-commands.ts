@@ -4,36 +4,11 @@ import { buildCommand, type Command } from "@stricli/core";
 import { isTable } from "../../config/settings/layers.ts";
 import { parseExactJson } from "../../hopper/json/exact-json.ts";
 import type { Context } from "../context.ts";
-import { dirFlag, oneArgument, outputFlag, pathOf, textOf, wholeNumberIn } from "../flags.ts";
+import { gatewayFlags, oneArgument, outputFlag, wholeNumberIn } from "../flags.ts";
 import type { HopperTypesFlags } from "../hopper/hopper-types.ts";
 import type { MirrorFlags } from "../mirror/run-mirror.ts";
 import { outputForms } from "../print-data.ts";
 import type { RowsFlags } from "./contract-rows.ts";
-
-const gatewayFlags = {
-  dir: dirFlag,
-  gateway: {
-    kind: "parsed",
-    parse: textOf,
-    brief: "The gateway's address; default: that of the cluster's folder",
-    placeholder: "url",
-    optional: true,
-  },
-  tokenFile: {
-    kind: "parsed",
-    parse: pathOf,
-    brief: "The file with its token, if it needs one",
-    placeholder: "file",
-    optional: true,
-  },
-  ca: {
-    kind: "parsed",
-    parse: pathOf,
-    brief: "The certificate of a private authority, for https",
-    placeholder: "file",
-    optional: true,
-  },
-} as const;
 
 function keyOf(text: string): NonNullable<RowsFlags["key"]> {
   const columns: unknown = parseExactJson(text);

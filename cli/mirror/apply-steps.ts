@@ -1,6 +1,6 @@
 /** Writes what a round of the mirror has fetched, in one transaction that never waits for the network. */
 import type { Field, JsonValue, NamedShapes } from "../../hopper/json/interface.ts";
-import { type Cell, exactNameOf, numericCellOf } from "./cell.ts";
+import { type Cell, exactNameOf, numericCellOf, timeField } from "./cell.ts";
 import { readStanding, type SqlFile, type Standing, writeStanding } from "./sql-file.ts";
 import { ensureTable, putRow, removeRow, resetTable, type SqlTable } from "./sql-tables.ts";
 
@@ -8,6 +8,7 @@ import { ensureTable, putRow, removeRow, resetTable, type SqlTable } from "./sql
 export type Step = { readonly table: SqlTable } & (
   | { readonly do: "put"; readonly index: number; readonly id: string | number; readonly cells: Map<string, Cell> }
   | { readonly do: "remove"; readonly id: string }
+  | { readonly do: "awaitTime"; readonly index: number }
   | { readonly do: "reset" | "ensure"; readonly fields: readonly string[] }
   | { readonly do: "addNumbers"; readonly field: Field; readonly shapes: NamedShapes }
 );
@@ -34,9 +35,30 @@ export function applySteps(
   }
 }
 
+/** Gives the waiting events of the entries up to `upTo` their times. An entry that is not in `times` will never have one. */
+export function addTimes(file: SqlFile, times: ReadonlyMap<number, string | undefined>, upTo: number): void {
+  const { db } = file;
+  db.exec("BEGIN IMMEDIATE");
+  try {
+    const waiting = db.prepare("DELETE FROM juno_untimed WHERE entry <= ? RETURNING entry, event").all(upTo);
+    for (const [name, events] of Map.groupBy(waiting, ({ event }) => String(event))) {
+      const { table, columns } = ensureTable(file, { kind: "event", name }, [timeField]);
+      const column = columns.get(timeField);
+      if (column === undefined) continue;
+      const update = db.prepare(`UPDATE ${table} SET ${column} = ? WHERE _index = ?`);
+      for (const { entry } of events) update.run(times.get(Number(entry)) ?? null, Number(entry));
+    }
+    db.exec("COMMIT");
+  } finally {
+    if (db.isTransaction) db.exec("ROLLBACK");
+  }
+}
+
 function applyStep(file: SqlFile, step: Step): void {
   if (step.do === "put") putRow(file, step.table, step.index, step.id, step.cells);
   else if (step.do === "remove") removeRow(file, step.table.name, step.id);
+  else if (step.do === "awaitTime")
+    file.db.prepare("INSERT OR IGNORE INTO juno_untimed VALUES (?, ?)").run(step.index, step.table.name);
   else if (step.do === "addNumbers") addNumbers(file, step.table, step.field, step.shapes);
   else if (step.do === "reset") resetTable(file, step.table.name, step.fields);
   else ensureTable(file, step.table, step.fields);

@@ -29,7 +29,7 @@ export function exactNameOf(field: string): string {
 
 /** The name that SQL and CSV give a column, unless it is taken. */
 export function titleOf(name: string): string {
-  return name.replace(/ exact$/, "_exact");
+  return name === timeField ? "_time" : name.replace(/ exact$/, "_exact");
 }
 
 /** A column with fractions has numbers. Its exact form comes after all other columns, so that those keep their names and places. */
@@ -46,3 +46,6 @@ export function cellColumns<Item>(
   });
   return [...own, ...exact];
 }
+
+/** Stands for the column with the time of an event's entry. No field of a contract has a space in its name. */
+export const timeField = "entry time";

@@ -14,11 +14,11 @@ import type { Gateway } from "../../sdk/http.ts";
 import { pagesOf } from "../../sdk/rows.ts";
 import type { ContractEvent, Entry } from "../../sdk/types.ts";
 import { demoPath } from "../../state-machine/demo/front.ts";
-import { applySteps, type Step } from "./apply-steps.ts";
-import { type CellColumn, cellColumns } from "./cell.ts";
+import { addTimes, applySteps, type Step } from "./apply-steps.ts";
+import { type CellColumn, cellColumns, timeField } from "./cell.ts";
 import { fractionForm, hasFractions } from "./fractions.ts";
 import { openSpool, type Spool } from "./spool.ts";
-import { readStanding, type SqlFile } from "./sql-file.ts";
+import { firstUntimed, readStanding, type SqlFile } from "./sql-file.ts";
 
 export type Mirror = {
   readonly file: SqlFile;
@@ -51,6 +51,9 @@ type Round = Mirror & {
   /** The same for all modules. */
   allReadAt: number;
 };
+
+/** `timedUpTo` is absent before rules 4. */
+type Page = { readonly entries: Entry[]; readonly last: number; readonly next: number; readonly timedUpTo?: number };
 
 const pageSize = 1000;
 /** The pause after an answer of a gateway that is late. */
@@ -89,6 +92,25 @@ export async function advance(mirror: Mirror): Promise<{ readonly position: numb
   return { position: isWritten ? round.position : position, last };
 }
 
+/**
+ * Adds the times that the gateway has learned since the events were written. With `waits`, it waits for the validators' next reports.
+ * Returns false if events are left without one.
+ */
+export async function completeTimes({ file, gateway }: Mirror, waits: boolean): Promise<boolean> {
+  for (let from = firstUntimed(file); from !== undefined; from = firstUntimed(file)) {
+    const path = `/v1/entries?limit=${pageSize}&reports=0&from=${from}${waits ? "&timed=1" : ""}`;
+    const page = await gateway.json<Page>(path).catch((error: unknown): Page => {
+      if (!(error instanceof GatewayError) || error.code !== "gone") throw error;
+      const next = Number(error.problem.first);
+      return { entries: [], last: next, next, timedUpTo: next };
+    });
+    const upTo = Math.min(page.next - 1, page.timedUpTo ?? 0);
+    if (upTo < from) return false;
+    addTimes(file, new Map(page.entries.map(({ index, time }) => [index, time])), upTo);
+  }
+  return true;
+}
+
 function flush({ spool, steps }: Round, tag?: string): void {
   if (steps.length > 0) spool.add(steps.splice(0), tag);
 }
@@ -96,7 +118,7 @@ function flush({ spool, steps }: Round, tag?: string): void {
 /** Reads one page. Returns the gateway's last index. */
 async function readEntries(round: Round): Promise<number> {
   const path = `/v1/entries?typed=1&limit=${pageSize}&from=${round.position + 1}`;
-  const page = await round.gateway.json<{ entries: Entry[]; last: number }>(path).catch((error: unknown) => {
+  const page = await round.gateway.json<Page>(path).catch((error: unknown) => {
     if (error instanceof GatewayError && error.code === "gone" && Number(error.problem.first) > round.position + 1)
       return { lost: Number(error.problem.first) - 1 };
     throw error;
@@ -112,13 +134,14 @@ async function readEntries(round: Round): Promise<number> {
   for (const entry of page.entries) {
     // The round is complete here, and a further entry could make it read all tables once more.
     if (round.allReadAt > 0 && round.position >= round.until) break;
-    await readEntry(round, entry);
+    await readEntry(round, entry, entry.index > (page.timedUpTo ?? entry.index));
   }
   flush(round);
   return page.last;
 }
 
-async function readEntry(round: Round, { index, published, cut, events = [], rows = [] }: Entry): Promise<void> {
+async function readEntry(round: Round, entry: Entry, mayGetTime: boolean): Promise<void> {
+  const { index, time, published, cut, events = [], rows = [] } = entry;
   const isNews = (path: string): boolean => path !== demoPath && index > (round.readAt.get(path) ?? 0);
   if (published !== undefined) {
     if (isNews(published)) await readTables(round, published, index);
@@ -137,8 +160,11 @@ async function readEntry(round: Round, { index, published, cut, events = [], row
         : rowStep(described, table, index, { key, value: after }),
     );
   }
-  for (const [position, event] of events.entries())
-    round.steps.push(eventStep((await describe(round, event.module, index)).module, event, index, position));
+  for (const [position, event] of events.entries()) {
+    const step = eventStep((await describe(round, event.module, index)).module, event, entry, position);
+    round.steps.push(step);
+    if (time === undefined && mayGetTime) round.steps.push({ do: "awaitTime", table: step.table, index });
+  }
   round.position = index;
 }
 
@@ -205,7 +231,11 @@ async function readTables(round: Round, path: string, atLeast: number, at?: numb
   const { events, shapes } = described.module;
   for (const { name, fields } of events) {
     const table = { kind: "event", name: `${path}.${name}` } as const;
-    steps.push({ do: "ensure", table, fields: namesOf(cellColumns(fields.map(columnOfEvent), shapes)) });
+    steps.push({
+      do: "ensure",
+      table,
+      fields: [...namesOf(cellColumns(fields.map(columnOfEvent), shapes)), timeField],
+    });
     for (const field of fields)
       if (round.isMigration && hasFractions(field.shape, shapes))
         steps.push({ do: "addNumbers", table, field, shapes });
@@ -228,7 +258,12 @@ function columnOfEvent(field: Field): Field & { readonly read: (fields: JsonFiel
   return { ...field, read: (fields) => memberOf(fields, field.name) };
 }
 
-function eventStep({ events, shapes }: ModuleInterface, event: ContractEvent, index: number, position: number): Step {
+function eventStep(
+  { events, shapes }: ModuleInterface,
+  event: ContractEvent,
+  { index, time }: Entry,
+  position: number,
+): Step {
   const declared = events.find(({ name }) => name === event.name)?.fields;
   // The newest version may lack a field of an earlier event.
   const fields = Object.entries(event.fields).map(
@@ -240,5 +275,6 @@ function eventStep({ events, shapes }: ModuleInterface, event: ContractEvent, in
   );
   const columns = cellColumns(fields.map(columnOfEvent), shapes);
   const cells = new Map(columns.map(({ name, read }) => [name, read(event.fields)]));
+  cells.set(timeField, time ?? null);
   return { do: "put", table: { kind: "event", name: `${event.module}.${event.name}` }, index, id: position, cells };
 }

@@ -6,7 +6,7 @@ import type { GenesisFile } from "../../sdk/genesis.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type GatewayFlags, gatewayOf, Unavailable } from "./gateway-flags.ts";
-import { advance, type Mirror } from "./mirror.ts";
+import { advance, completeTimes, type Mirror } from "./mirror.ts";
 import { openSqlFile } from "./sql-file.ts";
 
 export type MirrorFlags = GatewayFlags & { readonly once: boolean };
@@ -29,8 +29,11 @@ export async function mirror(this: Context, flags: MirrorFlags, path: string): P
     const parts = { file, gateway: gateway.value, warn: (text: string) => stderr.write(`warning: ${text}\n`) };
     const report = (position: number): void =>
       void stdout.write(`${path} is at index ${position}${flags.once ? "" : ", and follows the log"}\n`);
-    if (flags.once) report((await catchUp(parts)).position);
-    else await follow(parts, report, stopping.signal);
+    if (flags.once) {
+      const { mirrored, position } = await catchUp(parts);
+      await waitForTimes(mirrored);
+      report(position);
+    } else await follow(parts, report, stopping.signal);
   } catch (error) {
     fail(this, exitCodes.failed, `${path}: ${because(error)}`);
   } finally {
@@ -51,6 +54,15 @@ async function catchUp(parts: Parts): Promise<{ readonly mirrored: Mirror; reado
   }
 }
 
+/** Without a quorum no times come, but the rows and events are right all the same. */
+async function waitForTimes(mirrored: Mirror): Promise<void> {
+  const isComplete = await completeTimes(mirrored, true).catch((error: unknown) => {
+    if (error instanceof Unavailable) return false;
+    throw error;
+  });
+  if (!isComplete) mirrored.warn("the latest events have no time yet; the next run adds it");
+}
+
 async function follow(parts: Parts, report: (position: number) => void, stop: AbortSignal): Promise<void> {
   for (let hasWarned = false; !stop.aborted; ) {
     try {
@@ -59,6 +71,7 @@ async function follow(parts: Parts, report: (position: number) => void, stop: Ab
       hasWarned = false;
       while (!stop.aborted) {
         const { position, last } = await advance(mirrored);
+        await completeTimes(mirrored, false);
         if (position >= last) await setTimeout(idleMs);
       }
     } catch (error) {

@@ -16,11 +16,15 @@ export type Standing = {
   readonly isOld: boolean;
 };
 
-/** SQL ignores the case of names and Hopper does not, so `juno_names` has the name that each table and column got. */
+/**
+ * SQL ignores the case of names and Hopper does not, so `juno_names` has the name that each table and column got.
+ * `juno_untimed` lists the events that were written before their entries had a time.
+ */
 const schema = `CREATE TABLE IF NOT EXISTS juno_mirror (cluster TEXT NOT NULL, position INTEGER NOT NULL) STRICT;
 CREATE TABLE IF NOT EXISTS juno_names (
   scope TEXT, name TEXT, sql_name TEXT COLLATE NOCASE, PRIMARY KEY (scope, name), UNIQUE (scope, sql_name)
-) STRICT`;
+) STRICT;
+CREATE TABLE IF NOT EXISTS juno_untimed (entry INTEGER, event TEXT, PRIMARY KEY (entry, event)) STRICT, WITHOUT ROWID`;
 
 const formatVersion = 2;
 /** Version 0.3 knows no formats, but it inserts its position in each transaction. Later versions update it. */
@@ -69,6 +73,12 @@ export function readStanding({ db }: SqlFile): Standing | undefined {
     throw new Error("a later version of Juno keeps this file; use that version, or choose a new file");
   const row = db.prepare("SELECT cluster, position FROM juno_mirror").get();
   return row && { cluster: String(row.cluster), position: Number(row.position), isOld };
+}
+
+/** The first entry with an event that still waits for its time. */
+export function firstUntimed({ db }: SqlFile): number | undefined {
+  const entry = db.prepare("SELECT min(entry) AS entry FROM juno_untimed").get()?.entry;
+  return typeof entry === "number" ? entry : undefined;
 }
 
 export function writeStanding(

@@ -8,6 +8,7 @@ import type { SendFlags } from "../contract/send.ts";
 import {
   clientFlags,
   dirFlag,
+  gatewayFlags,
   genesisFlag,
   oneArgument,
   outputFlag,
@@ -16,7 +17,10 @@ import {
   timeoutFlag,
   wholeNumberIn,
 } from "../flags.ts";
+import type { GatewayFlags } from "../mirror/gateway-flags.ts";
+import { outputForms } from "../print-data.ts";
 import type { AuditFlags } from "./audit.ts";
+import type { EntriesFlags } from "./entries.ts";
 import type { VerifyFlags } from "./verify.ts";
 
 export const replCommand: Command<Context> = buildCommand<WhichClient, [], Context>({
@@ -114,6 +118,57 @@ export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[],
   },
 });
 
+const optionalText = (brief: string, placeholder: string) =>
+  ({ kind: "parsed", parse: textOf, brief, placeholder, optional: true }) as const;
+
+export const entriesCommand: Command<Context> = buildCommand<EntriesFlags, [], Context>({
+  loader: async () => (await import("./entries.ts")).listEntries,
+  parameters: {
+    flags: {
+      ...gatewayFlags,
+      from: {
+        kind: "parsed",
+        parse: wholeNumberIn(1, Number.MAX_SAFE_INTEGER),
+        brief: "The first log index; default: 1",
+        placeholder: "index",
+        optional: true,
+      },
+      since: optionalText("Only entries from this day in UTC on, or from a time with its zone", "time"),
+      until: optionalText("Only entries up to the end of this day, or up to this time", "time"),
+      module: optionalText("Only entries with a call, publication, event or row of this module", "path"),
+      event: optionalText("Only entries with this event, such as std/money.Moved", "name"),
+      bom: { kind: "boolean", brief: "Begin CSV with a byte-order mark, by which Excel knows UTF-8", default: false },
+      output: {
+        ...outputFlag,
+        values: [...outputForms, "csv"],
+        brief: "table for people, json or ndjson for programs, csv for spreadsheets",
+      },
+    },
+    aliases: { o: "output" },
+  },
+  docs: {
+    brief: "List the commands in the log with their times and results, from a gateway",
+    customUsage: [
+      { input: "--since 2026-03-01 --until 2026-03-31 -o csv", brief: "those of March, for a spreadsheet" },
+    ],
+  },
+});
+
+export const receiptCommand: Command<Context> = buildCommand<GatewayFlags, [number], Context>({
+  loader: async () => (await import("./receipt.ts")).receipt,
+  parameters: {
+    flags: gatewayFlags,
+    positional: {
+      kind: "tuple",
+      parameters: [{ parse: wholeNumberIn(1, Number.MAX_SAFE_INTEGER), brief: "A log index", placeholder: "index" }],
+    },
+  },
+  docs: {
+    brief: "Print the receipt of a past entry, with its result and its time, from a gateway",
+    customUsage: [{ input: "16537 > posting.json", brief: "anyone can check it with juno verify" }],
+  },
+});
+
 export const verifyCommand: Command<Context> = buildCommand<VerifyFlags, [string], Context>({
   loader: async () => (await import("./verify.ts")).verify,
   parameters: {
@@ -129,7 +184,7 @@ export const verifyCommand: Command<Context> = buildCommand<VerifyFlags, [string
       },
       strict: {
         kind: "boolean",
-        brief: "Refuse a receipt of Juno 0.3 that one of 2 or 3 validators signed",
+        brief: "Refuse a receipt without a result, or one of Juno 0.3 that one of 2 or 3 validators signed",
         optional: true,
       },
       with: {

@@ -7,7 +7,7 @@ import { unreadable } from "../../config/files/because.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
 import { LossyJson, parseExactJson } from "../../hopper/json/exact-json.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
-import { checkReceipt, type Receipt, type Verified } from "../../sdk/check-receipt.ts";
+import { checkReceipt, type EntryReceipt, type Receipt, type Verified } from "../../sdk/check-receipt.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
@@ -40,6 +40,10 @@ export function verify(this: Context, flags: VerifyFlags, file: string): void {
     fail(this, exitCodes.verification, `${file}: NOT VALID: signed by ${signedText}, and --strict wants a quorum`);
     return;
   }
+  if (flags.strict === true && checked.value.isResultProved === false) {
+    fail(this, exitCodes.verification, `${file}: NOT VALID: it does not prove the result, which --strict wants`);
+    return;
+  }
   const called = interfaceFor(flags.with, checked.value.call?.module);
   if (called?.ok === false) {
     fail(this, exitCodes.usage, called.reason);
@@ -53,7 +57,7 @@ export function verify(this: Context, flags: VerifyFlags, file: string): void {
 }
 
 /** Also accepts a gateway's whole answer, which has the receipt as a member. Reports why there is none. */
-function readReceipt(context: Context, file: string): Receipt | undefined {
+function readReceipt(context: Context, file: string): Receipt | EntryReceipt | undefined {
   try {
     const read = parseExactJson(readTextFile(file));
     return read?.receipt ?? read;
@@ -75,7 +79,9 @@ function interfaceFor(file: string | undefined, path = ""): Checked<ModuleInterf
 }
 
 function describe({ name, clusterId }: GenesisFile, configurationFile: string | undefined, verified: Verified): string {
-  const { index, trust, query, call, command, client, signedBy = [], ok, text, changes } = verified;
+  const { index, trust, query, call, command, client, signedBy = [], ok, text, changes, time } = verified;
+  const label =
+    verified.isResultProved === false ? "WARNING" : verified.repeat ? "REPEAT " : ok ? "result " : "REFUSED";
   const sent = call === undefined ? command : `${call.module}.${call.command} ${JSON.stringify(call.args)}`;
   const [result, ...events] = ok ? text.split("\n") : [text];
   const lines = [
@@ -84,10 +90,11 @@ function describe({ name, clusterId }: GenesisFile, configurationFile: string | 
     configurationFile === undefined
       ? "         A member's configuration.json shows later validators: put it next to the genesis, or name it by --configuration."
       : `         Your configuration is ${configurationFile}.`,
+    ...(time === undefined ? [] : [`time     committed by ${time}`]),
     query === undefined ? `command  ${sent}` : `query    ${query.module}: ${query.expression}`,
     ...(client === undefined ? [] : [`sent by  client ${client}`]),
     ...signedBy.map((key) => `signer   ${key}`),
-    `${ok ? "result " : "REFUSED"}  ${result}`,
+    `${label}  ${result}`,
     ...events.map((line) => `         ${line}`),
     ...changes.map(({ key, before, after }) => `row      ${key}: ${before ?? "none"} -> ${after ?? "none"}`),
   ];

@@ -49,11 +49,13 @@ export function Receipts({ api, genesis }: { readonly api: Api; readonly genesis
 
 function Facts({ verified }: { readonly verified: Verified }): ComponentChild {
   const members = useContext(Members);
-  const { ok, index, trust, query, call, command, text, signedBy = [], events = [], rows = [] } = verified;
+  const { ok, index, trust, query, call, command, text, signedBy = [], events = [], rows = [], time } = verified;
+  const refusal = verified.isResultProved === false ? ", but without the result" : ", and it shows a refusal";
   const sent = call === undefined ? command : callText(`${call.module}.${call.command}`, call.args, members);
   const facts: readonly (readonly [string, ComponentChild])[] = [
     query === undefined ? ["Command", sent] : ["Query", `${query.module}: ${query.expression}`],
     ...signedBy.map((key) => ["Signer", nameOfKey(members, key) ?? key] as const),
+    ...(time === undefined ? [] : [["Committed by", time] as const]),
     ["Result", readable(text.split("\n")[0] ?? "")],
     ...events.map(({ module, name, fields }) => ["Event", callText(`${module}.${name}`, fields, members)] as const),
     ...rows.map(
@@ -68,7 +70,7 @@ function Facts({ verified }: { readonly verified: Verified }): ComponentChild {
     h(
       "p",
       { class: "verdict", role: "status" },
-      `Valid${ok ? "" : ", and it shows a refusal"}: at entry ${count(index)}, signed by ${trust.signedText}.`,
+      `Valid${ok ? "" : refusal}: at entry ${count(index)}, signed by ${trust.signedText}.`,
     ),
     h(
       "dl",

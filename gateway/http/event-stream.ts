@@ -10,6 +10,7 @@ import { aliveMs, positionMs } from "../limits.ts";
 import { type Chunk, lastIndexOf } from "../replica/chunk.ts";
 import type { EntryWriter, Filter, WrittenEntry } from "../replica/entry-text.ts";
 import type { Freshness } from "../replica/fresh-reads.ts";
+import { endOf } from "../replica/time-range.ts";
 import { problem } from "./problems.ts";
 import type { Answer } from "./route.ts";
 
@@ -18,6 +19,8 @@ type Form = {
   readonly event: (entry: WrittenEntry) => string;
   /** Gives the reader its position, and shows that the connection works. `last` is the end of the log. */
   readonly mark: (next: number, last: number) => string;
+  /** Ends a stream whose `until` has passed. */
+  readonly end: string;
   /** Ends the stream with a problem, given as a line of JSON. */
   readonly failure: (line: string) => string;
 };
@@ -27,6 +30,7 @@ export const serverSent: Form = {
   event: ({ index, json: data }) => `id: ${index}\ndata: ${data}\n\n`,
   // An id without data sets an EventSource's Last-Event-ID, and is no event.
   mark: (next, last) => `: ${last}\nid: ${next - 1}\n\n`,
+  end: "event: end\ndata: {}\n\n",
   failure: (line) => `event: problem\ndata: ${line}\n`,
 };
 
@@ -34,6 +38,7 @@ export const jsonLines: Form = {
   type: "application/x-ndjson",
   event: ({ json: data }) => `${data}\n`,
   mark: (next, last) => `{"last":${last},"next":${next}}\n`,
+  end: '{"end":true}\n',
   failure: (line) => line,
 };
 
@@ -57,10 +62,10 @@ export function forEventSource(answer: Answer): Answer {
   return { status: 200, type: serverSent.type, content: `: ${String(content).trim()}\nretry: 1000\n\n` };
 }
 
-/** The next chunk that may have a wanted entry. */
-export function chunkFrom({ results }: Freshness, from: number, { row }: Filter): Chunk | undefined {
-  const index = Math.max(from, 1);
-  return results.chunkAt((row === undefined ? index : results.nextChangeOf(row, index)) as LogIndex);
+/** The next chunk that may have a wanted entry with an index in [from, to]. */
+export function chunkFrom({ results }: Freshness, from: number, { row }: Filter, to: number): Chunk | undefined {
+  const index = row === undefined ? Math.max(from, 1) : results.nextChangeOf(row, Math.max(from, 1));
+  return index > to ? undefined : results.chunkAt(index as LogIndex);
 }
 
 /** Reads from disk at the caller's pace, so that a slow one costs the memory of one piece. */
@@ -83,10 +88,15 @@ export async function* eventStream(
         yield form.failure(String(gone(results.first).content));
         return;
       }
-      const chunk = chunkFrom(replica, next, filter);
+      const end = endOf(results, filter);
+      if (end.isFinal && next > end.index) {
+        yield form.end;
+        return;
+      }
+      const chunk = chunkFrom(replica, next, filter, end.index);
       // A row without changes has missed nothing, however much is pruned later.
-      const after = chunk === undefined ? Math.max(next, results.last + 1) : lastIndexOf(chunk) + 1;
-      const found = chunk === undefined ? [] : await entries.write(chunk, next, filter);
+      const after = chunk === undefined ? Math.max(next, end.index + 1) : Math.min(lastIndexOf(chunk), end.index) + 1;
+      const found = chunk === undefined ? [] : await entries.write(chunk, next, filter, end.index);
       next = after;
       const dueMs = sentAt + (next > known ? positionMs : aliveMs) - performance.now();
       const newest = found.at(-1);
@@ -94,7 +104,7 @@ export async function* eventStream(
         yield newest === undefined ? form.mark(next, results.last) : found.map(form.event).join("");
         known = newest === undefined ? next : newest.index + 1;
         sentAt = performance.now();
-      } else if (chunk === undefined) {
+      } else if (chunk === undefined && !end.isFinal) {
         const news = Promise.withResolvers<void>();
         wake = news.resolve;
         using _timer = setTimeout(wake, dueMs);

@@ -185,6 +185,10 @@ export const entrySchema: z.ZodType<Api.Entry> = z
     client: z.int(),
     request: z.int(),
     command: z.string().describe("The command as text."),
+    time: z
+      .string()
+      .exactOptional()
+      .describe("It was committed no later, in RFC 3339. Absent for up to a second, and before rules 4."),
     ok: z.boolean().exactOptional().describe("Absent with `repeat`."),
     text: z.string().exactOptional(),
     changes: z.array(change).exactOptional(),

@@ -40,6 +40,11 @@ export type Filter = {
   readonly row?: readonly string[] | undefined;
   /** Without the validators' reports of their clocks and states. */
   readonly hidesReports?: boolean;
+  /** Only entries whose time is decided: the reader waits for the others. */
+  readonly isTimed?: boolean;
+  /** The earliest and the latest time, in milliseconds since 1970. An entry without a time passes neither. */
+  readonly since?: number | undefined;
+  readonly until?: number | undefined;
   /** With the results' texts for people. */
   readonly withText: boolean;
   readonly isTyped?: boolean;
@@ -54,6 +59,7 @@ export type EntrySources = {
   readonly configurationAt: (index: number) => Pick<Configuration, "clients" | "rules">;
   /** Version 0.2 stored the entries up to here, and may have left out rows and events. */
   readonly cutUpTo: () => number;
+  readonly timeOf: (index: number) => number | undefined;
 };
 
 type Typed = TypedOutcome & {
@@ -78,26 +84,30 @@ type Read = {
 };
 
 export type EntryWriter = {
-  /** The entries of a chunk from an index on that pass the filter. */
-  readonly write: (chunk: Chunk, from: number, filter: Filter) => Promise<WrittenEntry[]>;
+  /** The entries of a chunk with indexes in [from, to] that pass the filter. */
+  readonly write: (chunk: Chunk, from: number, filter: Filter, to?: number) => Promise<WrittenEntry[]>;
 };
 
 export function createEntryWriter(sources: EntrySources): EntryWriter {
   const known = new WeakMap<Chunk, (Read | undefined)[]>();
-  function* write(chunk: Chunk, from: number, filter: Filter): Stages<WrittenEntry[]> {
+  function* write(chunk: Chunk, from: number, filter: Filter, to: number): Stages<WrittenEntry[]> {
     const all = known.get(chunk) ?? [];
     known.set(chunk, all);
     const written: WrittenEntry[] = [];
-    for (let row = Math.max(0, from - chunk.first); row < chunk.commands.length; row++) {
+    // Read first: the chunk may be pruned during a pause.
+    const [start, end] = [Math.max(0, from - chunk.first), Math.min(chunk.commands.length, to - chunk.first + 1)];
+    const times = Array.from({ length: end - start }, (_, i) => sources.timeOf(chunk.first + start + i));
+    for (let row = start; row < end; row++) {
+      const time = times[row - start];
       const entry = all[row] ?? readEntry(chunk, row, sources.reader);
       all[row] = entry;
-      if (passes(entry, filter) && (yield* passesTyped(sources, entry, filter)))
-        written.push({ index: entry.head.index, json: yield* jsonOf(sources, entry, filter) });
+      if (passesTime(time, filter) && passes(entry, filter) && (yield* passesTyped(sources, entry, filter)))
+        written.push({ index: entry.head.index, json: yield* jsonOf(sources, entry, filter, time) });
       yield;
     }
     return written;
   }
-  return { write: (chunk, from, filter) => runInSlices(write(chunk, from, filter)) };
+  return { write: (chunk, from, filter, to = Number.POSITIVE_INFINITY) => runInSlices(write(chunk, from, filter, to)) };
 }
 
 function readEntry({ first, terms, commands, outcomes }: Chunk, row: number, reader: CommandReader): Read {
@@ -107,6 +117,11 @@ function readEntry({ first, terms, commands, outcomes }: Chunk, row: number, rea
   const outcome = outcomes[row];
   const head = { index: first + row, term: terms[row], client, request };
   return { head, payload: command.subarray(payloadStart, payloadEnd), outcome: outcome && showOutcome(outcome) };
+}
+
+function passesTime(time: number | undefined, { since, until }: Filter): boolean {
+  if (time === undefined) return since === undefined && until === undefined;
+  return time >= (since ?? time) && time <= (until ?? time);
 }
 
 function passes({ head, outcome }: Read, { client, account, row, hidesReports }: Filter): boolean {
@@ -133,7 +148,12 @@ function* passesTyped(sources: EntrySources, entry: Read, { module, event, table
   );
 }
 
-function* jsonOf(sources: EntrySources, entry: Read, { withText, isTyped }: Filter): Stages<string> {
+function* jsonOf(
+  sources: EntrySources,
+  entry: Read,
+  { withText, isTyped }: Filter,
+  time: number | undefined,
+): Stages<string> {
   const { head, payload, outcome } = entry;
   entry.json ??= JSON.stringify({
     ...head,
@@ -142,6 +162,7 @@ function* jsonOf(sources: EntrySources, entry: Read, { withText, isTyped }: Filt
   });
   const mayBeCut = head.index <= sources.cutUpTo() && (yield* typedOf(sources, entry)).cut;
   const more = JSON.stringify({
+    ...(time !== undefined && { time: new Date(time).toISOString() }),
     ...(withText && { text: outcome?.text }),
     ...(isTyped ? yield* typedOf(sources, entry) : mayBeCut && { cut: true }),
   });

@@ -105,6 +105,7 @@ export function openReplicaState(options: Options): ReplicaState {
   const config = { checkpointEvery: checkpointEntries };
   const { state, machine } = openWithResults(options, { folders: [{ path: folder }], config, spill, ioOf, warn });
   const past = createPastRows(state.appliedIndex);
+  if (state.tree !== undefined) options.results.addTree(state.tree, true);
   return {
     genesis,
     machine,
@@ -124,6 +125,7 @@ export function openReplicaState(options: Options): ReplicaState {
         // One at a time: a single call may take longer than thousands of others.
         receive(state, { kind: "replay", segments: [sliceSegment(segment, index, index)] });
         found.push(outcomes.get(index));
+        if (state.tree !== undefined) options.results.addTree(state.tree);
         if (performance.now() >= until) break;
       }
       return found;

@@ -44,12 +44,22 @@ CREATE TABLE IF NOT EXISTS beginning (origin INTEGER NOT NULL, hash BLOB NOT NUL
 CREATE TABLE IF NOT EXISTS cut (last INTEGER NOT NULL) STRICT;
 CREATE TABLE IF NOT EXISTS history (row INTEGER, entry INTEGER, PRIMARY KEY (row, entry)) STRICT, WITHOUT ROWID`;
 
+/** The tables that format 3 has added. */
+const timesAndTree = `CREATE TABLE IF NOT EXISTS time (
+  last INTEGER PRIMARY KEY, time INTEGER NOT NULL, covered INTEGER NOT NULL, entry INTEGER NOT NULL, sum INTEGER
+) STRICT;
+CREATE TABLE IF NOT EXISTS tree (
+  leaves INTEGER, level INTEGER, hash BLOB NOT NULL, sum INTEGER, PRIMARY KEY (leaves, level)
+) STRICT, WITHOUT ROWID`;
+
 const summed = {
   chunk: ["first", "last", "prev_hash", "hash", "certificate", "body"],
   configuration: ["origin", "term", "hash", "body"],
   beginning: ["origin", "hash"],
   cut: ["last"],
   history: ["row", "entry"],
+  time: ["last", "time", "covered", "entry"],
+  tree: ["leaves", "level", "hash"],
 } as const;
 
 type TableName = keyof typeof summed;
@@ -105,12 +115,13 @@ function prepare(db: Database, cluster: Digest): boolean {
   const version = integerOf(pragma(db, "user_version"));
   if (version === undefined || version > formatVersion) return false;
   if (version < formatVersion) db.exec(schema);
+  db.exec(timesAndTree);
   if (version === 0) db.prepare("INSERT INTO cluster VALUES (?)").run(cluster);
   const owner = bytesOf(db.prepare("SELECT id FROM cluster").get()?.id);
   if (owner === undefined || Buffer.compare(owner, cluster) !== 0) return false;
   if (version < formatVersion) migrate(db, version);
   // No checksum shows a row that a damaged page has lost. Only a lost chunk leaves a gap.
-  for (const table of [...smallTables, "history"])
+  for (const table of [...smallTables, "history", "time", "tree"])
     if (pragma(db, `quick_check(${table})`) !== "ok") throw new Damaged(`in its table ${table}`);
   for (const table of smallTables) for (const row of db.prepare(`SELECT * FROM ${table}`).all()) checked(table, row);
   return true;
@@ -145,7 +156,7 @@ export function downgradeResults(file: string): void {
   using db = openDatabase(file, "write");
   if (integerOf(pragma(db, "user_version")) !== formatVersion) return;
   const drops = Object.keys(summed).map((table) => `ALTER TABLE ${table} DROP COLUMN sum;`);
-  db.exec(`BEGIN; ${drops.join(" ")} PRAGMA user_version = 2; COMMIT`);
+  db.exec(`BEGIN; ${drops.join(" ")} DROP TABLE time; DROP TABLE tree; PRAGMA user_version = 2; COMMIT`);
 }
 
 function own(value: unknown): Value {

@@ -3,9 +3,12 @@
  * part is removed.
  */
 
+import type { RecentTree } from "../../actors/applier/recent-tree.ts";
 import { bytesOf, type Columns, type Database, integerOf, type Statement } from "../../ledger/sqlite.ts";
 import { certificateOf } from "../../ledger/store/state-row.ts";
 import { encodeCertificate } from "../../wire/certificate.ts";
+import { type CommandReader, createCommandReader } from "../../wire/command-reader.ts";
+import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { decodeConfiguration, encodeConfiguration, type InForce } from "../../wire/configuration.ts";
 import type { Digest, LogIndex, Term } from "../../wire/types.ts";
 import { cachedBytesMax, chunkBytesMax, chunkEntriesMax, chunksCachedMax } from "../limits.ts";
@@ -22,6 +25,8 @@ import {
   rowWriter,
 } from "./results-file.ts";
 import { openRowHistory, type RowHistory } from "./row-history.ts";
+import { openStoredTimes, type StoredTimes, type TimeRow } from "./stored-times.ts";
+import { openStoredTree, type StoredTree } from "./stored-tree.ts";
 
 /** Where a copy of the log begins that lacks the first entries. */
 type Beginning = {
@@ -45,6 +50,19 @@ export type Results = {
   /** The first entry from an index on that may have changed the row of these names; infinite if there is none. */
   readonly nextChangeOf: RowHistory["next"];
   readonly lastCommandBefore: RowHistory["lastCommandBefore"];
+  /** The first entry under rules that give entries a time and hash their outcomes; undefined if there is none. */
+  readonly firstTimed: number | undefined;
+  /** Each entry up to here has its time, or will never have one. Later ones get theirs with the validators' next reports. */
+  readonly timedUpTo: number;
+  /** Milliseconds since 1970. */
+  readonly timeOf: (index: number) => number | undefined;
+  readonly timeRowAt: StoredTimes["rowAt"];
+  /** True if a client's command up to this index has no time yet. */
+  readonly awaitsTime: (upTo: number) => boolean;
+  readonly isOfValidator: (index: number) => boolean;
+  readonly treeNodes: StoredTree["nodes"];
+  /** To be called with the applier's tree at its start, and after each entry. */
+  readonly addTree: (tree: RecentTree, isStart?: boolean) => void;
   /** Removes everything, and begins after a state that came from nodes, or with the log's first entry. */
   readonly begin: (beginning: Beginning | undefined) => void;
   /** The last entry that is missing at the beginning, and the chain hash there; undefined if none is. */
@@ -72,6 +90,14 @@ type Store = {
   /** By first index: those that were written or read last. */
   readonly cache: Cache;
   readonly history: RowHistory;
+  readonly reader: CommandReader;
+  readonly times: StoredTimes;
+  readonly tree: StoredTree;
+  firstTimed: number | undefined;
+  /** The last entry of the newest row of `times`. */
+  lastTimed: number | undefined;
+  /** The row that was read last, and the entry for which it was. */
+  timeRead: { readonly from: number; readonly row: TimeRow } | undefined;
   cutUpTo: number;
   first: LogIndex;
   last: LogIndex;
@@ -109,7 +135,7 @@ export function openResults(file: string, cluster: Digest, onDamage: (damage: Da
   };
   try {
     db = guard(openResultsFile)(file, cluster);
-    return resultsOf(guard(openStore)(db), guard, close);
+    return resultsOf(guard(openStore)(db, createCommandReader(cluster)), guard, close);
   } catch (error) {
     close();
     throw error;
@@ -118,7 +144,7 @@ export function openResults(file: string, cluster: Digest, onDamage: (damage: Da
 
 type Guard = <Args extends unknown[], T>(work: (...args: Args) => T) => (...args: Args) => T;
 
-function openStore(db: Database): Store {
+function openStore(db: Database, reader: CommandReader): Store {
   const store: Store = {
     db,
     statements: {
@@ -129,6 +155,12 @@ function openStore(db: Database): Store {
     configurationAfter: configurationReader(db),
     cache: new Map(),
     history: openRowHistory(db),
+    reader,
+    times: openStoredTimes(db, reader),
+    tree: openStoredTree(db, (index) => chunkAt(store, index as LogIndex)),
+    firstTimed: undefined,
+    lastTimed: undefined,
+    timeRead: undefined,
     cutUpTo: 0,
     smallBytes: 0,
     first: 0 as LogIndex,
@@ -154,6 +186,21 @@ function resultsOf(store: Store, guard: Guard, close: () => void): Results {
     get isRenewing(): boolean {
       return store.cutUpTo > 0 && store.first === 1;
     },
+    get firstTimed(): number | undefined {
+      return store.firstTimed;
+    },
+    get timedUpTo(): number {
+      return timedUpTo(store);
+    },
+    timeOf: guard((index) => timeOf(store, index)),
+    timeRowAt: guard(store.times.rowAt),
+    awaitsTime: guard((upTo) => {
+      for (let index = timedUpTo(store) + 1; index <= upTo; index++) if (!isOfValidator(store, index)) return true;
+      return false;
+    }),
+    isOfValidator: guard((index) => isOfValidator(store, index)),
+    treeNodes: (first) => guard(store.tree.nodes(first)),
+    addTree: guard((tree, isStart = false) => addTree(store, tree, isStart)),
     renew: guard((chunk) => renew(store, chunk)),
     nextChangeOf: guard((names, from) => (from <= store.cutUpTo ? from : history.next(names, from))),
     lastCommandBefore: guard((index) => history.lastCommandBefore(index) || Math.min(index - 1, store.cutUpTo)),
@@ -172,11 +219,46 @@ function resultsOf(store: Store, guard: Guard, close: () => void): Results {
   };
 }
 
+function timedUpTo({ first, last, lastTimed = last }: Store): number {
+  return Math.min(last, Math.max(lastTimed, first - 1));
+}
+
+function timeOf(store: Store, index: number): number | undefined {
+  if (index < store.first || index > timedUpTo(store) || store.firstTimed === undefined) return undefined;
+  const { timeRead } = store;
+  if (timeRead === undefined || index < timeRead.from || index > timeRead.row.last) {
+    const row = store.times.rowAt(index);
+    store.timeRead = row && { from: index, row };
+  }
+  return store.timeRead?.row.time || undefined;
+}
+
+function commandAt(store: Store, index: number): Uint8Array | undefined {
+  const chunk = chunkAt(store, index as LogIndex);
+  return chunk?.commands[index - chunk.first];
+}
+
+function isOfValidator(store: Store, index: number): boolean {
+  const { reader } = store;
+  const command = commandAt(store, index);
+  return command !== undefined && reader.read(command, 0, command.length) && reader.client >= validatorClientsFrom;
+}
+
+function addTree(store: Store, tree: RecentTree, isStart: boolean): void {
+  if (store.firstTimed === undefined) {
+    store.times.begin(tree.first);
+    [store.firstTimed, store.lastTimed] = [tree.first, tree.first - 1];
+  }
+  if (isStart) store.tree.addEdge(tree);
+  else store.tree.addCompleted(tree);
+}
+
 function begin(store: Store, beginning: Beginning | undefined): void {
   const { db } = store;
   db.exec(
     "BEGIN; DELETE FROM beginning; DELETE FROM chunk; DELETE FROM configuration; DELETE FROM history; DELETE FROM cut",
   );
+  db.exec("DELETE FROM time; DELETE FROM tree");
   if (beginning !== undefined) {
     rowWriter(db, "beginning")(beginning.index, beginning.hash);
     for (const one of beginning.configurations) addConfiguration(db, one);
@@ -227,6 +309,7 @@ function findRange(store: Store): void {
   store.first = (oldest?.first ?? (before === undefined ? 0 : before + 1)) as LogIndex;
   store.last = (newest === undefined ? (before ?? 0) : lastIndexOf(newest)) as LogIndex;
   store.smallFrom = store.last + 1;
+  [store.firstTimed, store.lastTimed, store.timeRead] = [store.times.first(), store.times.last(), undefined];
   store.cutUpTo = integerOf(checked("cut", db.prepare("SELECT * FROM cut").get())?.last) ?? 0;
 }
 
@@ -243,6 +326,8 @@ function prune(store: Store, upTo: LogIndex): boolean {
   if (chunk === undefined || lastIndexOf(chunk) > upTo) return false;
   db.exec("BEGIN; DELETE FROM beginning");
   rowWriter(db, "beginning")(lastIndexOf(chunk), chunk.hash);
+  if (store.firstTimed !== undefined) store.tree.prune(store.firstTimed, lastIndexOf(chunk));
+  store.times.prune(lastIndexOf(chunk));
   db.prepare("DELETE FROM chunk WHERE first = ?").run(chunk.first);
   history.remove(chunk);
   db.exec("COMMIT");
@@ -256,6 +341,10 @@ function putWithHistory(store: Store, chunk: Chunk): void {
   store.db.exec("BEGIN");
   put(store, chunk);
   store.history.add(chunk);
+  if (store.firstTimed !== undefined) {
+    store.times.add(chunk, (index) => commandAt(store, index));
+    store.lastTimed = store.times.last();
+  }
   store.db.exec("COMMIT");
 }
 

@@ -23,6 +23,7 @@ import { type InterimOption, openReplica, type Replica } from "./replica.ts";
 import { booksRoutes } from "./routes/books-routes.ts";
 import { changesRoutes } from "./routes/changes-routes.ts";
 import { logRoutes } from "./routes/log-routes.ts";
+import { receiptRoutes } from "./routes/receipt-routes.ts";
 import { stateRoutes } from "./routes/state-routes.ts";
 import { tableRoutes } from "./routes/table-routes.ts";
 
@@ -80,9 +81,11 @@ export function replicaRoutes(replica: StartedReplica, prover: Prover): readonly
     reader: createCommandReader(clusterIdOf(sha256, genesis)),
     configurationAt: (index) => replica.results.configurationAfter((index - 1) as LogIndex)?.configuration ?? first,
     cutUpTo: () => replica.results.cutUpTo,
+    timeOf: replica.results.timeOf,
   });
   return [
     ...logRoutes({ origin: genesis.origin?.index, replica, entries, contracts }),
+    ...receiptRoutes(replica),
     ...tableRoutes(replica),
     ...booksRoutes(replica),
     ...changesRoutes(replica),

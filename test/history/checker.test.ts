@@ -82,11 +82,25 @@ const mirror: Of<"mirror"> = { kind: "mirror", via, position: 6, after: 0, accou
 const receipt: Of<"receipt"> = { kind: "receipt", via, index: 3, outcome: { ...paid, client: 0, call } };
 const proof: Of<"proof"> = { kind: "proof", via, index: 3, outcome: { index: 3, client: 0, request: 103, call } };
 
+/** Four validators report the whole log, with clocks from 1,000 to 1,003. */
+const reports = [0, 1, 2, 3].map(
+  (n): LogEntry => ({
+    index: 8 + n,
+    client: 10 + n,
+    request: 1,
+    kind: "other",
+    report: { time: 1_000 + n, applied: 7 },
+  }),
+);
+const at = (time: number): Outcome => ({ ...paid, time: new Date(time).toISOString() });
+const past = (outcome: Outcome): Observation => ({ kind: "pastReceipt", via, index: 3, outcome });
+
 /** Every history begins with the sends that explain the log. */
 function flawsIn(...history: Observation[]): string[] {
   const all = [send("a", large), send("b", refused), send("c", refused), ...history];
+  const hasTimes = JSON.stringify(history).includes("1970-");
   return flawsOf(
-    log,
+    hasTimes ? [...log, ...reports] : log,
     all.map((one, atUs) => ({ ...one, by: "user", atUs })),
   );
 }
@@ -101,6 +115,7 @@ test("true statements pass", (t) => {
     [balance, rows, exported, { ...exported, at: 7 }, { ...exported, code: 1, csv: "" }, mirror, receipt, proof],
     [{ ...mirror, paid: [] }, { kind: "mirrorGap", via, first: 1, last: 3 } as const],
     [follow(3, {}), entry(paid), entry({ index: 4, request: 104, repeat: true }), entry(refusal(5))],
+    [past(at(1_001)), follow(3, { since: "1970-01-01T00:00:01.001Z" }), entry(at(1_001))],
     [follow(-1, { module: "bank" }), entry(refusal(6)), upgrade],
     [follow(1, { event: "bank.Large" }), entry(paid), { kind: "gone", via, feed: "f", first: 6 } as const],
   ];
@@ -163,6 +178,8 @@ const lies: Record<Kind, readonly (readonly [RegExp, ...Observation[]])[]> = {
     [/entry 3 where 4/, follow(1, { event: "bank.Large" }), entry(paid), entry(paid)],
     [/does not pass its filter/, follow(5, { event: "bank.Large" }), entry(refusal(5))],
     [/does not pass its filter/, follow(3, { client: 1 }), entry(paid)],
+    [/entry 3 with the time/, follow(3, { since: "1970-01-01T00:00:01.002Z" }), entry(at(1_001))],
+    [/lost entry 3/, follow(3, { since: "1970-01-01" }), entry({ ...refusal(5), time: at(1_001).time ?? "" })],
     [/the result at 3/, follow(3, {}), entry({ ...paid, value: "9" })],
     [/"repeat" at 4/, follow(4, {}), entry({ ...paid, index: 4, request: 104 })],
   ],
@@ -170,6 +187,14 @@ const lies: Record<Kind, readonly (readonly [RegExp, ...Observation[]])[]> = {
   receipt: [
     [/the receipt's index/, { ...receipt, outcome: refusal(5) }],
     [/the result at 3/, { ...receipt, outcome: { ...paid, ok: false } }],
+  ],
+  pastReceipt: [
+    [/the result at 3/, past({ ...at(1_001), ok: false })],
+    [/the time of 3 is missing/, past(paid)],
+    [/clocks showed 1000 to 1003/, past(at(999))],
+    [/clocks showed 1000 to 1003/, past(at(1_004))],
+    [/was 1001 for another reader/, past(at(1_001)), follow(3, {}), entry(at(1_002))],
+    [/for another reader/, past(at(1_001)), { ...mirror, paid: [{ ...event, _time: at(1_002).time }] }],
   ],
   proof: [
     [/the proof's index/, { ...proof, index: 5 }],

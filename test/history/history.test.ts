@@ -11,7 +11,17 @@ test("all that payers, readers, feeds, exports and the mirror are told during fa
   const seen = new Set(history.flatMap(({ kind, via }) => [kind, `${kind} via ${via.split(" ")[0]}`]));
   const results = ["library", "sendAll", "gateway", "signer"].map((via) => `result via ${via}`);
   const reads = ["balance via library", "balance via balancer", "entry via SDK", "entry via EventSource"];
-  const wanted = [...results, ...reads, "receipt", "balance via receipt", "proof", "rows", "export", "mirror"];
+  const wanted = [
+    ...results,
+    ...reads,
+    "receipt",
+    "balance via receipt",
+    "pastReceipt",
+    "proof",
+    "rows",
+    "export",
+    "mirror",
+  ];
   t.deepEqual(
     wanted.filter((one) => !seen.has(one)),
     [],

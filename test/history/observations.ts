@@ -13,6 +13,7 @@ export type Outcome = {
   readonly request?: number;
   readonly ok?: boolean;
   readonly repeat?: true;
+  readonly time?: string;
   readonly call?: { readonly args: unknown };
   readonly value?: unknown;
   readonly fault?: { readonly name: string };
@@ -26,6 +27,7 @@ export type Filter = {
   readonly event?: string;
   readonly table?: string;
   readonly key?: readonly [number];
+  readonly since?: string;
 };
 
 export type SqlRow = Readonly<Record<string, unknown>>;
@@ -48,6 +50,8 @@ export type Observation = { readonly via: string } & (
   | { readonly kind: "gone"; readonly feed: string; readonly first: number }
   /** The checked receipt of the result at `index`, or the checked proof of that entry. */
   | { readonly kind: "receipt" | "proof"; readonly index: number; readonly outcome: Outcome }
+  /** The checked receipt that a gateway has built for a past entry. */
+  | { readonly kind: "pastReceipt"; readonly index: number; readonly outcome: Outcome }
   /** An answer that is wrong whatever the log says, such as a receipt that fails its check. */
   | { readonly kind: "defect"; readonly text: string }
 );

@@ -10,13 +10,14 @@ import { problem } from "../../http/problems.ts";
 import { type Answer, type Call, json, type Route, route, type Values } from "../../http/route.ts";
 import { base64, entrySchema, problemAnswer } from "../../http/schemas.ts";
 import { withList } from "../../http/with-list.ts";
-import { atLeastMs, entriesPerPageMax, lagMs, pageBytesMax } from "../../limits.ts";
+import { atLeastMs, entriesPerPageMax, lagMs, pageBytesMax, timeMs } from "../../limits.ts";
 import { lastIndexOf } from "../chunk.ts";
 import type { EntryWriter, Filter } from "../entry-text.ts";
 import { type Freshness, waitForReplica } from "../fresh-reads.ts";
 import { behind } from "../progress.ts";
 import { waitForProof } from "../proof.ts";
 import { findTable, namesOfRow } from "../table-pages.ts";
+import { endOf, firstSince, readTime } from "../time-range.ts";
 
 /** `origin` is the last index that a recovered cluster took over. */
 type Parts = {
@@ -25,6 +26,13 @@ type Parts = {
   readonly entries: EntryWriter;
   readonly contracts: Contracts;
 };
+
+const timeParameter = z
+  .string()
+  .refine(
+    (text) => readTime(text, "first") !== undefined,
+    "expected a day or a time, such as 2026-03-31 or 2026-03-31T12:00:00Z",
+  );
 
 const selection = {
   from: z.int().min(-entriesPerPageMax).default(1).describe("The first index wanted; -20 means the last 20 entries."),
@@ -37,6 +45,13 @@ const selection = {
   table: z.string().optional().describe("Only entries that changed this table, such as std/money.purse."),
   key: z.array(z.unknown()).optional().describe("With `table`: only this row, by a JSON array of its key's columns."),
   reports: z.int().min(0).max(1).default(1).describe("0: without the validators' reports of their clocks and states."),
+  timed: z.int().min(0).max(1).default(0).describe("1: each entry waits for its `time`, which takes up to a second."),
+  since: timeParameter
+    .optional()
+    .describe("Only entries of this time or day in UTC, and later ones. It implies `timed`."),
+  until: timeParameter
+    .optional()
+    .describe("Only entries of this time or day in UTC, and earlier ones. It implies `timed`."),
 };
 const paging = {
   ...selection,
@@ -44,7 +59,7 @@ const paging = {
 };
 type Selection = Values<typeof selection>;
 
-const proofSchema = z.object({
+export const proofSchema: z.ZodType<Proof> = z.object({
   index: z.int(),
   signed: base64.describe("The envelope that the entry's client signed."),
   prevHash: z.string().describe("The chain hash before the entry. Hashes and signatures are in hex."),
@@ -60,7 +75,7 @@ const proofSchema = z.object({
     .int()
     .exactOptional()
     .describe("The index of the certificate's configuration, unless it is the genesis."),
-}) satisfies z.ZodType<Proof>;
+});
 
 export function logRoutes(parts: Parts): readonly Route[] {
   const goneAnswer = problemAnswer("The entry is gone; the first one that is there is `first`.");
@@ -92,6 +107,7 @@ export function logRoutes(parts: Parts): readonly Route[] {
             entries: z.array(entrySchema),
             last: z.int(),
             next: z.int().describe("The next page's `from`."),
+            timedUpTo: z.int().exactOptional().describe("From rules 4 on. Later entries may get their `time` later."),
           }),
         },
         410: goneAnswer,
@@ -116,12 +132,16 @@ export function logRoutes(parts: Parts): readonly Route[] {
 }
 
 /** The first index that a caller wants, or why it cannot get it. */
-function startOf({ results, progress }: Freshness, wanted: number): number | Answer {
+function startOf({ results, progress }: Freshness, wanted: number, { since }: Selection): number | Answer {
   const { isReady, failure, history } = progress();
   if (failure !== undefined || results.isRenewing || (wanted < 0 && !isReady)) return behind(progress());
   // While earlier entries are still being fetched, fewer than the wanted ones would be a wrong answer.
   const lowest = history === undefined ? results.first : 1;
   const start = wanted < 0 ? Math.max(lowest, results.last + 1 + wanted) : Math.max(wanted, 1);
+  const time = since === undefined ? undefined : readTime(since, "first");
+  const skipped = time === undefined ? 0 : firstSince(results, time);
+  // Pruned entries are not missed if the first one here is too early, or has no time.
+  if (skipped > results.first) return Math.max(start, skipped);
   if (start >= results.first) return start;
   return gone(results.first);
 }
@@ -142,9 +162,19 @@ async function beyondTheEnd(
 }
 
 /** Or why it cannot be applied. */
-function filterOf({ replica, contracts }: Parts, { query }: Call<Selection>): Filter | Answer {
+function filterOf({ replica, contracts }: Parts, { query, warnings }: Call<Selection>): Filter | Answer {
   const { client, account, module, event, table, key, text, typed, reports } = query;
+  const since = query.since === undefined ? undefined : readTime(query.since, "first");
+  const until = query.until === undefined ? undefined : readTime(query.until, "last");
+  if (since !== undefined && until !== undefined && since > until)
+    return problem("malformed", "until: it is before `since`");
+  const { firstTimed = Number.POSITIVE_INFINITY } = replica.results;
+  if ((since ?? until) !== undefined && query.from < firstTimed && firstTimed > Math.max(1, replica.results.first))
+    warnings.push("entries from before rules 4 have no time, so `since` and `until` leave them out");
   const filter = {
+    since,
+    until,
+    isTimed: query.timed === 1 || since !== undefined || until !== undefined,
     client,
     account,
     module,
@@ -172,18 +202,38 @@ async function pageAnswer(parts: Parts, call: Call<Values<typeof paging>>): Prom
   const wanted = isOld ? 0 : replica.written.index;
   if (!(await waitForReplica(replica, () => replica.results.last >= wanted, atLeastMs, call.signal)))
     return behind(replica.progress());
-  const start = startOf(replica, from);
+  const start = startOf(replica, from, call.query);
   if (typeof start !== "number") return start;
   const refusal = await beyondTheEnd(parts, start, call.signal);
   if (refusal !== undefined) return refusal;
   const filter = filterOf(parts, call);
   if ("status" in filter) return filter;
-  const { page, next } = await (from < 0 && filter.hidesReports
-    ? readNewest(parts, filter, call)
-    : readPage(parts, start, filter, call));
+  const { results } = replica;
+  const read = async (): Promise<Page & { readonly timedUpTo: number }> => ({
+    timedUpTo: results.timedUpTo,
+    ...(await (from < 0 && filter.hidesReports
+      ? readNewest(parts, filter, call)
+      : readPage(parts, start, filter, call))),
+  });
+  const { last } = results;
+  let found = await read();
+  if (filter.isTimed && found.next > found.timedUpTo && found.timedUpTo < last && !endOf(results, filter).isFinal) {
+    // Without this wait, a page would lack the commands of the last second.
+    if (!(await waitForReplica(replica, () => !results.awaitsTime(last), timeMs, call.signal)))
+      return replica.progress().isBehind
+        ? behind(replica.progress())
+        : problem("no-quorum", `the entries after ${results.timedUpTo} have no time yet: too few validators report`);
+    found = await read();
+  }
+  const { page, next, timedUpTo } = found;
   // Entries may have been pruned while the page was read.
   if (next < replica.results.first) return gone(replica.results.first);
-  return withList(json({ last: replica.results.last, next }), "entries", page, String);
+  return withList(
+    json({ last: results.last, next, ...(results.firstTimed !== undefined && { timedUpTo }) }),
+    "entries",
+    page,
+    String,
+  );
 }
 
 type Page = { readonly page: readonly string[]; readonly next: number };
@@ -194,7 +244,7 @@ async function readNewest(
   filter: Filter,
   { query, signal }: Call<Values<typeof paging>>,
 ): Promise<Page> {
-  const next = results.last + 1;
+  const next = endOf(results, filter).index + 1;
   const wanted = Math.min(-query.from, query.limit);
   const page: string[] = [];
   for (
@@ -211,6 +261,7 @@ async function readNewest(
     page.unshift(...found);
     bytes += found.reduce((sum, { length }) => sum + length, 0);
     before = chunk.first;
+    if (filter.since !== undefined && (results.timeOf(before) ?? 0) < filter.since) break;
   }
   return { page: page.slice(-wanted), next };
 }
@@ -224,13 +275,16 @@ async function readPage(
   const page: string[] = [];
   let [next, bytes] = [start, 0];
   while (!signal.aborted && next >= replica.results.first) {
-    const chunk = chunkFrom(replica, next, filter);
-    if (chunk === undefined) return { page, next: Math.max(next, replica.results.last + 1) };
-    for (const entry of await entries.write(chunk, next, filter)) {
+    const end = endOf(replica.results, filter);
+    const chunk = chunkFrom(replica, next, filter, end.index);
+    // After `until`, no entry up to the end of the log passes.
+    if (chunk === undefined)
+      return { page, next: Math.max(next, (end.isFinal ? replica.results.last : end.index) + 1) };
+    for (const entry of await entries.write(chunk, next, filter, end.index)) {
       bytes += entry.json.length;
       if (page.push(entry.json) === query.limit || bytes > pageBytesMax) return { page, next: entry.index + 1 };
     }
-    next = lastIndexOf(chunk) + 1;
+    next = Math.min(lastIndexOf(chunk), end.index) + 1;
     // With a filter, many chunks may have no matching entry.
     await nextTurn();
   }
@@ -243,7 +297,7 @@ async function eventsAnswer(parts: Parts, call: Call<Selection>): Promise<Answer
   const seen = headers["last-event-id"]?.toString();
   if (seen !== undefined && !/^\d{1,15}$/.test(seen)) return problem("malformed", "Last-Event-ID must be an index");
   const from = seen === undefined ? query.from : Number(seen) + 1;
-  const start = startOf(replica, from);
+  const start = startOf(replica, from, query);
   if (typeof start !== "number") return start;
   const refusal = await beyondTheEnd(parts, start, signal);
   if (refusal !== undefined) return refusal;

@@ -5,6 +5,7 @@ import { decode } from "../../../hopper/run/codec/decode.ts";
 import { auditFiles } from "../../../ledger/audit/audit-files.ts";
 import { loadEngine } from "../../../pools/engine.ts";
 import { decodeContractCommand } from "../../../state-machine/contract-command.ts";
+import { changersFrom, validatorClientsFrom } from "../../../wire/commanders.ts";
 import type { Genesis } from "../../../wire/types.ts";
 import { type Entry, effective } from "../../chaos/read-ledger.ts";
 import type { Payment } from "../bank.ts";
@@ -14,7 +15,10 @@ export type Command =
   /** `other` is a validator's report or a change of the members. A `repeat` has a used request number, and no effect. */
   | { readonly kind: "publish" | "open" | "other" | "repeat" };
 
-export type LogEntry = Omit<Entry, "payload"> & Command;
+/** `report` is a validator's clock, with the last entry that it had applied. */
+type Remarks = { readonly report?: { readonly time: number; readonly applied: number }; readonly isChange?: boolean };
+
+export type LogEntry = Omit<Entry, "payload"> & Command & Remarks;
 
 /** Each node's store with its archives. A node that got a snapshot lacks some entries, which the next folder then adds. */
 export async function auditedLog(genesis: Genesis, dataFolders: readonly string[], last: number): Promise<LogEntry[]> {
@@ -32,10 +36,16 @@ export async function auditedLog(genesis: Genesis, dataFolders: readonly string[
     const first = new Set(effective(log));
     return log.map((entry) => {
       const { payload, ...place } = entry;
-      return { ...place, ...(first.has(entry) ? commandOf(payload) : { kind: "repeat" }) };
+      return { ...place, ...(first.has(entry) ? commandOf(payload) : { kind: "repeat" }), ...remarksOf(entry) };
     });
   }
   throw new Error(`all nodes together have only ${entries.size} of ${last} entries`);
+}
+
+function remarksOf({ client, payload }: Entry): Remarks {
+  if (client < validatorClientsFrom) return { isChange: client >= changersFrom };
+  const command = decodeContractCommand(payload);
+  return command?.kind === "clock" ? { report: { time: command.time, applied: command.applied?.index ?? 0 } } : {};
 }
 
 function commandOf(payload: Uint8Array): Command {

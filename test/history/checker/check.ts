@@ -10,6 +10,7 @@ import { checkEntry, checkFollow, checkGone, type Feed } from "./feeds.ts";
 import { checkError, checkResult, checkSend, flawsOfCounts, type Order } from "./payments.ts";
 import { replay, type Truth } from "./replay.ts";
 import { checkBalance, checkExport, checkMirror, checkRows } from "./states.ts";
+import { timeDiffers } from "./times.ts";
 
 export type Checking = {
   readonly truth: Truth;
@@ -19,6 +20,8 @@ export type Checking = {
   /** The order that got the result at each index. */
   readonly owners: Map<number, string>;
   readonly feeds: Map<string, Feed>;
+  /** The time that anyone has been told for each index. */
+  readonly times: Map<number, number>;
   readonly mirrorGaps: readonly Of<"mirrorGap">[];
 };
 
@@ -36,6 +39,10 @@ const checks: { readonly [K in Kind]: (checking: Checking, observation: Of<K>) =
   gone: checkGone,
   receipt: ({ truth }, { index, outcome }) =>
     differs("the receipt's index", outcome.index, index) ?? outcomeDiffers(truth, outcome),
+  pastReceipt: (checking, { index, outcome }) =>
+    differs("the receipt's index", outcome.index, index) ??
+    outcomeDiffers(checking.truth, outcome) ??
+    timeDiffers(checking, index, outcome.time ?? "missing"),
   proof: ({ truth }, { index, outcome }) =>
     differs("the proof's index", outcome.index, index) ?? commandDiffers(truth, outcome),
   defect: (_, { text }) => text,
@@ -49,6 +56,7 @@ export function flawsOf(log: readonly LogEntry[], history: readonly Recorded[]):
     orders: new Map(),
     owners: new Map(),
     feeds: new Map(),
+    times: new Map(),
     mirrorGaps: history.filter((one) => one.kind === "mirrorGap"),
   };
   const flaws: string[] = [];

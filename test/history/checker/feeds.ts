@@ -4,6 +4,7 @@ import type { LogEntry } from "./audited-log.ts";
 import type { Checking } from "./check.ts";
 import { beyondLog, type Flaw, outcomeDiffers } from "./compare.ts";
 import type { Truth } from "./replay.ts";
+import { boundsOf, timeDiffers } from "./times.ts";
 
 /** `next` is the first index that the feed has not passed. A feed from the end of the log has none before its first entry. */
 export type Feed = { readonly filter: Filter; next: number | undefined };
@@ -13,7 +14,8 @@ export function checkFollow({ feeds }: Checking, { feed, from, filter }: Of<"fol
   return undefined;
 }
 
-export function checkEntry({ truth, feeds }: Checking, { feed: id, outcome }: Of<"entry">): Flaw {
+export function checkEntry(checking: Checking, { feed: id, outcome }: Of<"entry">): Flaw {
+  const { truth, feeds } = checking;
   const [feed, { index }] = [feeds.get(id), outcome];
   const entry = truth.log[index - 1];
   if (feed === undefined || entry === undefined) return `there is no feed ${id}, or no entry ${index}`;
@@ -24,7 +26,9 @@ export function checkEntry({ truth, feeds }: Checking, { feed: id, outcome }: Of
   const lost = truth.log.slice(next - 1, index - 1).find((one) => passes(truth, filter, one));
   if (lost !== undefined) return `${name} lost entry ${lost.index}`;
   if (passes(truth, filter, entry) === false) return `${name} has entry ${index}, which does not pass its filter`;
-  return outcomeDiffers(truth, outcome);
+  if (filter.since !== undefined && !(Date.parse(outcome.time ?? "") >= Date.parse(filter.since)))
+    return `${name} has entry ${index} with the time ${outcome.time}`;
+  return outcomeDiffers(truth, outcome) ?? timeDiffers(checking, index, outcome.time);
 }
 
 export function checkGone({ truth, feeds }: Checking, { feed, first }: Of<"gone">): Flaw {
@@ -33,8 +37,10 @@ export function checkGone({ truth, feeds }: Checking, { feed, first }: Of<"gone"
 }
 
 /** Undefined where the pages leave it open: whether a repeat is a call, and whether a migration is in a row's history. */
-function passes({ results }: Truth, { client, module, event, key }: Filter, entry: LogEntry): boolean | undefined {
-  const result = results.get(entry.index);
+function passes(truth: Truth, { client, module, event, key, since }: Filter, entry: LogEntry): boolean | undefined {
+  const result = truth.results.get(entry.index);
+  if (since !== undefined)
+    return (entry.kind !== "other" && boundsOf(truth, entry.index).earliest >= Date.parse(since)) || undefined;
   if (client !== undefined) return entry.client === client;
   if (module !== undefined) return entry.kind === "repeat" ? undefined : entry.kind !== "other";
   if (event !== undefined) return result?.events.some(({ name }) => `bank.${name}` === event) ?? false;

@@ -4,6 +4,7 @@ import type { Of, SqlRow } from "../observations.ts";
 import type { Checking } from "./check.ts";
 import { beyondLog, differs, type Flaw, rowsDiffer } from "./compare.ts";
 import { accountAt, jsonOf, type Truth, tableAt } from "./replay.ts";
+import { timeDiffers } from "./times.ts";
 
 export function checkBalance({ truth }: Checking, { account, index, atLeast, value }: Of<"balance">): Flaw {
   if (index < atLeast) return `the balance is of index ${index}, but has to include ${atLeast}`;
@@ -33,7 +34,8 @@ export function checkExport({ truth }: Checking, { at, code, csv }: Of<"export">
   return beyondLog(truth, index) ?? rowsDiffer(`the export at ${index}`, rows, right);
 }
 
-export function checkMirror({ truth, mirrorGaps }: Checking, { position, after, accounts, paid }: Of<"mirror">): Flaw {
+export function checkMirror(checking: Checking, { position, after, accounts, paid }: Of<"mirror">): Flaw {
+  const { truth, mirrorGaps } = checking;
   const present = new Set(paid.map((row) => row._index));
   const isExcused = (index: number): boolean => mirrorGaps.some(({ first, last }) => first <= index && index <= last);
   const events = truth.log.slice(after, position).flatMap((entry) => {
@@ -46,7 +48,12 @@ export function checkMirror({ truth, mirrorGaps }: Checking, { position, after, 
   return (
     beyondLog(truth, position) ??
     rowsDiffer(`the mirror's table at ${position}`, fields, cellsAt(truth, position)) ??
-    rowsDiffer(`the mirror's table of events at ${position}`, paid, events)
+    rowsDiffer(
+      `the mirror's table of events at ${position}`,
+      paid.map(({ _time, ...row }) => row),
+      events,
+    ) ??
+    paid.map(({ _index, _time }) => timeDiffers(checking, Number(_index), _time)).find((flaw) => flaw !== undefined)
   );
 }
 

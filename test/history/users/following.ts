@@ -7,8 +7,9 @@ import type { Activity, User } from "./user.ts";
 
 type Open = (url: string, from: number, filter: Filter) => AsyncIterable<Entry>;
 
+const sdkReader: Open = (url, from, filter) => openLedger(url).events({ ...filter, from, typed: true });
 const readers: Readonly<Record<string, Open>> = {
-  SDK: (url, from, filter) => openLedger(url).events({ ...filter, from, typed: true }),
+  SDK: sdkReader,
   EventSource: eventSource,
 };
 
@@ -28,7 +29,11 @@ export function followingActivities(user: User): Record<string, Activity> {
       { restMs: 300, round: () => follow(user, via, open, user.random.pick(choice)) },
     ]),
   );
-  return Object.fromEntries(activities);
+  const sinceLastTime: Activity = {
+    restMs: 300,
+    round: () => follow(user, "SDK", sdkReader, { since: user.knownTime }),
+  };
+  return { ...Object.fromEntries(activities), "SDK feed since a time": sinceLastTime };
 }
 
 /** True if the feed has reached the end of the run. It begins at the end of the log, or so early that the gateway may have pruned. */
@@ -42,6 +47,7 @@ async function follow(user: User, via: string, open: Open, filter: Filter): Prom
     for await (const outcome of open(random.pick([...user.gateways, user.balancer]), from, filter)) {
       record({ kind: "entry", via, feed, outcome });
       user.known = Math.max(user.known, outcome.index);
+      if (outcome.call !== undefined) user.knownTime = outcome.time ?? user.knownTime;
       if (outcome.events?.[0]?.fields.memo === closingMemo) return true;
       if (--left === 0) break;
     }

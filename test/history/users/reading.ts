@@ -37,6 +37,23 @@ export function readingActivities(user: User): Record<string, Activity> {
         return true;
       },
     },
+    "past receipt": {
+      restMs: 500,
+      round: async () => {
+        const index = Math.max(1, user.known - random.pick([0, 10, 300, 2_000]));
+        const checked = checkReceipt(user.genesis, await balanced.receipt(index), user.bank);
+        if (!checked.ok)
+          record({ kind: "defect", via: "balancer", text: `the receipt of ${index} is refused: ${checked.reason}` });
+        else
+          record({
+            kind: checked.value.isResultProved ? "pastReceipt" : "proof",
+            via: "balancer",
+            index,
+            outcome: checked.value,
+          });
+        return true;
+      },
+    },
     rows: {
       restMs: 1_000,
       round: async () => {

@@ -34,6 +34,8 @@ export type User = Setup & {
   readonly newName: () => string;
   /** The highest index that this process has been told. */
   known: number;
+  /** The time of the last call that a feed has shown with one. */
+  knownTime: string;
 };
 
 /** One round of an activity; true if it got its answer. It may throw an error that says nothing about the ledger. */
@@ -51,6 +53,7 @@ export async function openUser(setup: Setup, life: number): Promise<User> {
     genesis: JSON.parse(readFileSync(`${dir}/genesis.json`, "utf8")),
     newName: () => `${name}.${life}.${names++}`,
     known: 0,
+    knownTime: "2000-01-01",
   };
 }
 

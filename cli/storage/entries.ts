@@ -1,0 +1,82 @@
+/** `juno entries`: lists the commands in the log with their times and results, from a gateway. */
+import { once } from "node:events";
+import { type CsvCell, csvOf } from "../../gateway/csv.ts";
+import { GatewayError } from "../../sdk/errors.ts";
+import { queryOf } from "../../sdk/events.ts";
+import type { Gateway } from "../../sdk/http.ts";
+import type { Entry } from "../../sdk/types.ts";
+import { type Context, fail } from "../context.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { type GatewayFlags, gatewayOf, Unavailable } from "../mirror/gateway-flags.ts";
+import { NoRoom, openSpool } from "../mirror/spool.ts";
+import { type OutputForm, visible } from "../print-data.ts";
+
+export type EntriesFlags = GatewayFlags & {
+  readonly from?: number;
+  readonly since?: string;
+  readonly until?: string;
+  readonly module?: string;
+  readonly event?: string;
+  readonly bom: boolean;
+  readonly output: OutputForm | "csv";
+};
+
+type Page = { entries: Entry[]; last: number; next: number; timedUpTo?: number; warnings?: string[] };
+
+const pageSize = 1000;
+const titles = ["index", "time", "client", "command", "ok", "result"];
+
+/** Prints nothing before it has all entries, so that a failure leaves no file that looks complete. */
+export async function listEntries(this: Context, flags: EntriesFlags): Promise<void> {
+  const { stdout, stderr } = this.process;
+  const gateway = gatewayOf(flags);
+  if (!gateway.ok) return fail(this, exitCodes.usage, gateway.reason);
+  const { output, bom } = flags;
+  using spool = openSpool<string>();
+  let count = 0;
+  const warned = new Set<string>();
+  try {
+    if (output === "csv") spool.add(csvOf([titles], bom));
+    for await (const { entries, warnings = [] } of pagesOf(gateway.value, flags)) {
+      for (const warning of warnings) warned.add(warning);
+      if (output === "csv") spool.add(csvOf(entries.map(cellsOf), false));
+      else spool.add(entries.map((entry) => textOf(entry, output, count++ === 0)).join(""));
+    }
+    if (output === "json") spool.add(count === 0 ? "[]\n" : "\n]\n");
+  } catch (error) {
+    if (!(error instanceof GatewayError || error instanceof Unavailable || error instanceof NoRoom)) throw error;
+    const isGone = error instanceof GatewayError && error.code === "gone";
+    const code = error instanceof GatewayError && !isGone ? exitCodes.usage : exitCodes.failed;
+    return fail(this, code, `${error.message}${isGone ? "; begin there by --from, or ask another gateway" : ""}`);
+  }
+  for (const warning of warned) stderr.write(`warning: ${visible(warning)}\n`);
+  for (const text of spool.values()) {
+    stdout.write(text);
+    if (stdout.writableNeedDrain) await once(stdout, "drain");
+  }
+}
+
+/** Up to the index that the gateway has now, once it has read the log itself. */
+async function* pagesOf(gateway: Gateway, { from = 1, output, ...flags }: EntriesFlags): AsyncGenerator<Page> {
+  const { index: end } = await gateway.json<{ index: number }>("/v1/modules");
+  const filter = { ...flags, text: true, timed: true, reports: false, typed: output === "json" || output === "ndjson" };
+  for (let next = from; ; ) {
+    const page = await gateway.json<Page>(`/v1/entries${queryOf({ from: next, limit: pageSize }, filter)}`);
+    yield page;
+    // A page does not move on if only validators' reports are left, which may have no time yet.
+    if (page.next > end || (page.next === next && page.last >= end)) return;
+    next = page.next;
+  }
+}
+
+function cellsOf({ index, time, client, command, ok, text }: Entry): CsvCell[] {
+  return [index, time ?? null, client, command, ok ?? null, text ?? "a repeat, without effect"];
+}
+
+function textOf(entry: Entry, output: OutputForm, isFirst: boolean): string {
+  if (output === "ndjson") return `${JSON.stringify(entry)}\n`;
+  if (output === "json") return `${isFirst ? "[" : ","}\n${JSON.stringify(entry)}`;
+  const { index, time = "no time", command, ok, text = "a repeat, without effect" } = entry;
+  const result = `${ok === false ? "REFUSED: " : ""}${text.split("\n", 1)[0]}`;
+  return `${visible(`${String(index).padStart(8)}  ${time}  ${command}  ->  ${result}`)}\n`;
+}

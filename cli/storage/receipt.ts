@@ -1,0 +1,33 @@
+/** `juno receipt`: prints the receipt of a past entry, which a gateway builds from its copy of the log. */
+import { commandLine } from "../../config/juno-command.ts";
+import type { EntryReceipt } from "../../sdk/check-receipt.ts";
+import { GatewayError } from "../../sdk/errors.ts";
+import type { Gateway } from "../../sdk/http.ts";
+import { type Context, fail } from "../context.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { type GatewayFlags, gatewayOf, Unavailable } from "../mirror/gateway-flags.ts";
+
+export async function receipt(this: Context, flags: GatewayFlags, index: number): Promise<void> {
+  const gateway = gatewayOf(flags);
+  if (!gateway.ok) return fail(this, exitCodes.usage, gateway.reason);
+  await printReceipt(this, gateway.value, index);
+}
+
+/** Writes the receipt to stdout, or fails with the reason why there is none. `gateway` comes from `gatewayOf`. */
+export async function printReceipt(context: Context, gateway: Gateway, index: number): Promise<void> {
+  const { stdout, stderr } = context.process;
+  try {
+    const found = await gateway.json<EntryReceipt>(`/v1/entries/${index}/receipt`);
+    stdout.write(`${JSON.stringify(found)}\n`);
+    if ("proof" in found)
+      stderr.write(
+        `warning: this proves entry ${index}, but not its result or time. It is from before rules 4, or one of the validators' latest reports\n`,
+      );
+    stderr.write(`Anyone can check the receipt: ${commandLine("verify", "FILE", "--genesis", "genesis.json")}\n`);
+  } catch (error) {
+    if (!(error instanceof GatewayError || error instanceof Unavailable)) throw error;
+    const isGone = error instanceof GatewayError && error.code === "gone";
+    const advice = isGone ? "; ask a gateway that has kept the earlier entries, by --gateway" : "";
+    fail(context, exitCodes.failed, `no receipt for entry ${index}: ${error.message}${advice}`);
+  }
+}

@@ -1,0 +1,75 @@
+/** The receipt of any past entry, with its result and its time. */
+import { z } from "zod";
+import type { EntryReceipt } from "../../../sdk/check-receipt.ts";
+import type { LogIndex } from "../../../wire/types.ts";
+import { gone } from "../../http/event-stream.ts";
+import { problem } from "../../http/problems.ts";
+import { type Answer, json, type Route, route } from "../../http/route.ts";
+import { base64, problemAnswer } from "../../http/schemas.ts";
+import { atLeastMs, lagMs, timeMs } from "../../limits.ts";
+import { reportedEntryOf } from "../entry-receipt.ts";
+import { waitForReplica } from "../fresh-reads.ts";
+import { behind } from "../progress.ts";
+import { waitForProof } from "../proof.ts";
+import type { StartedReplica } from "../start-replica.ts";
+import { proofSchema } from "./log-routes.ts";
+
+const common = { version: z.literal(2), changes: z.array(base64).describe("The answers of `/v1/changes`.") };
+const receiptSchema = z.union([
+  z.object({
+    ...common,
+    index: z.int(),
+    signed: base64.describe("The envelope that the entry's client signed."),
+    outcome: base64.describe("Empty if the entry repeats an earlier command."),
+    first: z.int().describe("The index of the first entry in the outcome tree."),
+    reports: z.array(z.object({ signed: base64, path: z.array(z.string()).exactOptional() })),
+  }),
+  z.object({ ...common, proof: proofSchema.describe("For an entry whose result no validator has reported.") }),
+]) satisfies z.ZodType<EntryReceipt>;
+
+export function receiptRoutes(replica: StartedReplica): readonly Route[] {
+  return [
+    route({
+      id: "getReceipt",
+      method: "GET",
+      path: "/v1/entries/{index}/receipt",
+      scope: ["read"],
+      summary: "The receipt of a past entry, with its result and its time",
+      about: "For a new entry it waits for the validators' next reports. docs/clients/receipts.md has the format.",
+      params: { index: z.int().min(1) },
+      answers: {
+        200: { about: "A file for `juno verify` or `checkReceipt`.", schema: receiptSchema },
+        404: problemAnswer("The entry is not committed yet."),
+        410: problemAnswer("The entry is gone; the first one that is there is `first`."),
+      },
+      handle: ({ params, signal }) => receiptAnswer(replica, params.index, signal),
+    }),
+  ];
+}
+
+async function receiptAnswer(replica: StartedReplica, index: number, signal: AbortSignal): Promise<Answer> {
+  const { results, progress, written, state } = replica;
+  if (index < results.first) return gone(results.first);
+  const isKnown = index <= Math.max(written.index, progress().committed ?? 0);
+  const hasEntry = (): boolean => results.last >= index && !results.isRenewing;
+  if (!(await waitForReplica(replica, hasEntry, isKnown ? atLeastMs : lagMs, signal)))
+    return progress().isReady && !isKnown
+      ? problem("not-found", `entry ${index} is not committed yet`)
+      : behind(progress());
+  // Validators report no roots over the last reports themselves, until another entry follows.
+  const isDecided = (): boolean => index <= results.timedUpTo || !results.awaitsTime(results.last);
+  const isReported = await waitForReplica(replica, isDecided, timeMs, signal);
+  const reported = reportedEntryOf(results, state.genesis, index);
+  const mustBeReported = index >= (results.firstTimed ?? Number.POSITIVE_INFINITY) && !results.isOfValidator(index);
+  const proof = reported || mustBeReported ? undefined : await waitForProof(replica, index as LogIndex, lagMs, signal);
+  const content = reported ?? (proof && { proof });
+  if (content === undefined) {
+    if (index < results.first) return gone(results.first);
+    if (progress().isBehind || !mustBeReported) return behind(progress());
+    const lack = isReported ? "the same result of" : "that they have applied";
+    return problem("no-quorum", `too few validators have reported ${lack} entry ${index}`);
+  }
+  const changes = await replica.changes.answers();
+  if (!changes.ok) return problem("no-quorum", changes.reason);
+  return json({ version: 2, ...content, changes: changes.value } satisfies EntryReceipt);
+}
