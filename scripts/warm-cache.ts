@@ -5,6 +5,7 @@
 import { globSync } from "node:fs";
 import { enableCompileCache } from "node:module";
 import { writeBundles } from "../test/loading/bundle.ts";
+import { searchSeed } from "../test/search-size.ts";
 
 const root = new URL("..", import.meta.url);
 // The folder of ava.config.js.
@@ -22,4 +23,5 @@ const source = `${imports.join("")} import { missing } from "node:os";`;
 await import(`data:text/javascript,${encodeURIComponent(source)}`).catch((error: Error) => {
   if (!error.message.includes("'missing'")) throw error;
 });
+console.log(`Seed of all searches: ${searchSeed}. JUNO_SEED draws other cases.`);
 await writeBundles();

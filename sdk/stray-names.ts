@@ -2,7 +2,7 @@
  * Decides about a name that its reader does not know, for the gateway and both clients. It may be a field of the program's own, or a wish
  * that is misspelt or misplaced. None is dropped silently: it is refused if it is most likely a wish, and gets a warning otherwise.
  */
-import { editDistance } from "../state-machine/demo/command-words.ts";
+import { editDistance } from "../state-machine/edit-distance.ts";
 
 /** Whether a value could be meant for a name. */
 export type Fits = (value: unknown) => boolean;

@@ -63,20 +63,26 @@ export type DecodedOutcome =
 /** Total: reads what `encodeOutcome` wrote, and refuses any other bytes with a reason. Keeps no reference to `bytes`. */
 export function decodeOutcome(bytes: Uint8Array): DecodedOutcome {
   const source = createSource(bytes);
+  const outcome = takeOutcome(source);
+  if (!outcome.ok && outcome.diff.length > 0) fail(source, "a failed command with changes");
+  for (const [i, { key, before, after }] of outcome.diff.entries()) {
+    const previous = outcome.diff[i - 1];
+    if (previous !== undefined && compareCodePoints(previous.key, key) >= 0) fail(source, "keys out of order");
+    if (before === after) fail(source, "a change that changes nothing");
+  }
+  const reason = faultAtEnd(source);
+  return reason === null ? { ok: true, outcome } : { ok: false, reason };
+}
+
+/** Reads the parts of an outcome, without checking that they make sense together. */
+export function takeOutcome(source: Source): Outcome {
   const ok = takeFlag(source);
   const text = takeText(source);
   const count = takeCount(source);
-  if (!ok && count > 0) fail(source, "a failed command with changes");
   const diff: Change[] = [];
-  for (let i = 0; i < count && source.fault === null; i++) {
-    const change = { key: takeText(source), before: takeSide(source), after: takeSide(source) };
-    const previous = diff.at(-1);
-    if (previous !== undefined && compareCodePoints(previous.key, change.key) >= 0) fail(source, "keys out of order");
-    if (change.before === change.after) fail(source, "a change that changes nothing");
-    diff.push(change);
-  }
-  const reason = faultAtEnd(source);
-  return reason === null ? { ok: true, outcome: { ok, text, diff } } : { ok: false, reason };
+  for (let i = 0; i < count && source.fault === null; i++)
+    diff.push({ key: takeText(source), before: takeSide(source), after: takeSide(source) });
+  return { ok, text, diff };
 }
 
 /** Whether the bytes of an outcome report success; reads only the first one. */

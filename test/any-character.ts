@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import fc from "./properties.ts";
 
 const surrogatesFrom = 0xd800;
 const surrogates = 0x800;

@@ -3,7 +3,7 @@
  * checkpoints under a client id of its own, with its validator key. The two roles of that key cannot be confused, since
  * commands have their own domain tag.
  */
-import type { ClientId, Genesis, NodeId } from "./types.ts";
+import type { ClientId, NodeId } from "./types.ts";
 
 /** Changes of the configuration have client ids from here on: this, and the id of the admin or validator that signs. */
 export const changersFrom = 0xfffe_0000;
@@ -15,12 +15,4 @@ export const validatorClientsFrom = 0xffff_0000;
 /** The client id under which a validator's commands are in the log. */
 export function clientIdOf(node: NodeId): ClientId {
   return (validatorClientsFrom + node) as ClientId;
-}
-
-/** Public keys by client id. */
-export function commandersOf(genesis: Genesis): Map<ClientId, Uint8Array> {
-  return new Map([
-    ...genesis.clients.map(({ id, publicKey }): [ClientId, Uint8Array] => [id as ClientId, publicKey]),
-    ...genesis.validators.map(({ id, publicKey }): [ClientId, Uint8Array] => [clientIdOf(id as NodeId), publicKey]),
-  ]);
 }

@@ -114,11 +114,6 @@ export function openInPlace(
   return outcome.ok ? { ok: true, value: { opened: outcome.value, carried } } : outcome;
 }
 
-/** The id of the cluster or configuration in a frame that `open` refuses because of it. */
-export function idIn(frame: Uint8Array): Digest {
-  return proto.Signed.decode(proto.Envelope.decode(frame).signed).cluster as Digest;
-}
-
 type Ids = { readonly cluster: Digest; readonly configuration: Digest };
 
 type Sealed = { readonly signed: Uint8Array; readonly signature: Signature };

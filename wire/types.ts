@@ -87,7 +87,6 @@ export type VerifySignature = (signature: Uint8Array, message: Uint8Array, publi
 /** A message's body; `$case` names its kind. */
 export type Body = NonNullable<Branded<proto.Signed>["body"]>;
 export type BodyCase = Body["$case"];
-export type BodyOf<Case extends BodyCase> = Extract<Body, { $case: Case }>["value"];
 
 /** A checked input: its value, or the reason why it was refused. */
 export type Checked<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly reason: string };

@@ -2,10 +2,12 @@
  * Completes a receipt with what any node can prove: the changes of the members, and the command's entry. It asks all nodes and ends as soon
  * as the receipt checks, so no liar delays it. A gateway has both in its own copy of the ledger.
  */
+
 import { setTimeout } from "node:timers/promises";
 import { renderGenesis } from "../../config/files/genesis-file.ts";
 import { checksFor } from "../../pools/change-checks.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { base64Of } from "../../sdk/base64.ts";
 import type { Proof } from "../../sdk/check-proof.ts";
 import { checkReceipt, type Receipt } from "../../sdk/check-receipt.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
@@ -18,7 +20,6 @@ import type { Checked, Genesis, LogIndex, NodeId } from "../../wire/types.ts";
 import type { Identity } from "../core/identity.ts";
 import type { Session } from "../session.ts";
 import { entryProof, type Stretch } from "./entry-proof.ts";
-import { base64 } from "./signed-answers.ts";
 
 type Gathering = {
   readonly session: Session;
@@ -109,7 +110,7 @@ function keepChanges(gathering: Gathering, node: NodeId, frame: Uint8Array): voi
   const before = knowledge();
   receiveProofs(proven, node, frame);
   if (knowledge() === before) return;
-  changes.push(base64(frame));
+  changes.push(base64Of(frame));
   gathering.hasNews = true;
 }
 

@@ -1,8 +1,9 @@
 /** Writes the proof that an entry is committed, for `checkProof`. */
+
 import { bytesToHex } from "@noble/hashes/utils.js";
+import { base64Of } from "../../sdk/base64.ts";
 import type { Proof } from "../../sdk/check-proof.ts";
 import type { Certificate } from "../../wire/types.ts";
-import { base64 } from "./signed-answers.ts";
 
 /** An entry's signed command, and the log from that entry to a commit certificate. */
 export type Stretch = {
@@ -20,7 +21,7 @@ export function entryProof({ index, command, prevHash, terms, leaves }: Stretch,
   }));
   return {
     index,
-    signed: base64(command),
+    signed: base64Of(command),
     prevHash: bytesToHex(prevHash),
     terms,
     leaves: leaves.map((leaf) => bytesToHex(leaf)),

@@ -1,4 +1,5 @@
 /** Asks validators for the signed answers of a receipt, for the client and the gateway. */
+import { base64Of } from "../../sdk/base64.ts";
 import type { Receipt } from "../../sdk/check-receipt.ts";
 import { bindQuestion, innerOutcomeOf } from "../../wire/receipt-question.ts";
 import type { Checked } from "../../wire/types.ts";
@@ -7,10 +8,6 @@ import type { Answer, AskOptions } from "../queries.ts";
 
 /** The answer to the inner question, and a receipt that still lacks its `proof` and `changes`. */
 export type SignedAnswers = Answer & { readonly draft: Receipt };
-
-export function base64(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("base64");
-}
 
 /** `question` is a query, or a `resultQuestion`. Rejects as `query` does. */
 export async function askSigned(
@@ -23,9 +20,9 @@ export async function askSigned(
   if (outcome === undefined) return { ok: false, reason: "receipts need nodes of version 0.3" };
   if (outcome.length === 0)
     return { ok: false, reason: "the nodes no longer have the result: prove a row that the command wrote" };
-  const answers = (answer.frames ?? []).map(base64);
+  const answers = (answer.frames ?? []).map(base64Of);
   return {
     ok: true,
-    value: { ...answer, outcome, draft: { version: 1, question: base64(question), answers, changes: [] } },
+    value: { ...answer, outcome, draft: { version: 1, question: base64Of(question), answers, changes: [] } },
   };
 }

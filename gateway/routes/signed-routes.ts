@@ -8,6 +8,7 @@ import { z } from "zod";
 import type { Agreement } from "../../client/core/matching.ts";
 import { errorOf, TooOldToTell } from "../../client/job.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { base64Of } from "../../sdk/base64.ts";
 import type { Pending, Result } from "../../sdk/types.ts";
 import { validatorsMax } from "../../wire/limits.ts";
 import { sameBytes } from "../../wire/types.ts";
@@ -94,7 +95,7 @@ async function answerOf(
   if (lack !== undefined) return problem("no-scope", lack, { effect: "unknown" });
   const key =
     body.key === undefined
-      ? keyOf(client, inBase64(sha256(envelope)))
+      ? keyOf(client, base64Of(sha256(envelope)))
       : ownKeyOf(parts, caller, keyOf(client, body.key), payload);
   const ending = passOnce(parts, key, { ...command.value, isExclusive: body.exclusive === true }).then(async (end) => {
     if (end !== undefined) onIndexes([("ok" in end ? end : end.result)?.index]);
@@ -124,14 +125,14 @@ type Given = SignedCommand & { readonly isExclusive: boolean };
 
 /** Notes the first envelope of a key, and the first key of that envelope. Undefined if the envelope may be passed on. */
 function noteEnvelope({ keys }: Parts, key: string, { client, envelope, isExclusive }: Given): Failure | undefined {
-  const ofEnvelope = keyOf(client, inBase64(sha256(envelope)));
+  const ofEnvelope = keyOf(client, base64Of(sha256(envelope)));
   const owner = readNote(keys, ofEnvelope, "key");
   if (isExclusive && owner !== undefined && owner !== key)
     return notSent("key-reused", "another program has signed the same command under the same number; send it again");
   const isNoted =
     hasRoom(keys) &&
     (owner !== undefined || writeNote(keys, ofEnvelope, "key", key)) &&
-    writeNote(keys, key, "signed", inBase64(envelope));
+    writeNote(keys, key, "signed", base64Of(envelope));
   // The same bytes may have reached the validators by another way.
   return isNoted ? undefined : { ...noRoom, effect: "unknown" };
 }
@@ -139,7 +140,7 @@ function noteEnvelope({ keys }: Parts, key: string, { client, envelope, isExclus
 /** Goes on if the caller stops waiting, so that the validators' answers are stored. Undefined if they give none. */
 async function passOnce(parts: Parts, key: string, given: Given): Promise<Result | Failure | undefined> {
   const { keys, cluster } = parts;
-  const own = inBase64(given.envelope);
+  const own = base64Of(given.envelope);
   const first = readNote(keys, key, "signed") || undefined;
   const refusal = first === undefined ? noteEnvelope(parts, key, given) : undefined;
   if (refusal !== undefined) return refusal;
@@ -174,7 +175,7 @@ async function pass(parts: Parts, key: string, command: SignedCommand): Promise<
   const agreed = await sendForGuest(guests, command);
   if (agreed === undefined) return undefined;
   if (agreed === "busy") return undecided("busy", "too many signed commands are under way");
-  const answers = agreed.answers.map(inBase64);
+  const answers = agreed.answers.map(base64Of);
   if (agreed.refusal !== undefined) return { ...(await refusalOf(parts, command, agreed)), answers };
   const result = { ...(await resultOf(command.client, agreed)), answers };
   writeNote(keys, key, "result", await jsonOfResult(result));
@@ -199,8 +200,4 @@ async function refusalOf({ searchLog }: Parts, command: SignedCommand, agreed: A
     mayHaveTakenEffect: true,
     result: await resultOf(command.client, found),
   };
-}
-
-function inBase64(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("base64");
 }

@@ -1,4 +1,5 @@
 /** The first words of commands, and the likely intention behind a mistyped one. */
+import { editDistance } from "../edit-distance.ts";
 
 export const commandWords = [
   "CreateAccount",
@@ -41,18 +42,4 @@ export function nearestCommandWord(word: string): CommandWord | null {
 
 function lowerAscii(text: string): string {
   return text.replace(/[A-Z]/g, (letter) => String.fromCharCode(letter.charCodeAt(0) + 32));
-}
-
-/** Levenshtein's distance, row by row. Both words are short: the caller has compared their lengths. */
-export function editDistance(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, j) => j);
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j++) {
-      const swap = (row[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1);
-      next.push(Math.min(swap, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1));
-    }
-    row = next;
-  }
-  return row[b.length] ?? 0;
 }

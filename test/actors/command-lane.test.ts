@@ -1,10 +1,10 @@
 /** Clients take turns at the verifier, also between the parts of one message, and none uses up another's room. */
 import test from "ava";
-import fc from "fast-check";
 import { admit } from "../../actors/receiver/admission.ts";
 import { partsOf } from "../../actors/receiver/command-parts.ts";
 import { column, numberAt, rowCount } from "../../actors/receiver/command-rows.ts";
 import type { ClientId, NodeId } from "../../wire/types.ts";
+import fc from "../properties.ts";
 import { commandOf, frameOf, members } from "../wire/cluster.ts";
 import { receiverBench } from "./receiver-bench.ts";
 

@@ -1,4 +1,5 @@
 /** The most expensive forms of each kind of message. */
+
 import { withHints } from "../../wire/hints.ts";
 import {
   commandsPerMessageMax,
@@ -7,8 +8,9 @@ import {
   proofsPerMessageMax,
   questionBytesMax,
 } from "../../wire/limits.ts";
-import type { Body, BodyCase, BodyOf, Term } from "../../wire/types.ts";
+import type { Body, BodyCase, Term } from "../../wire/types.ts";
 import { bodyOf } from "../wire/bodies.ts";
+import type { BodyOf } from "../wire/body-of.ts";
 import { commandOf, digest, frameOf } from "../wire/cluster.ts";
 
 /** The most well-formed commands in one of these frames. */

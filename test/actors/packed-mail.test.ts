@@ -1,11 +1,11 @@
 import test from "ava";
-import fc, { type Arbitrary } from "fast-check";
 import type { ActorName, Mailbox } from "../../actors/mailbox.ts";
 import { packMails, unpackMails } from "../../actors/runtime/packed-mail.ts";
 import type { Outgoing } from "../../consensus/protocol.ts";
 import type { Write } from "../../wire/durable.ts";
 import { type Entries, emptyColumns, type Segment, sliceSegment } from "../../wire/entries.ts";
 import type { ClientId, Digest, LogIndex, NodeId, Term } from "../../wire/types.ts";
+import fc, { type Arbitrary } from "../properties.ts";
 import { arbitraryBodies, arbitraryCertificate } from "../wire/arbitrary-body.ts";
 
 type Mail = Mailbox[ActorName];

@@ -8,7 +8,8 @@ import { open } from "../../wire/envelope.ts";
 import { frameBytesMax, payloadBytesMax } from "../../wire/limits.ts";
 import { putResult } from "../../wire/results.ts";
 import { signatureInput } from "../../wire/signature-input.ts";
-import type { Body, BodyOf, ClientId, LogIndex, NodeId, RequestId, Term } from "../../wire/types.ts";
+import type { Body, ClientId, LogIndex, NodeId, RequestId, Term } from "../../wire/types.ts";
+import type { BodyOf } from "../wire/body-of.ts";
 import {
   certificateOf,
   cluster,

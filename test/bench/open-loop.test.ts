@@ -1,9 +1,9 @@
 import test from "ava";
-import fc from "fast-check";
 import { createLatencyHistogram, percentileCurve, percentileMs, recordMs } from "../../bench/harness/hdr.ts";
 import { dueAt, dueCount, type OpenLoop } from "../../bench/harness/open-loop.ts";
 import { figuresOf } from "../../bench/latency.ts";
 import { binRows, recoveryOf } from "../../bench/recovery.ts";
+import fc from "../properties.ts";
 
 test("commands are due at even intervals from the start, whatever happened before", (t) => {
   t.deepEqual(

@@ -1,7 +1,6 @@
 /** Balances, statements and postings over HTTP and in the SDK, compared with a plain list of the postings. */
 import { DatabaseSync } from "node:sqlite";
 import test from "ava";
-import fc from "fast-check";
 import { standardSource } from "../../client/find-source.ts";
 import { connect } from "../../client/index.ts";
 import { keptCheckpoints } from "../../cluster/replica/checkpoint-files.ts";
@@ -15,6 +14,7 @@ import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { eventually } from "../e2e/cluster-processes.ts";
+import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 import { startBooks } from "./running-books.ts";
 

@@ -12,11 +12,11 @@ import { plainReason } from "../../cli/plain-reason.ts";
 import { checkSource } from "../../client/contracts/known-modules.ts";
 import { readWrittenExpectation } from "../../client/contracts/written-call.ts";
 import { readSource, sourceFinder } from "../../client/find-source.ts";
-import { readCall } from "../../client/read-call.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import { encode } from "../../hopper/run/codec/canonical.ts";
 import { accountExists, invalidAccounts, sourceTooSmall } from "../../state-machine/demo/texts.ts";
+import { readCall } from "../client/read-call.ts";
 import { accepted } from "../cluster/reason-of.ts";
 
 for (const [answer, expected] of [

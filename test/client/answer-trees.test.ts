@@ -1,7 +1,6 @@
 // @ts-nocheck
 /** Answers that share a signature, from the sender's frames to the clients' agreements. */
 import test from "ava";
-import fc from "fast-check";
 import { receive, start } from "../../actors/sender.ts";
 import { createMatching, matchFrame } from "../../client/core/matching.ts";
 import { addRequest, createPending } from "../../client/core/pending.ts";
@@ -14,6 +13,7 @@ import { answersPerTreeMax, buildTree, busyAnswersMin, rootOf } from "../../wire
 import { leafHash } from "../../wire/chain.ts";
 import { splitHints, withHints } from "../../wire/hints.ts";
 import { putResult } from "../../wire/results.ts";
+import fc from "../properties.ts";
 
 const engine = await loadEngine("sodium");
 const cluster = new Uint8Array(32).fill(1);
@@ -106,7 +106,6 @@ test("no changed byte makes a client believe something else, whether or not it k
     fc.property(fc.uint8Array({ maxLength: 200, size: "max" }), (path) => {
       t.deepEqual(believed(3, withHints(envelope, path), { roots: known }), []);
     }),
-    { seed: 1 },
   );
 });
 

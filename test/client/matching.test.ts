@@ -1,6 +1,5 @@
 import { hash } from "node:crypto";
 import test from "ava";
-import fc from "fast-check";
 import { createMatching, type Matching, matchFrame } from "../../client/core/matching.ts";
 import { addRequest, createPending } from "../../client/core/pending.ts";
 import { nobleEngine } from "../../pools/noble.ts";
@@ -11,6 +10,7 @@ import { leafHash } from "../../wire/chain.ts";
 import { encodeEnvelope, encodeSigned } from "../../wire/envelope.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { Body, ClientId, Digest, LogIndex, NodeId, RequestId, Result } from "../../wire/types.ts";
+import fc from "../properties.ts";
 
 const cluster = new Uint8Array(32).fill(1) as Digest;
 const client = 5 as ClientId;

@@ -1,6 +1,5 @@
 /** Short answers: what they leave out, and that no client takes one for a whole result. */
 import test from "ava";
-import fc from "fast-check";
 import { addJob, calmMs, createLengthWish, updateWish } from "../../client/core/answer-length.ts";
 import { createJob } from "../../client/core/command.ts";
 import type { Pump } from "../../client/core/pump.ts";
@@ -14,6 +13,7 @@ import { createResponseReader } from "../../wire/response-reader.ts";
 import { putResult, responseToSeal } from "../../wire/results.ts";
 import { shortClaimIn, shortOutcome, shortResults } from "../../wire/short-answers.ts";
 import type { ClientId, Digest, LogIndex, NodeId, RequestId } from "../../wire/types.ts";
+import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 
 const [cluster, leaf, otherLeaf] = [1, 2, 3].map((byte) => new Uint8Array(32).fill(byte)) as [Digest, Digest, Digest];

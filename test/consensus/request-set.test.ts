@@ -1,6 +1,6 @@
 import test from "ava";
-import fc from "fast-check";
 import { hasRequest, type RequestSet, setRequests } from "../../consensus/pacing/request-set.ts";
+import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 
 const bases = fc.constantFrom(1, 2 ** 31 - 40, 2 ** 32 - 40, 1.8e15, Number.MAX_SAFE_INTEGER - 99);

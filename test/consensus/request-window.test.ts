@@ -1,5 +1,4 @@
 import test from "ava";
-import fc from "fast-check";
 import {
   createRequestWindow,
   mark,
@@ -9,6 +8,7 @@ import {
   tookNoEffect,
 } from "../../consensus/request-window.ts";
 import type { RequestId } from "../../wire/types.ts";
+import fc from "../properties.ts";
 
 /** The window as docs/internals/requests.md has it: every id ever marked, and the highest. */
 function model() {

@@ -1,7 +1,7 @@
 /** Turns of clients: order within each, shares by cost, and how long a newcomer waits at most. */
 import test from "ava";
-import fc from "fast-check";
 import { addItem, createTurns, keepItems, nextItem, removeItem, type Turns } from "../../consensus/pacing/turns.ts";
+import fc from "../properties.ts";
 
 type Item = { readonly client: number; readonly number: number; readonly cost: number };
 

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { brotliDecompressSync } from "node:zlib";
 import test from "ava";
-import fc from "fast-check";
 import { closeKeys, openKeys, readNote, writeNote } from "../../gateway/commands/keys.ts";
 import type { Chunk } from "../../gateway/replica/chunk.ts";
 import { openResults, type Results } from "../../gateway/replica/results.ts";
@@ -17,6 +16,7 @@ import { temporaryFolder } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { eventually, makeCluster } from "../e2e/cluster-processes.ts";
 import { certificate } from "../ledger/signed-cluster.ts";
+import fc from "../properties.ts";
 import { gatewayTo, jsonIn } from "./running-gateway.ts";
 
 const digest = (byte: number) => new Uint8Array(32).fill(byte) as Digest;

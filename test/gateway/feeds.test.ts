@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import test, { type ExecutionContext } from "ava";
-import fc from "fast-check";
 import { nobody } from "../../gateway/callers/callers.ts";
 import { serve } from "../../gateway/http/server.ts";
 import { openResults } from "../../gateway/replica/results.ts";
@@ -12,6 +11,7 @@ import { openLedger } from "../../sdk/index.ts";
 import type { Digest, LogIndex, Term } from "../../wire/types.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
 import { eventually } from "../e2e/cluster-processes.ts";
+import fc from "../properties.ts";
 import { breakingProxy } from "../sdk/breaking-proxy.ts";
 import { keyedLedger } from "../state-machine/keyed-ledger.ts";
 
@@ -140,7 +140,7 @@ for (const [name, read] of Object.entries(readers)) {
 
     const wanted = [4, 5, 7];
     const batch = fc.array(fc.constantFrom(0, 0, 0, 1), { minLength: 1, maxLength: 5 });
-    for (const clients of [[0, 0], ...fc.sample(batch, { seed: 8, numRuns: 4 })]) {
+    for (const clients of [[0, 0], ...fc.sample(batch, { numRuns: 4 })]) {
       wanted.push(...clients.flatMap((client, row) => (client === 1 ? results.last + 1 + row : [])));
       append(...clients);
       await wire.hasPosition(results.last);

@@ -1,10 +1,10 @@
 /** Times and receipts of past entries, with a lying validator, after pruning, and against forgeries. */
 import test from "ava";
-import fc from "fast-check";
 import { firstSince, readTime } from "../../gateway/replica/time-range.ts";
 import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { accepted, reasonOf } from "../cluster/reason-of.ts";
+import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 import {
   append,

@@ -1,9 +1,9 @@
 /** Pages of an earlier state equal the table as it was then, whatever changes between them. */
 import test from "ava";
-import fc from "fast-check";
 import { createPastRows, firstIndexOf, watchEntry } from "../../gateway/replica/past-rows.ts";
 import { Forgotten, findTable, readPage } from "../../gateway/replica/table-pages.ts";
 import { accepted } from "../cluster/reason-of.ts";
+import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 import { call, keyedLedger, publish } from "../state-machine/keyed-ledger.ts";
 

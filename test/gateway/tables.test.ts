@@ -5,7 +5,6 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import test from "ava";
-import fc from "fast-check";
 import { connect } from "../../client/index.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { lastIndexOf } from "../../gateway/replica/chunk.ts";
@@ -21,6 +20,7 @@ import { anyCharacter } from "../any-character.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { eventually, junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
+import fc from "../properties.ts";
 
 const cluster = await makeCluster(1, 2, 1, 3);
 const at = (name: string) => join(cluster.layout.dir, name);

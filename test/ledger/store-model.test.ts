@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import test from "ava";
-import fc from "fast-check";
 import { inForceAtFirst } from "../../wire/configuration.ts";
 import type { Vote, Write } from "../../wire/durable.ts";
 import { gather, lastOf, type Row, type Segment } from "../../wire/entries.ts";
 import type { Certificate, Digest, LogIndex, NodeId, Term } from "../../wire/types.ts";
+import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 import {
   certificate,

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { Point } from "@noble/ed25519";
 import test from "ava";
-import fc from "fast-check";
+import fc from "../properties.ts";
 import { bytesOf, numberOf, smallOrderEncodings, torsionPoints } from "./odd-encodings.ts";
 
 type Laws = {

@@ -1,10 +1,10 @@
 import { createHash, randomBytes } from "node:crypto";
 import { Point } from "@noble/ed25519";
 import test from "ava";
-import fc from "fast-check";
 import { type Engine, type EngineName, engineNames, loadEngine } from "../../pools/engine.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
 import { checkPublicKey, generateKeyPair } from "../../pools/public-key.ts";
+import fc from "../properties.ts";
 import { bytesOf, encodingOf, numberOf, smallOrderEncodings, torsionPoints } from "./odd-encodings.ts";
 
 const { n: order } = Point.CURVE();

@@ -1,6 +1,6 @@
 import test from "ava";
-import fc from "fast-check";
 import { blockMin, findInvalid } from "../../pools/find-invalid.ts";
+import fc from "../properties.ts";
 
 type Count = { sums: number; singles: number; items: number };
 

@@ -1,8 +1,8 @@
 import { Point } from "@noble/ed25519";
 import test from "ava";
-import fc from "fast-check";
 import { loadEngine } from "../../pools/engine.ts";
 import { checkPublicKey, generateKeyPair, publicKeyOf } from "../../pools/public-key.ts";
+import fc from "../properties.ts";
 import { encodingOf, smallOrderEncodings, torsionPoints } from "./odd-encodings.ts";
 
 const { p } = Point.CURVE();

@@ -1,9 +1,9 @@
 import test from "ava";
-import fc from "fast-check";
 import { nobleEngine } from "../../pools/noble.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
 import { publicKeyOf } from "../../pools/public-key.ts";
 import { loadCurve, nobleCurve, saltedSigner } from "../../pools/salted-signer.ts";
+import fc from "../properties.ts";
 
 for (const [name, curve, numRuns] of [
   ["libsodium", await loadCurve(), 100],
@@ -23,6 +23,6 @@ for (const [name, curve, numRuns] of [
         t.deepEqual(one(message), signature);
       }
     });
-    fc.assert(property, { numRuns, seed: 1 });
+    fc.assert(property, { numRuns });
   });
 }

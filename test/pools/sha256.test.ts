@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import test from "ava";
-import fc from "fast-check";
 import { sha256, sha256Into } from "../../pools/sha256.ts";
+import fc from "../properties.ts";
 
 test("it is SHA-256, wherever it is written", (t) => {
   fc.assert(

@@ -1,6 +1,6 @@
 import test from "ava";
-import fc from "fast-check";
 import { leavesPerTaskMax, limitsInBatches, limitsOneByOne, splitBatch, taskLimits } from "../../pools/split-batch.ts";
+import fc from "../properties.ts";
 
 test("parts cover every check and leaf once, in order, within the limits", (t) => {
   const small = fc.nat({ max: 5000 });

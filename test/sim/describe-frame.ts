@@ -1,7 +1,9 @@
 /** Describes a frame in one line of a trace. */
-import { idIn, open, otherConfiguration } from "../../wire/envelope.ts";
+
+import { open, otherConfiguration } from "../../wire/envelope.ts";
 import type { Digest } from "../../wire/types.ts";
 import { createWords, shortNames } from "../consensus/scenario/words.ts";
+import { idIn } from "../wire/id-in.ts";
 
 /** Opens a message of any configuration. */
 export function openAny(frame: Uint8Array, cluster: Digest): ReturnType<typeof open> {

@@ -1,11 +1,11 @@
 /** Contracts see the time that the validators' clocks agree on. Faulty clocks cannot move it beyond the honest ones. */
 import test from "ava";
-import fc from "fast-check";
 import { rules3, rules4 } from "../../hopper/ir/rules.ts";
 import { timeMax } from "../../state-machine/entry-times.ts";
 import { clientIdOf } from "../../wire/commanders.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import type { NodeId } from "../../wire/types.ts";
+import fc from "../properties.ts";
 import { withValidators } from "./with-validators.ts";
 
 const source = "module watch\n\ncommand time () = now\n";

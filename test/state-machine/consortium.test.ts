@@ -2,13 +2,13 @@
 
 import { readdirSync, readFileSync } from "node:fs";
 import test from "ava";
-import fc from "fast-check";
 import { standardSource } from "../../client/find-source.ts";
 import { rules3 } from "../../hopper/ir/rules.ts";
 import { type ClusterRole, clusterRole, consortium } from "../../hopper/run/consortium.ts";
 import type { Data } from "../../hopper/run/value.ts";
 import { standardForRules } from "../../hopper/tools/standard-for-rules.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import fc from "../properties.ts";
 import { call, keyedLedger, keyOf, membersWith, publish, signedBy, standard } from "./keyed-ledger.ts";
 
 const money = standard("std/money");
@@ -99,7 +99,7 @@ test("marks go when they have expired and no sooner, with and without restores",
     }
     t.is(steady.machine.contracts.machine.own.spent.size, later.length);
   });
-  fc.assert(property, { seed: 3, numRuns: 6 });
+  fc.assert(property, { numRuns: 6 });
 });
 
 test("the admins in force upgrade std/money, from rules 3 on", (t) => {

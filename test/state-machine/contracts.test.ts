@@ -1,7 +1,6 @@
 /** Contracts in the state machine of a node: published, called, exported and restored, all through the bytes of commands. */
 import { readFileSync } from "node:fs";
 import test from "ava";
-import fc from "fast-check";
 import { rulesOf } from "../../hopper/ir/rules.ts";
 import { encode, textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
@@ -20,6 +19,7 @@ import { type Contracts, createContracts, exportContracts, importContracts } fro
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { checkAhead } from "../../state-machine/publish-command.ts";
 import { createStateMachine } from "../../state-machine/state-machine.ts";
+import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 import { demoSource } from "./demo/start-front.ts";
 import { signatures, stepBy } from "./step-contracts.ts";

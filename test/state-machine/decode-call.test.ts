@@ -1,11 +1,11 @@
 // @ts-nocheck
 /** The reader of calls accepts the same bytes as the general decoder, and finds the same in them. */
 import test from "ava";
-import fc from "fast-check";
 import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { decode } from "../../hopper/run/codec/decode.ts";
 import { decodeContractCommand, encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { anyInt } from "../hopper/run/shaped-values.ts";
+import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 
 const [nat, text, bytes] = [{ of: "Nat" }, { of: "Text" }, { of: "Bytes" }];

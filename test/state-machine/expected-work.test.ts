@@ -1,8 +1,8 @@
 /** Estimates of a command's work from its bytes: close to the gas that it offers, and a number for any bytes. */
 import test from "ava";
-import fc from "fast-check";
 import { encodeContractCommand, type PlainCommand } from "../../state-machine/contract-command.ts";
 import { expectedWork } from "../../state-machine/expected-work.ts";
+import fc from "../properties.ts";
 
 const workOf = (payload: Uint8Array): number => {
   // As in a batch: among other bytes.

@@ -1,7 +1,6 @@
 /** A state machine with named keys: clients, admins, a validator, and an end user who is no member. */
 
 import { readSource } from "../../client/find-source.ts";
-import { readCall } from "../../client/read-call.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { rulesOf } from "../../hopper/ir/rules.ts";
 import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
@@ -21,6 +20,7 @@ import {
 } from "../../state-machine/contract-command.ts";
 import type { Outcome } from "../../state-machine/outcome.ts";
 import { createStateMachine, type StateMachine } from "../../state-machine/state-machine.ts";
+import { readCall } from "../client/read-call.ts";
 import { demoSource } from "./demo/start-front.ts";
 
 const senders = ["bank", "eve", "validator"];

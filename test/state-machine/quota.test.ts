@@ -1,6 +1,5 @@
 /** Under rules 4, each client may add only so many bytes to the state. */
 import test from "ava";
-import fc from "fast-check";
 import { rules4 } from "../../hopper/ir/rules.ts";
 import { quotaPolicy, quotaRole, useOf } from "../../hopper/run/quota.ts";
 import { quotaBytesOf } from "../../hopper/run/tables/row.ts";
@@ -8,6 +7,7 @@ import { type Data, principal } from "../../hopper/run/value.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { PolicyListing } from "../../state-machine/authority-listing.ts";
 import { typedOutcome } from "../../state-machine/typed-outcome.ts";
+import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 import { call, type KeyedLedger, keyedLedger, keyOf, publish, signedBy } from "./keyed-ledger.ts";
 

@@ -1,11 +1,11 @@
 /** Under rules 4, whatever others do to their policies, and however often keys rotate, those who suffice can sign, for bounded gas. */
 import test from "ava";
-import fc from "fast-check";
 import { rules4 } from "../../hopper/ir/rules.ts";
 import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { clusterRole } from "../../hopper/run/consortium.ts";
 import { type Bytes, type Data, principal } from "../../hopper/run/value.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 import {
   call,

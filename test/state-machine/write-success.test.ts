@@ -1,7 +1,6 @@
 // @ts-nocheck
 /** An outcome that is written straight into bytes equals the one that is written from its texts. */
 import test from "ava";
-import fc from "fast-check";
 import { rulesOf } from "../../hopper/ir/rules.ts";
 import { createMachine } from "../../hopper/run/machine.ts";
 import { full } from "../../hopper/run/print/sheet.ts";
@@ -12,6 +11,7 @@ import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { outcomeOf } from "../../state-machine/show-outcome.ts";
 import { writeSuccess } from "../../state-machine/write-success.ts";
 import { anyShape, namedShapes, valueOfShape } from "../hopper/run/shaped-values.ts";
+import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 
 const machines = [1, 2, 3].map((number) => createMachine({ sha256, rules: rulesOf(number) }));

@@ -1,6 +1,6 @@
 import test from "ava";
-import fc from "fast-check";
 import { type Address, formatAddress, parseAddress } from "../../transport/address.ts";
+import fc from "../properties.ts";
 
 const good: Record<string, Address> = {
   "tcp://127.0.0.1:5555": { scheme: "tcp", host: "127.0.0.1", port: 5555 },

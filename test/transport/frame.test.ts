@@ -1,7 +1,7 @@
 import test from "ava";
-import fc from "fast-check";
 import { createFrameReader, encodeFrames, type Framing, soleFrame } from "../../transport/frame.ts";
 import { encodeHello, type Protocol, parseHello } from "../../transport/hello.ts";
+import fc from "../properties.ts";
 import { framed } from "./setting.ts";
 
 const framings = fc.constantFrom<Framing>("stream", "ipc");

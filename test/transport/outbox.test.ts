@@ -1,6 +1,6 @@
 import test from "ava";
-import fc from "fast-check";
 import { createOutbox } from "../../transport/outbox.ts";
+import fc from "../properties.ts";
 
 const frame = (value: number, length = 1) => new Uint8Array(length).fill(value);
 const values = (frames: readonly Uint8Array[]) => frames.map((one) => one[0]);

@@ -1,5 +1,5 @@
 /** Any valid body of any kind, with a liking for the limits of its numbers. */
-import fc, { type Arbitrary } from "fast-check";
+
 import type {
   Body,
   BodyCase,
@@ -16,6 +16,7 @@ import type {
   Signature,
   Term,
 } from "../../wire/types.ts";
+import fc, { type Arbitrary } from "../properties.ts";
 
 const edges32 = [0, 1, 127, 128, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 1];
 const edges64 = [1, 127, 128, 2 ** 32 - 1, 2 ** 32, 2 ** 49 - 1, Number.MAX_SAFE_INTEGER];

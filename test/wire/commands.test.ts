@@ -1,13 +1,13 @@
 /** Commands in place: read, written, carried. */
 import { isDeepStrictEqual } from "node:util";
 import test, { type ExecutionContext } from "ava";
-import fc from "fast-check";
 import { createCommandReader } from "../../wire/command-reader.ts";
 import { commandWriter } from "../../wire/command-writer.ts";
 import { domainOf } from "../../wire/domain.ts";
 import { encodeEnvelope, encodeSigned, open, senderOf } from "../../wire/envelope.ts";
 import { payloadBytesMax } from "../../wire/limits.ts";
 import type { BodyCase, ClientId, RequestId } from "../../wire/types.ts";
+import fc from "../properties.ts";
 import { arbitraryBodies } from "./arbitrary-body.ts";
 import { bodies, bodyOf } from "./bodies.ts";
 import { cluster, commandOf, engine, frameOf, seedOfClient } from "./cluster.ts";

@@ -1,5 +1,4 @@
 import test from "ava";
-import fc from "fast-check";
 import {
   commandAt,
   commandBytes,
@@ -14,6 +13,7 @@ import {
   sliceSegment,
 } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";
+import fc from "../properties.ts";
 import { commandOf, digest } from "./cluster.ts";
 import { entriesOf } from "./judge.ts";
 import { hexOf } from "./plain.ts";

@@ -1,9 +1,9 @@
 import test from "ava";
-import fc from "fast-check";
 import { sha256 } from "../../pools/sha256.ts";
 import { Genesis } from "../../wire/gen/juno.ts";
 import { clusterIdOf, decodeGenesis, encodeGenesis, flawOfGenesis, memberOf } from "../../wire/genesis.ts";
 import type { Genesis as GenesisType, Member } from "../../wire/types.ts";
+import fc from "../properties.ts";
 import { genesis } from "./cluster.ts";
 import { hexOf } from "./plain.ts";
 

@@ -1,9 +1,9 @@
 import test, { type ExecutionContext } from "ava";
-import fc from "fast-check";
 import { encodeEnvelope, encodeSigned, open } from "../../wire/envelope.ts";
 import { commandsPerMessageMax } from "../../wire/limits.ts";
 import { createResponseReader } from "../../wire/response-reader.ts";
 import type { ClientId, LogIndex, NodeId, RequestId, Result } from "../../wire/types.ts";
+import fc from "../properties.ts";
 import { bodyOf } from "./bodies.ts";
 import { cluster, commandOf, frameOf } from "./cluster.ts";
 import { hexOf } from "./plain.ts";

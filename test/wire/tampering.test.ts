@@ -1,11 +1,11 @@
 import test from "ava";
-import fc from "fast-check";
 import { sha256 } from "../../pools/sha256.ts";
 import { sodiumEngine } from "../../pools/sodium.ts";
 import { encodeEnvelope, encodeSigned, type Opened, open, senderOf } from "../../wire/envelope.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import { signatureInput } from "../../wire/signature-input.ts";
 import { type Body, type Checked, sameBytes } from "../../wire/types.ts";
+import fc from "../properties.ts";
 import { cases } from "../search-size.ts";
 import { arbitraryBody } from "./arbitrary-body.ts";
 import { bodies, bodyOf } from "./bodies.ts";
@@ -135,7 +135,7 @@ test("whatever is opened has the one form that encoding its meaning gives", (t) 
       openedCount++;
       return sameBytes(encodeSigned(cluster, result.value.signer, result.value.body), signed);
     }),
-    { numRuns: cases(2000), seed: 11 },
+    { numRuns: cases(2000) },
   );
   t.log(`${openedCount} edits left a message that opens`);
   t.true(openedCount > 0);

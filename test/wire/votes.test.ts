@@ -1,12 +1,12 @@
 /** Votes and their certificates. */
 import test, { type ExecutionContext } from "ava";
-import fc from "fast-check";
 import { encodeCertificate, endorsementsOf, type Proof, statementBytes, statementOf } from "../../wire/certificate.ts";
 import { domainOf } from "../../wire/domain.ts";
 import { encodeEnvelope, open, senderOf } from "../../wire/envelope.ts";
 import { Certificate as CertificateCodec, Signed } from "../../wire/gen/juno.ts";
 import type { Body, NodeId, Signature } from "../../wire/types.ts";
 import { encodeVote, isPointVote, type PointVoteBody, readVote } from "../../wire/vote-codec.ts";
+import fc from "../properties.ts";
 import { arbitraryBodies, arbitraryCertificate } from "./arbitrary-body.ts";
 import { bodies } from "./bodies.ts";
 import { certificateOf, cluster, digest, electionProofOf, frameOf, pointOf, timeoutCertificateOf } from "./cluster.ts";

@@ -1,7 +1,7 @@
 import test from "ava";
-import fc from "fast-check";
 import { readSettings } from "../../../config/settings/read-settings.ts";
 import { renderSettings } from "../../../config/settings/render-settings.ts";
+import fc from "../../properties.ts";
 import { accepted } from "../reason-of.ts";
 import { type Sample, sampleSections } from "./sample-sections.ts";
 

@@ -4,11 +4,11 @@
  */
 import { createHash } from "node:crypto";
 import test from "ava";
-import fc from "fast-check";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { createMachine, execute, type Machine } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
 import { type Data, principal, type Value } from "../../../hopper/run/value.ts";
+import fc from "../../properties.ts";
 import { seededRuns } from "../../search-size.ts";
 import { changeLines } from "./change-lines.ts";
 import { accepted, check, coinSource, imports } from "./modules.ts";

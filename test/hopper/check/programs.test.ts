@@ -1,7 +1,7 @@
 /** Programs that the checker refuses or accepts. */
 import test from "ava";
-import fc from "fast-check";
 import { lowerTests } from "../../../hopper/lower/lower-module.ts";
+import fc from "../../properties.ts";
 import { cases } from "../../search-size.ts";
 import { expectedLines, rejectedPrograms, writeExpected } from "../rejected/programs.ts";
 import { accepted, check, coinSource, escrowSource, show } from "./modules.ts";
@@ -163,7 +163,7 @@ test("the checker never throws for changed programs, nor does lowering the valid
         }
       }
     }),
-    { numRuns: Number(process.env.HOPPER_FUZZ ?? cases(1500)), seed: 7 },
+    { numRuns: Number(process.env.HOPPER_FUZZ ?? cases(1500)) },
   );
   t.true(passed > 0);
 });

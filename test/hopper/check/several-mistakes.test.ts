@@ -1,8 +1,8 @@
 /** One run reports the errors of every statement, whatever errors precede it. */
 import test from "ava";
-import fc from "fast-check";
 import { checkModule } from "../../../hopper/check/module.ts";
 import { parseModule } from "../../../hopper/check/reader/parse.ts";
+import fc from "../../properties.ts";
 import { escrowSource } from "./modules.ts";
 
 const codesOf = (text: string): string[] => {

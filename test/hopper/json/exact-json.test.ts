@@ -1,13 +1,13 @@
 /** What `JSON.parse` would lose is found, and digits that mean something else are no times. */
 import test from "ava";
-import fc from "fast-check";
 import { encodeJson } from "../../../hopper/json/encode-json.ts";
 import { findLoss, parseExactJson } from "../../../hopper/json/exact-json.ts";
 import { readTime } from "../../../hopper/json/scalars.ts";
 import { toJson } from "../../../sdk/native-values.ts";
 import { reasonOf } from "../../cluster/reason-of.ts";
+import fc from "../../properties.ts";
 
-const seeded = { seed: 51, numRuns: 300 };
+const seeded = { numRuns: 300 };
 
 test("a loss is found at its place, in any document, and nothing else is taken for one", (t) => {
   const losses = fc.constantFrom<[string, string[]]>(

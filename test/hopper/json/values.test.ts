@@ -1,5 +1,4 @@
 import test from "ava";
-import fc from "fast-check";
 import { encodeCall } from "../../../client/contracts/encode-call.ts";
 import { checkSource } from "../../../client/contracts/known-modules.ts";
 import { interfaceOfModule } from "../../../client/contracts/written-call.ts";
@@ -16,6 +15,7 @@ import { typedAnswer, typedOutcome } from "../../../state-machine/typed-outcome.
 import { payloadBytesMax } from "../../../wire/limits.ts";
 import { anyCharacter } from "../../any-character.ts";
 import { accepted, reasonOf } from "../../cluster/reason-of.ts";
+import fc from "../../properties.ts";
 import { keyedLedger, publish, standard } from "../../state-machine/keyed-ledger.ts";
 
 const source = `module a/b
@@ -78,7 +78,7 @@ test("any text arrives unchanged in the call, the result, the event and the row"
     "\ufeff",
   );
   const texts = fc.array(fc.oneof(pieces, fc.string({ unit: anyCharacter }))).map((parts) => parts.join(""));
-  for (const memo of new Set(fc.sample(texts, { seed: 1, numRuns: 300 }))) {
+  for (const memo of new Set(fc.sample(texts, { numRuns: 300 }))) {
     const call = encoded("note", { memo, again: memo });
     t.deepEqual(showTypedCall(call, shown).args, { memo, again: memo });
     const { gas: _, ...rest } = typed(call);

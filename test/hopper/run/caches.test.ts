@@ -1,6 +1,5 @@
 /** Caches and copies that make commands faster change no result. */
 import test from "ava";
-import fc from "fast-check";
 import { limits } from "../../../hopper/ir/cost-table.ts";
 import type { NamedShape, Shape } from "../../../hopper/ir/ir.ts";
 import { copyOf, textOfRange, writeText } from "../../../hopper/run/codec/byte-strings.ts";
@@ -16,6 +15,7 @@ import { indexByMarks, marksOf } from "../../../hopper/run/tables/page-marks.ts"
 import type { Table } from "../../../hopper/run/tables/table.ts";
 import { principal, type Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import fc from "../../properties.ts";
 
 test("bytes and strings convert alike at every length and offset", (t) => {
   for (const length of [...Array(100).keys(), 256, 257, 65_535, 65_536, 65_537]) {
@@ -44,7 +44,6 @@ test("marks find the same page as a search among strings", (t) => {
         keys.map((one) => indexIn(pages, one)),
       );
     }),
-    { seed: 1 },
   );
 });
 
@@ -76,7 +75,7 @@ test("a record decodes and prints the same, whatever came before it", (t) => {
           );
       }
     }),
-    { seed: 1, numRuns: 30 },
+    { numRuns: 30 },
   );
 });
 

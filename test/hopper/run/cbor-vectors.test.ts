@@ -3,12 +3,12 @@
  * all else is refused. And each value has one form: whatever is accepted is what encoding gives back.
  */
 import test from "ava";
-import fc from "fast-check";
 import type { Shape } from "../../../hopper/ir/ir.ts";
 import { encode, textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import { decode } from "../../../hopper/run/codec/decode.ts";
 import { equal } from "../../../hopper/run/compare.ts";
 import type { Value } from "../../../hopper/run/value.ts";
+import fc from "../../properties.ts";
 import { cases, searchSeed } from "../../search-size.ts";
 import { anyShape, baseShapes, namedShapes, valueOfShape } from "./shaped-values.ts";
 

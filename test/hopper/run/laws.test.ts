@@ -3,13 +3,13 @@
  * one, a replay gives the same, a failed command changes nothing, no coin is created or lost, and a restored state continues.
  */
 import test from "ava";
-import fc from "fast-check";
 import { encode, textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import type { Machine, Outcome } from "../../../hopper/run/machine.ts";
 import { amountIn } from "../../../hopper/run/moves.ts";
 import type { Change } from "../../../hopper/run/tables/journal.ts";
 import { exportState } from "../../../hopper/run/tables/state-bytes.ts";
 import type { Value } from "../../../hopper/run/value.ts";
+import fc from "../../properties.ts";
 import { cases, searchSeed, seededRuns } from "../../search-size.ts";
 import {
   outcomeText,

@@ -3,10 +3,11 @@
  *
  * Usage: node [--disallow-code-generation-from-strings] test/hopper/run/print-shaped.ts
  */
-import fc from "fast-check";
+
 import type { Shape } from "../../../hopper/ir/ir.ts";
 import { encode, weigherFor } from "../../../hopper/run/codec/canonical.ts";
 import { functionOfText } from "../../../hopper/run/compiler/function-of-text.ts";
+import fc from "../../properties.ts";
 import { baseShapes, namedShapes, valueOfShape } from "./shaped-values.ts";
 
 const shape: Shape = {
@@ -22,7 +23,7 @@ const straight: Shape = { of: "tuple", items: [{ of: "named", index: 0 }, ...bas
 
 const lines = [`straight ${functionOfText([], "return 0;") !== undefined}`];
 for (const one of [shape, straight]) {
-  for (const value of fc.sample(valueOfShape(one), { seed: 7, numRuns: 500 })) {
+  for (const value of fc.sample(valueOfShape(one), { numRuns: 500 })) {
     const bytes = Buffer.from(encode(value, one, namedShapes), "latin1").toString("hex");
     lines.push(`${weigherFor(one, namedShapes)(value)} ${bytes}`);
   }

@@ -4,7 +4,6 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import test from "ava";
-import fc from "fast-check";
 import { checkModule } from "../../../hopper/check/module.ts";
 import { limits } from "../../../hopper/ir/cost-table.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
@@ -14,6 +13,7 @@ import { install } from "../../../hopper/run/run-tests.ts";
 import { setPolicy } from "../../../hopper/run/set-policy.ts";
 import { type Data, type Int, just, type List, nothing, principal, type Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import fc from "../../properties.ts";
 import { seededRuns } from "../../search-size.ts";
 
 const source = `module a

@@ -1,11 +1,11 @@
 // @ts-nocheck
 /** Rows are found whatever the hashes of their keys are. */
 import test from "ava";
-import fc from "fast-check";
 import { copyOf } from "../../../hopper/run/codec/byte-strings.ts";
 import { hashOfKey } from "../../../hopper/run/tables/key-hash.ts";
 import { joined, packedFrom, placeOf, rowText, takeOut } from "../../../hopper/run/tables/packed.ts";
 import { RowIndex } from "../../../hopper/run/tables/row-index.ts";
+import fc from "../../properties.ts";
 
 test("the index of open rows acts like a map, also where many keys have one hash", (t) => {
   const keys = fc.array(fc.nat(300), { maxLength: 1000, size: "max" });
@@ -22,7 +22,6 @@ test("the index of open rows acts like a map, also where many keys have one hash
       }
       for (const key of toggled) compare(key);
     }),
-    { seed: 1 },
   );
 });
 

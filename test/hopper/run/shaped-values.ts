@@ -1,5 +1,5 @@
 /** Arbitrary shapes, and arbitrary values of a shape, for tests of what is encoded and stored. */
-import fc from "fast-check";
+
 import type { NamedShape, Shape } from "../../../hopper/ir/ir.ts";
 import { textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import { emptyDictionary, insert } from "../../../hopper/run/primitives/dictionary.ts";
@@ -7,6 +7,7 @@ import { canonical } from "../../../hopper/run/primitives/integer.ts";
 import { rat } from "../../../hopper/run/primitives/rational.ts";
 import { type Dictionary, type Int, principal, type Value } from "../../../hopper/run/value.ts";
 import { anyCharacter } from "../../any-character.ts";
+import fc from "../../properties.ts";
 
 const made = (name: string, ...fields: readonly Shape[]) => ({ name, fields, labels: fields.map(() => null) });
 const named = (index: number): Shape => ({ of: "named", index });

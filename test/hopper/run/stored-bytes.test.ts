@@ -1,6 +1,5 @@
 /** Stored functions as bytes: one form each, read by the module that is named, and anything else refused. */
 import test from "ava";
-import fc from "fast-check";
 import { checkModule } from "../../../hopper/check/module.ts";
 import { limits } from "../../../hopper/ir/cost-table.ts";
 import type { IrModule } from "../../../hopper/ir/ir.ts";
@@ -13,6 +12,7 @@ import { install } from "../../../hopper/run/run-tests.ts";
 import { exportState } from "../../../hopper/run/tables/state-bytes.ts";
 import type { Closure, Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import fc from "../../properties.ts";
 import { Tape } from "./tape.ts";
 import { isCanonical, tapeValue } from "./tape-values.ts";
 

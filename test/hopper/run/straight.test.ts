@@ -6,7 +6,6 @@ import { promisify } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import test from "ava";
-import fc from "fast-check";
 import { limits } from "../../../hopper/ir/cost-table.ts";
 import type { Shape } from "../../../hopper/ir/ir.ts";
 import { encodeInt, encoderOf, encodeText, weigherFor, weigherForAll } from "../../../hopper/run/codec/canonical.ts";
@@ -15,6 +14,7 @@ import { straightWeigher, straightWeigherOfAll, straightWriter } from "../../../
 import { weight } from "../../../hopper/run/compare.ts";
 import { Fault } from "../../../hopper/run/fault.ts";
 import type { Data, Value } from "../../../hopper/run/value.ts";
+import fc from "../../properties.ts";
 import { baseShapes, namedShapes, valueOfShape } from "./shaped-values.ts";
 
 /** Tuples in tuples, records, and what has no parts. */

@@ -1,6 +1,5 @@
 /** Texts as code points and as UTF-8. */
 import test from "ava";
-import fc from "fast-check";
 import { checkModule } from "../../../hopper/check/module.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { decodeUtf8 } from "../../../hopper/run/codec/utf8.ts";
@@ -9,6 +8,7 @@ import { cutAfter, showUpTo } from "../../../hopper/run/print/show.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { anyCharacter } from "../../any-character.ts";
+import fc from "../../properties.ts";
 import { hold } from "../../state-machine/demo/hold.ts";
 
 // `codePoints`: the letters of a text as numbers, by both evaluators, paid by size.

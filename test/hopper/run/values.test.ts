@@ -1,6 +1,5 @@
 /** Values: their shapes, sizes and common divisors. */
 import test from "ava";
-import fc from "fast-check";
 import { checkModule } from "../../../hopper/check/module.ts";
 import type { NamedShape, Shape } from "../../../hopper/ir/ir.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
@@ -23,6 +22,7 @@ import { isSameShape } from "../../../hopper/run/same-shape.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { anyCharacter } from "../../any-character.ts";
 import { takesLessThan } from "../../processor-time.ts";
+import fc from "../../properties.ts";
 
 // Shapes of two modules are the same where they have the same values, whatever their types are called.
 
@@ -210,7 +210,7 @@ test("gcd gives Euclid's result for numbers of all lengths with common factors",
       const [x, y] = [a * common, b * common];
       return BigInt(gcd(canonical(x), canonical(y))) === euclid(x, y);
     }),
-    { numRuns: 5000, seed: 20261123 },
+    { numRuns: 5000 },
   );
   t.pass();
 });

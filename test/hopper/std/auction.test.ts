@@ -1,11 +1,11 @@
 /** std/auction: one lot for the highest of sealed bids. */
 import { createHash } from "node:crypto";
 import test from "ava";
-import fc from "fast-check";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { createMachine, execute, type Machine } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
 import { type Bytes, type Data, principal, type Value } from "../../../hopper/run/value.ts";
+import fc from "../../properties.ts";
 import { hold } from "../../state-machine/demo/hold.ts";
 import { loadStandardModule, testStandardModule } from "./module-cases.ts";
 

@@ -2,7 +2,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import fc from "fast-check";
 import { sourceFinder } from "../../../client/find-source.ts";
 import { parseModule } from "../../../hopper/check/reader/parse.ts";
 import { formatModule } from "../../../hopper/tools/format-module.ts";
@@ -11,6 +10,7 @@ import { showDiagnostics } from "../../../hopper/tools/show-diagnostics.ts";
 import { testModule } from "../../../hopper/tools/test-module.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { takesLessThan } from "../../processor-time.ts";
+import fc from "../../properties.ts";
 import { cases } from "../../search-size.ts";
 import { show } from "../check/modules.ts";
 import { expectedLines, programsOf, writeExpected } from "../rejected/programs.ts";
@@ -106,7 +106,7 @@ test("8,000 changed modules: no throw, spans in the text and in order", (t) => {
         last = span.start;
       }
     }),
-    { numRuns: Number(process.env.HOPPER_FUZZ ?? cases(3_000)), seed: 11 },
+    { numRuns: Number(process.env.HOPPER_FUZZ ?? cases(3_000)) },
   );
   t.true(broken > 1000);
 });

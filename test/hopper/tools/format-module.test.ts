@@ -1,12 +1,12 @@
 /** The layout of modules: the same module, laid out once and for all. */
 import { readFileSync } from "node:fs";
 import test from "ava";
-import fc from "fast-check";
 import { parseModule } from "../../../hopper/check/reader/parse.ts";
 import { declarationWords } from "../../../hopper/check/reader/recover.ts";
 import { readTokens } from "../../../hopper/check/reader/tokens.ts";
 import { widthMax } from "../../../hopper/tools/break-line.ts";
 import { formatModule } from "../../../hopper/tools/format-module.ts";
+import fc from "../../properties.ts";
 import { cases, searchSeed } from "../../search-size.ts";
 import { hopFiles } from "./hop-files.ts";
 

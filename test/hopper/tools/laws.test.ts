@@ -1,7 +1,6 @@
 /** Laws and tests in modules. */
 import { createHash } from "node:crypto";
 import test, { type ExecutionContext } from "ava";
-import fc from "fast-check";
 import { lowerModule, lowerTests } from "../../../hopper/lower/lower-module.ts";
 import { encode } from "../../../hopper/run/codec/canonical.ts";
 import { decode } from "../../../hopper/run/codec/decode.ts";
@@ -11,6 +10,7 @@ import type { LawResult } from "../../../hopper/tools/check-laws.ts";
 import { chooseAgain, chooseBySeed, shrink } from "../../../hopper/tools/choices.ts";
 import { makeValue } from "../../../hopper/tools/make-value.ts";
 import { testModule } from "../../../hopper/tools/test-module.ts";
+import fc from "../../properties.ts";
 import { accepted, check, coinSource, escrowSource } from "../check/modules.ts";
 
 // Laws are tried with values of every shape, and what breaks them is made simple.

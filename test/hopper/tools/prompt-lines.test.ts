@@ -6,7 +6,6 @@ import { principalsOf } from "../../../cli/hopper/signers.ts";
 import { checkSource } from "../../../client/contracts/known-modules.ts";
 import { readWrittenExpectation } from "../../../client/contracts/written-call.ts";
 import { readSource, sourceFinder } from "../../../client/find-source.ts";
-import { readCall } from "../../../client/read-call.ts";
 import { completeLine, promptWords } from "../../../hopper/tools/complete.ts";
 import { createLibrary, loadModule } from "../../../hopper/tools/load-modules.ts";
 import { runLine } from "../../../hopper/tools/run-line.ts";
@@ -15,6 +14,7 @@ import { showDiagnostics } from "../../../hopper/tools/show-diagnostics.ts";
 import { testModule } from "../../../hopper/tools/test-module.ts";
 import { wantsMore } from "../../../hopper/tools/whole-line.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import { readCall } from "../../client/read-call.ts";
 import { accepted } from "../../cluster/reason-of.ts";
 import { coinSource, escrowSource } from "../check/modules.ts";
 

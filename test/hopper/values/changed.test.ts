@@ -3,7 +3,7 @@
  * check are run: they never mix units, and never spend without the owner's signature.
  */
 import test from "ava";
-import fc from "fast-check";
+import fc from "../../properties.ts";
 import { seededRuns } from "../../search-size.ts";
 import { changeLines } from "../check/change-lines.ts";
 import { check } from "../check/modules.ts";

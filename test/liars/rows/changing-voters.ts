@@ -1,8 +1,9 @@
 /** Voters that lie while the members change: A18, A21 to A23. */
-import { idIn } from "../../../wire/envelope.ts";
+
 import type { AppendEntries, Body, Digest, LogIndex, NodeId, Term } from "../../../wire/types.ts";
 import type { Envelope } from "../../sim/adversary.ts";
 import { keyOf } from "../../sim/world.ts";
+import { idIn } from "../../wire/id-in.ts";
 import { type Behaviour, must, mustTell, type Sight, type Stage } from "../behaviour.ts";
 import { grantOf, tellAll } from "../craft.ts";
 import { signIn } from "../craft-changes.ts";

@@ -3,11 +3,11 @@
  * so both ways have to give the same outcomes and states.
  */
 import test from "ava";
-import fc from "fast-check";
 import { parse } from "../../../state-machine/demo/parse.ts";
 import { createTransferParts, readTransfer } from "../../../state-machine/demo/read-transfer.ts";
 import { failed } from "../../../state-machine/outcome.ts";
 import { encodeOutcome } from "../../../state-machine/outcome-bytes.ts";
+import fc from "../../properties.ts";
 import { hold } from "./hold.ts";
 import { type Demo, startFront } from "./start-front.ts";
 

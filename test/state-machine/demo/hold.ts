@@ -1,5 +1,5 @@
 import type { ExecutionContext } from "ava";
-import fc from "fast-check";
+import fc from "../../properties.ts";
 import { cases, seededRuns } from "../../search-size.ts";
 
 /** Checks a property. If it fails, the log has the counterexample and the command that repeats the run. */

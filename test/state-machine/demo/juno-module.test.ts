@@ -1,7 +1,6 @@
 /** The module demo/juno gives the same outcomes as its model in TypeScript. */
 import { isDeepStrictEqual } from "node:util";
 import test from "ava";
-import fc from "fast-check";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { createMachine, execute } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
@@ -16,6 +15,7 @@ import {
 } from "../../../state-machine/demo/limits.ts";
 import { accepted } from "../../hopper/check/modules.ts";
 import { testStandardModule } from "../../hopper/std/module-cases.ts";
+import fc from "../../properties.ts";
 import { hold } from "./hold.ts";
 import { apply, createLedger, type DemoLedger } from "./model-ledger.ts";
 import { type Demo, demoSource as source, startFront } from "./start-front.ts";

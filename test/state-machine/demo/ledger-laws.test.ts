@@ -1,7 +1,7 @@
 import test from "ava";
-import fc from "fast-check";
 import type { Rat } from "../../../hopper/run/value.ts";
 import type { Outcome } from "../../../state-machine/outcome.ts";
+import fc from "../../properties.ts";
 import { hold } from "./hold.ts";
 import { formatRational, rational, rationalOf } from "./rational.ts";
 import { type Demo, restoreFront, startFront } from "./start-front.ts";

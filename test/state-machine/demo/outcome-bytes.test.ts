@@ -1,8 +1,8 @@
 import test from "ava";
-import fc from "fast-check";
 import type { Change, Outcome } from "../../../state-machine/outcome.ts";
 import { decodeOutcome, encodeOutcome } from "../../../state-machine/outcome-bytes.ts";
 import { anyCharacter } from "../../any-character.ts";
+import fc from "../../properties.ts";
 import { hold } from "./hold.ts";
 import { startFront } from "./start-front.ts";
 
@@ -118,7 +118,7 @@ test("every truncated outcome is refused", (t) => {
 const refused: readonly (readonly [hex: string, reason: string])[] = [
   ["020000", "a flag that is neither 0 nor 1 (byte 1)"],
   ["01000000", "bytes after the end (byte 3)"],
-  ["0000010161000103302531", "a failed command with changes (byte 3)"],
+  ["0000010161000103302531", "a failed command with changes (byte 11)"],
   ["0100010161010130010130", "a change that changes nothing (byte 11)"],
   ["01000101610000", "a change that changes nothing (byte 7)"],
 ];

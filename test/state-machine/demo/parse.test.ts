@@ -1,5 +1,4 @@
 import test from "ava";
-import fc from "fast-check";
 import { isNameCodePoint } from "../../../state-machine/demo/account-name.ts";
 import {
   amountDigitsMax,
@@ -9,6 +8,7 @@ import {
 } from "../../../state-machine/demo/limits.ts";
 import { type Command, parse } from "../../../state-machine/demo/parse.ts";
 import { anyCharacter } from "../../any-character.ts";
+import fc from "../../properties.ts";
 import { hold } from "./hold.ts";
 
 const ten = { n: 10, d: 1 };

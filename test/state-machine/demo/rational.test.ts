@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import fc from "../../properties.ts";
 import { hold } from "./hold.ts";
 import { add, fitsBits, isLess, type Rational, rational, subtract } from "./rational.ts";
 

@@ -1,6 +1,6 @@
 import test from "ava";
-import fc from "fast-check";
 import { showDouble as showRat } from "../../../state-machine/demo/show-double.ts";
+import fc from "../../properties.ts";
 import { hold } from "./hold.ts";
 import { isLess, type Rational, rational, ratOf, subtract } from "./rational.ts";
 

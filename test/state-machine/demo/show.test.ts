@@ -1,8 +1,8 @@
 import test from "ava";
-import fc from "fast-check";
 import { rat } from "../../../hopper/run/primitives/rational.ts";
 import { showMaybeRational, showRational, showText } from "../../../state-machine/demo/show.ts";
 import { anyCharacter } from "../../any-character.ts";
+import fc from "../../properties.ts";
 import { hold } from "./hold.ts";
 
 test("fractions are shown as Haskell's Ratio", (t) => {

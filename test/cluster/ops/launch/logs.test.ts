@@ -2,11 +2,11 @@
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import fc from "fast-check";
 import { backOffDefault, nextWaitMs } from "../../../../cluster/ops/launch/back-off.ts";
 import { childLog } from "../../../../cluster/ops/launch/child-log.ts";
 import { lineMax, splitLines } from "../../../../cluster/ops/launch/line-splitter.ts";
 import { openNodeLog } from "../../../../cluster/ops/launch/node-log.ts";
+import fc from "../../../properties.ts";
 import { temporaryFolder } from "../../temporary-folder.ts";
 
 const record = '{"level":30,"time":1700000000000,"pid":7,"hostname":"h","node":"node1","term":3,"msg":"became leader"}';
