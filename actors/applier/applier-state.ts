@@ -4,6 +4,7 @@ import type { ClientId, LogIndex } from "../../wire/types.ts";
 import type { Counters, Post } from "../mailbox.ts";
 import type { Checkpoint, Checkpoints, Hashes, Sink } from "./checkpoints.ts";
 import type { Pace } from "./encode-state.ts";
+import type { LeafQueue } from "./leaf-queue.ts";
 import type { Queries } from "./queries.ts";
 import type { RecentTree } from "./recent-tree.ts";
 import type { DifferingRoots } from "./reported-roots.ts";
@@ -65,6 +66,8 @@ export type Io = {
   readonly machine: StateMachine;
   /** Other threads' checks of the signatures inside these commands, by row. For a row without a result, the state machine checks. */
   readonly verifiedIn?: (entries: Entries) => readonly (string | undefined)[] | undefined;
+  /** Starts a thread that hashes the outcome tree from this queue. Without it, the applier hashes. */
+  readonly startHasher?: (queue: LeafQueue) => void;
   /** True if the sender runs on this thread: answers then need no shared memory, which is slower to copy. */
   readonly isSenderNear?: boolean;
   /** The file for results that do not fit into memory. */

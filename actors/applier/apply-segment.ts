@@ -13,7 +13,7 @@ import type { State } from "./applier-state.ts";
 import { isCheckpointDue, keepPace } from "./checkpoints.ts";
 import { startCheckpoint, startHash } from "./encode-state.ts";
 import { expireResults, expiryEntries } from "./expire-results.ts";
-import { addLeaf, createRecentTree } from "./recent-tree.ts";
+import { addLeaf, beginLeaves, createRecentTree, endLeaves } from "./recent-tree.ts";
 import { compareRoot } from "./reported-roots.ts";
 import { keepReport } from "./reported-states.ts";
 import { addResult, createResultsKept, dropResults, queueRefusal, queueResultAgain } from "./results-kept.ts";
@@ -30,6 +30,7 @@ export function applySegment(state: State, segment: Segment): void {
   const { first, entries, hashes } = segment;
   if (first !== state.appliedIndex + 1) throw new Error(`entry ${first} does not follow on ${state.appliedIndex}`);
   const verified = state.io.verifiedIn?.(entries);
+  if (state.tree !== undefined) beginLeaves(state.tree, entries.count, state.io.startHasher);
   for (const last = lastOf(segment); state.appliedIndex < last; ) {
     applyUpTo(state, segment, nextStop(state, last), verified);
     const index = state.appliedIndex;
@@ -39,6 +40,7 @@ export function applySegment(state: State, segment: Segment): void {
     if (isCheckpointDue(state.checkpoints, index)) startCheckpoint(state, index, digestAt(hashes, index - first));
     if (index === state.hashes.next) startHash(state);
   }
+  if (state.tree !== undefined) endLeaves(state.tree);
 }
 
 /** The next index after which there may be other work. That work is rare, and in the loop over entries it would make V8 compile the loop again. */

@@ -2,6 +2,7 @@
 import { copyFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Hashes } from "../../actors/applier/checkpoints.ts";
+import type { LeafQueue } from "../../actors/applier/leaf-queue.ts";
 import { describe, type Io, receive } from "../../actors/applier.ts";
 import type { Mailbox, Post } from "../../actors/mailbox.ts";
 import { createStatements, tickStatements } from "../../actors/receiver/statements.ts";
@@ -22,6 +23,7 @@ import type { ApplierControl, Boot } from "./boot.ts";
 import { watchLongCommands } from "./long-commands.ts";
 import { askerOf } from "./node-asker.ts";
 import { closeSignedPool, createSignedPool, holdsBack, type SignedPool, verifiedIn } from "./signed-pool.ts";
+import { startHasher } from "./start-hasher.ts";
 
 /** How long results may wait here while more entries are applied. */
 const turnMs = 5;
@@ -192,6 +194,10 @@ function ioOf(own: HostState, machine: NodeStateMachine): Omit<Io, "spill"> {
     machine,
     isSenderNear: own.isSenderNear,
     verifiedIn: (entries) => verifiedIn(own.signed, entries),
+    // In the layout `single`, no processor is left for another thread.
+    ...(own.setup.layout !== "single" && {
+      startHasher: (queue: LeafQueue) => void startHasher(own.setup.name, queue),
+    }),
     checkpoint: own.files.begin,
     hashState: own.hashes.begin,
     agreed: (index, reports) => {

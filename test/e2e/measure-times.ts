@@ -2,18 +2,21 @@
  * Measures what times and roots cost: `node test/e2e/measure-times.ts applier` for the hashing in the applier, and `lone` for the latency
  * of one command at a time under rules 3 and 4. Both sides take turns, which cancels out load from other processes.
  */
+import type { LeafQueue } from "../../actors/applier/leaf-queue.ts";
+import { recentRoot } from "../../actors/applier/recent-tree.ts";
 import { receive, start } from "../../actors/applier.ts";
 import { startBenchMachine, startMoneyMachine } from "../../bench/harness/bench-machine.ts";
 import { payloadOf, transferCall } from "../../bench/harness/money-accounts.ts";
 import { createRandom } from "../../bench/harness/random.ts";
 import { benchPayload } from "../../bench/harness/signed-commands.ts";
+import { startHasher } from "../../cluster/threads/start-hasher.ts";
 import { type Entries, emptyColumns } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { echoMachine, idleIo } from "../actors/echo-machine.ts";
 import { makeCluster } from "./cluster-processes.ts";
 
 const batchCommands = 2_000;
-const turns = 60;
+const turns = 150;
 
 const quantile = (values: readonly number[], part: number): number =>
   values.toSorted((a, b) => a - b)[Math.floor(part * values.length)] ?? 0;
@@ -33,24 +36,36 @@ function batchOf(payloads: readonly Uint8Array[], firstRequest: number): Entries
 }
 
 function measureApplier(name: string, apply: (payload: Uint8Array) => Uint8Array, payload: () => Uint8Array): void {
-  const sides = [undefined, 3].map((quorum) => {
+  const sides = [undefined, 3, 3].map((quorum, side) => {
     const machine = { ...echoMachine(), apply, rootQuorum: () => quorum };
-    return { state: start({ checkpointEvery: 1e9 }, { ...idleIo, machine }), times: [] as number[] };
+    return {
+      state: start(
+        { checkpointEvery: 1e9 },
+        {
+          ...idleIo,
+          machine,
+          ...(side === 2 && { startHasher: (queue: LeafQueue) => void startHasher("bench", queue) }),
+        },
+      ),
+      times: [] as number[],
+    };
   });
   for (let turn = 0; turn < turns; turn++) {
     for (const { state, times } of turn % 2 === 0 ? sides : sides.toReversed()) {
       const first = (state.appliedIndex + 1) as LogIndex;
       const entries = batchOf(Array.from({ length: batchCommands }, payload), first);
-      const before = performance.now();
+      const before = process.threadCpuUsage();
       receive(state, { kind: "apply", segments: [{ first, entries, hashes: entries.leaves }], tell: true });
-      times.push((1000 * (performance.now() - before)) / batchCommands);
+      const { user, system } = process.threadCpuUsage(before);
+      if (turn >= turns / 10) times.push((user + system) / batchCommands);
+      // The hashing thread must not take a processor from the next side.
+      if (state.tree !== undefined) recentRoot(state.tree, state.appliedIndex);
     }
   }
-  // The fastest turns are those that no other process has interrupted.
-  const [plain = 0, hashing = 0] = sides.map(({ times }) => quantile(times, 0.1));
-  console.log(
-    `${name}: ${plain.toFixed(2)} µs, with the tree ${hashing.toFixed(2)} µs: ${(hashing / plain).toFixed(2)}`,
-  );
+  // The mean, since the kernel counts processor time in coarse steps.
+  const [plain = 0, ...others] = sides.map(({ times }) => times.reduce((sum, us) => sum + us) / times.length);
+  const [here, there] = others.map((us) => `${us.toFixed(2)} µs (${(us / plain).toFixed(2)})`);
+  console.log(`${name}: ${plain.toFixed(2)} µs; hashing itself ${here}; with the hashing thread ${there}`);
 }
 
 async function measureLone(): Promise<void> {

@@ -15,7 +15,8 @@ import { eventually, makeCluster, oneThread } from "./cluster-processes.ts";
 const cluster = await makeCluster(4, 2, 1, 4);
 const { dir } = cluster.layout;
 const at = (name: string) => join(dir, name);
-for (const node of [0, 1, 2, 3]) cluster.start(node, oneThread);
+// The first node hashes outcomes on a thread of its own.
+for (const node of [0, 1, 2, 3]) cluster.start(node, node === 0 ? { JUNO_THREADS_LAYOUT: "packed" } : oneThread);
 const client = await connect(at("client0/config.toml"));
 const files = { client: at("client1/config.toml"), data: at("gateway") };
 const own = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };

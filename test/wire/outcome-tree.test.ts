@@ -1,15 +1,22 @@
 /** The outcome tree against the recursive definitions of RFC 9162, and the applier's part of it against the whole. */
+import { setTimeout } from "node:timers/promises";
 import test from "ava";
+import fc from "fast-check";
+import { isRunning } from "../../actors/applier/leaf-queue.ts";
 import {
   addLeaf,
+  beginLeaves,
   createRecentTree,
   decodeEdge,
   encodeEdge,
-  recentLeaves,
+  endLeaves,
   recentRoot,
 } from "../../actors/applier/recent-tree.ts";
+import { recentLeaves } from "../../actors/applier/tree-nodes.ts";
+import { startHasher } from "../../cluster/threads/start-hasher.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { type NodeAt, outcomeLeaf, pathAt, rootAt, rootOfPath } from "../../wire/outcome-tree.ts";
+import { seededRuns } from "../search-size.ts";
 
 const joined = (...parts: Uint8Array[]) => sha256(Buffer.concat(parts));
 const splitOf = (count: number) => 2 ** Math.ceil(Math.log2(count) - 1);
@@ -76,12 +83,42 @@ test("an applier that is restored at any size computes the same later roots", (t
 test("the roots of the latest entries stay known while the rings turn", (t) => {
   const tree = createRecentTree(1);
   const roots = new Map<number, Uint8Array | undefined>();
-  for (let index = 1; index <= recentLeaves + 70; index++) {
+  for (let index = 1; index <= 2 * recentLeaves; index++) {
     addLeaf(tree, commandHash(index), 0, new Uint8Array());
-    if (index <= 70) roots.set(index, recentRoot(tree, index));
+    // The size before a power of two has the most nodes in its edge.
+    if (index % 2 ** 13 === 2 ** 13 - 1 || index % 4_999 === 0) roots.set(index, recentRoot(tree, index));
     const oldest = index - recentLeaves;
-    if (oldest < 1) continue;
+    if (!roots.has(oldest)) continue;
     t.deepEqual(recentRoot(tree, oldest), roots.get(oldest));
     t.is(recentRoot(tree, oldest - 1), undefined);
   }
+});
+
+test("the hashing thread gives the same roots, with runs and outcomes of any length", async (t) => {
+  const [plain, helped] = [createRecentTree(first), createRecentTree(first)];
+  beginLeaves(helped, 1_000, (queue) => {
+    const worker = startHasher("test", queue);
+    t.teardown(async () => void (await worker.terminate()));
+  });
+  while (helped.queue !== undefined && !isRunning(helped.queue)) await setTimeout(10);
+  // The long outcomes fill the queue and wrap around it, and the longest do not fit into it.
+  const lengths = [0, 7, 90, 700, 300_000, 900_000, 1_100_000];
+  const run = fc.record({
+    count: fc.constantFrom(1, 5, 40, 300),
+    long: fc.constantFrom(...lengths),
+    isRead: fc.boolean(),
+  });
+  let queued = 0;
+  for (const { count, long, isRead } of fc.sample(run, seededRuns(40))) {
+    beginLeaves(helped, count);
+    if (helped.isQueueing) queued++;
+    for (let i = 0; i < count; i++) {
+      const outcome = new Uint8Array(i < 6 ? long : i).fill(plain.size);
+      for (const tree of [plain, helped]) addLeaf(tree, commandHash(i), 0, outcome);
+    }
+    endLeaves(helped);
+    if (isRead) t.deepEqual(recentRoot(helped, first + plain.size - 1), recentRoot(plain, first + plain.size - 1));
+  }
+  t.deepEqual(encodeEdge(helped), encodeEdge(plain));
+  t.true(queued >= 10);
 });
