@@ -24,9 +24,7 @@ export function boundsOf({ log }: Truth, index: number): { readonly earliest: nu
     if (report.applied >= covered) reporters.add(client);
   }
   // The audited log may end before the reports that a user has seen.
-  return reporters.size < quorumMax && log.length - index < 100
-    ? { earliest: Math.min(earliest, latest), latest: Number.POSITIVE_INFINITY }
-    : { earliest, latest };
+  return reporters.size < quorumMax ? { earliest: 0, latest: Number.POSITIVE_INFINITY } : { earliest, latest };
 }
 
 /** The times of validators' own entries are only those of their round, and are not checked. */
