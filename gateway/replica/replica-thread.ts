@@ -68,8 +68,8 @@ export type ReplicaService = {
   readonly describe: () => ApiPart;
   /** `route` is a position in the routes of `open`. */
   readonly answer: (job: Job, route: number, call: PostedCall) => Promise<PostedAnswer>;
-  /** Undefined at the end of the stream. */
-  readonly nextPiece: (id: number) => Promise<string | Uint8Array | undefined>;
+  /** Undefined at the end of the stream, and null if it was aborted. */
+  readonly nextPiece: (id: number) => Promise<string | Uint8Array | undefined | null>;
   readonly abort: (id: number) => void;
   readonly encode: (job: Job, bodies: readonly ContractBody[]) => Promise<readonly (Uint8Array | Failure)[]>;
   readonly completeReceipt: (job: Job, draft: Receipt, index: number | undefined) => Promise<Checked<Receipt>>;
@@ -215,7 +215,10 @@ const service: ReplicaService = {
   ping: () => undefined,
   describe: () => describeRoutes(opened().routes),
   answer,
-  nextPiece: async (id) => (await streams.get(id)?.next())?.value,
+  nextPiece: async (id) => {
+    const next = await streams.get(id)?.next();
+    return next === undefined ? null : next.value;
+  },
   abort,
   encode: (job, bodies) => runJob(job, ({ replica }, signal) => encodeContractBodies(replica, bodies, signal)),
   completeReceipt: (job, draft, index) =>
