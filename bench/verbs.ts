@@ -4,10 +4,11 @@ import { buildApplication, buildCommand, buildRouteMap, type Command, run } from
 import type { RunBench } from "../cli/bench/bench.ts";
 import type { Context } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
-import { textOf } from "../cli/flags.ts";
+import { textOf, wholeNumberIn } from "../cli/flags.ts";
 import { junoVersion } from "../config/version.ts";
 import type { AgainstFlags } from "./against.ts";
 import type { AllFlags } from "./all.ts";
+import type { BooksBenchFlags } from "./books.ts";
 import type { CheckFlags } from "./check.ts";
 import {
   clusterCommand,
@@ -167,6 +168,34 @@ const allCommand: Command<Context> = buildCommand<AllFlags, [], Context>({
   },
 });
 
+const booksCommand: Command<Context> = buildCommand<BooksBenchFlags, [], Context>({
+  loader: async () => (await import("./books.ts")).benchBooks,
+  parameters: {
+    flags: {
+      nodes: nodesFlag,
+      postings: {
+        kind: "parsed",
+        parse: wholeNumberIn(5_000, 500_000),
+        brief: "Postings of the short book; the long one has ten times as many",
+        placeholder: "count",
+        default: "100000",
+      },
+      runs: {
+        kind: "parsed",
+        parse: wholeNumberIn(1, 99),
+        brief: "Comparisons of the rates",
+        placeholder: "count",
+        default: "3",
+      },
+    },
+    aliases: { n: "nodes" },
+  },
+  docs: {
+    brief: "The import and the statements of juno books; exits with 1 if a ratio is outside its bound",
+    customUsage: [{ input: "-n 1 --postings 10000", brief: "a tenth of the size, on one node" }],
+  },
+});
+
 type Verb =
   | "first"
   | "throughput"
@@ -180,6 +209,7 @@ type Verb =
   | "micro"
   | "gas"
   | "hopper"
+  | "books"
   | "scaling"
   | "check"
   | "compare"
@@ -201,6 +231,7 @@ const routes = buildRouteMap<Verb, Context>({
     micro: microCommand,
     gas: gasCommand,
     hopper: hopperCommand,
+    books: booksCommand,
     scaling: scalingCommand,
     check: checkCommand,
     compare: compareCommand,

@@ -13,8 +13,10 @@ import {
 } from "@stricli/core";
 import { junoVersion } from "../config/version.ts";
 import { bench } from "./bench/bench.ts";
+import { booksRoutes } from "./books/books-commands.ts";
 import {
   configRoutes,
+  downCommand,
   initCommand,
   keysRoutes,
   recoverCommand,
@@ -56,9 +58,11 @@ const benchCommand = buildCommand<object, [], Context>({
 
 const routes = buildRouteMap<
   | "up"
+  | "down"
   | "repl"
   | "send"
   | "contract"
+  | "books"
   | "hopper"
   | "new"
   | "mirror"
@@ -93,9 +97,11 @@ const routes = buildRouteMap<
 >({
   routes: {
     up: upCommand,
+    down: downCommand,
     repl: replCommand,
     send: sendCommand,
     contract: contractRoutes,
+    books: booksRoutes,
     hopper: hopperRoutes,
     new: newCommand,
     mirror: mirrorCommand,

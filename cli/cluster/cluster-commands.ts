@@ -14,6 +14,7 @@ import {
   secondsOf,
   setFlag,
   textOf,
+  timeoutFlag,
   wholeNumberIn,
 } from "../flags.ts";
 import { certifyCommand, rotateCommand } from "../members/admin-commands.ts";
@@ -23,6 +24,7 @@ import { reclaimCommand, revokeCommand } from "../members/role-commands.ts";
 import type { RecoverFlags } from "../storage/recover.ts";
 import type { RejoinFlags } from "../storage/rejoin.ts";
 import type { ConfigFlags } from "./config.ts";
+import type { DownFlags } from "./down.ts";
 import type { InitFlags } from "./init.ts";
 import type { StartFlags } from "./start.ts";
 import type { StatusFlags } from "./status.ts";
@@ -89,16 +91,30 @@ export const upCommand: Command<Context> = buildCommand<UpFlags, [], Context>({
       nodes: { ...nodesFlag, brief: "Number of nodes of a new cluster (4)", optional: true },
       ...foundingFlags,
       gateway: { kind: "boolean", brief: "Run the HTTP gateway too", default: true },
+      detach: { kind: "boolean", brief: "Run in the background, and return when the cluster answers", optional: true },
     },
-    aliases: { n: "nodes" },
+    aliases: { n: "nodes", d: "detach" },
   },
   docs: {
     brief: "Run a cluster on this machine",
     customUsage: [
       { input: "-n 4", brief: "four nodes in ./juno-data, created if missing; Ctrl-C stops them" },
+      { input: "--detach", brief: "in the background; juno down stops them" },
       { input: "--dir /tmp/seven -n 7 --base-port 0", brief: "seven nodes elsewhere, on free ports" },
     ],
     fullDescription: "Starts a process for each node, shows their state, and restarts nodes that crash. Data is kept.",
+  },
+});
+
+export const downCommand: Command<Context> = buildCommand<DownFlags, [], Context>({
+  loader: async () => (await import("./down.ts")).down,
+  parameters: {
+    flags: { dir: dirFlag, timeout: { ...timeoutFlag, brief: "Seconds to wait for the end; 0 waits forever" } },
+  },
+  docs: {
+    brief: "Stop the cluster that up runs",
+    customUsage: [{ input: "", brief: "that of ./juno-data, in the background or in another terminal" }],
+    fullDescription: "Stops the nodes and the gateway in order, and returns when they have ended. Data is kept.",
   },
 });
 

@@ -3,8 +3,10 @@ import { existsSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import { up as runCluster } from "../../cluster/ops/launch/launcher.ts";
+import { lockForLauncher } from "../../cluster/ops/launch/launcher-lock.ts";
 import { type Obstacle, obstacleFor } from "../../cluster/ops/launch/preflight.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
+import { because } from "../../config/files/because.ts";
 import { type ClusterLayout, findCluster } from "../../config/files/cluster-layout.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { type NodeConfig, readNodeConfig } from "../../config/node-config.ts";
@@ -12,14 +14,15 @@ import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { adminsDefault, clientsDefault, type FoundingFlags, nodesDefault } from "./init.ts";
+import { upDetached } from "./up-detached.ts";
 import { engineOverrides, flawOfFlags } from "./up-flags.ts";
 import { findGateway } from "./up-gateway.ts";
 
 /** Without `nodes`, as many as the folder has, or 4 in a new one. */
-export type UpFlags = FoundingFlags & { readonly gateway: boolean };
+export type UpFlags = FoundingFlags & { readonly gateway: boolean; readonly detach?: boolean };
 
 export async function up(this: Context, flags: UpFlags): Promise<void> {
-  const { stdout, stderr } = this.process;
+  const { stderr } = this.process;
   const isNew = !existsSync(join(flags.dir, "genesis.json"));
   const { nodes: count = nodesDefault, clients = clientsDefault } = flags;
   const layout = isNew
@@ -48,11 +51,34 @@ export async function up(this: Context, flags: UpFlags): Promise<void> {
     return;
   }
   if (isNew) stderr.write(`Created a cluster of ${counted(nodes.length)} in ${dir}\n`);
+  const next = flags.detach ? "" : ` Next, in another terminal: ${commandLine("repl", "--dir", flags.dir)}`;
   stderr.write(
-    `Starting ${counted(nodes.length)} of ${dir}. Next, in another terminal: ${commandLine("repl", "--dir", flags.dir)}\n` +
-      "Each node's folder also keeps its log, in node.log.\n",
+    `Starting ${counted(nodes.length)} of ${dir}.${next}\nEach node's folder also keeps its log, in node.log.\n`,
   );
   const gateway = flags.gateway ? await findGateway(this, layout.value, configs.value) : undefined;
+  if (flags.detach) return upDetached(this, { dir: flags.dir, nodes: configs.value, gateway, env });
+  await runHere(this, layout.value, gateway, env);
+}
+
+async function runHere(
+  context: Context,
+  { dir, nodes }: ClusterLayout,
+  gateway: string | undefined,
+  env: NodeJS.ProcessEnv,
+): Promise<void> {
+  const { stdout, stderr } = context.process;
+  using held = new DisposableStack();
+  try {
+    if (held.use(lockForLauncher(dir)) === undefined)
+      return fail(
+        context,
+        exitCodes.failed,
+        `the cluster is already being started. To stop it: ${commandLine("down", "--dir", dir)}`,
+      );
+  } catch (error) {
+    // The nodes' folders may be writable although this one is not.
+    stderr.write(`warning: ${commandLine("down")} will not find this cluster: ${because(error, dir)}\n`);
+  }
   const signals = listenToStopSignals();
   const report = await runCluster({
     nodes,
@@ -64,7 +90,7 @@ export async function up(this: Context, flags: UpFlags): Promise<void> {
     stderr,
   });
   signals.dispose();
-  this.process.exitCode = report.exitCode;
+  context.process.exitCode = report.exitCode;
 }
 
 function readAll({ nodes }: ClusterLayout, env: NodeJS.ProcessEnv): Checked<NodeConfig[]> {
@@ -88,7 +114,7 @@ function explain(obstacle: Obstacle, dir: string, isNew: boolean): string {
     const which = obstacle.pid === undefined ? "" : ` (process ${obstacle.pid})`;
     return (
       `${obstacle.node} of ${dir} is already running${which}. To see its state: ${commandLine("status", "--dir", dir)}. ` +
-      "To restart it, first stop it with Ctrl-C where it was started"
+      `To stop it: ${commandLine("down", "--dir", dir)}`
     );
   }
   const wayOut = isNew ? `. To use free ports: ${commandLine("up", "--dir", dir, "--base-port", "0")}` : "";

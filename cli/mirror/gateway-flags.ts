@@ -69,7 +69,9 @@ function openAt(url: string, tokenFile: string | undefined, stop: AbortSignal | 
         const hint = /self.signed|unable to (verify|get)/.test(cause)
           ? "; name its authority's certificate by --ca"
           : "";
-        throw new Unavailable(`${url} is not available: ${hint === "" ? cause : cause.split(";")[0]}${hint}`);
+        throw new Unavailable(`${url} is not available: ${hint === "" ? cause : cause.split(";")[0]}${hint}`, {
+          cause: error,
+        });
       });
     };
     return { ok: true, value: { ...gateway, json } };

@@ -1,7 +1,7 @@
 /** `juno up` under npm, as people and service managers run it: it says what is in its way, and a signal to npm ends its nodes. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import test from "ava";
@@ -35,6 +35,28 @@ test("a second `juno up` names the first and ends; SIGTERM to npm ends all nodes
   npm.kill("SIGTERM");
   await once(npm, "close");
   t.true(await eventually("the end of the node", async () => !isAlive(pid) || undefined));
+});
+
+test("down stops an up in the background, and never signals the process in a stale file", async (t) => {
+  const folder = temporaryFolder();
+  t.teardown(folder.remove);
+  const dir = join(folder.path, "cluster");
+  let stop = (_: NodeJS.Signals): void => undefined;
+  let isListening = false;
+  const up = runJuno(["up", "-n", "1", "--threads", "1", "--dir", dir, "--base-port", "0", "--no-gateway"], {
+    onStart: (kill) => (stop = kill),
+    onOutput: (stdout) => (isListening = stdout.includes('"listening"')),
+  });
+  t.teardown(() => stop("SIGKILL"));
+  await eventually("the node", async () => isListening || undefined);
+  const pid = Number(readFileSync(join(dir, "node0", "data", "node.pid"), "utf8"));
+  t.like(await runJunoHere(["down", "--dir", dir]), { code: 0, stdout: "" });
+  t.false(isAlive(pid));
+  t.is((await up).code, 0);
+
+  writeFileSync(join(dir, "up.pid"), `${process.pid}\n`);
+  t.like(await runJunoHere(["down", "--dir", dir]), { code: 0, stderr: `The cluster of ${dir} is not running.\n` });
+  t.is((await runJunoHere(["down", "--dir", folder.path])).code, 2);
 });
 
 function isAlive(pid: number): boolean {

@@ -62,6 +62,7 @@ function plainView({ names, stdout, stderr, summaryMs, hold }: ViewOptions): Vie
   const lines = childLog(names, { pretty: false, colour: false });
   const onDrain = () => hold(false);
   stdout.on("drain", onDrain);
+  let hasStarted = false;
   let last = { roster: "", numbers: "", at: 0 };
   const log = (node: number | undefined, line: string) => {
     const { kind, text } = lines.show(node, line);
@@ -71,7 +72,8 @@ function plainView({ names, stdout, stderr, summaryMs, hold }: ViewOptions): Vie
   return {
     log,
     watch: (watched, ending) => {
-      const now = { ...summary(watched), at: performance.now() };
+      hasStarted ||= watched.some(({ status }) => status?.role === "leader");
+      const now = { ...summary(watched, hasStarted), at: performance.now() };
       const due = now.at - last.at >= summaryMs && now.numbers !== last.numbers;
       if (ending || (now.roster === last.roster && !due)) return;
       last = now;
@@ -81,8 +83,11 @@ function plainView({ names, stdout, stderr, summaryMs, hold }: ViewOptions): Vie
   };
 }
 
-/** Which nodes answer, whose changes are printed at once, and numbers, which always change. */
-function summary(watched: readonly Watched[]): { readonly roster: string; readonly numbers: string } {
+/** Which nodes answer, whose changes are printed at once, and numbers, which always change. Until the first election, it is normal to have no leader. */
+function summary(
+  watched: readonly Watched[],
+  hasStarted: boolean,
+): { readonly roster: string; readonly numbers: string } {
   const up = watched.flatMap(({ status }) => (status === undefined ? [] : [status]));
   const leaders = up.filter(({ role }) => role === "leader");
   // A former leader may not know that it was replaced: the newest term counts.
@@ -97,8 +102,9 @@ function summary(watched: readonly Watched[]): { readonly roster: string; readon
     ...watched.map(({ before, status }) => (status === undefined ? 0 : (throughput(before, status) ?? 0))),
   );
   const busy = watched.filter((node) => node.busy !== undefined).length;
+  const answering = `${up.length} of ${watched.length} nodes answer${busy === 0 ? "" : `, ${busy} busy`}`;
   return {
-    roster: `${up.length} of ${watched.length} nodes answer${busy === 0 ? "" : `, ${busy} busy`}, ${led}`,
+    roster: hasStarted ? `${answering}, ${led}` : `starting: ${answering} so far`,
     numbers: `, commit index ${commit}, ${rate.toFixed(0)} commands/s`,
   };
 }

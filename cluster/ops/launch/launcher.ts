@@ -120,7 +120,7 @@ function superviseProcess(options: UpOptions, view: View, index: number, { name,
 }
 
 /** The `juno` command of the same installation: compiled if this file is. */
-function junoEntry(): string {
+export function junoEntry(): string {
   return fileURLToPath(new URL(`../../../cli/juno${extname(import.meta.filename)}`, import.meta.url));
 }
 

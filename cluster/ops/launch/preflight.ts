@@ -35,7 +35,8 @@ export async function obstacleFor(nodes: readonly NodeConfig[]): Promise<Obstacl
   return undefined;
 }
 
-function isHeld(dataFolder: string): boolean {
+/** True while a node runs in this folder. */
+export function isHeld(dataFolder: string): boolean {
   const file = join(dataFolder, "node.lock");
   if (!existsSync(file)) return false;
   const lock = lockFile(file);

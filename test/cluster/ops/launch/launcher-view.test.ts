@@ -83,7 +83,7 @@ test("a line tells at once who is there and who leads; numbers alone wait their 
   shown.watch([one, two], false);
   shown.watch([one, two], true);
   t.deepEqual(printed(), [
-    "juno  | 0 of 2 nodes answer, no leader, commit index 0, 0 commands/s",
+    "juno  | starting: 0 of 2 nodes answer so far, commit index 0, 0 commands/s",
     "juno  | 2 of 2 nodes answer, leader node0, term 3, commit index 1300, 100 commands/s",
     "juno  | 2 of 2 nodes answer, leader node1, term 4, commit index 1200, 0 commands/s",
   ]);

@@ -1,0 +1,283 @@
+/** The verbs of `juno books`, with their flags and help texts. Each verb's code is loaded when it is called. */
+import { buildCommand, buildRouteMap, type RouteMap } from "@stricli/core";
+import { isDate } from "../../hopper/core/calendar.ts";
+import type { Context } from "../context.ts";
+import { clientFlags, gatewayFlags, outputFlag, pathOf, textOf, timeoutFlag, wholeNumberIn } from "../flags.ts";
+import { outputForms } from "../print-data.ts";
+import type { ImportFlags } from "./import-postings.ts";
+import { limits } from "./limits.ts";
+import type { BalancesFlags, ListFlags, StatementFlags } from "./read-books.ts";
+import type { BooksFlags } from "./session.ts";
+import { type Role, roles } from "./sheet/roles.ts";
+import type { AccountFlags, OpenFlags, PostFlags, ReverseFlags, WriteFlags } from "./write-books.ts";
+
+function dayOf(text: string): string {
+  const [year = 0, month = 0, day = 0] = /^([1-9]\d{3})-(\d\d)-(\d\d)$/.exec(text)?.slice(1).map(Number) ?? [];
+  if (year > 0 && isDate(year, month, day)) return text;
+  throw new RangeError("must be a day such as 2016-03-31");
+}
+
+function columnOf(text: string): Partial<Record<Role, string>> {
+  const [, role = "", title] = /^(\w+)=(.+)$/s.exec(text) ?? [];
+  if (roles.some((one) => one === role)) return { [role]: title };
+  throw new RangeError(`must be a meaning and a title, as in date=Booked; the meanings are ${roles.join(", ")}`);
+}
+
+function encodingOf(text: string): string {
+  try {
+    return new TextDecoder(text).encoding;
+  } catch {
+    throw new RangeError("must be an encoding such as utf-8, windows-1250 or shift_jis");
+  }
+}
+
+const optional = <Value>(parse: (text: string) => Value, placeholder: string, brief: string) =>
+  ({ kind: "parsed", parse, placeholder, brief, optional: true }) as const;
+const argument = (placeholder: string, brief: string, parse = textOf) => ({ brief, placeholder, parse });
+
+const book = argument("book", "The book's name");
+const connection = {
+  ...gatewayFlags,
+  ...clientFlags,
+  timeout: { ...timeoutFlag, brief: "Seconds to wait for each answer; 0 waits forever" },
+} as const;
+const common = {
+  keeper: optional(textOf, "name", "The book's keeper, if several have a book of this name"),
+  ...connection,
+};
+const sending = {
+  ...common,
+  viaGateway: { kind: "boolean", brief: "Let the gateway sign, in place of a client of this machine", optional: true },
+} as const;
+const writing = {
+  cosigner: {
+    ...optional(textOf, "name,...", "Members who sign too: the command is written to --out and not sent"),
+    variadic: ",",
+  },
+  out: optional(pathOf, "file", "With --cosigner: the file to write"),
+  ...sending,
+} as const;
+const posting = {
+  day: { kind: "parsed", parse: dayOf, placeholder: "day", brief: "The posting's day, such as 2016-03-31" },
+  memo: { kind: "parsed", parse: textOf, placeholder: "text", brief: "The posting's memo", default: "" },
+} as const;
+const reporting = {
+  output: {
+    ...outputFlag,
+    values: [...outputForms, "csv"],
+    brief: "table for people, csv for spreadsheets, json or ndjson for programs",
+  },
+  bom: { kind: "boolean", brief: "Start the CSV with a byte order mark, for Excel", default: false },
+  ...common,
+} as const;
+
+const open = buildCommand<OpenFlags, [string], Context>({
+  loader: async () => (await import("./write-books.ts")).openBook,
+  parameters: {
+    flags: {
+      currency: { kind: "parsed", parse: textOf, placeholder: "code", brief: "The book's currency, such as USD" },
+      decimals: optional(
+        wholeNumberIn(0, limits.decimals),
+        "count",
+        "Digits after the point; default: those of the currency",
+      ),
+      ...sending,
+      keeper: optional(textOf, "name,...", "The members of whom any one may keep the book; default: this client"),
+    },
+    positional: { kind: "tuple", parameters: [book] },
+  },
+  docs: {
+    brief: "Open a book",
+    customUsage: [
+      { input: "trade --currency USD", brief: "kept by this client" },
+      { input: "trade --currency EUR --keeper client0,gateway", brief: "programs can post through the gateway too" },
+    ],
+    fullDescription: "Opens a book with one currency. The cluster's first book also publishes the module std/books.",
+  },
+});
+
+const importing = buildCommand<ImportFlags, [string, string], Context>({
+  loader: async () => (await import("./import-postings.ts")).importPostings,
+  parameters: {
+    flags: {
+      check: { kind: "boolean", brief: "Only check the file, and send nothing", default: false },
+      column: {
+        ...optional(columnOf, "meaning=title", "Names a column by its title or number, as in date=Booked"),
+        variadic: true,
+      },
+      dates: {
+        kind: "enum",
+        values: ["dmy", "mdy", "ymd", "serial"],
+        brief: "How dates are written, if the file leaves that open",
+        optional: true,
+      },
+      decimal: {
+        kind: "enum",
+        values: ["point", "comma"],
+        brief: "The decimal mark, if the file leaves that open",
+        optional: true,
+      },
+      encoding: optional(encodingOf, "name", "The file's encoding, unless it is UTF-8, UTF-16 or Windows-1252"),
+      numberRows: optional(textOf, "prefix", "For payments without references: use this prefix and each row's number"),
+      keepReferences: {
+        kind: "boolean",
+        brief: "Accept references that look like reformatted numbers, such as 1.001",
+        optional: true,
+      },
+      refused: optional(pathOf, "file", "A new file for refused postings; default: NAME.refused.csv next to the file"),
+      ...sending,
+    },
+    positional: {
+      kind: "tuple",
+      parameters: [book, argument("file", "A CSV file, or - for the standard input", pathOf)],
+    },
+  },
+  docs: {
+    brief: "Import postings from a CSV file",
+    customUsage: [
+      { input: "trade postings.csv", brief: "with the columns reference, date, account, amount and memo" },
+      { input: "trade payments.csv --column from=Payer --column to=Payee", brief: "with a row for each payment" },
+    ],
+    fullDescription:
+      "Checks the whole file before it sends anything. A reference takes effect once, so an interrupted import can simply be run again.\n" +
+      `The meanings of columns are ${roles.join(", ")}.\n` +
+      "Exits with 1 if the ledger refuses postings, with 2 if the file has mistakes, and with 4 if the cluster does not answer.",
+  },
+});
+
+const balances = buildCommand<BalancesFlags, [string], Context>({
+  loader: async () => (await import("./read-books.ts")).balances,
+  parameters: {
+    flags: {
+      at: optional(dayOf, "day", "The balances at the end of this day"),
+      depth: optional(
+        wholeNumberIn(1, 200),
+        "count",
+        "Add up accounts whose names share this many parts between colons",
+      ),
+      search: optional(textOf, "text", "Only accounts whose names contain this text"),
+      ...reporting,
+    },
+    aliases: { o: "output" },
+    positional: { kind: "tuple", parameters: [book] },
+  },
+  docs: {
+    brief: "Print the balances of a book's accounts",
+    customUsage: [{ input: "trade --at 2016-12-31 --depth 2 -o csv", brief: "a year's end, for a spreadsheet" }],
+    fullDescription: "Prints each account's balance, all as of one log index. Debits are positive.",
+  },
+});
+
+const statement = buildCommand<StatementFlags, [string, string], Context>({
+  loader: async () => (await import("./read-books.ts")).statement,
+  parameters: {
+    flags: {
+      month: optional(textOf, "month", "One month, such as 2016-03"),
+      from: optional(dayOf, "day", "The first day"),
+      to: optional(dayOf, "day", "The last day"),
+      ...reporting,
+    },
+    aliases: { o: "output" },
+    positional: { kind: "tuple", parameters: [book, argument("account", "The account's whole name")] },
+  },
+  docs: {
+    brief: "Print the statement of an account",
+    customUsage: [{ input: "trade Assets:Bank --month 2016-03 -o csv", brief: "one month, for a spreadsheet" }],
+    fullDescription:
+      "Prints the opening balance, each line with its running balance, and the closing balance, all as of one log index.",
+  },
+});
+
+const reference = argument("reference", "The posting's reference");
+
+const receipt = buildCommand<BooksFlags, [string, string], Context>({
+  loader: async () => (await import("./read-books.ts")).receipt,
+  parameters: { flags: common, positional: { kind: "tuple", parameters: [book, reference] } },
+  docs: {
+    brief: "Print the receipt of a posting",
+    customUsage: [{ input: "trade INV-17 > posting.json", brief: "anyone can check it offline with juno verify" }],
+  },
+});
+
+const post = buildCommand<PostFlags, string[], Context>({
+  loader: async () => (await import("./write-books.ts")).post,
+  parameters: {
+    flags: { ...posting, ...writing },
+    positional: {
+      kind: "array",
+      minimum: 4,
+      parameter: argument("word", "The book, the reference, and two or more legs as ACCOUNT=AMOUNT"),
+    },
+  },
+  docs: {
+    brief: "Enter one posting",
+    customUsage: [
+      { input: "trade INV-17 Assets:Bank=12.50 Income:Sales=-12.50 --day 2016-03-31 --memo Tea", brief: "a sale" },
+    ],
+    fullDescription: "Debits are positive, and the legs add up to 0. The owner of each credited account has to sign.",
+  },
+});
+
+const reverse = buildCommand<ReverseFlags, [string, string], Context>({
+  loader: async () => (await import("./write-books.ts")).reverse,
+  parameters: {
+    flags: {
+      ...posting,
+      as: optional(textOf, "reference", "The new posting's reference; default: REFERENCE-reversal"),
+      ...writing,
+    },
+    positional: { kind: "tuple", parameters: [book, reference] },
+  },
+  docs: {
+    brief: "Cancel a posting by its opposite",
+    customUsage: [{ input: "trade INV-17 --day 2016-04-01", brief: "both postings stay in the book" }],
+  },
+});
+
+const account = buildCommand<AccountFlags, [string, string], Context>({
+  loader: async () => (await import("./write-books.ts")).setAccount,
+  parameters: {
+    flags: {
+      owner: optional(textOf, "name,...", "The members of whom any one may credit the account"),
+      floor: optional(textOf, "amount", "The lowest balance that is allowed, or none"),
+      ...writing,
+    },
+    positional: { kind: "tuple", parameters: [book, argument("account", "The account's whole name")] },
+  },
+  docs: {
+    brief: "Give an account an owner or a floor",
+    customUsage: [
+      { input: "trade Assets:Cash --floor 0", brief: "it can never be overdrawn" },
+      {
+        input: "trade South --owner south-client --floor=-500 --cosigner south-client --out south.json",
+        brief: "another organisation's account",
+      },
+    ],
+    fullDescription: "Creates or changes an account. The keeper signs, and so do the account's old and new owner.",
+  },
+});
+
+const close = buildCommand<WriteFlags, [string, string], Context>({
+  loader: async () => (await import("./write-books.ts")).close,
+  parameters: {
+    flags: writing,
+    positional: { kind: "tuple", parameters: [book, argument("day", "The period's last day", dayOf)] },
+  },
+  docs: {
+    brief: "Refuse all further postings up to a day",
+    customUsage: [{ input: "trade 2016-12-31", brief: "this cannot be undone" }],
+  },
+});
+
+const list = buildCommand<ListFlags, [], Context>({
+  loader: async () => (await import("./read-books.ts")).listBooks,
+  parameters: { flags: { output: outputFlag, ...connection }, aliases: { o: "output" } },
+  docs: { brief: "List the cluster's books", customUsage: [{ input: "", brief: "with their keepers and currencies" }] },
+});
+
+const routes = { open, import: importing, balances, statement, receipt, post, reverse, account, close, list };
+
+export const booksRoutes: RouteMap<Context> = buildRouteMap<keyof typeof routes, Context>({
+  routes,
+  docs: { brief: "Keep double-entry books: import postings, print statements and receipts" },
+});

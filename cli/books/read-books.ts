@@ -1,0 +1,161 @@
+/** `juno books list`, `balances`, `statement` and `receipt`. */
+import { once } from "node:events";
+import { commandLine } from "../../config/juno-command.ts";
+import { balancesCsv, statementCsv } from "../../gateway/books-csv.ts";
+import { statementPages } from "../../sdk/books.ts";
+import { readAmount, showAmount } from "../../sdk/decimals.ts";
+import { GatewayError } from "../../sdk/errors.ts";
+import type { Balances, Book, Statement } from "../../sdk/types.ts";
+import type { Context } from "../context.ts";
+import { openSpool } from "../mirror/spool.ts";
+import { type OutputForm, renderItems, visible } from "../print-data.ts";
+import { printReceipt } from "../storage/receipt.ts";
+import { type BooksFlags, findBook, nameOfPrincipal, type Session, withSession } from "./session.ts";
+import { Stop } from "./stop.ts";
+import { layoutOf, showRows, showTable, widen } from "./text-table.ts";
+
+export type ListFlags = Omit<BooksFlags, "keeper"> & { readonly output: OutputForm };
+type ReportFlags = BooksFlags & { readonly output: OutputForm | "csv"; readonly bom: boolean };
+export type BalancesFlags = ReportFlags & { readonly at?: string; readonly depth?: number; readonly search?: string };
+export type StatementFlags = ReportFlags & { readonly month?: string; readonly from?: string; readonly to?: string };
+
+export function listBooks(this: Context, flags: ListFlags): Promise<void> {
+  return withSession(this, flags, async (session) => {
+    const { books } = await session.books.list();
+    const rowOf = ({ name, keeper, code, closed, decimals, accounts }: Book): string[] => [
+      name,
+      nameOfPrincipal(session, keeper),
+      code,
+      closed ?? "",
+      String(decimals),
+      String(accounts),
+    ];
+    const titles = ["book", "keeper", "currency", "closed up to", "decimals", "accounts"];
+    this.process.stdout.write(
+      renderItems(flags.output, books, () => showTable([titles, ...books.map(rowOf)], 2).trimEnd()),
+    );
+    if (books.length === 0)
+      this.process.stderr.write(
+        `There is no book yet. To open one: ${commandLine("books", "open", "NAME", "--currency", "USD")}\n`,
+      );
+  });
+}
+
+export function balances(this: Context, flags: BalancesFlags, name: string): Promise<void> {
+  return withSession(this, flags, async (session) => {
+    const { at, depth, search, output, bom } = flags;
+    const { keeper } = await findBook(session, name);
+    const found = await session.books.balances(name, { keeper, at, depth, search });
+    const forms = {
+      csv: () => balancesCsv(found.balances, bom),
+      json: () => `${JSON.stringify(found, undefined, 2)}\n`,
+      ndjson: () => found.balances.map((one) => `${JSON.stringify(one)}\n`).join(""),
+      table: () => balancesTable(session, found),
+    };
+    this.process.stdout.write(forms[output]());
+  });
+}
+
+function headingOf(session: Session, what: string, { book, index }: Pick<Balances, "book" | "index">): string {
+  const keeper = nameOfPrincipal(session, book.keeper);
+  return `${visible(what)}\n${visible(`Book "${book.name}" of ${keeper}, in ${book.code}, as of log index ${index}`)}\n\n`;
+}
+
+/** Owners and floors appear only in a book that has some. */
+function balancesTable(session: Session, found: Balances): string {
+  const { book, at, balances: rows } = found;
+  const total = rows.reduce((sum, { balance }) => sum + (readAmount(balance, book.decimals) ?? 0n), 0n);
+  const ownerOf = ({ owner = book.keeper }: (typeof rows)[number]): string => nameOfPrincipal(session, owner);
+  const keeper = nameOfPrincipal(session, book.keeper);
+  const isShared = rows.some((row) => row.floor !== undefined || ownerOf(row) !== keeper);
+  const lines = [
+    ["account", "owner", "floor", "balance"],
+    ...rows.map((row) => [row.account, ownerOf(row), row.floor ?? "", row.balance]),
+    ["Total", "", "", showAmount(total, book.decimals)],
+  ];
+  const table = isShared
+    ? showTable(lines, 2)
+    : showTable(
+        lines.map((line) => line.toSpliced(1, 2)),
+        1,
+      );
+  return headingOf(session, at === null ? "Balances" : `Balances at the end of ${at}`, found) + table;
+}
+
+/** Prints nothing before it has all pages, so that half a statement cannot pass for a whole one. */
+export function statement(this: Context, flags: StatementFlags, name: string, given: string): Promise<void> {
+  return withSession(this, flags, async (session) => {
+    const { month, from, to } = flags;
+    const book = await findBook(session, name);
+    const account = given.normalize("NFC");
+    using spool = openSpool<Statement>();
+    try {
+      for await (const page of statementPages(session.gateway, name, account, { keeper: book.keeper, month, from, to }))
+        spool.add(page);
+    } catch (error) {
+      if (!(error instanceof GatewayError && error.code === "not-found")) throw error;
+      throw new Stop(visible(`${error.message}${await similarAccounts(session, book, account)}`));
+    }
+    const { stdout } = this.process;
+    for (const text of statementPieces(session, flags, spool.values)) {
+      stdout.write(text);
+      if (stdout.writableNeedDrain) await once(stdout, "drain");
+    }
+  });
+}
+
+async function similarAccounts({ books }: Session, { name, keeper }: Book, account: string): Promise<string> {
+  const similar = (await books.balances(name, { keeper, search: account })).balances.map((one) => one.account);
+  if (similar.length === 0) return `. To see its accounts: ${commandLine("books", "balances", name)}`;
+  return `; it has ${similar.slice(0, 10).join(", ")}${similar.length > 10 ? ", …" : ""}`;
+}
+
+function* statementPieces(
+  session: Session,
+  { output, bom }: StatementFlags,
+  pages: () => Iterable<Statement>,
+): Generator<string> {
+  const layout = layoutOf(3);
+  let isFirst = true;
+  for (const page of output === "table" ? pages() : []) widen(layout, statementRows(page, true));
+  for (const page of pages()) {
+    const { lines, next, ...head } = page;
+    const items = lines.map((line) => JSON.stringify(line));
+    if (output === "csv") yield statementCsv(page, isFirst, bom);
+    else if (output === "ndjson") yield items.map((item) => `${item}\n`).join("");
+    else if (output === "json")
+      yield `${isFirst ? `${JSON.stringify(head).slice(0, -1)},"lines":[` : ","}\n${items.join(",\n")}${next === null ? "\n]}\n" : ""}`;
+    else {
+      const period = `${page.from === null ? "" : ` from ${page.from}`}${page.to === null ? "" : ` to ${page.to}`}`;
+      if (isFirst) yield headingOf(session, `Statement of ${page.account}${period}`, page);
+      yield showRows(layout, statementRows(page, isFirst));
+    }
+    isFirst = false;
+  }
+}
+
+function statementRows({ lines, from, to, opening, closing, next }: Statement, isFirst: boolean): string[][] {
+  const titles = ["day", "reference", "memo", "other accounts", "index", "amount", "balance"];
+  return [
+    ...(isFirst ? [titles, [from ?? "", "", "Opening balance", "", "", "", opening]] : []),
+    ...lines.map(({ day, ref, memo, others, index, amount, balance }) => [
+      day,
+      ref,
+      memo,
+      others.join(", "),
+      String(index),
+      amount,
+      balance,
+    ]),
+    ...(next === null ? [[to ?? "", "", "Closing balance", "", "", "", closing]] : []),
+  ];
+}
+
+export function receipt(this: Context, flags: BooksFlags, name: string, ref: string): Promise<void> {
+  return withSession(this, flags, async (session) => {
+    const { keeper } = await findBook(session, name);
+    const { index, isReversed } = await session.books.posting(name, ref.normalize("NFC"), { keeper });
+    if (isReversed) this.process.stderr.write("This posting was reversed later, which its receipt does not show.\n");
+    await printReceipt(this, session.gateway, index);
+  });
+}
