@@ -2,7 +2,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import fc from "fast-check";
 import { limits } from "../../cli/books/limits.ts";
 import { currencyOf, readDecimal } from "../../cli/books/sheet/amounts.ts";
 import { checkFile, type FileOptions } from "../../cli/books/sheet/check-file.ts";
@@ -12,6 +11,7 @@ import { openStaging } from "../../cli/books/sheet/staging.ts";
 import { Stop } from "../../cli/books/stop.ts";
 import { showAmount } from "../../sdk/decimals.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
+import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 
 /** The postings, or the message. */

@@ -1,7 +1,6 @@
 /** The outcome tree against the recursive definitions of RFC 9162, and the applier's part of it against the whole. */
 import { setTimeout } from "node:timers/promises";
 import test from "ava";
-import fc from "fast-check";
 import { isRunning } from "../../actors/applier/leaf-queue.ts";
 import {
   addLeaf,
@@ -16,6 +15,7 @@ import { recentLeaves } from "../../actors/applier/tree-nodes.ts";
 import { startHasher } from "../../cluster/threads/start-hasher.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { type NodeAt, outcomeLeaf, pathAt, rootAt, rootOfPath } from "../../wire/outcome-tree.ts";
+import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
 
 const joined = (...parts: Uint8Array[]) => sha256(Buffer.concat(parts));
