@@ -1,4 +1,4 @@
-/** Reads a command's outcome from the bytes that validators sign. Source: docs/clients/other-languages.md. */
+/** Reads a command's outcome from the bytes that validators sign. Source: docs/reference/outcomes.md. */
 import { createSource } from "../state-machine/canonical-bytes.ts";
 import { takeOutcome } from "../state-machine/outcome-bytes.ts";
 import type { Change } from "./types.ts";

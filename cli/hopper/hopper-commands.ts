@@ -204,7 +204,7 @@ const lspCommand: Command<Context> = buildCommand<LspFlags, [], Context>({
   docs: {
     brief: "Serve an editor: errors, types, definitions and formatting",
     customUsage: [{ input: "--stdio", brief: "the command for an editor to start" }],
-    fullDescription: "Speaks the Language Server Protocol on stdin and stdout. docs/hopper/editors.md has the setup.",
+    fullDescription: "Speaks the Language Server Protocol on stdin and stdout. docs/hopper/tools.md has the setup.",
   },
 });
 

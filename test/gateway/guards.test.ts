@@ -82,7 +82,7 @@ test("HTTP by its standards: HEAD, OPTIONS, Allow, absolute targets, and names i
 
 test("the page lists every error code, and the SDK's types are those of the schemas", (t) => {
   const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
-  const listed = read("docs/clients/http-errors.md").match(/^\| \d+ \| `.*?`/gm) ?? [];
+  const listed = read("docs/reference/http.md").match(/^\| \d+ \| `.*?`/gm) ?? [];
   t.deepEqual(
     [...listed],
     problemCodes.map((code) => `| ${problem(code, "").status} | \`${code}\``),

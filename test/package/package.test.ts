@@ -195,7 +195,7 @@ withNginx("serves the console behind nginx, with TLS and a token, under a path",
   // The shop has no token.
   await stopAll({ ...reader, running: reader.running.splice(1) });
 
-  const recipe = (language: string) => blocksOf(join(own, "docs/operating/reverse-proxy.md"), language).join("");
+  const recipe = (language: string) => blocksOf(join(own, "docs/operating/deploying.md"), language).join("");
   const token = "0123456789abcdef".repeat(4);
   writeFileSync(
     config,

@@ -457,13 +457,13 @@ test("words that are looked for are found", (t) => {
  * are refused; and files that split bytes, search in lists, or calculate with bigints or days, where shifts and remainders are exact.
  */
 const allowed: Readonly<Record<string, RegExp>> = {
-  "generated code": /run\/function-of-text\.ts$/,
+  "generated code": /run\/compiler\/function-of-text\.ts$/,
   // Only Node's two copies of bytes, which caches.test.ts compares with loops.
-  "the process": /run\/byte-strings\.ts$/,
+  "the process": /run\/codec\/byte-strings\.ts$/,
   // Only messages of Juno's own errors, of a refused state, and of tests.
-  "messages of the platform": /run\/(?:decode|state-bytes|run-tests)\.ts$/,
+  "messages of the platform": /run\/(?:codec\/decode|tables\/state-bytes|run-tests)\.ts$/,
   "shifts and remainders":
-    /(?:run\/(?:canonical|date-primitives|dictionary|heads|integer|journal|key-hash|packed|page-marks|read-scalars|utf8)|core\/cbor|check\/literal|state-machine\/(?:canonical-bytes|utf8|demo\/(?:direct-transfer|rational|show|show-double)))\.ts$/,
+    /(?:run\/\w+\/(?:canonical|date-primitives|dictionary|heads|integer|journal|key-hash|packed|page-marks|read-scalars|utf8)|core\/cbor|check\/literal|state-machine\/(?:canonical-bytes|utf8|demo\/(?:direct-transfer|rational|show|show-double)))\.ts$/,
 };
 
 for (const [what, words] of Object.entries(unreachable)) {

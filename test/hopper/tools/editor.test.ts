@@ -1,4 +1,4 @@
-/** `juno hopper lsp` with Neovim's client, set up as docs/hopper/editors.md says. */
+/** `juno hopper lsp` with Neovim's client, set up as docs/hopper/tools.md says. */
 import { execFile, spawn, spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -29,7 +29,7 @@ withNeovim("an editor gets errors, types, definitions and formatting (needs nvim
   t.timeout(180_000);
   const { path, remove } = temporaryFolder();
   t.teardown(remove);
-  const setup = /```lua\n([^`]*)/.exec(readFileSync(join(root, "docs/hopper/editors.md"), "utf8"))?.[1] ?? "";
+  const setup = /```lua\n([^`]*)/.exec(readFileSync(join(root, "docs/hopper/tools.md"), "utf8"))?.[1] ?? "";
   const juno = JSON.stringify([process.execPath, join(root, "cli/juno.ts")]).slice(1, -1);
   const files = { "init.lua": setup.replace('"juno"', juno), "shop.hop": shop, "sums.hop": sums };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(path, name), text);
