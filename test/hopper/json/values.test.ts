@@ -112,8 +112,9 @@ test("faults, principals and functions are read; the demo's accounts are no rows
   const { value } = typed(encoded("who", { p: role }));
   t.like(value, [role, role]);
   t.regex(JSON.stringify(value), /\{"\$fn":"<fn .*>"\}\]$/);
+  ledger.send("validator", { kind: "clock", time: 1_800_000_000_000 });
   t.like(typedAnswer({ ok: true, text: ledger.ask("a/b\nPublished(now, self)") }), {
-    value: { $: "Published", at: "0" },
+    value: { $: "Published", at: "1800000000000" },
   });
   t.deepEqual(typed("CreateAccount a/b.memos[1]"), {});
 });
