@@ -31,6 +31,7 @@ import { foundRoutes } from "./cluster/found-commands.ts";
 import type { Context } from "./context.ts";
 import { mirrorCommand, newCommand } from "./contract/application-commands.ts";
 import { contractRoutes } from "./contract/contract-commands.ts";
+import { dealRoutes } from "./deal/deal-commands.ts";
 import { exitCodes } from "./exit-codes.ts";
 import { gatewayRoutes } from "./gateway/gateway-commands.ts";
 import { hopperRoutes } from "./hopper/hopper-commands.ts";
@@ -63,6 +64,7 @@ const routes = buildRouteMap<
   | "send"
   | "contract"
   | "books"
+  | "deal"
   | "hopper"
   | "new"
   | "mirror"
@@ -102,6 +104,7 @@ const routes = buildRouteMap<
     send: sendCommand,
     contract: contractRoutes,
     books: booksRoutes,
+    deal: dealRoutes,
     hopper: hopperRoutes,
     new: newCommand,
     mirror: mirrorCommand,

@@ -1,5 +1,6 @@
 /** The gateway's configuration: where it answers HTTP, whose key it signs with, and where the nodes report their health. */
 import { hash } from "node:crypto";
+import { dirname, join } from "node:path";
 import type { Checked } from "../wire/types.ts";
 import { unreadable } from "./files/because.ts";
 import { readTextFile } from "./files/text-file.ts";
@@ -61,10 +62,15 @@ export function tokenHash(token: string): string {
   return hash("sha256", token);
 }
 
+/** The folder with the cards of a gateway's private deals. They belong to its client, whose config.toml this is. */
+export function dealFolderOf(clientConfig: string): string {
+  return join(dirname(clientConfig), "deals");
+}
+
 export function flawOfScope(scope: string): string | undefined {
-  return /^(read|relay|publish|policy|demo|call:\w+(\/\w+)*(\.\w+)?)$/.test(scope)
+  return /^(read|relay|publish|policy|demo|deal-(read|write|pay|disclose|erase)|call:\w+(\/\w+)*(\.\w+)?)$/.test(scope)
     ? undefined
-    : "a scope is read, relay, publish, policy, demo, call:MODULE or call:MODULE.COMMAND";
+    : "a scope is read, relay, publish, policy, demo, call:MODULE or call:MODULE.COMMAND; for deals deal-read, deal-write, deal-pay, deal-disclose or deal-erase";
 }
 
 const rate: Setting<number> = {

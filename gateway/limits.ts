@@ -35,6 +35,11 @@ export const providerSkewSeconds = 60;
 /** How often the files of the certificate for https are checked. */
 export const certificateLookMs = 1_000;
 
+/** The body of a request for a step of a private deal, whose documents are in base64. */
+export const dealBodyBytesMax: number = 12 * 1024 * 1024;
+/** How often a gateway without deals looks whether `juno deal card` has made its card. */
+export const cardLookMs = 1_000;
+
 /** The largest `wait`, in seconds. */
 export const waitMax = 60;
 export const waitDefault = 10;

@@ -36,6 +36,7 @@ import { closeGuests, createGuests, type Guests, guestsConfig } from "./commands
 import { recoverCommands } from "./commands/keyed-commands.ts";
 import { closeKeys, forgetOwners, type Keys, openKeys } from "./commands/keys.ts";
 import { resultProver } from "./commands/receipts.ts";
+import { type DealsLink, linkDeals } from "./deals-link.ts";
 import type { Access } from "./http/access-log.ts";
 import { watchHttpsCertificate } from "./http/https-certificate.ts";
 import { openapiRoute } from "./http/openapi.ts";
@@ -51,6 +52,7 @@ import { type ReplicaLink, startReplicaThread } from "./replica/replica-link.ts"
 import { clusterRoutes } from "./routes/cluster-routes.ts";
 import { commandRoutes } from "./routes/command-routes.ts";
 import { consoleRoutes } from "./routes/console-routes.ts";
+import { dealRoutes } from "./routes/deal-routes.ts";
 import { floodRoutes } from "./routes/flood-routes.ts";
 import { memberRoutes } from "./routes/member-routes.ts";
 import { oldRoutes } from "./routes/old-routes.ts";
@@ -188,14 +190,24 @@ async function startOnce(
     onSettled: ({ latencyMs }) => observe(metrics.commands, latencyMs),
   });
   recoverCommands(commands);
+  const warn = (text: string): void => onNote("warn", text);
+  const deals = linkDeals({
+    ...config.gateway,
+    identity: files.value.identity,
+    commands,
+    replica: replica.value,
+    warn,
+  });
+  opened.defer(deals.close);
   const server: { current?: HttpServer } = {};
   const streams = () => server.current?.streams() ?? 0;
-  const https = opened.use(config.tls && watchHttpsCertificate(config.tls, (text) => onNote("warn", text)));
+  const https = opened.use(config.tls && watchHttpsCertificate(config.tls, warn));
   const routes = routesOf({
     config,
     files: files.value,
     commands,
     guests,
+    deals,
     replica: replica.value,
     metrics,
     streams,
@@ -204,7 +216,7 @@ async function startOnce(
   try {
     server.current = await serve({
       ...placeOf(config),
-      identify: (headers) => identify(callers, files.value.token, headers),
+      identify: async (headers) => deals.identify(headers) ?? identify(callers, files.value.token, headers),
       onAccess: (access) => void ((config.gateway.accessLog ?? hasNames(callers)) && onAccess?.(access)),
       routes: [...routes, ...replica.value.routes, openapiRoute(routes, replica.value.describe, junoVersion())],
       onAnswered: ({ route, status, ms }) => countRequest(metrics, route, status, ms),
@@ -290,6 +302,7 @@ type Parts = {
   readonly files: Files;
   readonly commands: Commands;
   readonly guests: Guests;
+  readonly deals: DealsLink;
   readonly replica: ReplicaLink;
   readonly metrics: Metrics;
   /** Number of open streams. */
@@ -303,6 +316,7 @@ function routesOf({
   files,
   commands,
   guests,
+  deals,
   replica,
   metrics,
   streams,
@@ -339,6 +353,7 @@ function routesOf({
       client: client.status,
     }),
     ...memberRoutes(replica),
+    ...dealRoutes(deals, refusal),
     ...consoleRoutes(),
     ...probeRoutes({
       checks: () => [

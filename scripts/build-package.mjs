@@ -46,6 +46,7 @@ const others = [
   join("cluster", "ops", "dashboards"),
   join("bench", "bounds.json"),
   join("bench", "harness", "accounts.hop"),
+  join("bench", "harness", "orders.hop"),
 ];
 for (const file of [...data.map((one) => join("hopper", one)), ...others]) {
   cpSync(file, join("dist", file), { recursive: true });

@@ -2,6 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { z } from "zod";
 import { jsonSchemaOf } from "../gateway/http/check-request.ts";
+import * as dealSchemas from "../gateway/http/deal-schemas.ts";
 import * as schemas from "../gateway/http/schemas.ts";
 
 type Schema = z.core.JSONSchema.JSONSchema;
@@ -14,7 +15,9 @@ const imported: Readonly<Record<string, readonly string[]>> = {
 
 /** The file before formatting. */
 export function apiTypes(): string {
-  const exported = Object.values<unknown>(schemas).filter((one) => one instanceof z.ZodType);
+  const exported = [schemas, dealSchemas]
+    .flatMap((file) => Object.values<unknown>(file))
+    .filter((one) => one instanceof z.ZodType);
   const foreign = Object.values(imported).flat();
   const named = Object.entries(jsonSchemaOf(z.union(exported)).$defs ?? {}).filter(([name]) => !foreign.includes(name));
   return [

@@ -2,11 +2,13 @@
 
 export function base64Of(bytes: Uint8Array): string {
   let text = "";
-  for (const byte of bytes) text += String.fromCharCode(byte);
+  // In pieces: a document of megabytes would take seconds byte by byte, and overflow the stack at once.
+  for (let at = 0; at < bytes.length; at += 4096) text += String.fromCharCode(...bytes.subarray(at, at + 4096));
   return btoa(text);
 }
 
 /** Throws if the text is not base64. */
 export function bytesOfBase64(text: string): Uint8Array {
-  return Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0));
+  const decoded = atob(text);
+  return new Uint8Array(decoded.length).map((_, at) => decoded.charCodeAt(at));
 }

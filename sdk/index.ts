@@ -19,9 +19,11 @@ export {
   type StatementOptions,
 } from "./books.ts";
 export { checkAnswers } from "./check-answers.ts";
+export { checkDisclosure, type Disclosed, type DisclosedStep, type Disclosure } from "./check-disclosure.ts";
 export { checkProof, nameOfClient, type Proof, type Proven } from "./check-proof.ts";
 export { checkReceipt, type EntryReceipt, type Receipt, type Verified } from "./check-receipt.ts";
 export type { Contract, Principal, TypedContract, TypedEvent } from "./contract.ts";
+export type { Attachment, Deal, Deals } from "./deals.ts";
 export { GatewayError, Refused, StillPending } from "./errors.ts";
 export type { EntryFilter, EventOptions } from "./events.ts";
 export type { GenesisFile } from "./genesis.ts";
@@ -38,4 +40,16 @@ export type { SendOptions } from "./send.ts";
 export { type Signer, signerOf } from "./sign.ts";
 export { addSignature, principalOf, readSignedCall, signCall } from "./sign-call.ts";
 export type { Trust } from "./trust.ts";
-export type { Account, Balances, Book, Change, Entry, FoundPosting, QueryResult, Result, Statement } from "./types.ts";
+export type {
+  Account,
+  Balances,
+  Book,
+  Change,
+  DealState,
+  DealStep,
+  Entry,
+  FoundPosting,
+  QueryResult,
+  Result,
+  Statement,
+} from "./types.ts";

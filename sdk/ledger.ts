@@ -7,6 +7,7 @@ import { checkCommand, checkOptions, queryNames, readChecked, type Warned, warne
 import type { Proof } from "./check-proof.ts";
 import type { EntryReceipt } from "./check-receipt.ts";
 import { type Contract, type ContractTypes, type TypedContract, typedContract } from "./contract.ts";
+import { type Deals, dealsOf } from "./deals.ts";
 import { Refused, StillPending } from "./errors.ts";
 import { type EntryFilter, type EventOptions, eventsOf, queryOf } from "./events.ts";
 import type { GenesisFile } from "./genesis.ts";
@@ -69,6 +70,8 @@ export type HttpLedger = Warned & {
   readonly contract: <Types extends ContractTypes>(module: Contract<Types>) => TypedContract<Types>;
   /** Balances, statements and postings of `std/books`. */
   readonly books: Books;
+  /** Private deals. The gateway signs their steps, also for a ledger with a `signer`. */
+  readonly deals: Deals;
   /** The demo's accounts, the first 256 by name. */
   readonly accounts: () => Promise<Account[]>;
   /** Every committed entry from an index on, without end, across interruptions. */
@@ -141,6 +144,7 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
         module,
       ),
     books: booksOf(gateway),
+    deals: dealsOf(gateway),
     accounts: async () => (await json<{ accounts: Account[] }>("/v1/accounts")).accounts,
     events: (options) => readChecked(options, eventNames, (known) => eventsOf(gateway, known)),
     entries: async (from, limit, filter = {}) => {

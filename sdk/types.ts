@@ -269,6 +269,7 @@ export type Problem = {
     | "not-found"
     | "method"
     | "key-reused"
+    | "stale"
     | "gone"
     | "too-large"
     | "refused"
@@ -279,7 +280,8 @@ export type Problem = {
     | "full"
     | "read-only"
     | "behind"
-    | "no-provider";
+    | "no-provider"
+    | "no-partner";
   /** On the routes of commands. */
   readonly effect?: Effect;
   /** With `refused`. */
@@ -365,4 +367,131 @@ export type StatementLine = {
   readonly amount: string;
   /** The account's balance after this line. */
   readonly balance: string;
+};
+
+/** The party that this gateway is. */
+export type DealCard = {
+  readonly name: string | null;
+  readonly principal: string;
+  readonly partners: readonly DealParty[];
+  /** Those that it allows. */
+  readonly contracts: readonly {
+    readonly path: string;
+    readonly hash: string;
+  }[];
+  /** Why partners cannot reach it. */
+  readonly failure?: string;
+};
+
+/** A party of a deal. Contracts know it by its principal. */
+export type DealParty = {
+  /** Null if this gateway has no card of it. */
+  readonly name: string | null;
+  readonly principal: string;
+};
+
+/** The items that a disclosure shows. */
+export type DealChoice = {
+  readonly step?: number;
+  /** Of the step's documents to show. */
+  readonly seals?: readonly string[];
+  /** Shows the step's call and outcome, or the contract of step 0. */
+  readonly call?: boolean;
+  /** In place of the others: shows the contract, and all calls and stored documents. */
+  readonly all?: boolean;
+};
+
+/** An item that this gateway has erased. */
+export type DealErasure = {
+  readonly deal: string;
+  readonly seal: string;
+  /** The ledger has the declaration. Otherwise the gateway goes on trying. */
+  readonly declared: boolean;
+  /** Why it does not have it yet. */
+  readonly reason?: string;
+};
+
+/** Deals in the order of their last changes. */
+export type DealPage = {
+  readonly deals: readonly DealState[];
+  /** The next request's `after`; null if this page is empty. */
+  readonly next: number | null;
+};
+
+/** A private deal. */
+export type DealState = {
+  readonly id: string;
+  readonly parties: readonly DealParty[];
+  readonly contract: {
+    readonly path: string;
+    readonly hash: string;
+  } | null;
+  /** behind: this gateway lacks steps. erased: by this party. lost: in a recovery of the cluster. */
+  readonly state: "open" | "behind" | "erased" | "lost";
+  /** The number of the last step. The opening is step 0. */
+  readonly steps: number;
+  readonly head: string | null;
+  /** When this gateway last changed its copy, in milliseconds since 1970. */
+  readonly changed: number;
+  /** The parties' declarations. The deal's id as `seal` stands for the whole deal. */
+  readonly erasures: readonly {
+    readonly by: DealParty;
+    readonly seal: string;
+    readonly time: string;
+  }[];
+  readonly warnings?: readonly string[];
+};
+
+/** All deals of which the ledger lists this party. */
+export type DealRestoration = {
+  readonly deals: readonly {
+    readonly id: string;
+    readonly state: "open" | "behind" | "erased" | "lost";
+    readonly steps: number;
+    /** Those that no partner has sent. */
+    readonly missingDocuments: number;
+  }[];
+};
+
+/** Steps in their order. */
+export type DealStepPage = {
+  readonly steps: readonly DealStep[];
+  /** The next page's `from`; null at the end. */
+  readonly next: number | null;
+};
+
+/** A step of a private deal that the ledger has accepted. */
+export type DealStep = {
+  readonly deal: string;
+  readonly step: number;
+  readonly head: string;
+  readonly by: DealParty;
+  /** The contract saw it as `now`. */
+  readonly time: string;
+  /** A log index at which the step had taken effect, for `atLeast`. */
+  readonly index: number;
+  /** A recovery of the cluster has undone the step. */
+  readonly lost?: true;
+  readonly call?: {
+    readonly command: string;
+    readonly args: JsonValue;
+  };
+  /** With `call`, like `gas`, `value`, `events` and `rows`. */
+  readonly text?: string;
+  readonly gas?: number;
+  readonly value?: JsonValue;
+  readonly events?: readonly ContractEvent[];
+  readonly rows?: readonly ChangedRow[];
+  /** Public. Each has `u`, `from`, `to` and `n`; `from` names an account of `by`. */
+  readonly payments: readonly JsonValue[];
+  readonly documents: readonly {
+    readonly seal: string;
+    readonly state: "stored" | "erased" | "missing";
+    readonly name?: string;
+    readonly type?: string;
+    readonly bytes?: number;
+  }[];
+  /** Of the documents. */
+  readonly seals: readonly string[];
+  readonly warnings?: readonly string[];
 };

@@ -94,6 +94,7 @@ export const ratioGroupNames = [
   "clients",
   "library",
   "gateway",
+  "deals",
   "money",
   "signed",
   "queries",

@@ -40,7 +40,8 @@ const token = buildCommand<TokenFlags, [string], Context>({
       scope: {
         kind: "parsed",
         parse: scopesOf,
-        brief: "read, relay, publish, policy, demo, call:MODULE or call:MODULE.COMMAND; may be repeated",
+        brief:
+          "read, relay, publish, policy, demo, call:MODULE, call:MODULE.COMMAND, or deal-read, -write, -pay, -disclose, -erase; may be repeated",
         placeholder: "scope",
         variadic: true,
       },

@@ -21,7 +21,7 @@ export const backupCommand: Command<Context> = buildCommand<BackupFlags, [string
     customUsage: [
       { input: "node0 monday.sqlite", brief: "of a cluster in ./juno-data, running or not" },
       { input: "/srv/juno/node3 monday.sqlite", brief: "of a node in another folder" },
-      { input: "gateway keys.sqlite", brief: "the idempotency keys of a gateway" },
+      { input: "gateway keys.sqlite", brief: "the idempotency keys of a gateway; its deals go into keys.deals.sqlite" },
     ],
     fullDescription:
       "The backup has all committed entries that the node still has, their proofs, the last agreed state and the genesis, but\n" +

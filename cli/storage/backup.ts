@@ -1,4 +1,4 @@
-/** `juno backup`: copies a node's log and state, or a gateway's idempotency keys, into one file, while it runs. */
+/** `juno backup`: copies a node's log and state, or a gateway's idempotency keys and deals, while it runs. */
 
 import { existsSync, rmSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -6,11 +6,12 @@ import { flawOfState } from "../../cluster/replica/check-state.ts";
 import { because } from "../../config/files/because.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
 import { type Founding, readGenesisFile } from "../../config/files/genesis-file.ts";
-import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { dealFolderOf, type GatewayConfig, readGatewayConfig } from "../../config/gateway-config.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import type { Environment } from "../../config/settings/layers.ts";
 import { backUpKeys, keysFileIn } from "../../gateway/commands/keys.ts";
+import { backUpDeals, dealsFileIn } from "../../gateway/deals/store.ts";
 import { backUp } from "../../ledger/backup/backup.ts";
 import { explain } from "../../ledger/sqlite.ts";
 import { loadEngine } from "../../pools/engine.ts";
@@ -29,7 +30,7 @@ export async function backup(this: Context, { dir }: BackupFlags, node: string, 
   const gateway = [node, join(dir, node)]
     .map((folder) => readGatewayConfig(join(folder, "config.toml"), env, {}))
     .find(({ ok }) => ok);
-  if (gateway?.ok) return backUpGateway(this, gateway.value.gateway.data, target);
+  if (gateway?.ok) return backUpGateway(this, gateway.value.gateway, target);
   const source = sourceOf(dir, node, env);
   if (!source.ok) return fail(this, exitCodes.usage, source.reason);
   const { name, data, genesisFile, genesis, clusterId: cluster } = source.value;
@@ -59,15 +60,29 @@ export async function backup(this: Context, { dir }: BackupFlags, node: string, 
 }
 
 /** All else in a gateway's folder can be read from the nodes again. */
-function backUpGateway(context: Context, data: string, target: string): void {
+function backUpGateway(context: Context, { data, client }: GatewayConfig["gateway"], target: string): void {
+  const deals = existsSync(dealsFileIn(data)) ? target.replace(/(\.sqlite)?$/, ".deals.sqlite") : undefined;
+  if (deals !== undefined && existsSync(deals)) {
+    fail(context, exitCodes.usage, `${deals}: already exists; choose another name`);
+    return;
+  }
+  let source = dealsFileIn(data);
   try {
+    if (deals !== undefined) backUpDeals(data, deals);
+    source = keysFileIn(data);
     backUpKeys(data, target);
     context.process.stdout.write(`${target}: the gateway's idempotency keys; ${megabytes(statSync(target).size)}\n`);
     context.process.stderr.write(
       `To restore them, stop the gateway, empty ${data}, and copy this file to ${keysFileIn(data)}\n`,
     );
+    if (deals === undefined) return;
+    context.process.stdout.write(`${deals}: its private deals, not encrypted; ${megabytes(statSync(deals).size)}\n`);
+    context.process.stderr.write(
+      `Copy that one to ${dealsFileIn(data)}, and then run ${commandLine("deal", "restore")}. The cards in ${dealFolderOf(client)} belong with the client's key.\n`,
+    );
   } catch (error) {
-    fail(context, exitCodes.failed, `no backup was made: ${explain(error, keysFileIn(data))}`);
+    if (deals !== undefined) rmSync(deals, { force: true });
+    fail(context, exitCodes.failed, `no backup was made: ${explain(error, source)}`);
   }
 }
 

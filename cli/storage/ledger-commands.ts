@@ -194,10 +194,17 @@ export const verifyCommand: Command<Context> = buildCommand<VerifyFlags, [string
         placeholder: "file",
         optional: true,
       },
+      save: {
+        kind: "parsed",
+        parse: pathOf,
+        brief: "For a deal's disclosure: write its documents into this folder",
+        placeholder: "folder",
+        optional: true,
+      },
       output: outputFlag,
     },
     aliases: { o: "output" },
-    positional: oneArgument("A receipt", "file"),
+    positional: oneArgument("A receipt, or the disclosure of a deal", "file"),
   },
   docs: {
     brief: "Check a receipt against the genesis and your configuration, without a network",

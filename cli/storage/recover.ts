@@ -7,6 +7,7 @@ import { type Recovered, recoverCluster } from "../../cluster/ops/recover/recove
 import type { MemberChoices } from "../../cluster/ops/recover/successor-members.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { carryKeysOver, keysFileIn } from "../../gateway/commands/keys.ts";
+import { backUpDeals, dealsFileIn } from "../../gateway/deals/store.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { thresholdOf } from "../../wire/configuration.ts";
 import type { Member } from "../../wire/types.ts";
@@ -41,6 +42,7 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
     onProgress: progress.update,
     onWarning,
     copyGatewayKeys: (from, to, index) => {
+      if (existsSync(dealsFileIn(from))) backUpDeals(from, dealsFileIn(to));
       if (!existsSync(keysFileIn(from)))
         return onWarning(`${keysFileIn(from)} is missing: a repeated request takes effect again`);
       const lost = carryKeysOver(from, to, index);

@@ -7,6 +7,7 @@ import { unreadable } from "../../config/files/because.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
 import { LossyJson, parseExactJson } from "../../hopper/json/exact-json.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
+import { type Disclosure, isDisclosure } from "../../sdk/check-disclosure.ts";
 import { checkReceipt, type EntryReceipt, type Receipt, type Verified } from "../../sdk/check-receipt.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
 import type { Checked } from "../../wire/types.ts";
@@ -18,10 +19,11 @@ import { type OutputForm, renderItems, visible } from "../print-data.ts";
 export type VerifyFlags = TrustFlags & {
   readonly strict?: boolean;
   readonly with?: string;
+  readonly save?: string;
   readonly output: OutputForm;
 };
 
-export function verify(this: Context, flags: VerifyFlags, file: string): void {
+export async function verify(this: Context, flags: VerifyFlags, file: string): Promise<void> {
   const trusted = readTrusted(flags);
   if (!trusted.ok) {
     fail(this, exitCodes.usage, trusted.reason);
@@ -30,6 +32,13 @@ export function verify(this: Context, flags: VerifyFlags, file: string): void {
   const { genesis, configurationFile } = trusted.value;
   const receipt = readReceipt(this, file);
   if (receipt === undefined) return;
+  if (isDisclosure(receipt)) {
+    const called = interfaceFor(flags.with);
+    if (called?.ok === false) return fail(this, exitCodes.usage, called.reason);
+    const { verifyDisclosure } = await import("../deal/verify-disclosure.ts");
+    return verifyDisclosure(this, receipt, { ...flags, file, genesis, called: called?.value });
+  }
+  if (flags.save !== undefined) return fail(this, exitCodes.usage, `--save: ${file} is no disclosure of a deal`);
   const checked = checkReceipt(genesis, receipt);
   if (!checked.ok) {
     fail(this, exitCodes.verification, `${file}: NOT VALID: ${checked.reason}`);
@@ -57,10 +66,10 @@ export function verify(this: Context, flags: VerifyFlags, file: string): void {
 }
 
 /** Also accepts a gateway's whole answer, which has the receipt as a member. Reports why there is none. */
-function readReceipt(context: Context, file: string): Receipt | EntryReceipt | undefined {
+function readReceipt(context: Context, file: string): Receipt | EntryReceipt | Disclosure | undefined {
   try {
     const read = parseExactJson(readTextFile(file));
-    return read?.receipt ?? read;
+    return isDisclosure(read) ? read : (read?.receipt ?? read);
   } catch (error) {
     if (error instanceof LossyJson) fail(context, exitCodes.verification, `${file}: NOT VALID: ${error.message}`);
     else if (error instanceof SyntaxError) fail(context, exitCodes.verification, `${file}: NOT VALID: not JSON`);

@@ -53,6 +53,9 @@ export type Callers = {
 
 const never = endOfStreams().signal;
 
+/** The name of a caller without a token, where none is needed. */
+export const anyone = "(anyone)";
+
 /** The caller of open routes. */
 export const nobody: Caller = { name: "", scopes: [], keyPrefix: "", spend: () => 0, revoked: never };
 
@@ -99,7 +102,7 @@ export async function identify(
   followFile(callers);
   const isNamed = hasNames(callers);
   if (shared === undefined && !isNamed)
-    return { ...nobody, name: "(anyone)", scopes: "all", revoked: callers.unnamed.signal };
+    return { ...nobody, name: anyone, scopes: "all", revoked: callers.unnamed.signal };
   if (shared !== undefined && hasToken(shared, headers))
     return { ...nobody, name: "(tokenFile)", scopes: "all", keyPrefix: isNamed ? keyPrefixOf("(tokenFile)") : "" };
   const token = bearerOf(headers) ?? "";

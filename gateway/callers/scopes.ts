@@ -2,13 +2,16 @@
 import { decodeContractCommand } from "../../state-machine/contract-command.ts";
 
 /** `call` stands for every `call:MODULE` and `call:MODULE.COMMAND`. */
-export type ScopeKind = "read" | "relay" | "publish" | "policy" | "demo" | "call";
+export type ScopeKind = "read" | "relay" | "publish" | "policy" | "demo" | "call" | (typeof dealScopes)[number];
 
 /** A caller needs a scope of one of these kinds. `open` needs no token: only for probes and for files that hold no secret. */
 export type RouteScope = "open" | readonly [ScopeKind, ...ScopeKind[]];
 
 /** `all` is for callers without a name. */
 export type Scopes = "all" | readonly string[];
+
+/** Of the routes of private deals. No other scope gives access to them. */
+export const dealScopes = ["deal-read", "deal-write", "deal-pay", "deal-disclose", "deal-erase"] as const;
 
 /** Of routes that send commands of several kinds, each of which is checked after decoding. */
 export const sendingScopes = ["call", "demo", "relay", "policy"] as const;

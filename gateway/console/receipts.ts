@@ -1,6 +1,7 @@
 /** Checks a receipt's file in the browser. The file is sent nowhere. */
 import { type ComponentChild, h } from "preact";
 import { useContext, useState } from "preact/hooks";
+import { isDisclosure } from "../../sdk/check-disclosure.ts";
 import { checkReceipt, type GenesisFile, type Verified } from "../../sdk/index.ts";
 import { membersOf } from "../../sdk/members.ts";
 import type { Api } from "./api.ts";
@@ -15,6 +16,7 @@ async function verdictOn(api: Api, genesis: GenesisFile, file: File): Promise<Ve
     .then(JSON.parse)
     .catch(() => undefined);
   if (read === undefined) return { ok: false, reason: "the file is not JSON in UTF-8" };
+  if (isDisclosure(read)) return { ok: false, reason: "this is the disclosure of a deal; check it with juno verify" };
   const receipt = read?.receipt ?? read;
   // The checks remember the changes of this genesis, so the receipt cannot leave out those that the gateway knows.
   const members = membersOf(genesis, await api.changes().catch(() => []));

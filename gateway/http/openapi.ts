@@ -63,7 +63,7 @@ function openapi(others: ApiPart, own: ApiPart, version: string): object {
 }
 
 function operation(schemas: Components, described: Route, refusal: object): object {
-  const { id, summary, about, params = {}, query = {}, headers = {}, body, answers, scope } = described;
+  const { id, summary, about, params = {}, query = {}, headers = {}, body, answers, scope, needsToken } = described;
   const parameters = [
     ...Object.entries(params).map(([name, schema]) => parameter(schemas, "path", name, schema)),
     ...Object.entries(query).map(([name, schema]) => parameter(schemas, "query", name, schema)),
@@ -79,7 +79,7 @@ function operation(schemas: Components, described: Route, refusal: object): obje
     parameters,
     requestBody: body && { required: true, ...response(schemas, body) },
     responses: { ...Object.fromEntries(responses), default: refusal },
-    security: scope === "open" ? [] : [{}, ...scope.map((kind) => ({ token: [kind] }))],
+    security: scope === "open" ? [] : [...(needsToken ? [] : [{}]), ...scope.map((kind) => ({ token: [kind] }))],
   };
 }
 

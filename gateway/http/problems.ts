@@ -11,6 +11,7 @@ export type ProblemCode =
   | "not-found"
   | "method"
   | "key-reused"
+  | "stale"
   | "gone"
   | "too-large"
   | "refused"
@@ -21,7 +22,8 @@ export type ProblemCode =
   | "full"
   | "read-only"
   | "behind"
-  | "no-provider";
+  | "no-provider"
+  | "no-partner";
 
 /** Each with its status and title. */
 const problems: Readonly<Record<ProblemCode, readonly [number, string]>> = {
@@ -34,6 +36,7 @@ const problems: Readonly<Record<ProblemCode, readonly [number, string]>> = {
   "not-found": [404, "There is nothing here"],
   method: [405, "Another method is needed"],
   "key-reused": [409, "The key belongs to another request"],
+  stale: [409, "Another step of the deal came first"],
   gone: [410, "This is no longer known"],
   "too-large": [413, "The request is too large"],
   refused: [422, "The ledger refused the command"],
@@ -45,6 +48,7 @@ const problems: Readonly<Record<ProblemCode, readonly [number, string]>> = {
   "read-only": [503, "The cluster accepts no commands now"],
   behind: [503, "The gateway still reads the log"],
   "no-provider": [503, "The provider of tokens does not answer"],
+  "no-partner": [503, "A party of the deal does not answer"],
 };
 
 /** `more` are further members of the document. */

@@ -82,6 +82,10 @@ type Description<Query extends Shape, Body, Params extends Shape> = {
   /** By status code; the server adds those of its own guards. */
   readonly answers: Readonly<Record<number, Content>>;
   readonly scope: RouteScope;
+  /** It refuses callers without a token, even where all other routes admit them. */
+  readonly needsToken?: true;
+  /** Default: the limit of the same name. */
+  readonly bodyBytesMax?: number;
   /** A POST that sends no command. Every other one refuses a key or a limit that it would ignore. */
   readonly onlyReads?: true;
   /** Its JSON is a file of a fixed form, so warnings go into the header alone. */
@@ -93,7 +97,10 @@ type Description<Query extends Shape, Body, Params extends Shape> = {
 export type Route = Description<Shape, unknown, Shape> & { readonly handle: (call: RawCall) => Promise<Answer> };
 
 /** The part of a route that the server needs. */
-export type ServedRoute = Pick<Route, "method" | "path" | "scope" | "effectIfUnread" | "handle">;
+export type ServedRoute = Pick<
+  Route,
+  "method" | "path" | "scope" | "needsToken" | "bodyBytesMax" | "effectIfUnread" | "handle"
+>;
 
 type Handlers<Checked> = {
   readonly handle: (call: Checked) => Promise<Answer>;

@@ -45,14 +45,15 @@ const expectation = z
     description: "The account's row has to change by at least `least`, or the call changes nothing.",
   });
 
+export const expectSchema: z.ZodType<NonNullable<Api.Call["expect"]>> = z.array(z.union([z.string(), expectation]));
+
 export const callSchema: z.ZodType<Api.Call> = z
   .object({
     module: z.string().describe("The path of a published module, such as std/money."),
     command: z.string().describe("With `args`, the command's name. Without, a call in Hopper's notation."),
     args: anyObject.exactOptional().describe("JSON values, by the names of the parameters."),
     gas: z.int().min(1).exactOptional().describe(`The most gas that the call may use; default: ${gasDefault}.`),
-    expect: z
-      .array(z.union([z.string(), expectation]))
+    expect: expectSchema
       .exactOptional()
       .describe("Limits that hold whatever the module does. A text is written as purse[UNIT, ACCOUNT] >= -30."),
   })
@@ -109,11 +110,11 @@ const change = z
   .object({ key: z.string(), before: z.string().nullable(), after: z.string().nullable() })
   .meta({ id: "Change", description: "One row that a command changed, as text; null where there was or is no row." });
 
-const event = z
+export const eventSchema: z.ZodType<Api.ContractEvent> = z
   .object({ module: z.string(), name: z.string(), fields: z.record(z.string(), jsonValueSchema) })
   .meta({ id: "ContractEvent", description: "An event that a call emitted." });
 
-const changedRow = z
+export const changedRowSchema: z.ZodType<Api.ChangedRow> = z
   .object({
     module: z.string(),
     table: z.string(),
@@ -138,8 +139,8 @@ const typedAnswer = {
 };
 const typedOutcome = {
   ...typedAnswer,
-  events: z.array(event).exactOptional(),
-  rows: z.array(changedRow).exactOptional(),
+  events: z.array(eventSchema).exactOptional(),
+  rows: z.array(changedRowSchema).exactOptional(),
 };
 
 export const resultSchema: z.ZodType<Api.Result> = z

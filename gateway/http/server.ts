@@ -4,7 +4,7 @@ import { gatewayDrainMs } from "../../cluster/http/limits.ts";
 import { discard, type HttpRequest, type HttpServer, isWhole, listenHttp } from "../../cluster/http/server.ts";
 import { because } from "../../config/files/because.ts";
 import type { HttpAddress } from "../../config/http-address.ts";
-import { type Caller, endOf, hasEnded, nobody } from "../callers/callers.ts";
+import { anyone, type Caller, endOf, hasEnded, nobody } from "../callers/callers.ts";
 import type { NoCaller } from "../callers/oidc.ts";
 import { hasKind, lackOf } from "../callers/scopes.ts";
 import { bodyBytesMax, connectionsMax, headerBytesMax, requestMs, streamsMax } from "../limits.ts";
@@ -107,11 +107,13 @@ async function answerOf(
     });
   if (matched.kind === "none") return problem("not-found", "no route has this path; /openapi.json lists all");
   if (matched.kind === "method") return problem("method", `use ${matched.allowed[0]}`, {}, allow);
-  const { scope } = matched.route;
+  const { scope, needsToken, bodyBytesMax: bytesMax = bodyBytesMax } = matched.route;
+  if (needsToken && caller.name === anyone)
+    return unknown({ code: "no-token", detail: "this route always needs a token; make one with juno gateway token" });
   if (scope !== "open" && !hasKind(caller.scopes, scope))
     return problem("no-scope", lackOf(scope.map((kind) => (kind === "call" ? "call:MODULE" : kind))), unread);
-  const bytes = method === "POST" ? await request.readBody(bodyBytesMax) : new Uint8Array(0);
-  if (bytes === undefined) return problem("too-large", `a body has at most ${bodyBytesMax} bytes; split it`, unread);
+  const bytes = method === "POST" ? await request.readBody(bytesMax) : new Uint8Array(0);
+  if (bytes === undefined) return problem("too-large", `a body has at most ${bytesMax} bytes; split it`, unread);
   // A caller can hold a body back until after its token is revoked or has expired.
   if (hasEnded(caller)) return unknown({ code: "no-token", detail: "the token is no longer valid" });
   const { onIndexes } = visit;

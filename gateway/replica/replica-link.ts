@@ -11,6 +11,7 @@ import { endpointOf } from "../../pools/endpoint.ts";
 import { threadMemory } from "../../pools/thread-memory.ts";
 import type { Checked } from "../../wire/types.ts";
 import type { EncodeContracts } from "../commands/read-command.ts";
+import type { RowQuestion } from "../deals/public-rows.ts";
 import type { ApiPart } from "../http/openapi.ts";
 import type { Answer, RawCall, ServedRoute } from "../http/route.ts";
 import { atLeastMs } from "../limits.ts";
@@ -27,6 +28,7 @@ export type ReplicaLink = Pick<Replica, "progress" | "newest" | "restart" | "onN
     readonly routes: readonly ServedRoute[];
     readonly describe: () => Promise<ApiPart>;
     readonly encodeContracts: EncodeContracts;
+    readonly readDeals: (question: RowQuestion) => ReturnType<ReplicaService["readDeals"]>;
   };
 
 type Options = Omit<ReplicaBoot, "port"> & Pick<Host, "onNote"> & Pick<Prover, "query">;
@@ -79,6 +81,7 @@ export async function startReplicaThread({ onNote, query, ...boot }: Options): P
     waitForEntry: (index) => remote.waitForEntry(index).catch(() => false),
     searchLog: ({ client, request, envelope }) =>
       remote.searchLog({ client, request, envelope }).catch(() => "unknown"),
+    readDeals: (question) => runJob(own, undefined, async (job) => await remote.readDeals(job, question)),
     searchBeforeKey: (publicKey, commands) => remote.searchBeforeKey(publicKey, commands),
     close: async () => {
       watch.stop();

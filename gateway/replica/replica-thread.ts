@@ -22,6 +22,7 @@ import type { InForce } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Checked } from "../../wire/types.ts";
 import { nobody } from "../callers/callers.ts";
+import type { RowQuestion, readPublicRows } from "../deals/public-rows.ts";
 import type { Failure } from "../http/command-answers.ts";
 import { type ApiPart, describeRoutes } from "../http/openapi.ts";
 import type { Answer, RawCall, Route, ServedRoute } from "../http/route.ts";
@@ -76,6 +77,7 @@ export type ReplicaService = {
   readonly waitForEntry: (index: number) => Promise<boolean>;
   readonly searchLog: SearchLog;
   readonly searchBeforeKey: (publicKey: Uint8Array, commands: readonly Sought[]) => Promise<readonly Found[]>;
+  readonly readDeals: (job: Job, question: RowQuestion) => ReturnType<typeof readPublicRows>;
   readonly close: () => Promise<void>;
 };
 
@@ -227,6 +229,10 @@ const service: ReplicaService = {
     ),
   waitForEntry: (index) => waitForEntry(opened().replica, index),
   searchLog: (command) => opened().searchLog(command),
+  readDeals: (job, question) =>
+    runJob(job, async ({ replica }, signal) =>
+      (await import("../deals/public-rows.ts")).readPublicRows(replica, question, signal),
+    ),
   searchBeforeKey: (publicKey, commands) => searchBeforeKey(opened().replica, publicKey, commands),
   close: async () => {
     stopping.abort();

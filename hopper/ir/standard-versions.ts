@@ -68,6 +68,7 @@ const versions: ReadonlyMap<string, readonly string[]> = new Map(
 const sinceRules4: ReadonlyMap<string, string> = new Map([
   ["std/account", "640bf154bf36d1de8ff61f4e33bdcbf79f25923a92b41ea1c2d90cec57c84d5b"],
   ["std/books", "ba01fabd2c2074733b56a245b3e16820e80ae669651364ad58bd8f4f77ad1fa1"],
+  ["std/deal", "88aa76a4acfab203d9d2f0bbe23bf73dfb198bc2c11786ec816574a2709b54e0"],
 ]);
 
 type Version = Pick<IrModule, "path" | "hash">;
@@ -109,6 +110,7 @@ const columns: ReadonlyMap<string, readonly string[]> = new Map(
     "books.names": ["book", "number"],
     "books.postings": ["book", "ref"],
     "coin.purse": ["u", "a"],
+    "deal.erased": ["deal", "party", "seal"],
     "lease.stock": ["org", "id"],
     "lease.ends": ["org", "id"],
     "mandate.funds": ["u", "owner"],

@@ -91,6 +91,16 @@ test.serial("every route declares its scope, and admits no other", async (t) => 
     ...all("relay publish policy", "/v1/signed"),
     ...all("read relay publish policy", "/v1/genesis", "/v1/changes", "/v1/clients/{client}"),
     ...all("demo", "/hopper", "/v1/flood", ...old),
+    ...all(
+      "deal-read",
+      "/v1/deals",
+      ...["party", "{deal}", "{deal}/steps", "{deal}/query", "{deal}/documents/{seal}"].map(
+        (path) => `/v1/deals/${path}`,
+      ),
+    ),
+    "/v1/deals/restorations": "deal-write",
+    "/v1/deals/{deal}/disclosures": "deal-disclose",
+    "/v1/deals/{deal}/erasures": "deal-erase",
     ...all("read demo", "/api/juno/v1/poll"),
   });
 });

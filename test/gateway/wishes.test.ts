@@ -1,4 +1,5 @@
 /** No wish is dropped silently: by any route of /openapi.json, by the SDK, or by the library. All tests share a real node. */
+import { mkdirSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
 import { join } from "node:path";
 import test from "ava";
@@ -20,6 +21,10 @@ const { genesis, pay, principal, founding, user } = await bankOf(cluster);
 const client = await connect(join(dir, "client0/config.toml"));
 for (const command of founding) await client.send(command);
 const files = { client: join(dir, "client1/config.toml"), data: join(dir, "gateway") };
+// The routes of deals always need a token. Without a card, they check a request and then refuse it.
+const dealToken = "juno-deal-token";
+mkdirSync(join(dir, "client1/deals"));
+writeFileSync(join(dir, "client1/deals/token"), dealToken, { mode: 0o600 });
 const gateway = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
 const { url, stop } = accepted(await startGateway({ gateway, node: [] }, { env: {}, onNote: () => undefined }));
 await eventually("the replica", async () => (await fetch(`${url}/readyz`)).ok || undefined);
@@ -38,7 +43,8 @@ test.after.always(async () => {
 function ask(method: string, path: string, given?: Loose, headers = {}): Promise<Loose> {
   const body = typeof given === "object" ? JSON.stringify(given) : (given ?? "");
   return new Promise((resolve, reject) => {
-    const options = { method, headers: { ...headers, "Content-Length": Buffer.byteLength(body) } };
+    const token = path.startsWith("/v1/deals") && { Authorization: `Bearer ${dealToken}` };
+    const options = { method, headers: { ...headers, ...token, "Content-Length": Buffer.byteLength(body) } };
     const asking = request(url + path, options, async (response) => {
       let text = "";
       for await (const piece of response.setEncoding("utf8")) {
@@ -63,6 +69,12 @@ const bodies: Loose = {
   sendSigned: { signed: "", greetings: [] },
   query: { module: "std/money", expression: "1" },
   flood: { count: 1 },
+  openDeal: { with: [], attach: [{ name: "a", content: "" }] },
+  takeStep: { call: { command: "buy", args: {} } },
+  queryDeal: { expression: "1" },
+  discloseDeal: { all: true },
+  eraseInDeal: { seal: "0".repeat(64) },
+  restoreDeals: "",
   oldHopper: command,
   oldCreate: payload({ account: "Ann" }),
   oldAdjust: payload({ account: "Ann", amount: "1%1" }),
@@ -77,6 +89,8 @@ const parts: Loose = {
   client: "1",
   request: "1",
   index: "1",
+  deal: "0".repeat(64),
+  seal: "0".repeat(64),
 };
 const routes = Object.entries<Loose>(paths).flatMap(([path, methods]) =>
   Object.entries<Loose>(methods).map(([method, { operationId: id, parameters }]) => ({
@@ -85,7 +99,7 @@ const routes = Object.entries<Loose>(paths).flatMap(([path, methods]) =>
     path: path.replace(/\{(\w+)\}/g, (_, name) => parts[name]),
     query: (parameters as Loose[]).filter((one) => one.in === "query").map(({ name }): string => name),
     body: bodies[id],
-    sends: method === "post" && id !== "query" && id !== "oldPoll",
+    sends: method === "post" && !["query", "oldPoll", "queryDeal", "discloseDeal", "restoreDeals"].includes(id),
   })),
 );
 const memberNames = ["module", "command", "call", "args", "gas", "expect", "signed", "key", "at", "atLeast", "count"];
@@ -119,7 +133,12 @@ test.serial(
       ]);
       const { json, text, warnings } = await ask(method, `${path}?memo=1`, body);
       t.deepEqual(warnings, ["the parameter memo was ignored"]);
-      if (json) t.deepEqual(json.warnings, id === "getGenesis" || id === "getOpenApi" ? undefined : warnings, id);
+      if (json)
+        t.deepEqual(
+          json.warnings,
+          ["getGenesis", "getOpenApi", "getDocument", "discloseDeal"].includes(id) ? undefined : warnings,
+          id,
+        );
       if (id === "followEntries") t.regex(text, /^: \{"warnings":/);
       if (method === "GET") t.regex((await ask(method, path, "{}")).said, /the body was ignored/);
     }

@@ -70,6 +70,16 @@ async function openPage(url: string) {
   return page;
 }
 
+/** The output of the compiler for files in the reader's folder, in strict mode. */
+async function typeErrorsIn(files: readonly string[]): Promise<string> {
+  const tsc = fileURLToPath(new URL("../../node_modules/typescript/bin/tsc", import.meta.url));
+  const flags =
+    "--ignoreConfig --strict --noEmit --allowImportingTsExtensions --module nodenext --target esnext --types node";
+  const types = ["--typeRoots", fileURLToPath(new URL("../../node_modules/@types", import.meta.url))];
+  const args = [tsc, ...flags.split(" "), ...types, ...files];
+  return (await execute(process.execPath, args, { cwd: reader.folder }).catch((error) => error)).stdout;
+}
+
 test.after.always(async () => {
   await browser?.close();
   await stopAll(reader);
@@ -155,17 +165,7 @@ test.serial(
     const typed = `import { openLedger } from "juno-bft/http"; import { shop } from "./shop.ts"; declare const seller: string;\n${section("The service", "ts")[0]}`;
     writeFileSync(join(reader.folder, "right.ts"), typed);
     writeFileSync(join(reader.folder, "wrong.ts"), typed.replace("item:", "itme:"));
-    const tsc = fileURLToPath(new URL("../../node_modules/typescript/bin/tsc", import.meta.url));
-    const flags =
-      "--ignoreConfig --strict --noEmit --allowImportingTsExtensions --module nodenext --target esnext --types node".split(
-        " ",
-      );
-    const types = ["--typeRoots", fileURLToPath(new URL("../../node_modules/@types", import.meta.url))];
-    const files = ["program.ts", "service.ts", "right.ts", "wrong.ts"];
-    const checked = await execute(process.execPath, [tsc, ...flags, ...types, ...files], { cwd: reader.folder }).catch(
-      (e) => e,
-    );
-    t.regex(checked.stdout, /^wrong.ts.*'itme'.*\n$/);
+    t.regex(await typeErrorsIn(["program.ts", "service.ts", "right.ts", "wrong.ts"]), /^wrong.ts.*'itme'.*\n$/);
   },
 );
 
@@ -242,6 +242,32 @@ test.serial("measures the running cluster once it may, and draws once the packag
   for (const name of packages.split(" ")) linkPackage(folder, join("node_modules", name));
   await juno("hopper", "--quick", "--accounts", "10", "--runs", "1", "--out", "figures");
   t.true(existsSync(join(reader.folder, "figures/hopper.png")));
+});
+
+test.serial("walks through a private deal", async (t) => {
+  const page = join(own, "docs/clients/deals.md");
+  const ports = await freePorts(3, "127.0.0.1");
+  const withPorts = (text: string) =>
+    ["10301", "10400", "10401"].reduce(
+      (all, port, i) => all.replaceAll(`127.0.0.1:${port}`, `127.0.0.1:${ports[i]}`),
+      text,
+    );
+  for (const [file, language] of Object.entries({
+    "east.toml": "toml",
+    "supply.hop": "hopper",
+    "fund.mjs": "js",
+    "sell.ts": "ts",
+  }))
+    writeFileSync(join(reader.folder, file), withPorts(blocksOf(page, language).join("")));
+  const trader: Reader = { ...reader, running: [], adapt: (command) => reader.adapt(withPorts(command)) };
+  t.teardown(async () => void (await stopAll(trader)));
+  // The shop's cluster has std/money already.
+  await follow(t, trader, blocksOf(page, "console"), () => answers(`http://127.0.0.1:${ports[0]}/readyz`));
+  t.is(readFileSync(join(reader.folder, "shown/1.1-terms.txt"), "utf8"), "Delivery within ten days.\n");
+  t.is(readFileSync(join(reader.folder, "received.txt"), "utf8"), "Delivery within ten days.\n");
+  const right = readFileSync(join(reader.folder, "sell.ts"), "utf8");
+  writeFileSync(join(reader.folder, "wrong.ts"), right.replace("price:", "prize:"));
+  t.regex(await typeErrorsIn(["sell.ts", "wrong.ts"]), /^wrong.ts.*\n( .*\n)* .*'price'.*\n$|^wrong.ts.*'price'.*\n$/);
 });
 
 test.serial("ends at SIGTERM with exit code 0", async (t) => {

@@ -143,11 +143,13 @@ test("the demo follows each change of a policy at once", (t) => {
   t.deepEqual(allowed(restored().send), ["eve"]);
 });
 
+const sinceRules4 = ["std/books", "std/deal"];
+
 test("any client publishes each standard module, but no other code under its path", (t) => {
   const { send } = keyedLedger(3);
   const names = readdirSync(new URL("../../hopper/std", import.meta.url)).map((file) => file.replace(".hop", ""));
   const paths = new Set(["std/coin", "std/money", ...names.flatMap((name) => [`std/${name}`, `std/money/${name}`])]);
-  for (const path of [...paths].filter((one) => standardSource(one) !== undefined && one !== "std/books")) {
+  for (const path of [...paths].filter((one) => standardSource(one) !== undefined && !sinceRules4.includes(one))) {
     t.regex(send("eve", publish(`module ${path}\n`)).text, /^Fault PathOfStandardModule/, path);
     t.regex(
       send("eve", publish(standardForRules(standard(path), 3))).text,
@@ -159,11 +161,14 @@ test("any client publishes each standard module, but no other code under its pat
   t.true(keyedLedger(2).send("eve", publish("module std/money\n")).ok);
 });
 
-test("rules 4 reserve the path std/books, and rules 3 do not", (t) => {
+test("rules 4 reserve the paths of the new standard modules, and rules 3 do not", (t) => {
   const { send } = keyedLedger(4);
-  t.regex(send("eve", publish("module std/books\n")).text, /^Fault PathOfStandardModule/);
-  t.regex(send("eve", publish(standard("std/books"))).text, /^Published/, "standard-versions.ts needs its hash");
-  t.true(keyedLedger(3).send("eve", publish("module std/books\n")).ok);
+  send("eve", publish(standard("std/money")));
+  for (const path of sinceRules4) {
+    t.regex(send("eve", publish(`module ${path}\n`)).text, /^Fault PathOfStandardModule/);
+    t.regex(send("eve", publish(standard(path))).text, /^Published/, "standard-versions.ts needs its hash");
+    t.true(keyedLedger(3).send("eve", publish(`module ${path}\n`)).ok);
+  }
 });
 
 test("the admins replace a standard module of version 0.2 by the newest one, and by nothing else", (t) => {

@@ -1,6 +1,7 @@
 /** All groups of ratios, by the names that `juno bench check --only` takes. */
 import type { RatioGroupName } from "../flags.ts";
 import { libraryRatios, moneyRatios, queryRatios, signedRatios } from "./contracts.ts";
+import { dealRatios } from "./deals.ts";
 import { batchingRatios, clientRatios, longFloodRatios, sizeRatios } from "./demo.ts";
 import { leaderRatios, linkRatios } from "./faults.ts";
 import { gatewayRatios } from "./gateway.ts";
@@ -15,6 +16,7 @@ export const ratioGroups: Readonly<Record<RatioGroupName, RatioGroup>> = {
   clients: clientRatios,
   library: libraryRatios,
   gateway: gatewayRatios,
+  deals: dealRatios,
   money: moneyRatios,
   signed: signedRatios,
   queries: queryRatios,

@@ -1,8 +1,8 @@
 /** Carries the old cluster's settings over to a successor: those of nodes, TLS, and the gateway. Warns of any that it cannot. */
-import { copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { copyFileSync, cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
-import { type GatewayConfig, renderGatewayConfig } from "../../../config/gateway-config.ts";
+import { dealFolderOf, type GatewayConfig, renderGatewayConfig } from "../../../config/gateway-config.ts";
 import { httpOff } from "../../../config/http-address.ts";
 import { juno } from "../../../config/juno-command.ts";
 import { type NodeConfig, readNodeConfig } from "../../../config/node-config.ts";
@@ -49,6 +49,8 @@ export async function writeOldGateway(
   const { gateway, tls } = old.config;
   const folder = dirname(layout.gateway);
   mkdirSync(folder, { mode: 0o700 });
+  const cards = dealFolderOf(gateway.client);
+  if (existsSync(cards)) cpSync(cards, dealFolderOf(client.config), { recursive: true });
   const copy = (file: string, name: string): string => {
     if (!existsSync(file)) return file;
     copyFileSync(file, join(folder, name));

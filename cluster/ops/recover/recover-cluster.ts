@@ -37,7 +37,7 @@ export type RecoverOptions = Omit<InitOptions, "clients" | "gateway"> &
     /** Ends read-only mode. */
     readonly writable?: boolean;
     readonly verify: VerifySignature;
-    /** Copies the idempotency keys from one gateway's data folder to another's, whose log ends at `index`. */
+    /** Copies the idempotency keys and the deals from one gateway's data folder to another's, whose log ends at `index`. */
     readonly copyGatewayKeys: (from: string, to: string, index: number) => void;
     readonly onProgress: (applied: number, total: number) => void;
     /** Called for each checkpoint that is refused, and each setting that does not carry over. */

@@ -66,6 +66,11 @@ const dataRows: Readonly<Record<string, readonly string[]>> = {
     "put proposals[group, id] = Proposal(act, until, version, without(approvals, by), isDone)",
     "put proposals[group, id] = Proposal(act, until, version, approvals, true)",
   ],
+  "std/deal": [
+    "put new deals[deal] = Deal(parties, 0, deal) else Opened",
+    "put deals[deal] = Deal(old.parties, old.steps + 1, digest((before, by, time, root, payments)))",
+    "put new erased[deal, party, seal] = now else ErasedBefore",
+  ],
   "demo/library": ["put clerks[org, clerk] = until", "put requests[org, id, by] = ask(org, id, by, auth)"],
   "demo/escrow": ["put new used[id] = () else IdTaken"],
   "std/escrow": ["put new used[id] = () else IdTaken"],
@@ -161,7 +166,7 @@ for (const path of paths) {
     load(path, `${source.slice(0, start)}${text}${source.slice(end)}`);
 
   test(`${path} handles assets, or is known not to`, (t) => {
-    t.is(assets.length === 0, ["std/books", "std/roles", "demo/juno"].includes(path));
+    t.is(assets.length === 0, ["std/books", "std/deal", "std/roles", "demo/juno"].includes(path));
   });
 
   for (const span of assets) {

@@ -1,0 +1,155 @@
+/**
+ * Runs a deal's contract. It is the ledger's own machine, with the deal's modules alone.
+ *
+ *     const opened = openMachine(sha256, contractItem);
+ *     if (opened.ok) tryCall(opened.value, { payload, by, time });      // the outcome and the payments; changes nothing
+ */
+import { utf8ToBytes } from "@noble/hashes/utils.js";
+import type { CheckedModule } from "../hopper/check/checked-module.ts";
+import { rulesOf } from "../hopper/ir/rules.ts";
+import { bytesOfHex } from "../hopper/run/codec/canonical.ts";
+import { decodeUtf8 } from "../hopper/run/codec/utf8.ts";
+import { moduleNamed } from "../hopper/run/machine.ts";
+import type { Change } from "../hopper/run/tables/journal.ts";
+import type { Value } from "../hopper/run/value.ts";
+import { decodeContractCommand, encodeContractCommand } from "../state-machine/contract-command.ts";
+import {
+  type ContractOptions,
+  type Contracts,
+  createContracts,
+  importContracts,
+  runContractCommand,
+} from "../state-machine/contracts.ts";
+import { encodeOutcome } from "../state-machine/outcome-bytes.ts";
+import { outcomeOf } from "../state-machine/show-outcome.ts";
+import { typedOutcome } from "../state-machine/typed-outcome.ts";
+import { payloadBytesMax } from "../wire/limits.ts";
+import { type Checked, sameBytes } from "../wire/types.ts";
+import { hashForm, type Sha256 } from "./items.ts";
+import { callGasMax, contractBytesMax, modulesMax, stateBytesMax } from "./limits.ts";
+import { flawOfPayEvent, paymentsOf } from "./payments.ts";
+
+/** The item of an opening, as JSON. A deal keeps its rules, whatever the cluster turns on later. */
+export type DealContract = {
+  readonly rules: number;
+  /** The path and the hash of the last module, whose commands the parties call. */
+  readonly path: string;
+  readonly hash: string;
+  /** Each follows its imports. */
+  readonly modules: readonly { readonly path: string; readonly source: string }[];
+};
+
+/** The only rules of deals so far. */
+export const dealRules = 4;
+
+export type PrivateMachine = {
+  readonly contracts: Contracts;
+  readonly module: CheckedModule;
+  /** A running total, for `stateBytesMax`. */
+  stateBytes: number;
+};
+
+export type PrivateCall = { readonly payload: Uint8Array; readonly by: string; readonly time: number };
+export type CallResult = { readonly outcome: Uint8Array; readonly payments: string };
+
+export function encodeContract({ rules, path, hash, modules }: DealContract): Uint8Array {
+  return utf8ToBytes(JSON.stringify({ rules, path, hash, modules }));
+}
+
+/** Checks the form alone. `openMachine` checks that the sources have this hash. */
+export function decodeContract(bytes: Uint8Array): DealContract | undefined {
+  const text = bytes.length > contractBytesMax ? undefined : decodeUtf8(bytes);
+  try {
+    const read: DealContract = JSON.parse(text?.ok ? text.text : "");
+    const { rules, path, hash, modules } = read;
+    const texts = [path, hash, ...modules.flatMap((one) => [one.path, one.source])];
+    const isValid = texts.every((one) => typeof one === "string") && hashForm.test(hash);
+    return isValid && rules === dealRules && modules.length <= modulesMax ? read : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function refuse(reason: string): Checked<never> {
+  return { ok: false, reason };
+}
+
+/** `snapshot` is the result of `exportContracts`. Without it, the tables are empty. */
+export function openMachine(sha256: Sha256, item: Uint8Array, snapshot?: Uint8Array): Checked<PrivateMachine> {
+  const contract = decodeContract(item);
+  if (contract === undefined)
+    return refuse(`a contract has rules ${dealRules}, and at most ${modulesMax} modules of ${contractBytesMax} bytes`);
+  const signatures = { cluster: new Uint8Array(32), verify: () => false };
+  const options = { sha256, rules: rulesOf(contract.rules), signatures };
+  const made = snapshot === undefined ? publishAll(contract, options) : importContracts(snapshot, options);
+  if (!made.ok) return made;
+  const { contracts } = made;
+  const { ir } = moduleNamed(contracts.machine, contract.path) ?? {};
+  const module = contracts.checked.get(contract.hash);
+  if (ir?.hash !== contract.hash || module === undefined) return refuse("the sources do not have the contract's hash");
+  const flaw = flawOfPayEvent(ir.events, ir.shapes);
+  if (flaw !== undefined) return refuse(flaw);
+  const rows = [...contracts.machine.tables.values()].flatMap((table) => table.unsortedRows());
+  const stateBytes = rows.reduce((sum, row) => sum + bytesOfRow(row, row.value), 0);
+  return { ok: true, value: { contracts, module, stateBytes } };
+}
+
+function publishAll({ modules }: DealContract, options: ContractOptions): ReturnType<typeof importContracts> {
+  const contracts = createContracts(options);
+  for (const { path, source } of modules) {
+    const payload = encodeContractCommand({ kind: "publish", path, source });
+    const applied = runContractCommand(contracts, payload, { signers: new Set(), now: 0, index: 0 });
+    if (!applied.ok) return { ok: false, reason: applied.text };
+  }
+  return { ok: true, contracts };
+}
+
+function bytesOfRow({ table, bytes }: Pick<Change, "table" | "bytes">, value: Value | undefined): number {
+  return value === undefined ? 0 : bytes.length + table.valueBytes(value).length;
+}
+
+/** Runs a call, and takes its changes back: only the ledger decides whether it takes effect. */
+export function tryCall(machine: PrivateMachine, call: PrivateCall): Checked<CallResult> {
+  return run(machine, call, () => false);
+}
+
+/** Applies a call that all parties have signed. Returns false, and changes nothing, if it does not have this outcome. */
+export function applyCall(machine: PrivateMachine, call: PrivateCall, outcome: Uint8Array): boolean {
+  const isSame = (result: CallResult): boolean => sameBytes(result.outcome, outcome);
+  const ran = run(machine, call, isSame);
+  return ran.ok && isSame(ran.value);
+}
+
+function run(
+  machine: PrivateMachine,
+  { payload, by, time }: PrivateCall,
+  mayKeep: (result: CallResult) => boolean,
+): Checked<CallResult> {
+  const { contracts, module } = machine;
+  const command = payload.length > payloadBytesMax ? undefined : decodeContractCommand(payload);
+  if (command?.kind !== "call" || command.module !== module.path || command.expect.length > 0)
+    return refuse(`a step calls a command of ${module.path}, in at most ${payloadBytesMax} bytes`);
+  if (command.gasLimit > callGasMax) return refuse(`a private call has at most ${callGasMax} gas`);
+  contracts.machine.home.openRows.trim();
+  const signers = new Set([bytesOfHex(by.slice("key:".length))]);
+  const applied = runContractCommand(contracts, payload, { signers, now: time, index: 0 });
+  if ("text" in applied) return refuse(applied.text);
+  const outcome = outcomeOf(contracts.machine, applied);
+  const { changes, events } = applied;
+  const growth = changes.reduce((sum, one) => sum + bytesOfRow(one, one.after) - bytesOfRow(one, one.before), 0);
+  const payments = paymentsOf(events, module.hash, by);
+  let result: Checked<CallResult> = payments.ok
+    ? { ok: true, value: { outcome: encodeOutcome(outcome), payments: payments.value } }
+    : payments;
+  if (machine.stateBytes + growth > stateBytesMax) result = refuse(`a deal has at most ${stateBytesMax} bytes of rows`);
+  // The parties compare outcomes, and a disclosure shows them, so each has to be whole.
+  else if (typedOutcome({ ...outcome, changes: outcome.diff }).cut) result = refuse("the call's outcome is too large");
+  if (result.ok && mayKeep(result.value)) machine.stateBytes += growth;
+  else for (const change of changes) undo(change);
+  return result;
+}
+
+function undo({ table, key, bytes, before }: Change): void {
+  if (before === undefined) table.remove({ bytes });
+  else table.set(key, before);
+}

@@ -1,0 +1,38 @@
+/** Limits of a gateway's deals that are no part of the protocol; deals/limits.ts has those. */
+import { stepBytesMax } from "../../deals/limits.ts";
+import { dealBodyBytesMax } from "../limits.ts";
+
+/** The JSON of a message between partners, without its byte strings. A proposal has less than a tenth of it. */
+export const headerBytesMax: number = 256 * 1024;
+export const messageBytesMax: number = stepBytesMax + headerBytesMax;
+if (dealBodyBytesMax < (stepBytesMax * 4) / 3 + headerBytesMax)
+  throw new Error("assert: a body can hold a step in base64");
+
+/** A gateway opens half as many, so that its connections of an earlier process or certificate do not keep it out. */
+export const partnerConnectionsMax = 16;
+/** Connections that have not shown a partner's certificate. The oldest is closed for a new one. */
+export const strangersMax = 64;
+export const strangerMs = 5_000;
+/** A partner that has not answered after this time, and a second for each `slowBytesPerSecond` of the message, counts as offline. */
+export const partnerMs = 8_000;
+export const slowBytesPerSecond: number = 256 * 1024;
+export const transferMs: number = partnerMs + (1000 * messageBytesMax) / slowBytesPerSecond;
+/** The share of the thread's time that one partner's refused proposals may take, and how much of it they may take at once. */
+export const refusedShare = 0.1;
+export const refusedBurstMs = 1_000;
+/** How long a done step's answer waits for the partners to see it too. */
+export const noticeMs = 1_000;
+
+/** Requests of the gateway's own callers that have no end yet. */
+export const requestsMax = 256;
+export const requestBytesMax: number = 16 * stepBytesMax;
+export const disclosureBytesMax: number = 8 * stepBytesMax;
+
+/** How often deals with pending steps are compared with the ledger. */
+export const tickMs = 500;
+/** The pause before the gateway asks again by itself for steps that no partner has sent, or declares an erasure again. */
+export const retryMs = 30_000;
+
+/** Private machines in memory. Another deal's machine starts from its snapshot, which is at most `snapshotSteps` old. */
+export const machinesMax = 64;
+export const snapshotSteps = 128;

@@ -1,0 +1,53 @@
+/** Keeps the private machines of the deals that were used last. A machine is only a cache: the deal's steps rebuild it. */
+import { positions } from "../../deals/items.ts";
+import { applyCall, openMachine, type PrivateMachine } from "../../deals/private-machine.ts";
+import type { Deal } from "../../deals/protocol.ts";
+import { sha256 } from "../../pools/sha256.ts";
+import { exportContracts } from "../../state-machine/contracts.ts";
+import { machinesMax, snapshotSteps } from "./limits.ts";
+import { contentOf, type Store, saveSnapshot, snapshotOf, stepsFrom } from "./store.ts";
+
+/** `head` and `number` are of the last step that the machine has applied. */
+type Loaded = { readonly machine: PrivateMachine; head: string; number: number; savedNumber: number };
+
+/** By deal, the least recently used first. */
+export type Machines = Map<string, Loaded>;
+
+/** The machine at the deal's head, valid until the next call. The deal has to have a contract. Throws if the store is damaged. */
+export function machineAt(machines: Machines, store: Store, { id, steps }: Deal): PrivateMachine {
+  const cached = machines.get(id);
+  machines.delete(id);
+  const loaded = cached !== undefined && store.held(cached.head)?.state === "done" ? cached : load(store, id);
+  for (const { head, number, by, time } of stepsFrom(store, id, "done", loaded.number + 1, steps)) {
+    const payload = contentOf(store, head, positions.action);
+    const outcome = contentOf(store, head, positions.outcome);
+    if (payload.length > 0 && !applyCall(loaded.machine, { payload, by, time }, outcome)) throw damaged(id, number);
+    Object.assign(loaded, { head, number });
+  }
+  if (loaded.number >= loaded.savedNumber + snapshotSteps) {
+    saveSnapshot(store, id, loaded.head, exportContracts(loaded.machine.contracts));
+    loaded.savedNumber = loaded.number;
+  }
+  machines.set(id, loaded);
+  for (const oldest of machines.keys().take(Math.max(machines.size - machinesMax, 0))) machines.delete(oldest);
+  return loaded.machine;
+}
+
+function load(store: Store, id: string): Loaded {
+  const contract = contentOf(store, id, positions.action);
+  const snapshot = snapshotOf(store, id);
+  const step = snapshot && store.held(snapshot.head);
+  const restored = step?.state === "done" ? openMachine(sha256, contract, snapshot?.state) : undefined;
+  if (step !== undefined && restored?.ok)
+    return { machine: restored.value, head: step.head, number: step.number, savedNumber: step.number };
+  const opened = openMachine(sha256, contract);
+  if (!opened.ok) throw damaged(id, 0);
+  return { machine: opened.value, head: id, number: 0, savedNumber: 0 };
+}
+
+/** Names no content, since the gateway logs the message. */
+export function damaged(deal: string, step: number): Error {
+  return new Error(
+    `step ${step} of deal ${deal} is damaged in deals.sqlite; stop the gateway, move the file away, and run juno deal restore`,
+  );
+}

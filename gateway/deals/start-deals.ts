@@ -1,0 +1,89 @@
+/** Starts the thread of deals, and lends it the gateway's client and replica. */
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { extname } from "node:path";
+import { MessageChannel, Worker } from "node:worker_threads";
+import { expose, type Remote, wrap } from "comlink";
+import { queryWithReceipt } from "../../client/receipts/with-receipt.ts";
+import { showOutcome } from "../../client/shown-outcome.ts";
+import { because } from "../../config/files/because.ts";
+import { renderGenesis } from "../../config/files/genesis-file.ts";
+import { endpointOf } from "../../pools/endpoint.ts";
+import { threadMemory } from "../../pools/thread-memory.ts";
+import { signedChanges } from "../../sdk/check-disclosure.ts";
+import type { GenesisFile } from "../../sdk/genesis.ts";
+import type { Checked } from "../../wire/types.ts";
+import { createSubmission, sendPayloads } from "../commands/commands.ts";
+import type { DealParts } from "../deals-link.ts";
+import { atLeastMs } from "../limits.ts";
+import { beforeShowing } from "../replica/fresh-reads.ts";
+import type { DealsBoot, DealsService } from "./deals-thread.ts";
+import type { Ledger } from "./host.ts";
+
+export type RunningDeals = { readonly service: Remote<DealsService>; readonly close: () => Promise<void> };
+
+/** Resolves once deals.sqlite is open. After that, an uncaught error of the thread ends the process. */
+export async function startDeals(folder: string, parts: DealParts): Promise<Checked<RunningDeals>> {
+  const { clusterId: cluster, publicKey, secretSeed } = parts.identity;
+  const { port1, port2: port } = new MessageChannel();
+  const worker = new Worker(new URL(`./deals-thread${extname(import.meta.filename)}`, import.meta.url), {
+    name: "gateway/deals",
+    workerData: { port, folder, data: parts.data, cluster, publicKey, secretSeed } satisfies DealsBoot,
+    transferList: [port],
+    resourceLimits: threadMemory,
+  });
+  const endpoint = endpointOf(port1);
+  expose(ledgerOf(parts), endpoint);
+  const service = wrap<DealsService>(endpoint);
+  const starting = new AbortController();
+  const failed = once(worker, "error", { signal: starting.signal }).then(([error]) => Promise.reject(error));
+  const opened = await Promise.race([service.open(), failed]).catch((error: unknown) => ({
+    ok: false as const,
+    reason: because(error),
+  }));
+  starting.abort();
+  if (!opened.ok) await worker.terminate();
+  const close = async (): Promise<void> => {
+    await service.close();
+    await worker.terminate();
+  };
+  return opened.ok ? { ok: true, value: { service, close } } : opened;
+}
+
+function ledgerOf({ commands, replica, identity, warn }: DealParts): Ledger {
+  const genesis: GenesisFile = JSON.parse(renderGenesis(identity.genesis));
+  return {
+    readRows: replica.readDeals,
+    presentKeys: async (ids) => {
+      const { clients } = replica.newest().configuration;
+      return ids.map((id) => clients.find((one) => one.id === id)?.publicKey.slice());
+    },
+    send: async (payload) => {
+      // The store of deals has the command, and running it twice is impossible, so it needs no row in keys.sqlite.
+      const submission = createSubmission(`\ndeal ${randomUUID()}`, new Uint8Array(0), false);
+      sendPayloads(commands, submission, [payload]);
+      await submission.settled.promise;
+      const receipt = submission.sent[0]?.receipt;
+      if (receipt === undefined) return undefined;
+      await beforeShowing(replica, [receipt]);
+      const { ok, text } = showOutcome(receipt.outcome);
+      return { index: receipt.index, ok, text };
+    },
+    prove: async (question, atLeast) => {
+      const prover = { query: commands.client.query, completeReceipt: replica.completeReceipt };
+      try {
+        const answer = await queryWithReceipt(prover, question, { atLeast, signal: AbortSignal.timeout(atLeastMs) });
+        const { index, outcome, receipt, noReceipt = "" } = answer;
+        const { ok, text } = showOutcome(outcome);
+        if (!receipt || !ok) return { ok: false, reason: noReceipt || text };
+        return {
+          ok,
+          value: { index, text, receipt: { ...receipt, changes: signedChanges(genesis, receipt.changes) } },
+        };
+      } catch (error) {
+        return { ok: false, reason: because(error) };
+      }
+    },
+    warn: async (text) => warn(text),
+  };
+}

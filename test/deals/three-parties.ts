@@ -1,0 +1,127 @@
+/** Three organisations found a cluster. Each runs a validator and a gateway, as processes, and has a folder of its own. */
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, globSync, mkdtempSync, openSync, readFileSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { freePorts } from "../../cluster/ops/init/free-ports.ts";
+import { findCluster } from "../../config/files/cluster-layout.ts";
+import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { type HttpLedger, openLedger } from "../../sdk/index.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
+import type { Ended } from "../cli/juno-process.ts";
+import { accepted } from "../cluster/reason-of.ts";
+import { clusterOf, eventually, junoEntry, oneThread, type TestCluster } from "../e2e/cluster-processes.ts";
+
+export type Organisation = {
+  readonly name: string;
+  readonly dir: string;
+  readonly url: string;
+  /** Where partners dial it. */
+  readonly address: string;
+  readonly cardFile: string;
+  /** Runs a verb with `--dir`. */
+  readonly juno: (...args: string[]) => Promise<Ended>;
+  /** The same; throws unless it succeeds, and returns its output. */
+  readonly must: (...args: string[]) => Promise<string>;
+  /** With the token of `juno deal`. */
+  readonly ledger: () => HttpLedger;
+  readonly token: () => string;
+  readonly start: () => Promise<void>;
+  readonly stop: (signal?: NodeJS.Signals) => Promise<void>;
+};
+
+export type Parties = {
+  readonly root: string;
+  readonly cluster: TestCluster;
+  readonly east: Organisation;
+  readonly north: Organisation;
+  readonly west: Organisation;
+  readonly dispose: () => Promise<void>;
+};
+
+const names = ["east", "north", "west"];
+
+async function must(args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await runJunoHere(args);
+  if (code !== 0) throw new Error(`juno ${args.join(" ")} ended with ${code}: ${stderr}`);
+  return stdout.trim();
+}
+
+export async function foundParties(nodeSettings: Readonly<Record<string, string>>): Promise<Parties> {
+  const root = mkdtempSync(join(tmpdir(), "juno-deals-"));
+  const cards = names.map((name) => join(root, `${name}.card`));
+  for (const name of names) {
+    const places = ["--dir", join(root, name), "--out", join(root, `${name}.card`)];
+    await must(["found", "card", "--name", name, "--host", "127.0.0.1", "--base-port", "0", ...places]);
+  }
+  for (const name of names) await must(["found", "join", ...cards, "--name", "trade", "--dir", join(root, name)]);
+  const nodes = names.flatMap((name) => accepted(findCluster(join(root, name))).nodes);
+  const cluster = clusterOf({ ...accepted(findCluster(join(root, "north"))), dir: root, nodes });
+  for (const { id } of nodes) cluster.start(id, { ...oneThread, ...nodeSettings });
+  const ports = await freePorts(names.length, "127.0.0.1");
+  const all = names.map((name, i) => organisation(root, name, `127.0.0.1:${ports[i]}`));
+  const [east, north, west] = all as [Organisation, Organisation, Organisation];
+  const dispose = async () => {
+    await Promise.all(all.map((one) => one.stop("SIGKILL")));
+    await cluster.dispose();
+  };
+  return { root, cluster, east, north, west, dispose };
+}
+
+function organisation(root: string, name: string, address: string): Organisation {
+  const dir = join(root, name);
+  const config = join(dir, "gateway/config.toml");
+  const url = accepted(readGatewayConfig(config, {}, {})).gateway.listen;
+  const token = () => readFileSync(join(dir, `${name}-gateway/deals/token`), "utf8").trim();
+  let child: ChildProcess | undefined;
+  return {
+    ...{ name, dir, url, address, token, cardFile: join(root, `${name}.partner`) },
+    juno: (...args) => runJunoHere([...args, "--dir", dir]),
+    must: (...args) => must([...args, "--dir", dir]),
+    ledger: () => openLedger(url, { token }),
+    start: async () => {
+      const log = openSync(join(dir, "gateway.log"), "a");
+      const settings = ["--set", "gateway.accessLog=true", "--set", "gateway.keepEntries=10"];
+      child = spawn(process.execPath, [junoEntry, "gateway", "--config", config, ...settings], {
+        stdio: ["pipe", log, log],
+      });
+      closeSync(log);
+      await eventually(
+        `${name}'s gateway`,
+        async () => (await fetch(`${url}/readyz`).catch(() => undefined))?.ok || undefined,
+      );
+    },
+    stop: async (signal = "SIGTERM") => {
+      if (child?.kill(signal)) await once(child, "exit");
+      child = undefined;
+    },
+  };
+}
+
+/** A text as it is, in hex, in UTF-16, and in base64 at each of the three alignments. */
+export function formsOf(text: string): Buffer[] {
+  const aligned = [0, 1, 2].map((skipped) => Buffer.from(text.slice(skipped)).toString("base64").slice(0, -4));
+  return [
+    ...[text, Buffer.from(text).toString("hex"), ...aligned].map((one) => Buffer.from(one)),
+    Buffer.from(text, "utf16le"),
+  ];
+}
+
+export function hasText(bytes: Buffer | string, text: string): boolean {
+  return formsOf(text).some((form) => Buffer.from(bytes).includes(form));
+}
+
+/** The files below a folder that have the text in any form. */
+export function filesWith(folder: string, text: string): string[] {
+  return globSync("**", { cwd: folder }).filter((file) => {
+    const path = join(folder, file);
+    try {
+      return statSync(path).isFile() && hasText(readFileSync(path), text);
+    } catch (error) {
+      // Running programs replace some files.
+      if (Object(error).code === "ENOENT") return false;
+      throw error;
+    }
+  });
+}
