@@ -14,6 +14,7 @@ import { type Failure, failureOf, notSent, undecided } from "../http/command-ans
 import { inSlices } from "../in-slices.ts";
 import { resultsBytesMax, resultsMax } from "../limits.ts";
 import type { SearchLog } from "../replica/search-log.ts";
+import { addLatency, createGrouping, type Grouping } from "./grouping.ts";
 import { type Keys, queueFailure, queueResult, queueSigned } from "./keys.ts";
 
 /** One command. It is under way while it has neither receipt nor failure. */
@@ -65,6 +66,7 @@ export type Commands = Parts & {
   /** By request, oldest first. A command's address with a former number stays valid. */
   readonly known: Map<number, Sent>;
   underWay: number;
+  readonly grouping: Grouping;
   resultBytes: number;
   /** Resolves when nothing of an earlier process is under way any more: until then no command may get a number. */
   recovered: Promise<unknown>;
@@ -73,7 +75,15 @@ export type Commands = Parts & {
 const noQuorum: Failure = notSent("no-quorum", "too few validators are connected");
 
 export function createCommands(parts: Parts): Commands {
-  return { ...parts, active: new Map(), known: new Map(), underWay: 0, resultBytes: 0, recovered: Promise.resolve() };
+  return {
+    ...parts,
+    active: new Map(),
+    known: new Map(),
+    underWay: 0,
+    grouping: createGrouping(),
+    resultBytes: 0,
+    recovered: Promise.resolve(),
+  };
 }
 
 export function createSubmission(key: string, body: Uint8Array, isStored: boolean): Submission {
@@ -216,6 +226,7 @@ function end(commands: Commands, sent: Sent, how: Receipt | Failure): void {
     sent.envelope = undefined;
     if (isStored) queueResult(commands.keys, key, position, how);
     commands.resultBytes += how.outcome.length;
+    addLatency(commands.grouping, how.latencyMs);
     commands.onSettled(how);
   } else {
     sent.failure = how;

@@ -27,6 +27,7 @@ import {
   sendAgain,
   sendPayloads,
 } from "./commands.ts";
+import { joinGroup } from "./grouping.ts";
 import {
   commandOfRequest,
   commandsOfKey,
@@ -102,6 +103,7 @@ export function effectOfKey(commands: Commands, { keyPrefix }: Caller, key: stri
 export async function submit(sender: Sender, request: Request): Promise<Submission | Failure> {
   const { given, signal, keyed, caller } = request;
   const { commands } = sender;
+  await joinGroup(commands.grouping, commands.underWay);
   const body = keyed === undefined ? noBody : await hashOfCommands(given);
   const isSame = (one: Submission): boolean =>
     sameBytes(one.body, body) || sameBytes(one.body, sha256(keyed?.bytes ?? noBody));

@@ -65,7 +65,17 @@ export type Keys = KeyLimits & {
   failure: string | undefined;
   /** Of the file, without its free pages. */
   bytes: number;
+  /** When `bytes` was read, by `performance.now`. */
+  measuredAt: number;
+  /** SQLite's present setting. */
+  synchronous: Synchronous;
 };
+
+type Synchronous = "FULL" | "NORMAL";
+
+/** Reading the size costs as much as writing a row. While the file has much room, it is read only this often. */
+const measureMs = 20;
+const muchRoomBytes: number = 256 * 1024 * 1024;
 
 const schema = `
   CREATE TABLE IF NOT EXISTS command (
@@ -113,6 +123,8 @@ const barrierMigration = `
 `;
 
 const queries = {
+  begin: "BEGIN",
+  commit: "COMMIT",
   saveClock: "UPDATE clock SET ms = ?",
   // SQLite reads a whole outcome to reach a column behind it.
   find: `SELECT key, position, body, request, envelope, iif(typeof(outcome) = 'blob', log_index, NULL) AS log_index,
@@ -175,6 +187,8 @@ export function openKeys(folder: string, limits: KeyLimits): Keys {
     graceEnd: performance.now() + Math.min(keyGraceMs, limits.keyHours * 3_600_000),
     failure: undefined,
     bytes: 0,
+    measuredAt: 0,
+    synchronous: "FULL",
   };
   keys.bytes = numberOf(keys.statements.bytes.get()?.bytes);
   removeExpired(keys);
@@ -320,7 +334,7 @@ function flush(keys: Keys): boolean {
   }
 }
 
-function writeQueue(keys: Keys, synchronous: "FULL" | "NORMAL"): void {
+function writeQueue(keys: Keys, synchronous: Synchronous): void {
   const { queue, statements } = keys;
   if (queue.length === 0) return;
   keys.queue = [];
@@ -330,13 +344,18 @@ function writeQueue(keys: Keys, synchronous: "FULL" | "NORMAL"): void {
   });
 }
 
-function inWrite(keys: Keys, synchronous: "FULL" | "NORMAL", write: () => void): void {
+function inWrite(keys: Keys, synchronous: Synchronous, write: () => void): void {
   const { db, statements } = keys;
-  db.exec(`PRAGMA synchronous = ${synchronous}; BEGIN`);
+  if (keys.synchronous !== synchronous) db.exec(`PRAGMA synchronous = ${synchronous}`);
+  keys.synchronous = synchronous;
+  statements.begin.run();
   try {
     write();
-    keys.bytes = numberOf(statements.bytes.get()?.bytes);
-    db.exec("COMMIT");
+    if (keys.keyBytesMax - keys.bytes < muchRoomBytes || performance.now() - keys.measuredAt >= measureMs) {
+      keys.bytes = numberOf(statements.bytes.get()?.bytes);
+      keys.measuredAt = performance.now();
+    }
+    statements.commit.run();
     if (synchronous === "FULL") keys.failure = undefined;
   } catch (error) {
     keys.failure = `keys.sqlite cannot be written: ${because(error)}`;

@@ -17,7 +17,7 @@ import type { Answer, RawCall, ServedRoute } from "../http/route.ts";
 import { atLeastMs } from "../limits.ts";
 import type { Freshness } from "./fresh-reads.ts";
 import type { Replica } from "./replica.ts";
-import type { Host, Job, ReplicaBoot, ReplicaService, Standing } from "./replica-thread.ts";
+import type { Encoded, EncodeJob, Host, Job, ReplicaBoot, ReplicaService, Standing } from "./replica-thread.ts";
 
 /** `progress` and `newest` never wait: they are as the thread last sent them. */
 export type ReplicaLink = Pick<Replica, "progress" | "newest" | "restart" | "onNews" | "close"> &
@@ -33,7 +33,13 @@ export type ReplicaLink = Pick<Replica, "progress" | "newest" | "restart" | "onN
 
 type Options = Omit<ReplicaBoot, "port"> & Pick<Host, "onNote"> & Pick<Prover, "query">;
 
-type Own = { readonly remote: Remote<ReplicaService>; readonly written: { index: number }; lastJob: number };
+type Own = {
+  readonly remote: Remote<ReplicaService>;
+  readonly written: { index: number };
+  lastJob: number;
+  /** The commands to encode that share the next message. */
+  toEncode: { readonly job: EncodeJob; readonly signal: AbortSignal; readonly done: PromiseWithResolvers<Encoded> }[];
+};
 
 /** Resolves once the replica has opened its files. After that, an uncaught error of its thread ends the process. */
 export async function startReplicaThread({ onNote, query, ...boot }: Options): Promise<Checked<ReplicaLink>> {
@@ -62,7 +68,7 @@ export async function startReplicaThread({ onNote, query, ...boot }: Options): P
   const opened = await openReplicaOn(worker, remote);
   if (!opened.ok) return opened;
   const { routes, progress, newest } = opened.value;
-  const own: Own = { remote, written: { index: 0 }, lastJob: 0 };
+  const own: Own = { remote, written: { index: 0 }, lastJob: 0, toEncode: [] };
   const watch = watchThread(remote);
   const link: ReplicaLink = {
     progress: () => ({ ...(standing.progress ?? progress), ...(watch.isStuck() ? stuck : {}) }),
@@ -75,7 +81,7 @@ export async function startReplicaThread({ onNote, query, ...boot }: Options): P
     written: own.written,
     routes: routes.map((head, position) => ({ ...head, handle: (call) => answer(own, position, call) })),
     describe: () => remote.describe(),
-    encodeContracts: (bodies, signal) => runJob(own, signal, (job) => remote.encode(job, bodies)),
+    encodeContracts: (bodies, signal) => encodeContracts(own, bodies, signal),
     completeReceipt: (draft, { index, signal }) =>
       runJob(own, signal, async (job) => await remote.completeReceipt(job, draft, index)),
     waitForEntry: (index) => remote.waitForEntry(index).catch(() => false),
@@ -124,6 +130,27 @@ async function runJob<T>(own: Own, signal: AbortSignal | undefined, post: (job: 
   const result = post({ id, written: own.written.index });
   using _ = signal && addAbortListener(signal, () => void own.remote.abort(id));
   return await result;
+}
+
+function encodeContracts(own: Own, bodies: EncodeJob["bodies"], signal: AbortSignal): Promise<Encoded> {
+  const done = Promise.withResolvers<Encoded>();
+  const job = { id: ++own.lastJob, written: own.written.index, bodies };
+  // After the promises of this turn, so that the requests of one group (grouping.ts) are all there.
+  if (own.toEncode.push({ job, signal, done }) === 1) process.nextTick(postToEncode, own);
+  return done.promise;
+}
+
+function postToEncode(own: Own): void {
+  const { remote, toEncode: all } = own;
+  own.toEncode = [];
+  const posted = remote.encode(all.map(({ job }) => job));
+  for (const [i, { job, signal, done }] of all.entries()) {
+    const later = async (): Promise<Encoded> => {
+      using _ = addAbortListener(signal, () => void remote.abort(job.id));
+      return await remote.encoded(job.id);
+    };
+    done.resolve(posted.then((finished) => finished[i] ?? later()));
+  }
 }
 
 function answer(own: Own, route: number, { params, search, headers, bytes, signal }: RawCall): Promise<Answer> {

@@ -7,7 +7,7 @@
  * Owns  the replica: its state, its files, and its connections to the nodes; an interim replica; the checker's thread
  */
 
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { type MessagePort, workerData } from "node:worker_threads";
 import { expose, wrap } from "comlink";
 import type { Answer as Agreed, AskOptions } from "../../client/queries.ts";
@@ -57,6 +57,9 @@ export type Host = {
 /** Identifies a piece of work for `abort`. `written` is the host's at the time of the request (fresh-reads.ts). */
 export type Job = { readonly id: number; readonly written: number };
 
+export type EncodeJob = Job & { readonly bodies: readonly ContractBody[] };
+export type Encoded = readonly (Uint8Array | Failure)[];
+
 export type PostedCall = Omit<RawCall, "search" | "signal" | "caller" | "onIndexes"> & { readonly search: string };
 /** A stream has no `content`: its pieces come from `nextPiece`. */
 export type PostedAnswer = Omit<Answer, "content"> & { readonly content: Answer["content"] | undefined };
@@ -72,7 +75,9 @@ export type ReplicaService = {
   /** Undefined at the end of the stream, and null if it was aborted. */
   readonly nextPiece: (id: number) => Promise<string | Uint8Array | undefined | null>;
   readonly abort: (id: number) => void;
-  readonly encode: (job: Job, bodies: readonly ContractBody[]) => Promise<readonly (Uint8Array | Failure)[]>;
+  /** Returns within a turn, so that no job waits for another. For an unfinished one it has undefined: its result comes from `encoded`. */
+  readonly encode: (jobs: readonly EncodeJob[]) => Promise<readonly (Encoded | undefined)[]>;
+  readonly encoded: (id: number) => Promise<Encoded>;
   readonly completeReceipt: (job: Job, draft: Receipt, index: number | undefined) => Promise<Checked<Receipt>>;
   readonly waitForEntry: (index: number) => Promise<boolean>;
   readonly searchLog: SearchLog;
@@ -95,6 +100,7 @@ const endpoint = endpointOf(port);
 const host = wrap<Host>(endpoint);
 const jobs = new Map<number, Running>();
 const streams = new Map<number, AsyncIterator<string | Uint8Array>>();
+const encoding = new Map<number, Promise<Encoded>>();
 const stopping = new AbortController();
 const onNote: Host["onNote"] = (level, text) => void host.onNote(level, text);
 /** The replica that answers now: the full one, or an interim one. */
@@ -202,6 +208,29 @@ function answer(job: Job, position: number, call: PostedCall): Promise<PostedAns
   });
 }
 
+async function encode(all: readonly EncodeJob[]): Promise<readonly (Encoded | undefined)[]> {
+  const finished = new Map<number, Encoded>();
+  for (const job of all) {
+    const result = runJob(job, ({ replica }, signal) => encodeContractBodies(replica, job.bodies, signal));
+    encoding.set(job.id, result);
+    // `encoded` passes an error on.
+    result.then(
+      (payloads) => finished.set(job.id, payloads),
+      () => undefined,
+    );
+  }
+  await nextTurn();
+  for (const id of finished.keys()) encoding.delete(id);
+  return all.map(({ id }) => finished.get(id));
+}
+
+async function encoded(id: number): Promise<Encoded> {
+  const result = encoding.get(id);
+  if (result === undefined) throw new Error("assert: an unfinished job is asked for once");
+  encoding.delete(id);
+  return await result;
+}
+
 /** Also ends the job's stream. */
 function abort(id: number): void {
   const running = jobs.get(id);
@@ -222,7 +251,8 @@ const service: ReplicaService = {
     return next === undefined ? null : next.value;
   },
   abort,
-  encode: (job, bodies) => runJob(job, ({ replica }, signal) => encodeContractBodies(replica, bodies, signal)),
+  encode,
+  encoded,
   completeReceipt: (job, draft, index) =>
     runJob(job, ({ replica }, signal) =>
       completeReceipt(replica, draft, { signal, ...(index !== undefined && { index }) }),
