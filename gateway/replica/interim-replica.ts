@@ -123,7 +123,7 @@ async function serveUntilCaughtUp(parts: Parts, interim: StartedReplica): Promis
   serve(interim);
   onNote(
     "info",
-    `serving from the snapshot at index ${interim.results.first - 1}; earlier entries are fetched meanwhile`,
+    `serving the state and the entries from ${interim.results.first} on; earlier entries are fetched meanwhile`,
   );
   try {
     if (await until(parts, isOver)) onNote("info", "the earlier entries are fetched");

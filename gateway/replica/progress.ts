@@ -35,7 +35,7 @@ export function progressGauges({ applied, committed = applied, isBehind, stage, 
   return {
     juno_gateway_applied_index: { help: "The last log entry that this gateway has applied.", samples: [[{}, applied]] },
     juno_gateway_missing_entries: {
-      help: "The entries before its snapshot that a new gateway cannot serve yet.",
+      help: "The old entries that a new gateway cannot serve yet.",
       samples: [[{}, history === undefined ? 0 : history.first - 1]],
     },
     ...catchUpGauges({ stage, isBehind, knownIndex: committed }),

@@ -43,6 +43,8 @@ export type ReplicaState = {
   readonly missedCheckpoint: () => LogIndex;
   /** Makes the next checkpoints where validators do, given one that was missed. */
   readonly alignWith: (missed: SnapshotManifest) => void;
+  /** To be called when the stored entries begin again after the applied one: receipts need the outcome tree up to there. */
+  readonly keepTreeEdge: () => void;
   readonly close: () => void;
 };
 
@@ -105,11 +107,13 @@ export function openReplicaState(options: Options): ReplicaState {
   const config = { checkpointEvery: checkpointEntries };
   const { state, machine } = openWithResults(options, { folders: [{ path: folder }], config, spill, ioOf, warn });
   const past = createPastRows(state.appliedIndex);
-  if (state.tree !== undefined) options.results.addTree(state.tree, true);
+  const keepTreeEdge = (): void => state.tree && options.results.addTree(state.tree, true);
+  keepTreeEdge();
   return {
     genesis,
     machine,
     past,
+    keepTreeEdge,
     appliedIndex: () => state.appliedIndex,
     highestRequest: (client) => state.clients.get(client)?.window.highest ?? 0,
     apply: (segment, until) => {

@@ -85,6 +85,8 @@ type Own = Omit<Replica, "close" | "progress" | "newest" | "restart" | "onNews" 
   readyAt: number | undefined;
   /** The last missed checkpoint for which a transfer has ended. */
   fetchedUpTo: number;
+  /** True for an interim replica until it stores its first entry. */
+  maySkip: boolean;
   isWorking: boolean;
   pauseMs: number;
   isClosed: boolean;
@@ -93,6 +95,8 @@ type Own = Omit<Replica, "close" | "progress" | "newest" | "restart" | "onNews" 
 
 /** Entries that are applied between two checks of the gathered chunk's size. */
 const pieceEntriesMax = 16;
+/** An interim replica begins to store entries when it is this near the end of the log. */
+const recentEntries = 256;
 /** Of one start. Each removes a damaged chunk with all after it, or the whole file. */
 const repairsMax = 100;
 const repairNote = "that part is computed again. If this recurs, check the disk";
@@ -111,6 +115,7 @@ export function openReplica(options: Options): Replica {
     follower: undefined,
     waiting: [],
     gathered: undefined,
+    maySkip: options.fetchedHistory !== undefined,
     isWorking: false,
     pauseMs: 0,
     restart: Promise.withResolvers(),
@@ -184,7 +189,8 @@ function progressOf(own: Own): Progress {
   const { fetchedHistory } = own.options;
   const { knownIndex, isBehind = true, stage = "learning" } = own.follower?.standing() ?? {};
   own.readyAt ??= knownIndex;
-  const isReady = own.readyAt !== undefined && applied >= own.readyAt && failure === undefined;
+  const isSkipping = own.maySkip && own.waiting.length > 0;
+  const isReady = own.readyAt !== undefined && applied >= own.readyAt && failure === undefined && !isSkipping;
   return {
     applied,
     committed: knownIndex as LogIndex | undefined,
@@ -259,7 +265,7 @@ function applyNext(own: Own, until: number): void {
   }
   const { segment } = next;
   if (next.outcomes !== undefined) {
-    gather(own, segment, next.outcomes, next.certificate);
+    if (!skip(own, segment)) gather(own, segment, next.outcomes, next.certificate);
     return;
   }
   const limit = Math.min(lastOf(segment), segment.first + pieceEntriesMax - 1) as LogIndex;
@@ -359,6 +365,29 @@ function onTransferEnded(own: Own, installed: Install | undefined): void {
   own.fetchedUpTo = installed?.manifest.index ?? own.state.missedCheckpoint();
   if (installed?.why === "missed") own.state.alignWith(installed.manifest);
   else if (installed !== undefined) own.restart.resolve("the state of the nodes, which no longer have the whole log");
+}
+
+/**
+ * True if these entries, which were just applied, are not stored. Storing takes twice as long as applying, so an interim replica begins with
+ * it only near the end of the log, and serves the state that much sooner.
+ */
+function skip(own: Own, piece: Segment): boolean {
+  if (!own.maySkip) return false;
+  const { results, state } = own;
+  const index = lastOf(piece);
+  // Before the validators have said where the log ends, only the entries that wait are known.
+  const end = own.readyAt ?? own.follower?.standing().knownIndex ?? lastOf(own.waiting.at(-1)?.segment ?? piece);
+  if (end - index > recentEntries) return true;
+  own.maySkip = false;
+  if (piece.first === results.last + 1) return false;
+  const configurations: InForce[] = [];
+  for (let one = results.configurationAfter(Number.MAX_SAFE_INTEGER as LogIndex); one !== undefined; ) {
+    configurations.push(one);
+    one = results.configurationAfter((one.origin.index - 1) as LogIndex);
+  }
+  results.begin({ index, hash: digestAt(piece.hashes, piece.entries.count - 1).slice() as Digest, configurations });
+  state.keepTreeEdge();
+  return true;
 }
 
 /** Adds applied entries to those that are stored next. */

@@ -4,12 +4,15 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { standardSource } from "../../client/find-source.ts";
+import { ledgerOf } from "../../client/ledger.ts";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { savedEntriesMin } from "../../gateway/replica/interim-replica.ts";
 import { snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { openLedger } from "../../sdk/index.ts";
+import { checkReceipt, openLedger, postingCall } from "../../sdk/index.ts";
+import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { open } from "../../wire/envelope.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import { accepted } from "../cluster/reason-of.ts";
@@ -17,6 +20,7 @@ import { eventually, makeCluster, oneThread } from "../e2e/cluster-processes.ts"
 import { askAt, startConfigured, writeConfig } from "./configured-gateway.ts";
 
 const snapshot = 2 * savedEntriesMin;
+const adjustments = snapshot + 800;
 
 /** Puts a proxy between client 1 and the node, which holds back requests for most entries before the snapshot until the result is called. */
 async function holdOldEntries(t: ExecutionContext, layout: ClusterLayout): Promise<() => void> {
@@ -54,14 +58,28 @@ async function holdOldEntries(t: ExecutionContext, layout: ClusterLayout): Promi
 }
 
 test("a new gateway answers for the state at once, and for old entries only when it has them", async (t) => {
-  const cluster = await makeCluster(1, 2);
+  const cluster = await makeCluster(1, 2, 1, 4);
   t.teardown(cluster.dispose);
   const { dir } = cluster.layout;
   cluster.start(0, { ...oneThread, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: String(snapshot) });
   const client = await cluster.client();
   t.teardown(client.close);
   await client.send("CreateAccount a");
-  await client.flood(Array(snapshot + 10).fill("AdjustAccount a 1%1"), { batched: true });
+  const books = ledgerOf(client);
+  const book = { keeper: books.principal(), name: "trade" };
+  await books.send(
+    encodeContractCommand({ kind: "publish", path: "std/books", source: standardSource("std/books")?.text ?? "" }),
+  );
+  await books.call("std/books", "open", { args: { book, code: "USD", decimals: 2 } });
+  const legs = [
+    { account: "Bank", amount: "5" },
+    { account: "Sales", amount: "-5" },
+  ];
+  const post = (ref: string) =>
+    books.send(postingCall({ ...book, decimals: 2 }, { ref, day: "2016-03-01", memo: "", legs }));
+  const { index: posted } = await post("old");
+  await client.flood(Array(adjustments).fill("AdjustAccount a 1%1"), { batched: true });
+  await post("new");
   await eventually("a snapshot", async () => snapshotsIn(join(dir, "node0/data"))[0]);
 
   const release = await holdOldEntries(t, cluster.layout);
@@ -74,34 +92,50 @@ test("a new gateway answers for the state at once, and for old entries only when
     const answer = await ask("/v1/accounts/a");
     return answer.status === 200 ? answer : undefined;
   });
-  t.is(account.balance, `${snapshot + 10}%1`);
-  t.true(
-    gateway.notes.includes(`serving from the snapshot at index ${snapshot}; earlier entries are fetched meanwhile`),
-  );
-  t.regex((await ask("/metrics")).text, new RegExp(`^juno_gateway_missing_entries ${snapshot}$`, "m"));
+  t.is(account.balance, `${adjustments}%1`);
+  const first = Number(/^serving the state and the entries from (\d+) on/m.exec(gateway.notes.join("\n"))?.[1]);
+  t.true(first > snapshot + 100, "most entries after the snapshot are applied without being stored");
+  t.regex((await ask("/metrics")).text, new RegExp(`^juno_gateway_missing_entries ${first - 1}$`, "m"));
 
   const ledger = openLedger(gateway.url);
-  const events = ledger.events({ from: snapshot + 1, client: 1 });
+  const events = ledger.events({ from: first, client: 1 });
   const sent = await ledger.send("AdjustAccount a 1%1");
   t.is((await events.next()).value?.index, sent.index);
-  t.is((await ask("/v1/accounts/a")).balance, `${snapshot + 11}%1`);
+  t.is((await ask("/v1/accounts/a")).balance, `${adjustments + 1}%1`);
 
-  const old = ["entries?from=1&limit=50", "entries?from=-50", "entries?from=-50&reports=0", "entries/7/proof"];
+  for (const index of [first, sent.index])
+    t.like(accepted(checkReceipt(await ledger.genesis(), await ledger.receipt(index))), {
+      index,
+      isResultProved: true,
+    });
+  const stream = await fetch(`${gateway.url}/v1/events?from=${sent.index}`);
+  const cut = t.throwsAsync(stream.text(), undefined, "a stream that is cut does not look complete");
+
+  const old = [
+    "entries?from=1&limit=50",
+    "entries?from=-1000&limit=1000",
+    "entries?from=-1000&limit=1000&reports=0",
+    "entries?since=2000-01-01&limit=50",
+    `entries/${posted}/proof`,
+    `entries/${posted}/receipt`,
+    "books/trade/statement?account=Bank",
+  ];
   const early = await Promise.all(old.map((path) => ask(`/v1/${path}`)));
-  for (const answer of early) t.like(answer, { status: 503, code: "behind", first: snapshot + 1 });
+  for (const answer of early) t.like(answer, { status: 503, code: "behind", first });
   t.regex((await ask("/readyz?verbose")).text ?? "", /earlier entries are still being fetched/);
   release();
   await eventually("the history", async () => gateway.notes.includes("the earlier entries are fetched") || undefined);
   const late = await Promise.all(old.map((path) => ask(`/v1/${path}`)));
   t.deepEqual(
-    late.map(({ entries, index }) => entries?.length ?? index),
-    [50, 50, 50, 7],
+    late.map(({ entries, lines, version, index }) => (entries ?? lines)?.length ?? version ?? index),
+    [50, 1000, 1000, 50, posted, 2, 2],
   );
 
+  await cut;
   const next = await ledger.send("AdjustAccount a 1%1");
   t.is((await events.next()).value?.index, next.index, "a reader continues across the change of replicas");
   await events.return();
-  t.is((await ask("/v1/accounts/a")).balance, `${snapshot + 12}%1`);
+  t.is((await ask("/v1/accounts/a")).balance, `${adjustments + 2}%1`);
   await eventually("the interim folder to go", async () => !existsSync(join(dir, "new/data/interim")) || undefined);
   t.regex((await ask("/metrics")).text, /^juno_gateway_missing_entries 0$/m);
 });
