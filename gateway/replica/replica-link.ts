@@ -158,17 +158,12 @@ function answer(own: Own, route: number, { params, search, headers, bytes, signa
   const call = { params, search: search.toString(), headers, bytes: new Uint8Array(bytes) };
   return runJob(own, signal, async (job) => {
     const { content, ...head } = await own.remote.answer(job, route, call);
-    return { ...head, content: content ?? streamOf(own, job.id, signal, head.type.startsWith("text/csv")) };
+    return { ...head, content: content ?? streamOf(own, job.id, signal) };
   });
 }
 
-/** No generator: that would not end the thread's stream if it is closed before its first piece. A file that is cut short must not look complete. */
-function streamOf(
-  { remote }: Own,
-  id: number,
-  signal: AbortSignal,
-  isFile: boolean,
-): AsyncIterableIterator<string | Uint8Array> {
+/** No generator: that would not end the thread's stream if it is closed before its first piece. A stream that is cut short must not look complete. */
+function streamOf({ remote }: Own, id: number, signal: AbortSignal): AsyncIterableIterator<string | Uint8Array> {
   const end = async (): Promise<IteratorReturnResult<undefined>> => {
     listener[Symbol.dispose]();
     await remote.abort(id);
@@ -180,8 +175,7 @@ function streamOf(
       const value = await remote.nextPiece(id).catch((error: unknown) => end().then(() => Promise.reject(error)));
       if (value !== undefined && value !== null) return { value };
       const ended = await end();
-      if (value === null && isFile && !signal.aborted)
-        throw new Error("a download was cut short by a change of the replica");
+      if (value === null && !signal.aborted) throw new Error("a stream was cut short by a change of the replica");
       return ended;
     },
     return: end,

@@ -248,7 +248,8 @@ const service: ReplicaService = {
   answer,
   nextPiece: async (id) => {
     const next = await streams.get(id)?.next();
-    return next === undefined ? null : next.value;
+    // An abort also ends the wait for a piece.
+    return streams.has(id) ? next?.value : null;
   },
   abort,
   encode,
