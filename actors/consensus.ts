@@ -196,6 +196,7 @@ export function describe(state: State): object {
   return {
     role: role.kind,
     term: core.term,
+    endedTerms: { ...core.endedTerms },
     leader,
     commitIndex: commitIndexOf(core),
     lastIndex: lastIndex(core.tail),

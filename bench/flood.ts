@@ -95,14 +95,15 @@ export function sampleRows(samples: readonly Sample[], run: number): Row[] {
 }
 
 function totals(samples: readonly Sample[]): (readonly [metric: string, unit: string, value: number])[] {
-  const leaders = samples.flatMap(({ statuses }) => leaderAmong(statuses) ?? []);
-  const [first] = leaders;
-  const last = leaders.at(-1);
+  // Every node stores the same batches, so the first leader may hand over meanwhile.
+  const [first] = samples.flatMap(({ statuses }) => leaderAmong(statuses) ?? []);
+  const last = samples.flatMap(({ statuses }) => statuses).findLast(({ id }) => id === first?.id);
   const always = [
     ["greatest memory of a node", "MiB", peakMemoryMiB(samples)],
     ["elections", "terms", electionsIn(samples)],
+    ["planned hand-overs", "terms", electionsIn(samples, "planned")],
   ] as const;
-  if (first === undefined || last === undefined || first.id !== last.id) return [...always];
+  if (first === undefined || last === undefined) return [...always];
   const grown = (actor: string, name: string) => counter(last, actor, name) - counter(first, actor, name);
   const batches = grown("store", "segments");
   if (batches === 0) return [...always];

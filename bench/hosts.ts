@@ -46,15 +46,12 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
     const x = `${network.mbit} Mbit/s, ${network.delayMs} ms`;
     session.say(`${x} one way`);
     const figures = await measureOnHosts({ nodes, network, workloads, sizes }, session);
-    rows.push(...figures.rows.map((row) => ({ ...row, series: `${row.series}, ${row.x}`, xName: "links", x })), {
-      series: "",
-      xName: "links",
-      x,
-      run: 1,
-      metric: "elections",
-      unit: "terms",
-      value: figures.elections,
-    });
+    const terms = { series: "", xName: "links", x, run: 1, unit: "terms" };
+    rows.push(
+      ...figures.rows.map((row) => ({ ...row, series: `${row.series}, ${row.x}`, xName: "links", x })),
+      { ...terms, metric: "elections", value: figures.elections },
+      { ...terms, metric: "planned hand-overs", value: figures.handOvers },
+    );
   }
   const notes = [
     "each node's link has this rate in each direction; the clients' is not limited. All hosts share this machine's processors.",

@@ -19,7 +19,7 @@ import { becomeLeader } from "./lead.ts";
 import { holds, holdsLockChain, restoreLockChain } from "./log.ts";
 import type { Effect, Outgoing } from "./protocol.ts";
 import { commitIndexOf, comparePoints, followerOf, pointOf, rankOf, type State } from "./state.ts";
-import { mayAsk, restartTimer, scaled } from "./timers.ts";
+import { leaderGivesUp, mayAsk, restartTimer, scaled, seesProgress } from "./timers.ts";
 
 /**
  * Enters a higher term. This promises never again to acknowledge, certify or vote for a lower one. It takes a timeout
@@ -28,6 +28,10 @@ import { mayAsk, restartTimer, scaled } from "./timers.ts";
 export function enterTerm(state: State, term: Term, certificate: TimeoutCertificate | undefined): Effect[] {
   if (term <= state.term) throw new Error(`term ${term} is not above ${state.term}`);
   const led = state.role.kind === "leader";
+  const isPlanned = isHandOver(state);
+  state.isAfterHandOver = isPlanned && !leaderGivesUp(state);
+  if (isPlanned) state.endedTerms.planned++;
+  else if (state.term > state.origin.term) state.endedTerms.failed++;
   state.term = term;
   // A quorum communicated without progress: the next term gets twice the time.
   state.failedTerms++;
@@ -40,7 +44,7 @@ export function enterTerm(state: State, term: Term, certificate: TimeoutCertific
   state.heldVotes.clear();
   state.pendingReplication = undefined;
   restartTimer(state);
-  const text = `entered term ${term}${led ? ", no longer leading" : ""}`;
+  const text = `entered term ${term}${isPlanned ? " by a planned hand-over" : ""}${led ? ", no longer leading" : ""}`;
   return [
     { kind: "write", write: { term }, release: [] },
     { kind: "note", level: "info", text },
@@ -48,10 +52,21 @@ export function enterTerm(state: State, term: Term, certificate: TimeoutCertific
   ];
 }
 
+/** True if the term ends although its leader works: it has committed until now, is connected, and has told no lie. */
+function isHandOver(state: State): boolean {
+  const { role, tick, config } = state;
+  if (state.backoff > 0 || !seesProgress(state)) return false;
+  if (role.kind !== "follower") return true;
+  return !role.hasLied && (role.closed === undefined || tick - role.closed.tick > config.electionTimeoutTicksMin);
+}
+
 /** The tick from which on the candidate may get votes in the current term, by its rank. */
 function dueTick(state: State, candidate: NodeId): number {
+  const { candidateDelayTicks, electionTimeoutTicksMin } = state.config;
   const rank = rankOf(state, candidate, state.term);
-  return state.enteredTick + rank * scaled(state, state.config.candidateDelayTicks);
+  // A cluster that hands over is often overloaded: the first candidate's requests may be slow, and a rival would split the votes.
+  const headStart = state.isAfterHandOver && rank > 0 ? electionTimeoutTicksMin / 2 : 0;
+  return state.enteredTick + headStart + rank * scaled(state, candidateDelayTicks);
 }
 
 /**

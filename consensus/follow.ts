@@ -14,7 +14,6 @@ import { enterTerm } from "./election.ts";
 import { adopt, chainEntries, displaceFrom, divergence, endHashOf, holds } from "./log.ts";
 import { mustDeferVote } from "./pacing/backlog.ts";
 import { unmarkRelayed } from "./pacing/command-pool.ts";
-import { recordAppend } from "./pacing/conduct.ts";
 import { acceptedWorkMax } from "./pacing/limits.ts";
 import { expectedWorkIn } from "./pacing/log-work.ts";
 import type { AppendHeader, Effect } from "./protocol.ts";
@@ -43,19 +42,21 @@ export function onAppendEntries(state: State, header: AppendHeader, entries: Ent
     effects.push(...enterTerm(state, term, undefined));
   }
   if (state.role.kind === "leader") return effects;
-  if (state.role.kind === "candidate" || state.role.leader === undefined) {
+  const isNew = state.role.kind === "candidate" || state.role.leader === undefined;
+  if (isNew) {
     if (proof?.lock === undefined) return [...effects, nack(state, leader)];
     if (state.role.kind === "candidate") effects.push(...doubleVotes(state, state.role, proof));
-    state.role = followerOf(leader, proof.lock);
+    state.role = followerOf(leader, proof.lock, state.tick);
     restartTimer(state);
     effects.push({ kind: "note", level: "info", text: `node ${leader} leads term ${term}` });
     unmarkRelayed(state.pool);
-    effects.push(...relayNext(state));
   }
   const { role } = state;
   if (role.kind !== "follower" || role.leader !== leader) return effects;
   if (role.closed !== undefined) role.closed.heardTick = state.tick;
-  return [...effects, ...followLeader(state, role, header, entries, frame)];
+  effects.push(...followLeader(state, role, header, entries, frame));
+  // Only now are the commands that this AE has displaced back in the pool, in front of later ones.
+  return isNew ? [...effects, ...relayNext(state)] : effects;
 }
 
 function followLeader(
@@ -104,7 +105,6 @@ function followLeader(
     return [nack(state, leader)];
   }
   const written = fresh === undefined ? endOfLog(state, role, endIndex) : adopt(state, fresh);
-  if (written?.append !== undefined) recordAppend(state, role, prevIndex, written.append);
   role.agreedIndex = Math.max(role.agreedIndex, endIndex) as LogIndex;
   if (entries.count > 0) keepAsEvidence(role, prevIndex, endIndex, frame);
   const effects = acknowledge(state, role, term, endIndex, written);
@@ -171,7 +171,8 @@ function acknowledge(
     return change === undefined ? [] : [{ kind: "write", write: change, release: [] }];
   }
   const grows = endIndex > state.acknowledged;
-  if (grows && mustDeferVote(state.backlog)) {
+  const chosen = slice(state.tail, (Math.max(commitIndexOf(state), lock?.index ?? 0) + 1) as LogIndex, endIndex);
+  if (grows && mustDeferVote(state.backlog, expectedWorkIn(state.pool, chosen))) {
     role.deferred = { term, index: endIndex, hash };
     return change === undefined ? [] : [{ kind: "write", write: change, release: [] }];
   }
@@ -188,7 +189,7 @@ function extendsLock(state: State, index: LogIndex, lockHash: Uint8Array): boole
   return hash !== undefined && sameBytes(hash, lockHash);
 }
 
-/** Sends the AER that waited for the state machine, if that has caught up. */
+/** Sends the AER that waited for earlier work, if enough of that is done. */
 export function acknowledgeDeferred(state: State): Effect[] {
   const { role, term, acknowledged } = state;
   if (role.kind !== "follower" || role.deferred === undefined) return [];
@@ -221,6 +222,7 @@ function framesWith({ accepted }: Follower, index: LogIndex, frame: Uint8Array):
 }
 
 function refuse(state: State, leader: NodeId, what: string, frames: readonly Uint8Array[]): Effect[] {
+  if (state.role.kind === "follower") state.role.hasLied = true;
   const kind = frames.length > 1 ? "equivocation" : "invalid append";
   const evidence: Evidence = { kind, accused: [leader], frames };
   return [

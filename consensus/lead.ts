@@ -21,9 +21,7 @@ import { endsInChange } from "./change.ts";
 import { behind, inStep, recordComplaint, recordFarBehind } from "./followers.ts";
 import { adopt, chainEntries, displaceFrom, endHashOf } from "./log.ts";
 import { addProposed, mustWait } from "./pacing/backlog.ts";
-import { oldestSince, removeBatch } from "./pacing/command-pool.ts";
-import { addToCrowd, awaitsMore, crowdDelaysMax } from "./pacing/crowd.ts";
-import { expectsBurst, recordCut, shouldGrow } from "./pacing/flood.ts";
+import { oldestOfAll, removeBatch } from "./pacing/command-pool.ts";
 import { batchWorkMax, openWorkMax, uncommittedWorkMax } from "./pacing/limits.ts";
 import { windowBytes } from "./pacing/link-window.ts";
 import { endWithinWork, expectedWorkIn } from "./pacing/log-work.ts";
@@ -31,9 +29,6 @@ import type { AppendHeader, Effect, Recipients } from "./protocol.ts";
 import { commitIndexOf, type State } from "./state.ts";
 import { atHand, hashAtHand, lastHash, lastIndex } from "./tail.ts";
 import { acknowledgement } from "./votes.ts";
-
-/** The longest wait for expected commands, as a part of the shortest election timeout. */
-const expectingPartMax = 1 / 8;
 
 /** Q validators have voted for this node: opens the term with an AE that proves it. */
 export function becomeLeader(state: State, proof: ElectionProof): Effect[] {
@@ -47,7 +42,7 @@ export function becomeLeader(state: State, proof: ElectionProof): Effect[] {
     remindedTick: state.tick,
   };
   state.backlog.proposed = [];
-  state.flood.carriedBytes = 0;
+  state.carriedBytes = 0;
   const index = lastIndex(state.tail);
   state.acknowledged = index;
   const effects: Effect[] = [
@@ -63,28 +58,16 @@ export function becomeLeader(state: State, proof: ElectionProof): Effect[] {
 }
 
 /**
- * True if the next batch should be cut now. The first one goes at once, unless more commands are expected. Otherwise it goes
- * when it is half full or its oldest command has waited long enough: longer for each batch in flight, and longest in a
- * flood. A batch costs as much as hundreds of commands, so under load, commands that arrive meanwhile should share it. No
- * batch goes while the state machine is behind: its commands would only wait there, and delay those of clients that come
- * later.
+ * True if the next batch should be cut now: when none is in flight, when it is half full, or when its oldest command has waited
+ * for a batch delay for each batch in flight. No batch goes while the state machine is behind: its commands would only wait there, and
+ * delay those of clients that come later.
  */
 function isDue(state: State, inFlight: number): boolean {
-  const { pool, tick, config, backlog, flood } = state;
+  const { pool, tick, config, backlog } = state;
   if (pool.waitingCount === 0 || inFlight >= config.windowBatches || !hasRoom(state) || mustWait(backlog)) return false;
   if (endsInChange(state) || (inFlight > 0 && state.tail.bytes >= windowBytes(state))) return false;
-  if (pool.waitingCount * 2 >= config.batchCommandsMax) return true;
-  if (tick - (oldestSince(pool) ?? tick) < waitTicks(state, inFlight)) return false;
-  return !shouldGrow(flood, config, { commands: pool.waitingCount, inFlight });
-}
-
-/** How long the oldest command waits for others. */
-function waitTicks({ pool, tick, config, flood, crowd }: State, inFlight: number): number {
-  const burstDelays = expectsBurst(flood, config, tick, pool.turns.clients) ? 1 : 0;
-  const delays = awaitsMore(crowd, pool.waitingCount) ? crowdDelaysMax : burstDelays;
-  // This wait may go on with no batch in flight, and followers see no progress meanwhile.
-  const forExpected = Math.min(delays * config.batchDelayTicks, config.electionTimeoutTicksMin * expectingPartMax);
-  return Math.max(inFlight * config.batchDelayTicks, forExpected);
+  if (inFlight === 0 || pool.waitingCount * 2 >= config.batchCommandsMax) return true;
+  return tick - (oldestOfAll(pool)?.since ?? tick) >= inFlight * config.batchDelayTicks;
 }
 
 /** True if another full batch keeps the uncommitted log within its bound. One batch is always allowed. */
@@ -97,7 +80,7 @@ function hasRoom({ tail, config, pool }: State): boolean {
 
 /**
  * Removes entries beyond the bound and above the lock. Leaders of earlier terms proposed them, and no quorum is known
- * to have them. Clients that still want them send them again.
+ * to have them. Their commands return to the pool.
  */
 function dropSurplus(state: State, lock: Point): Effect[] {
   const { tail, config } = state;
@@ -116,7 +99,6 @@ export function propose(state: State): Effect[] {
     const countMax = config.batchCommandsMax;
     const bytesMax = Math.min(config.batchBytesMax, windowBytes(state) / 2);
     const isLast = (client: ClientId): boolean => isConfigurationCommand(state.configuration, client);
-    const { clients } = state.pool.turns;
     const { rows, work } = removeBatch(state.pool, { countMax, bytesMax, workMax: batchWorkMax, isLast });
     const entries = gather(rows, config.allocate);
     entries.terms.fill(term);
@@ -127,8 +109,6 @@ export function propose(state: State): Effect[] {
     const index = lastIndex(state.tail);
     state.acknowledged = index;
     role.inFlight.push(index);
-    recordCut(state.flood, config, { tick: state.tick, commands: rows.length, clients });
-    addToCrowd(state.crowd, entries.clients, index - state.tail.base + state.pool.waitingCount);
     addProposed(state.backlog, index, work);
     role.sentTick = state.tick;
     // Followers may get the batch before it is on this node's disk: this node's own AER waits for the disk like theirs.

@@ -7,11 +7,11 @@ import type { Write } from "../wire/durable.ts";
 import { compactSegment, digestAt, type Entries, type Segment, sliceSegment } from "../wire/entries.ts";
 import type { Certificate, Digest, LogIndex, Point } from "../wire/types.ts";
 import { sameBytes } from "../wire/types.ts";
+import { mayCommand } from "./change.ts";
 import { configuredBy } from "./committed-change.ts";
 import { usableDisplaced } from "./displaced.ts";
 import { addCommitted } from "./pacing/backlog.ts";
 import { markDisplaced, markLogged } from "./pacing/command-pool.ts";
-import { recordCommit } from "./pacing/flood.ts";
 import { addCarried } from "./pacing/link-window.ts";
 import type { Effect } from "./protocol.ts";
 import { commitIndexOf, commitTermOf, endOfSegments, followerOf, type State } from "./state.ts";
@@ -60,16 +60,19 @@ export function adopt(state: State, segment: Segment): Write | undefined {
   const write = displaceFrom(state, from) ?? {};
   const part = compactSegment(sliceSegment(segment, from, end), state.config.allocate);
   append(state.tail, part);
-  markLogged(state.pool, part.entries);
+  const since = Math.min(markLogged(state.pool, part.entries), state.tick);
+  const { role } = state;
+  if (role.kind === "follower" && role.leader !== undefined) role.suspicion.appended.push({ end, since });
   return { ...write, append: part };
 }
 
-/** Removes the entries from `from` on. Returns the change to write; undefined if there are none. */
+/** Removes the entries from `from` on; their commands wait in the pool again. Returns the change to write; undefined if there are none. */
 export function displaceFrom(state: State, from: LogIndex): Write | undefined {
   if (from > lastIndex(state.tail)) return undefined;
   const displaced = displacedBy(state, from);
   const changed = displaced !== state.displaced;
-  for (const part of truncateAfter(state.tail, (from - 1) as LogIndex)) markDisplaced(state.pool, part.entries);
+  const removed = truncateAfter(state.tail, (from - 1) as LogIndex).map(({ entries }) => entries);
+  markDisplaced(state.pool, removed, state.tick, (client) => mayCommand(state, client));
   state.displaced = displaced;
   const truncate: Write = { truncateAfter: (from - 1) as LogIndex };
   return changed ? { ...truncate, displaced } : truncate;
@@ -128,10 +131,7 @@ export function commitTo(state: State, certificate: Certificate): Effect[] {
   }
   const { role } = state;
   addCarried(state, bytesOf(segments));
-  if (role.kind === "leader") {
-    role.inFlight = role.inFlight.filter((end) => end > certificate.index);
-    if (role.inFlight.length === 0) recordCommit(state.flood, state.tick);
-  }
+  if (role.kind === "leader") role.inFlight = role.inFlight.filter((end) => end > certificate.index);
   if (role.kind === "follower") role.accepted = role.accepted.filter((ae) => ae.endIndex > certificate.index);
   resetTimeouts(state);
   return [

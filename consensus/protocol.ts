@@ -34,11 +34,8 @@ export type SyncHeader = Omit<SyncResponse, "entries">;
  * have a quorum of distinct validators. Terms that must be equal in different parts of a message are.
  */
 export type Event =
-  /**
-   * The node's clock has ticked. `missed` ticks before it were skipped, because the process stood still. With `isSaturated`, the node's
-   * processors were hardly idle lately.
-   */
-  | { readonly kind: "tick"; readonly missed?: number; readonly isSaturated?: boolean }
+  /** The node's clock has ticked. `missed` ticks before it were skipped, because the process stood still. */
+  | { readonly kind: "tick"; readonly missed?: number }
   /** Commands that clients sent, or that other nodes relayed. */
   | { readonly kind: "commands"; readonly entries: Entries }
   /** `frame` is the leader's signed envelope, kept as possible evidence. */

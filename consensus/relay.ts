@@ -1,7 +1,7 @@
 /** Relays clients' commands to the leader. Source: docs/internals/requests.md, Clients. */
 import { gather, type Row } from "../wire/entries.ts";
 import type { NodeId } from "../wire/types.ts";
-import { bytesOf, markRelayed, oldestWaiting } from "./pacing/command-pool.ts";
+import { bytesOf, markRelayed, oldestOfEach, oldestWaiting } from "./pacing/command-pool.ts";
 import { windowBytes } from "./pacing/link-window.ts";
 import { waitingLines } from "./pacing/turns.ts";
 import type { Effect } from "./protocol.ts";
@@ -66,23 +66,18 @@ function messagesOf(rows: readonly Row[], countMax: number, bytesMax: number): R
   return parts;
 }
 
-/**
- * Relays the first commands of each client again, once in an election timeout, while its oldest one gets no place in
- * the log: the leader or the message may have been lost.
- */
+/** Once in an election timeout, relays the first commands again of each client whose oldest one is that old: the message may have been lost. */
 export function relayAgain(state: State): Effect[] {
-  const { config, role, tick, fairnessTick } = state;
-  if (state.oldest.size === 0 || role.kind !== "follower" || role.leader === undefined) return [];
-  const clients: number[] = [];
-  for (const [client, oldest] of state.oldest) {
-    if (tick - Math.max(oldest.relayedTick, fairnessTick) < config.electionTimeoutTicksMin) continue;
-    oldest.relayedTick = tick;
-    clients.push(client);
-  }
-  // The leader charges this node for repeats, so all clients share one batch, at whichever ticks they are due. Each gets a command.
-  const share = Math.ceil(config.batchCommandsMax / state.oldest.size);
-  const bytesMax = Math.min(config.batchBytesMax, windowBytes(state)) / state.oldest.size;
-  const firstOf = (client: number): Row[] =>
-    messagesOf(oldestWaiting(state.pool, client, share), share, bytesMax)[0] ?? [];
-  return relayWaiting(state, clients.flatMap(firstOf));
+  const { config, role, tick, pool } = state;
+  const dueTick = tick - config.electionTimeoutTicksMin;
+  if (role.kind !== "follower" || role.leader === undefined || role.repeatedTick > dueTick) return [];
+  const due = oldestOfEach(pool).filter(({ relayedTick = tick }) => relayedTick <= dueTick);
+  if (due.length === 0) return [];
+  role.repeatedTick = tick;
+  // The leader charges this node for repeats, so all clients share one batch. Each gets a command.
+  const share = Math.ceil(config.batchCommandsMax / due.length);
+  const bytesMax = Math.min(config.batchBytesMax, windowBytes(state)) / due.length;
+  const firstOf = ({ entries, row }: Row): Row[] =>
+    messagesOf(oldestWaiting(pool, entries.clients[row] ?? 0, share), share, bytesMax)[0] ?? [];
+  return relayWaiting(state, due.flatMap(firstOf));
 }

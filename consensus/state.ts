@@ -25,11 +25,6 @@ import type { FollowerView } from "./followers.ts";
 import { type Backlog, createBacklog } from "./pacing/backlog.ts";
 import type { ExpectedWork } from "./pacing/command-cost.ts";
 import { type CommandPool, createCommandPool, markLogged } from "./pacing/command-pool.ts";
-import type { Conduct } from "./pacing/conduct.ts";
-import { type Crowd, createCrowd } from "./pacing/crowd.ts";
-import type { Oldest } from "./pacing/fairness.ts";
-import { createFlood, type Flood } from "./pacing/flood.ts";
-import { createLeaderWatch, type LeaderWatch } from "./pacing/leader-watch.ts";
 import { createTail, lastIndex, type Tail } from "./tail.ts";
 import { restartTimer } from "./timers.ts";
 
@@ -43,6 +38,7 @@ export type Config = {
   readonly electionTimeoutTicksMax: number;
   /** How much later each further rank may become a candidate. */
   readonly candidateDelayTicks: number;
+  /** Upper limit of the allowance for late commands (suspicion.ts). */
   readonly fairnessTimeoutTicks: number;
   /** Most batches of a leader that may be uncommitted at once. */
   readonly windowBatches: number;
@@ -67,6 +63,21 @@ export type Config = {
 /** An accepted AE of the current leader: half of a proof, should the leader contradict it. */
 type AcceptedAppend = { readonly prevIndex: LogIndex; readonly endIndex: LogIndex; readonly frame: Uint8Array };
 
+/** A follower's record of how long its leader keeps commands waiting (suspicion.ts). */
+export type Suspicion = {
+  /** When this node learned of the leader. Earlier waits do not count against it. */
+  readonly metTick: number;
+  /** Time in which a command was late, less a part of the other time. */
+  lateTicks: number;
+  /** The ends of appended entries that are not late yet, and since when this node knows the oldest of their commands. */
+  appended: { readonly end: LogIndex; readonly since: number }[];
+  /** Entries up to this index are late until they are applied. */
+  lateIndex: LogIndex;
+  /** The late commands that were last shown to all validators, and from when on others may be. */
+  shown: string;
+  showsFromTick: number;
+};
+
 export type Follower = {
   readonly kind: "follower";
   /** The leader of this term, once this node has a proof of its election. */
@@ -76,9 +87,13 @@ export type Follower = {
   accepted: AcceptedAppend[];
   /** How far this node's log is known to be the leader's. */
   agreedIndex: LogIndex;
-  /** The end of the last AE whose AER waits for the state machine. */
+  /** The end of the last AE whose AER waits until earlier work is applied. */
   deferred: Point | undefined;
-  readonly conduct: Conduct;
+  readonly suspicion: Suspicion;
+  /** When waiting commands were last relayed again. */
+  repeatedTick: number;
+  /** True once the leader has signed a message that proves a lie. */
+  hasLied: boolean;
   /** When the leader's connection closed, and when the last AE came since. */
   closed?: { readonly tick: number; heardTick: number };
 };
@@ -118,10 +133,8 @@ export type State = {
   readonly chain: ChainRows;
   readonly pool: CommandPool;
   readonly backlog: Backlog;
-  readonly flood: Flood;
-  readonly crowd: Crowd;
-  /** Each client's oldest waiting command. */
-  oldest: ReadonlyMap<number, Oldest>;
+  /** Terms that have ended since the node started: by a planned hand-over, or because a leader or an election failed. */
+  readonly endedTerms: { planned: number; failed: number };
   readonly tail: Tail;
   /** The newest TO of each node. */
   readonly timeouts: Map<NodeId, { readonly term: Term; readonly signature: Signature; readonly tick: number }>;
@@ -156,9 +169,10 @@ export type State = {
   backoff: number;
   /** Terms entered since the timer first fired without progress; each doubles the timeouts. */
   failedTerms: number;
-  /** This node's measurements of its leader. */
-  readonly watch: LeaderWatch;
-  fairnessTick: number;
+  /** True if the term before this one ended because commands were late. */
+  isAfterHandOver: boolean;
+  /** Bytes that were committed lately (pacing/link-window.ts). */
+  carriedBytes: number;
   /** The newest certificates for entries that this node does not have. */
   pendingReplication: Certificate | undefined;
   pendingCommit: Certificate | undefined;
@@ -170,14 +184,14 @@ export type State = {
 };
 
 /** What a core hands over to that of the next configuration. */
-export type Kept = Pick<State, "pool" | "backlog" | "tick" | "random">;
+export type Kept = Pick<State, "pool" | "backlog" | "endedTerms" | "tick" | "random">;
 
 /** Creates the state of a node that starts, or of one that enters its next configuration, from its durable state. */
 export function createState(config: Config, durable: Durable, kept: Kept = nothingKept(config)): State {
   const { configuration, origin } = durable;
   const validators = configuration.validators.map(({ id }) => id as NodeId);
   const committed = committedPoint(durable) ?? origin;
-  const { pool, backlog, tick, random } = kept;
+  const { pool, backlog, endedTerms, tick, random } = kept;
   for (const segment of durable.tail) markLogged(pool, segment.entries);
   const state: State = {
     config,
@@ -190,9 +204,7 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
     chain: config.chain ?? rowChainer(config.hash),
     pool,
     backlog,
-    flood: createFlood(),
-    crowd: createCrowd(),
-    oldest: new Map(),
+    endedTerms,
     tail: createTail(committed.index, committed.hash, durable.tail),
     timeouts: new Map(),
     answers: new Map(),
@@ -215,8 +227,8 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
     restartedTick: 0,
     backoff: 0,
     failedTerms: 0,
-    watch: createLeaderWatch(),
-    fairnessTick: tick,
+    isAfterHandOver: false,
+    carriedBytes: 0,
     pendingReplication: undefined,
     pendingCommit: undefined,
     sync: createSync(tick, committed.index),
@@ -233,7 +245,13 @@ export function createState(config: Config, durable: Durable, kept: Kept = nothi
 
 function nothingKept({ workOf, seed, applierBytesMax }: Config): Kept {
   const pool = createCommandPool(workOf ?? (() => 0));
-  return { pool, backlog: createBacklog(applierBytesMax), tick: 0, random: seed >>> 0 };
+  return {
+    pool,
+    backlog: createBacklog(applierBytesMax),
+    endedTerms: { planned: 0, failed: 0 },
+    tick: 0,
+    random: seed >>> 0,
+  };
 }
 
 /**
@@ -243,9 +261,11 @@ function nothingKept({ workOf, seed, applierBytesMax }: Config): Kept {
  */
 export const nothingMore: LogIndex = Number.MAX_SAFE_INTEGER as LogIndex;
 
-export function followerOf(leader: NodeId | undefined, lock: Point | undefined): Follower {
-  const conduct = { breachTicks: 0, overloadIndex: 0, repeatsUntil: 0, races: new Map() };
-  return { kind: "follower", leader, lock, accepted: [], agreedIndex: 0 as LogIndex, deferred: undefined, conduct };
+export function followerOf(leader: NodeId | undefined, lock: Point | undefined, tick = 0): Follower {
+  const none = 0 as LogIndex;
+  const suspicion = { metTick: tick, lateTicks: 0, appended: [], lateIndex: none, shown: "", showsFromTick: 0 };
+  const log = { accepted: [], agreedIndex: none, deferred: undefined };
+  return { kind: "follower", leader, lock, ...log, suspicion, repeatedTick: tick, hasLied: false };
 }
 
 export function commitIndexOf(state: State): LogIndex {

@@ -36,15 +36,11 @@ import { heartbeatIfDue, onNack, propose } from "./lead.ts";
 import { stepPassively } from "./next-core.ts";
 import { applierIsBehind, removeApplied } from "./pacing/backlog.ts";
 import { addCommands, compactWaiting } from "./pacing/command-pool.ts";
-import { watchConduct } from "./pacing/conduct.ts";
-import { countCrowd } from "./pacing/crowd.ts";
-import { updateOldest, watchFairness } from "./pacing/fairness.ts";
-import { fadeArrivals } from "./pacing/flood.ts";
 import { fadeCarried } from "./pacing/link-window.ts";
-import { watchLeader } from "./pacing/slow-leader.ts";
 import type { Effect, Event } from "./protocol.ts";
 import { relayAgain, relayNext } from "./relay.ts";
 import { hasUncommittedWork, type State } from "./state.ts";
+import { watchLeader } from "./suspicion.ts";
 import {
   forgetOldTimeouts,
   isLeaderGone,
@@ -59,7 +55,7 @@ import { pauseTimer, restartTimer } from "./timers.ts";
 
 /** Changes `state` by one event and returns the effects to carry out, in order. It throws only on a bug. */
 export function step(state: State, event: Event): Effect[] {
-  const effects = react(state, event);
+  const effects = [...react(state, event), ...acknowledgeDeferred(state)];
   const { pool } = state;
   if (pool.left.size > 0) {
     effects.push({ kind: "credit", room: [...pool.left] });
@@ -76,7 +72,6 @@ function react(state: State, event: Event): Effect[] {
   if (!isActive(state)) return stepPassively(state, event);
   switch (event.kind) {
     case "tick":
-      state.crowd.isSaturated = event.isSaturated === true;
       return onTick(state, event.missed ?? 0);
     case "commands":
       return onCommands(state, event.entries);
@@ -113,20 +108,13 @@ function react(state: State, event: Event): Effect[] {
     case "committed":
       return onCommitted(state, event.certificate);
     case "applied":
-      return [
-        ...removeApplied(state.backlog, state.pool, event.index, event.spent),
-        ...propose(state),
-        ...acknowledgeDeferred(state),
-      ];
+      return [...removeApplied(state.backlog, state.pool, event.index, event.spent), ...propose(state)];
   }
 }
 
 function onTick(state: State, missed: number): Effect[] {
   state.tick++;
-  fadeArrivals(state.flood);
-  countCrowd(state.crowd, state.tick, state.config.batchDelayTicks);
   fadeCarried(state);
-  updateOldest(state);
   forgetOldTimeouts(state);
   const effects = [...decideHeldVotes(state), ...candidacyIfDue(state), ...repeatCandidacy(state)];
   const heartbeat = heartbeatIfDue(state);
@@ -148,8 +136,7 @@ function onTick(state: State, missed: number): Effect[] {
   // A leader waits for its state machine before it orders more, and it may be as busy as this node's.
   if (applierIsBehind(state.backlog)) pauseTimer(state);
   if (state.tick >= state.deadlineTick || isLeaderGone(state)) effects.push(...onTimerFired(state));
-  effects.push(...watchLeader(state, missed), ...watchConduct(state, missed), ...joinOthers(state));
-  return [...effects, ...watchFairness(state)];
+  return [...effects, ...watchLeader(state, missed), ...joinOthers(state)];
 }
 
 function onCommands(state: State, entries: Entries): Effect[] {
@@ -158,6 +145,5 @@ function onCommands(state: State, entries: Entries): Effect[] {
   if (committed.length > 0) effects.push({ kind: "repeat", requests: committed });
   if (added.length === 0) return effects;
   compactWaiting(added, state.config.allocate);
-  state.flood.arrived += added.length;
   return [...effects, ...(state.role.kind === "leader" ? propose(state) : relayNext(state, new Set(entries.clients)))];
 }

@@ -7,7 +7,7 @@ import type { NodeId, Signature, Term, Timeout, TimeoutCertificate } from "../wi
 import { enterTerm } from "./election.ts";
 import type { Effect, Outgoing } from "./protocol.ts";
 import type { State } from "./state.ts";
-import { drawTimeout, scaled } from "./timers.ts";
+import { drawTimeout, isRecent, leaderGivesUp, seesProgress } from "./timers.ts";
 
 /** Asks everyone for a new term, because there was no progress or because others ask for it. This promises nothing. */
 function askFor(state: State, term: Term): Effect[] {
@@ -54,7 +54,8 @@ export function isLeaderGone({ role, tick, config }: State): boolean {
  */
 export function onTimerFired(state: State): Effect[] {
   const asked = Math.max(state.term + 1, state.askedTerm);
-  const text = `no progress: asking for term ${asked}`;
+  const isFirst = state.term === state.origin.term;
+  const text = `${isFirst ? "holding the first election" : "no progress"}: asking for term ${asked}`;
   const isNews = state.backoff === 0 || asked > state.askedTerm;
   if (state.backoff === 0) state.failedTerms = 0;
   state.backoff++;
@@ -80,8 +81,8 @@ export function onTimeout(state: State, value: Timeout, signature: Signature): E
   return certificate === undefined ? joinOthers(state) : enterTerm(state, value.term, certificate);
 }
 
-/** Twice the longest stretch after which slow-leader.ts repeats its TO, in longest election timeouts. */
-const timeoutsKept = 32;
+/** In longest election timeouts. A node that still wants another leader repeats its TO much sooner. */
+const timeoutsKept = 8;
 
 /**
  * Forgets TOs that were not repeated while there was progress. Otherwise short breaks of different links, days apart, would add up
@@ -90,7 +91,7 @@ const timeoutsKept = 32;
 export function forgetOldTimeouts(state: State): void {
   const { timeouts, answers, config, tick } = state;
   if (state.backoff > 0) return;
-  const keptTicks = Math.max(2 * config.fairnessTimeoutTicks, timeoutsKept * config.electionTimeoutTicksMax);
+  const keptTicks = timeoutsKept * config.electionTimeoutTicksMax;
   for (const [node, timeout] of timeouts) {
     if (tick - timeout.tick < keptTicks) continue;
     timeouts.delete(node);
@@ -107,25 +108,9 @@ export function joinOthers(state: State): Effect[] {
   const others = termOthersWant(state);
   const wanted = isFree && others < next ? next : others;
   if (wanted <= state.term || wanted <= state.askedTerm) return [];
-  // Nodes that ask for a higher term have left this one, and its leader lacks their votes.
-  if (wanted === next && !isFree && isContent(state)) return [];
-  if (isFree) state.watch.gaveUp = true;
+  // Those who ask for the next term may only have a bad connection. Those who ask for a higher one have left this term.
+  if (wanted === next && !isFree && seesProgress(state)) return [];
   return askFor(state, wanted);
-}
-
-/** True if the leader itself asks for another term: then nobody needs a second opinion. */
-function leaderGivesUp(state: State): boolean {
-  const { role, term } = state;
-  if (role.kind !== "follower" || role.leader === undefined) return false;
-  const said = state.timeouts.get(role.leader);
-  return said !== undefined && said.term > term && isRecent(state, said.tick);
-}
-
-/** True while this node sees progress under its leader. Others that see none may only have a bad connection. */
-function isContent({ role, config, tick, restartedTick, watch }: State): boolean {
-  if (role.kind === "candidate" || (role.kind === "follower" && role.leader === undefined)) return false;
-  if (role.kind === "follower" && role.conduct.breachTicks >= config.electionTimeoutTicksMin) return false;
-  return !watch.doubtful && tick - restartedTick < config.electionTimeoutTicksMin;
 }
 
 /**
@@ -142,7 +127,7 @@ function answerTimeout(state: State, { node, term }: Timeout): Effect[] {
 }
 
 /** The (f+1)-th highest term in the recent TOs of others: at least one honest node asks for it. */
-function termOthersWant(state: State): Term {
+export function termOthersWant(state: State): Term {
   const terms: number[] = [];
   for (const [node, timeout] of state.timeouts)
     if (node !== state.config.self && isRecent(state, timeout.tick)) terms.push(timeout.term);
@@ -150,10 +135,6 @@ function termOthersWant(state: State): Term {
   if (terms.length <= state.faulty) return 0 as Term;
   terms.sort((a, b) => b - a);
   return (terms[state.faulty] ?? 0) as Term;
-}
-
-function isRecent(state: State, tick: number): boolean {
-  return tick >= state.tick - scaled(state, state.config.electionTimeoutTicksMax);
 }
 
 function timeoutCertificate(state: State, term: Term): TimeoutCertificate | undefined {

@@ -19,6 +19,25 @@ export function resetTimeouts(state: State): void {
   restartTimer(state);
 }
 
+/** True if this node has a leader, and has seen progress within the shortest election timeout. */
+export function seesProgress({ role, config, tick, restartedTick }: State): boolean {
+  const hasLeader = role.kind === "leader" || (role.kind === "follower" && role.leader !== undefined);
+  return hasLeader && tick - restartedTick < config.electionTimeoutTicksMin;
+}
+
+/** True if the leader itself asks for another term: then nobody needs a second opinion. */
+export function leaderGivesUp(state: State): boolean {
+  const { role, term, config } = state;
+  const leader = role.kind === "leader" ? config.self : role.kind === "follower" ? role.leader : undefined;
+  const said = leader === undefined ? undefined : state.timeouts.get(leader);
+  return said !== undefined && said.term > term && isRecent(state, said.tick);
+}
+
+/** True if a TO that arrived at this tick still counts. */
+export function isRecent(state: State, tick: number): boolean {
+  return tick >= state.tick - scaled(state, state.config.electionTimeoutTicksMax);
+}
+
 /** A random election timeout between the two bounds. */
 export function drawTimeout(state: State): number {
   const { electionTimeoutTicksMin: min, electionTimeoutTicksMax: max } = state.config;

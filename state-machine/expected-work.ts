@@ -1,21 +1,24 @@
 /**
- * Estimates how long a command occupies the state machine, from its bytes alone: close to the most that it may cost. Leaders use it to
- * share time among clients and to cut batches. It has no influence on outcomes, and may differ between nodes.
+ * The price of a command: a bound of its work for the state machine, which follows from its bytes and its gas. Followers accept only
+ * a fixed sum of it, and leaders use it to share time among clients. It has no influence on outcomes.
  *
- * The unit is a microsecond of processor time. The numbers were measured on one machine of 2026; others differ by a factor, which callers
- * learn from the times that commands took.
+ * The unit is a microsecond of processor time for a command that uses all it may in the usual way, measured on one machine of 2026.
+ * The slowest ways take up to `slowestFactor` times as long.
  */
 import { limits } from "../hopper/ir/cost-table.ts";
+
+export const slowestFactor = 10;
 
 const work = {
   /** A text, or anything that is refused at once. */
   least: 10,
-  textByte: 0.1,
+  /** For reading a text, or the arguments of a call. */
+  byte: 0.1,
   observeAccounts: 2000,
   /** Ten million gas take 50 ms in a plain loop. */
   gas: 0.005,
-  /** For reading, checking and compiling the source. */
-  publish: 2000,
+  /** Even a short source can use up the checker's budget. */
+  publish: 150_000,
   sourceByte: 3,
   policy: 1000,
   /** For each byte of keys and signatures: a pair has 100 bytes and takes one check. */
@@ -35,11 +38,15 @@ const publishTag = 0;
 export function expectedWork(data: Uint8Array, start: number, end: number): number {
   switch (data[start]) {
     case publishOrPolicy:
-      return data[start + 1] === publishTag ? work.publish + work.sourceByte * (end - start) : work.policy;
+      return data[start + 1] === publishTag
+        ? work.publish + work.sourceByte * (end - start)
+        : work.policy + work.byte * (end - start);
     case signed:
       return workOfSigned(data, start, end);
     case call:
-      return work.least + work.gas * Math.min(gasOf({ data, at: start + 2, end }), limits.gas);
+      return (
+        work.least + work.byte * (end - start) + work.gas * Math.min(gasOf({ data, at: start + 2, end }), limits.gas)
+      );
     default:
       return workOfText(data, start, end);
   }
@@ -49,7 +56,7 @@ function workOfText(data: Uint8Array, start: number, end: number): number {
   let at = start;
   while (at < end && (data[at] ?? 0) <= 0x20) at++;
   const isObserve = data[at] === observe.first && data[at + observe.letters - 1] === observe.last;
-  return work.least + work.textByte * (end - start) + (isObserve ? work.observeAccounts : 0);
+  return work.least + work.byte * (end - start) + (isObserve ? work.observeAccounts : 0);
 }
 
 /** [3, command, until, keys, signatures], where the command is a byte string. */

@@ -1,6 +1,6 @@
 /** The processors that a process may use, as `taskset` of util-linux sets them. */
 import { spawnSync } from "node:child_process";
-import { allowedProcessors } from "../../cluster/threads/saturation.ts";
+import { readFileSync } from "node:fs";
 import type { Checked } from "../../wire/types.ts";
 
 /** The processors that this process may use; or the reason why they are unknown or cannot be chosen. */
@@ -8,10 +8,20 @@ export function usableProcessors(): Checked<readonly number[]> {
   const probe = spawnSync("taskset", ["--version"], { stdio: "ignore" });
   if (probe.status !== 0) return { ok: false, reason: "taskset is not installed (Debian: apt-get install util-linux)" };
   try {
-    return { ok: true, value: allowedProcessors() };
+    const line = /^Cpus_allowed_list:\s*(\S+)$/m.exec(readFileSync("/proc/self/status", "utf8"));
+    return { ok: true, value: processorsOf(line?.[1] ?? "") };
   } catch {
     return { ok: false, reason: "/proc/self/status does not list the usable processors; this needs Linux" };
   }
+}
+
+/** Reads a list such as `0-2,6`. */
+export function processorsOf(list: string): number[] {
+  return list.split(",").flatMap((part) => {
+    const [first = Number.NaN, last = first] = part.split("-").map(Number);
+    if (!Number.isInteger(first) || !Number.isInteger(last)) throw new RangeError(`not a list of processors: ${list}`);
+    return Array.from({ length: last - first + 1 }, (_, i) => first + i);
+  });
 }
 
 /** The core counts to measure: each up to 4, then powers of two, and all. */

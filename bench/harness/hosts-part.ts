@@ -23,6 +23,8 @@ import { startDriver, type Workload } from "./workloads.ts";
 /** The rate of each node's link in each direction, and the time one way between any two nodes or clients. */
 export type Network = { readonly mbit: number; readonly delayMs: number };
 
+import { endedTerms } from "./watch-nodes.ts";
+
 export type HostsJob = {
   readonly nodes: number;
   readonly network: Network;
@@ -30,8 +32,8 @@ export type HostsJob = {
   readonly sizes: OutsideSizes;
 };
 
-/** `elections` are the terms that began after the first leader's. */
-export type HostsFigures = { readonly rows: readonly Row[]; readonly elections: number };
+/** `elections` are the terms that failed during the measurement; `handOvers` are those that ended as planned. */
+export type HostsFigures = { readonly rows: readonly Row[]; readonly elections: number; readonly handOvers: number };
 
 type InnerJob = HostsJob & { readonly hosts: readonly Host[]; readonly engine: EngineName; readonly seed: number };
 
@@ -53,14 +55,15 @@ async function measureInside(job: InnerJob, signal: AbortSignal): Promise<HostsF
     if (network.delayMs > 0) await delayLinks(layout, network.delayMs, relays);
   };
   await using cluster = await startBenchCluster({ nodes, clients, hosts, engine, prepare, signal });
-  const newestTerm = async () => Math.max(...(await cluster.statuses()).map(({ term }) => term));
-  const firstTerm = await newestTerm();
+  const before = await cluster.statuses();
   const senders = await cluster.senders(clients);
   const options = { random: createRandom(job.seed), signal: cluster.signal };
   const rows: Row[] = [];
   for (const workload of workloads)
     rows.push(...(await measureFromOutside(await startDriver(senders, workload, options), sizes, options)));
-  return { rows, elections: (await newestTerm()) - firstTerm };
+  const after = await cluster.statuses();
+  const ended = (how: "planned" | "failed"): number => endedTerms(after, how) - endedTerms(before, how);
+  return { rows, elections: ended("failed"), handOvers: ended("planned") };
 }
 
 /** Leads every connection through a relay on the bridge, since many kernels lack `netem`. */

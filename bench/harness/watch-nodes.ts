@@ -38,10 +38,13 @@ export function peakMemoryMiB(samples: readonly Sample[]): number {
   return Math.max(0, ...samples.flatMap(({ statuses }) => statuses.map(({ rssBytes }) => rssBytes / 2 ** 20)));
 }
 
-/** Terms that began during the samples: each replaced a leader. */
-export function electionsIn(samples: readonly Sample[]): number {
-  const terms = samples.flatMap(({ statuses }) => statuses.map(({ term }) => term));
-  return terms.length === 0
-    ? 0
-    : Math.max(...terms) - Math.max(...(samples[0]?.statuses ?? []).map(({ term }) => term));
+/** The most terms that any of these nodes has seen end since its start: by a planned hand-over, or by a failure. */
+export function endedTerms(statuses: readonly NodeStatus[], how: "planned" | "failed"): number {
+  return Math.max(0, ...statuses.map(({ counters }) => counters.endedTerms?.[how] ?? 0));
+}
+
+/** Terms that ended in this way during the samples. */
+export function electionsIn(samples: readonly Sample[], how: "planned" | "failed" = "failed"): number {
+  const all = samples.flatMap(({ statuses }) => statuses);
+  return endedTerms(all, how) - endedTerms(samples[0]?.statuses ?? [], how);
 }

@@ -78,7 +78,8 @@ function startNode(name: string, config: string, broken: AbortController): Super
     broken.abort(new Error(`${name} ended by itself (${how}): ${last}`));
   const command = {
     args: [junoEntry(), "start", "--config", config],
-    env: environmentWithoutSettings(),
+    // A hand-over during a measurement would mix the costs of leaders and followers.
+    env: { ...environmentWithoutSettings(), JUNO_CONSENSUS_ELECTION_TIMEOUT_MS: "[10000, 14000]" },
     backOff: noRestart,
     stopMs,
   };

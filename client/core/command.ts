@@ -5,7 +5,7 @@
  *       ^                   |
  *       +------ void -------+     after too many lost numbers, or without the key, `void` is an end too
  */
-import type { RequestId } from "../../wire/types.ts";
+import type { NodeId, RequestId } from "../../wire/types.ts";
 
 export type Command = {
   readonly job: Job;
@@ -43,6 +43,8 @@ export type Job = {
   readonly open: Set<Command>;
   /** Those that need a number, in their order: the ones that have lost theirs, and then the next payload. */
   readonly unsigned: Command[];
+  /** The validator that got its last commands. */
+  node: NodeId | undefined;
 };
 
 export function createJob(payloads: Iterable<Uint8Array>, batched: boolean, isRecorded: boolean, isShort = false): Job {
@@ -54,6 +56,7 @@ export function createJob(payloads: Iterable<Uint8Array>, batched: boolean, isRe
     count: 0,
     open: new Set(),
     unsigned: [],
+    node: undefined,
   };
 }
 

@@ -110,6 +110,9 @@ export function takeTurn(pump: Pump, now: number): void {
   // Many jobs have a single command. Together they cost one write, and making records durable only once.
   for (const job of queue) {
     if (commands >= singlesPerTurn || !hasRoom(pump, job)) break;
+    // Through another node, commands could overtake those of their job that are under way.
+    if (job.node !== node && job.open.size > job.unsigned.length) continue;
+    job.node = node;
     queue.delete(job);
     try {
       const signed = signChunk(pump, signing, job, now);

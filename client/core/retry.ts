@@ -44,10 +44,17 @@ export type Retry = {
   lateAt: number;
   /** Late requests in a row, apart from those that the leader was the first to answer. */
   lateInRow: number;
+  /** By how much the waits for agreements have exceeded `lateMs`, less what they fell short of it, under this leader and validator. */
+  excessMs: number;
 };
 
 /** From this number on the chosen validator may be the reason. */
 const lateInRowMax = 4;
+/** So it may from this excess on, in units of `minMs`. That is longer than a leader stays whose followers see the waits. */
+const excessMax = 4;
+/** The most commands, and bytes of them, that are shown at once. */
+const shownRequestsMax = 256;
+const shownBytesMax = 64 * 1024;
 /** A leader that delays all commands can make clients this much more patient, and no more. */
 const lateFactorMax = 4;
 /** The oldest request is also late after this many times `lateMs` in all, if no other was late meanwhile. */
@@ -70,6 +77,7 @@ export function createRetry(limits: RetryLimits): Retry {
     lateRequest: 0 as RequestId,
     lateAt: never,
     lateInRow: 0,
+    excessMs: 0,
   };
 }
 
@@ -108,6 +116,7 @@ export function endSilence(retry: Retry, agreements: readonly Agreement[], now: 
 function adaptPatience(retry: Retry, agreements: readonly Agreement[], now: number): void {
   const { patienceMs, limits } = retry;
   const waitedMs = now - Math.max(agreements[0]?.firstSentAt ?? now, retry.agreedAt);
+  retry.excessMs = Math.max(0, retry.excessMs + Math.min(waitedMs, limits.minMs) - limits.lateMs);
   const nextMs = agreements.some(({ request }) => request === retry.lateRequest)
     ? patienceMs + 2 * (now - retry.lateAt)
     : (1 - newestWeight) * patienceMs + newestWeight * 2 * waitedMs;
@@ -144,9 +153,23 @@ export function lateRequest(retry: Retry, pending: Pending, now: number): Reques
   return id;
 }
 
+/** The late request, and the next ones that have waited for `lateMs`: a leader must not satisfy its followers by ordering just one. */
+export function shownRequests({ limits }: Retry, pending: Pending, now: number): RequestId[] {
+  const shown: RequestId[] = [];
+  let bytes = 0;
+  for (const [id, { command, firstSentAt }] of pending.requests) {
+    bytes += command.length;
+    const isFull = shown.length === shownRequestsMax || bytes > shownBytesMax;
+    if (shown.length > 0 && (isFull || now - firstSentAt < limits.lateMs)) break;
+    shown.push(id);
+  }
+  return shown;
+}
+
 /**
- * Counts late requests. True after several in a row: they may have succeeded only because all validators got them, so another
- * validator may be a better choice. `leader` is the chosen validator if it leads: then it is only busy if it answers first.
+ * True if another validator may be a better choice. After several late requests in a row, they may have succeeded only because all
+ * validators got them; `leader` is the chosen validator if it leads, and then it is only busy if it answers first. After a large excess,
+ * a leader may be holding commands back where no follower sees them.
  */
 export function isChosenLate(
   retry: Retry,
@@ -155,8 +178,9 @@ export function isChosenLate(
 ): boolean {
   if (request !== retry.lateRequest || first === leader) retry.lateInRow = 0;
   else retry.lateInRow++;
-  if (retry.lateInRow < lateInRowMax) return false;
+  if (retry.lateInRow < lateInRowMax && retry.excessMs < excessMax * retry.limits.minMs) return false;
   retry.lateInRow = 0;
+  retry.excessMs = 0;
   return true;
 }
 

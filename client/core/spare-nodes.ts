@@ -72,6 +72,12 @@ export function endOfSpare(spare: SpareNodes, { requests }: Pending, now: number
   return stuck.values().some((since) => now - since >= stuckMs) ? "missing" : undefined;
 }
 
+/** The leader has really changed, so no validator was at fault: takes back the last doubling of the pause. */
+export function shortenPause(spare: SpareNodes, now: number): void {
+  spare.pauseMs = Math.max(spare.pauseMs / 2, pauseMsMin);
+  if (spare.nodes.length === 0 && spare.pauseMs === pauseMsMin) spare.until = Math.min(spare.until, now + stuckMs);
+}
+
 /** Returns the nodes that were spare. */
 export function endSpare(spare: SpareNodes, end: SpareEnd, now: number): readonly NodeId[] {
   const { nodes } = spare;

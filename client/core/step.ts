@@ -37,8 +37,8 @@ import {
   takeTurn,
 } from "./pump.ts";
 import { askAgain, askNewcomer, continueQueries, fillWindow, forgetQuery, receiveAnswer } from "./queries.ts";
-import { dueRequests, endSilence, excuseStall, isChosenLate, lateRequest, repeatAll } from "./retry.ts";
-import { chooseSpare, endOfSpare, endSpare, type SpareEnd, sparingRequestsMax } from "./spare-nodes.ts";
+import { dueRequests, endSilence, excuseStall, isChosenLate, lateRequest, repeatAll, shownRequests } from "./retry.ts";
+import { chooseSpare, endOfSpare, endSpare, type SpareEnd, shortenPause, sparingRequestsMax } from "./spare-nodes.ts";
 import { answeringNodes, newestOf, type State } from "./state.ts";
 
 /** How long the first connection waits for the others before commands are sent without them. */
@@ -142,11 +142,15 @@ function onFrame(state: State, node: NodeId, frame: Uint8Array, now: number): vo
   settle(state, agreements, now);
 }
 
-/** Another leader needs the word of spare validators too. A liar can name one at any time, so the pause grows as for a missing answer. */
+/** Another leader needs the word of spare validators too. A liar can name one at any time, so the pause grows until f+1 agree. */
 function followLeader(state: State, leader: NodeId, now: number): void {
-  const { preference } = state;
-  if (leader !== preference.leader) askSpareAgain(state, "missing", now);
+  const { preference, retry, spare } = state;
+  const before = preference.leader;
+  if (leader !== before) askSpareAgain(state, "missing", now);
   considerLeader(preference, leader);
+  if (preference.leader === before) return;
+  retry.excessMs = 0;
+  shortenPause(spare, now);
 }
 
 /** Counts only the answers of the newest configuration's nodes from now on. */
@@ -219,14 +223,12 @@ function onTick(state: State, now: number): void {
   repeat(state, due.requests, preference.connected);
 }
 
-/** Sends a late command to all validators but the chosen one, which has it already. */
+/** Sends late commands to all validators but the chosen one, which has them already. */
 function showLateRequest(state: State, now: number): void {
-  const { retry, pending, preference, pump, emit } = state;
-  const late = lateRequest(retry, pending, now);
-  const [frame] = sentEnvelopes(pump, late === undefined ? [] : [late]);
-  if (frame === undefined) return;
-  for (const node of preference.connected)
-    if (node !== preference.chosen) emit({ kind: "send", node, frame, isRepeat: true });
+  const { retry, pending, preference } = state;
+  if (lateRequest(retry, pending, now) === undefined) return;
+  const others = [...preference.connected].filter((node) => node !== preference.chosen);
+  repeat(state, shownRequests(retry, pending, now), others);
 }
 
 function askSpareAgain(state: State, end: SpareEnd, now: number): void {
@@ -263,7 +265,8 @@ function repeatTo(state: State, node: NodeId): void {
 function repeat({ pump, emit }: State, requests: Iterable<RequestId>, nodes: Iterable<NodeId>): void {
   const envelopes = sentEnvelopes(pump, requests);
   if (envelopes.length === 0) return;
-  const frames = pump.signing === undefined ? envelopes : [pump.signing.identity.batch(envelopes)];
+  const frames =
+    pump.signing === undefined || envelopes.length === 1 ? envelopes : [pump.signing.identity.batch(envelopes)];
   for (const node of nodes) for (const frame of frames) emit({ kind: "send", node, frame, isRepeat: true });
 }
 

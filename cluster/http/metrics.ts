@@ -20,7 +20,7 @@ const named: readonly (readonly [string, string, string, string])[] = [
 
 export function metricsText(status: NodeStatus, facts: NodeFacts): string {
   const { counters, rejects, peers, mailboxes, starting, left } = status;
-  const store = counters.store ?? {};
+  const { store = {}, endedTerms = {} } = counters;
   const { validators, quorum } = connectedValidators(status);
   const one = (value: number): Sample[] => [[{}, value]];
   const text = [
@@ -34,6 +34,13 @@ export function metricsText(status: NodeStatus, facts: NodeFacts): string {
       left === undefined ? [{}, 0] : [labelsOf(left), 1],
     ]),
     metric("juno_term", "gauge", "The term that this node is in.", one(status.term)),
+    metric(
+      "juno_hand_overs_total",
+      "counter",
+      "Terms that ended by a planned hand-over.",
+      one(endedTerms.planned ?? 0),
+    ),
+    metric("juno_failed_terms_total", "counter", "Terms that ended for any other reason.", one(endedTerms.failed ?? 0)),
     metric("juno_is_leader", "gauge", "1 while this node leads.", one(status.role === "leader" ? 1 : 0)),
     ...quorumMetrics(status),
     ...diskMetrics(status),

@@ -61,6 +61,7 @@ function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy, 
     mailboxes: mailboxesOf(setup, actors),
     counters: {
       ...Object.fromEntries(actorNames.map((name) => [name, actors[name].counters])),
+      endedTerms: numbersOf(Object(facts.endedTerms)),
       verifier: numbersOf(verifier),
       store: numbersOf({ ...actors.log.facts, ...Object(facts.storage) }),
     },

@@ -12,7 +12,6 @@ import { durationsOf } from "../status/histogram.ts";
 import type { Boot, ConsensusControl, NodeSetup } from "./boot.ts";
 import { createCommitTimes, watchCommits } from "./commit-times.ts";
 import { type RunningCatchUp, startCatchUp } from "./node-catch-up.ts";
-import { createSaturation } from "./saturation.ts";
 import { createStandstill } from "./standstill.ts";
 
 export function host({ setup, ports, notes }: Boot): ConsensusControl {
@@ -45,10 +44,8 @@ export function host({ setup, ports, notes }: Boot): ConsensusControl {
     },
     begin: async () => {
       const missed = createStandstill(setup.tickMs);
-      const saturation = createSaturation();
       clock = setInterval(() => {
-        const isSaturated = state?.core.role.kind === "leader" && saturation();
-        shell.deliver({ kind: "tick", missed: missed(), isSaturated });
+        shell.deliver({ kind: "tick", missed: missed() });
         if (state !== undefined) catchUp?.tick(state.core, state.reachedBy);
       }, setup.tickMs);
     },

@@ -164,11 +164,14 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         max: hour,
         fallback: 50,
       }),
-      fairnessTimeoutMs: wholeNumber("How long a leader may skip one command while it orders others.", {
-        min: 1,
-        max: hour,
-        fallback: 15_000,
-      }),
+      fairnessTimeoutMs: wholeNumber(
+        "The most time in which commands may be late before a follower asks for another leader.",
+        {
+          min: 1,
+          max: hour,
+          fallback: 15_000,
+        },
+      ),
       // Guess: enough to hide a round trip between continents behind batches; the benchmark would settle it.
       windowBatches: wholeNumber("Batches a leader sends before the first is answered.", {
         min: 1,
@@ -177,7 +180,7 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
       }),
       // Guess: long against the work of a batch on one machine, short against a round trip between continents.
       batchDelayMs: wholeNumber(
-        "How long a command waits for others to share its batch: once for each batch in flight, or up to three times under load.",
+        "How long a command waits for others to share its batch: once for each batch in flight.",
         {
           min: 0,
           max: hour,

@@ -11,16 +11,16 @@ import type { ClientId, LogIndex } from "../../wire/types.ts";
 import type { Effect } from "../protocol.ts";
 import { type ApplierGate, createApplierGate, passCommitted, passMore } from "./applier-gate.ts";
 import { type CommandPool, clientOf } from "./command-pool.ts";
-import { acknowledgedWorkMax, aheadWorkMax, overloadWorkMin, paceMax, paceMin } from "./limits.ts";
-import { workIn } from "./log-work.ts";
+import { aheadWorkMax, batchWorkMax, paceMax, paceMin, uncommittedWorkMax } from "./limits.ts";
+import { expectedWorkIn, workIn } from "./log-work.ts";
 
 /** Work of the entries from `first` to `end`, in microseconds. */
 type Run = {
   readonly first: LogIndex;
   readonly end: LogIndex;
   readonly work: number;
-  /** False if this node only learned of the commit. */
-  readonly isAcknowledged: boolean;
+  /** Its expected work; 0 if this node did not acknowledge the entries, and only learned of the commit. */
+  readonly acknowledgedWork: number;
   /** Expected work of each client's commands, from their bytes alone. */
   readonly expected: ReadonlyMap<number, number>;
 };
@@ -66,7 +66,8 @@ export function addCommitted(
   let work = 0;
   for (const [client, sum] of expected) work += sum * clientOf(pool, client).pace;
   const end = (last.first + last.entries.count - 1) as LogIndex;
-  backlog.committed.push({ first, end, work, expected, isAcknowledged: first <= acknowledged });
+  const acknowledgedWork = first <= acknowledged ? expectedWorkIn(pool, segments) : 0;
+  backlog.committed.push({ first, end, work, expected, acknowledgedWork });
   backlog.committedWork += work;
   backlog.proposed = backlog.proposed.filter((batch) => batch.end > end);
   return passCommitted(backlog.gate, segments, { work, wantsReport: backlog.committedWork >= reportedWorkMin });
@@ -97,22 +98,15 @@ const learnedWork = 20_000;
 
 /** Commands that take so many times their paced work are a surprise. */
 const surpriseFactor = 8;
-/** Without a surprise, the least pace follows a rising pace by this factor for each report. */
-const leastPaceGrowth = 1.1;
 
-function learnPace(
-  client: { pace: number; leastPace: number; probation: number },
-  took: number,
-  expected: number,
-): void {
+function learnPace(client: { pace: number; probation: number }, took: number, expected: number): void {
   const measured = Math.min(paceMax, Math.max(paceMin, took / expected));
   // Otherwise a client could alternate between a few cheap commands and an oversized batch of expensive ones.
-  const isSurprise = took > overloadWorkMin && measured > surpriseFactor * client.pace;
+  const isSurprise = took > 2 * (aheadWorkMax + batchWorkMax) && measured > surpriseFactor * client.pace;
   client.probation = isSurprise ? surpriseFactor * Math.min(took, expected) : Math.max(0, client.probation - took);
   if (client.probation > 0 && measured < client.pace) return;
   const shown = Math.max(took, expected);
   client.pace += ((measured - client.pace) * shown) / (shown + learnedWork);
-  client.leastPace = Math.min(1, client.pace, isSurprise ? 1 : client.leastPace * leastPaceGrowth);
 }
 
 /** True if a leader should wait for the state machine before it orders more. */
@@ -134,10 +128,11 @@ export function appliedIndexOf(backlog: Backlog, commitIndex: LogIndex): LogInde
 }
 
 /**
- * True if a follower should wait for its state machine before it acknowledges more. Entries that it only caught up on do
- * not count: the others may need its vote while it applies them.
+ * True if a follower should wait before it acknowledges uncommitted entries with this expected work. Entries that it only caught up on
+ * do not count: the others may need its vote while it applies them.
  */
-export function mustDeferVote({ committed, committedWork }: Backlog): boolean {
-  if (committedWork <= acknowledgedWorkMax) return false;
-  return committed.reduce((sum, run) => sum + (run.isAcknowledged ? run.work : 0), 0) > acknowledgedWorkMax;
+export function mustDeferVote({ committed, committedWork }: Backlog, openWork: number): boolean {
+  // For less, no report will come.
+  const unapplied = committedWork < reportedWorkMin ? [] : committed;
+  return unapplied.reduce((sum, run) => sum + run.acknowledgedWork, openWork) > uncommittedWorkMax;
 }

@@ -1,6 +1,6 @@
 /**
  * The uncommitted client commands that this node knows: those that wait for a place in the log, and the ids of those
- * that have one. The progress and fairness timers watch them. Clients take turns (turns.ts), so a flood delays only the
+ * that have one. The election timer and suspicion.ts watch them. Clients take turns (turns.ts), so a flood delays only the
  * client that causes it. The commands of one client stay in order of arrival.
  */
 import { type Allocate, digestAt, type Entries, gather, gatherHints, isSparse, type Row } from "../../wire/entries.ts";
@@ -11,7 +11,17 @@ import { type ExpectedWork, roomOf, turnCostOf } from "./command-cost.ts";
 import { turnCostMax } from "./limits.ts";
 import type { Work } from "./log-work.ts";
 import { hasRequest, type RequestSet, setRequests } from "./request-set.ts";
-import { addItem, createTurns, dropHeads, keepItems, nextItem, removeItem, type Turns, waitingLines } from "./turns.ts";
+import {
+  addFirst,
+  addItem,
+  createTurns,
+  dropHeads,
+  keepItems,
+  nextItem,
+  removeItem,
+  type Turns,
+  waitingLines,
+} from "./turns.ts";
 
 export type Waiting = {
   entries: Entries;
@@ -20,6 +30,8 @@ export type Waiting = {
   readonly since: number;
   /** Expected work of the state machine (command-cost.ts). */
   readonly work: number;
+  /** False if it has been in the log: its room was given back then. */
+  readonly takesRoom: boolean;
   /** True once it left the pool other than by its turn. */
   gone: boolean;
   /** The tick at which it was first relayed to the present leader, if it was. */
@@ -37,8 +49,6 @@ type Client = {
   lowestWaiting: number;
   /** Measured work of its commands divided by the expected work; learned from the applier (backlog.ts). */
   pace: number;
-  /** Its lowest pace of late, and at most 1: what a leader may have measured whose machine was undisturbed. */
-  leastPace: number;
   /** Measured work that has to pass before its pace may fall again. */
   probation: number;
   /** Bytes of its waiting commands that are relayed. */
@@ -88,7 +98,6 @@ export function clientOf(pool: CommandPool, id: number): Client {
     committed,
     lowestWaiting: Number.POSITIVE_INFINITY,
     pace: 1,
-    leastPace: 1,
     probation: 0,
     relayedBytes: 0,
   };
@@ -112,8 +121,7 @@ export function addCommands(
     const id = (entries.clients[row] ?? 0) as ClientId;
     const request = (entries.requests[row] ?? 0) as RequestId;
     const client = clientOf(pool, id);
-    const work = pool.workOf(entries.data, entries.payloadStarts[row] ?? 0, entries.payloadEnds[row] ?? 0);
-    const waiting = { entries, row, request, since: tick, work, gone: false, relayedTick: undefined };
+    const waiting = waitingOf(pool, entries, row, tick, true);
     if (standingOf(client.committed, request) !== "fresh" || !mayEnter(id)) {
       const payer = entries.payers?.[row];
       committed.push({ ...identify(entries, row), ...(payer === undefined ? {} : { payer }) });
@@ -131,6 +139,12 @@ export function addCommands(
   }
   pool.waitingCount += added.length;
   return { added, committed };
+}
+
+function waitingOf(pool: CommandPool, entries: Entries, row: number, since: number, takesRoom: boolean): Waiting {
+  const work = pool.workOf(entries.data, entries.payloadStarts[row] ?? 0, entries.payloadEnds[row] ?? 0);
+  const request = entries.requests[row] ?? 0;
+  return { entries, row, request, since, work, takesRoom, gone: false, relayedTick: undefined };
 }
 
 /** Copies commands that arrived together out of their memory, if that holds mostly other bytes: only theirs take room. */
@@ -230,10 +244,10 @@ export function oldestWaiting(pool: CommandPool, client: number, countMax: numbe
   return rows;
 }
 
-/** The tick at which the oldest waiting command arrived. */
-export function oldestSince(pool: CommandPool): number | undefined {
-  let oldest: number | undefined;
-  for (const { since } of oldestOfEach(pool)) if (oldest === undefined || since < oldest) oldest = since;
+/** The command that has waited longest, of those whose turn is next for their client. */
+export function oldestOfAll(pool: CommandPool): Waiting | undefined {
+  let oldest: Waiting | undefined;
+  for (const waiting of oldestOfEach(pool)) if (oldest === undefined || waiting.since < oldest.since) oldest = waiting;
   return oldest;
 }
 
@@ -243,17 +257,47 @@ export function oldestOfEach(pool: CommandPool): Waiting[] {
   return waitingLines(pool.turns).flatMap(({ items, head }) => items[head] ?? []);
 }
 
-/** These commands have got a place in the log. */
-export function markLogged(pool: CommandPool, entries: Entries): void {
+/** These commands have got a place in the log. Returns the tick at which the oldest of them arrived; infinity if none was waiting. */
+export function markLogged(pool: CommandPool, entries: Entries): number {
+  let since = Number.POSITIVE_INFINITY;
   eachRun(pool, entries, (run) => {
-    dropFromWaiting(pool, entries, run);
+    since = Math.min(since, dropFromWaiting(pool, entries, run));
     setRequests(run.client.logged, entries.requests, run, true);
   });
+  return since;
 }
 
-/** These commands have lost their place in the log. A client that still wants them sends them again. */
-export function markDisplaced(pool: CommandPool, entries: Entries): void {
-  eachRun(pool, entries, (run) => setRequests(run.client.logged, entries.requests, run, false));
+/**
+ * These commands have lost their place in the log. They wait again in front of their clients' later ones, so that a change of the
+ * leader neither loses nor reorders them.
+ */
+export function markDisplaced(
+  pool: CommandPool,
+  parts: readonly Entries[],
+  tick: number,
+  mayEnter: (client: ClientId) => boolean,
+): void {
+  const returned: Waiting[] = [];
+  for (const entries of parts) {
+    eachRun(pool, entries, (run) => {
+      const { client, from, to } = run;
+      setRequests(client.logged, entries.requests, run, false);
+      if (!mayEnter((entries.clients[from] ?? 0) as ClientId)) return;
+      for (let row = from; row < to; row++) {
+        const request = (entries.requests[row] ?? 0) as RequestId;
+        if (standingOf(client.committed, request) !== "fresh" || client.requests.has(request)) continue;
+        const waiting = waitingOf(pool, entries, row, tick, false);
+        client.requests.set(request, waiting);
+        client.lowestWaiting = Math.min(client.lowestWaiting, request);
+        returned.push(waiting);
+      }
+    });
+  }
+  if (returned.length === 0) return;
+  for (const [id, items] of Map.groupBy(returned, ({ entries, row }) => entries.clients[row] ?? 0))
+    addFirst(pool.turns, id, items);
+  pool.waitingCount += returned.length;
+  unmarkRelayed(pool);
 }
 
 /** These commands are committed. Waiting commands that fall below their client's window are dropped. */
@@ -270,14 +314,18 @@ export function markCommitted(pool: CommandPool, entries: Entries): void {
   });
 }
 
-function dropFromWaiting(pool: CommandPool, entries: Entries, { client: { requests }, from, to }: Run): void {
+/** Returns the tick at which the oldest of the dropped commands arrived. */
+function dropFromWaiting(pool: CommandPool, entries: Entries, { client: { requests }, from, to }: Run): number {
+  let since = Number.POSITIVE_INFINITY;
   // On a follower, mostly nothing waits.
   for (let row = from; row < to && requests.size > 0; row++) {
     const waiting = requests.get(entries.requests[row] ?? 0);
     if (waiting === undefined) continue;
     requests.delete(waiting.request);
     leave(pool, waiting);
+    since = Math.min(since, waiting.since);
   }
+  return since;
 }
 
 function dropStale(pool: CommandPool, client: Client): void {
@@ -330,6 +378,7 @@ function leave(pool: CommandPool, waiting: Waiting): void {
 }
 
 function giveRoom({ left }: CommandPool, waiting: Waiting): void {
+  if (!waiting.takesRoom) return;
   const client = (waiting.entries.clients[waiting.row] ?? 0) as ClientId;
   left.set(client, (left.get(client) ?? 0) + roomOf(bytesOf(waiting), waiting.work));
 }

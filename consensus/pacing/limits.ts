@@ -1,6 +1,7 @@
 /**
  * Bounds of the state machine's work, in microseconds: those that a leader keeps, and those that followers enforce.
- * *Expected* work follows from a command's bytes. *Paced* work is that times the client's pace, which each node measures.
+ * *Expected* work is an upper bound that follows from a command's bytes and gas. *Paced* work is that times the client's pace, which each
+ * node measures. A leader uses it to size its batches; followers enforce bounds of expected work only.
  */
 
 /** Most paced work in one batch. Together with the work ahead, it bounds how long a single command waits during a flood. */
@@ -17,15 +18,10 @@ export const paceMax = 4;
 
 /** A leader cuts no batch while its uncommitted log has more expected work than this. */
 export const openWorkMax: number = aheadWorkMax / paceMin;
-/** So this bounds the expected work in a leader's uncommitted log. */
+/** So this bounds the expected work in a leader's uncommitted log, and in all that a follower has acknowledged and not applied. */
 export const uncommittedWorkMax: number = openWorkMax + batchWorkMax / paceMin;
-/** A follower accepts one batch more, since it may learn of a commit later than its leader. */
+/** A follower stores one batch more, since it may learn of a commit later than its leader. */
 export const acceptedWorkMax: number = uncommittedWorkMax + batchWorkMax / paceMin;
-
-/** More uncommitted paced work than this, without its largest command, counts against a leader. Nodes' paces differ. */
-export const overloadWorkMin: number = 2 * (aheadWorkMax + batchWorkMax);
-/** A follower acknowledges nothing more while it has this much paced work to apply that it acknowledged itself. */
-export const acknowledgedWorkMax: number = 2 * overloadWorkMin;
 
 /** Cost of one client's turn: some thirty small commands. */
 export const turnCostMax = 1000;

@@ -7,21 +7,23 @@ import type { State } from "../state.ts";
 /** Three copies take 0.15 s at 10 Mbit/s. */
 const windowBytesMin: number = 64 * 1024;
 
-export function windowBytes({ flood }: State): number {
-  return Math.max(windowBytesMin, flood.carriedBytes);
+export function windowBytes({ carriedBytes }: State): number {
+  return Math.max(windowBytesMin, carriedBytes);
 }
 
 /**
  * To be called at each tick. Time with little under way says nothing about the links. Relays count too: a follower that gets batches late
  * commits each at once, so its log is hardly ever open.
  */
-export function fadeCarried({ flood, tail, pool, config }: State): void {
+export function fadeCarried(state: State): void {
+  const { tail, pool, config } = state;
   if (tail.bytes + pool.relayedBytes < windowBytesMin / 4) return;
-  flood.carriedBytes *= Math.max(0, 1 - 2 / config.electionTimeoutTicksMin);
+  state.carriedBytes *= Math.max(0, 1 - 2 / config.electionTimeoutTicksMin);
 }
 
 /** `bytes` have just left the uncommitted log. */
-export function addCarried({ flood, tail, config }: State, bytes: number): void {
+export function addCarried(state: State, bytes: number): void {
+  const { tail, config } = state;
   if (tail.bytes + bytes < windowBytesMin / 4) return;
-  flood.carriedBytes = Math.min(flood.carriedBytes + bytes, 2 * config.windowBatches * config.batchBytesMax);
+  state.carriedBytes = Math.min(state.carriedBytes + bytes, 2 * config.windowBatches * config.batchBytesMax);
 }

@@ -1,12 +1,10 @@
 /** The work that log entries mean for the state machine, in microseconds. limits.ts explains expected and paced work. */
 import { type Entries, lastOf, type Segment } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";
-import { type CommandPool, clientOf } from "./command-pool.ts";
+import type { CommandPool } from "./command-pool.ts";
 
 export type Work = {
   readonly total: number;
-  /** That of the most expensive command. */
-  readonly largest: number;
   readonly byClient: ReadonlyMap<number, number>;
 };
 
@@ -15,13 +13,12 @@ export function workIn({ workOf, workCache }: CommandPool, entries: Entries): Wo
   const cached = workCache.get(entries);
   if (cached !== undefined) return cached;
   const { count, clients, data, payloadStarts, payloadEnds } = entries;
-  const work = { total: 0, largest: 0, byClient: new Map<number, number>() };
+  const work = { total: 0, byClient: new Map<number, number>() };
   let ofClient = 0;
   for (let row = 0; row < count; row++) {
     const client = clients[row] ?? 0;
     const ofCommand = workOf(data, payloadStarts[row] ?? 0, payloadEnds[row] ?? 0);
     work.total += ofCommand;
-    work.largest = Math.max(work.largest, ofCommand);
     ofClient += ofCommand;
     if (row + 1 < count && clients[row + 1] === client) continue;
     work.byClient.set(client, (work.byClient.get(client) ?? 0) + ofClient);
@@ -33,21 +30,6 @@ export function workIn({ workOf, workCache }: CommandPool, entries: Entries): Wo
 
 export function expectedWorkIn(pool: CommandPool, segments: readonly Segment[]): number {
   return segments.reduce((sum, { entries }) => sum + workIn(pool, entries).total, 0);
-}
-
-/**
- * The paced work that a leader could have left for later batches: all but the largest command. Each client's least
- * pace counts, since the leader cannot know that this machine is slow.
- */
-export function avoidableWorkIn(pool: CommandPool, segments: readonly Segment[]): number {
-  let paced = 0;
-  let largest = 0;
-  for (const { entries } of segments) {
-    const work = workIn(pool, entries);
-    largest = Math.max(largest, work.largest);
-    for (const [client, expected] of work.byClient) paced += expected * clientOf(pool, client).leastPace;
-  }
-  return paced - largest;
 }
 
 /** The end of the first segments that have at most `workMax` of expected work; undefined if the first has more. */

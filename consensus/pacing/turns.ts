@@ -51,6 +51,16 @@ export function addItem<T>(turns: Turns<T>, client: number, item: T): void {
   putLast(turns, line);
 }
 
+/** Adds items in front of the client's others. */
+export function addFirst<T>(turns: Turns<T>, client: number, items: readonly T[]): void {
+  const line = turns.lines.get(client);
+  const others = line === undefined ? [] : line.items.slice(line.head);
+  for (const item of items) addItem(turns, client, item);
+  if (line === undefined) return;
+  line.items = [...items, ...others];
+  line.head = 0;
+}
+
 function createLine<T>({ lines }: Turns<T>, client: number): Line<T> {
   const line: Line<T> = { client, items: [], head: 0, credit: 0, next: undefined };
   lines.set(client, line);

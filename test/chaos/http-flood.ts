@@ -147,7 +147,7 @@ function watchProcesses(cluster: TestCluster, others: Readonly<Record<string, nu
       for (const node of cluster.layout.nodes.keys()) {
         const status = await cluster.status(node);
         if (status === undefined) continue;
-        terms.push(status.term);
+        terms.push(status.counters.endedTerms?.failed ?? 0);
         votesMax = Math.max(votesMax, status.mailboxes["receiver lane votes"]?.depth ?? 0);
         add(status.name, status.rssBytes / 2 ** 20);
       }

@@ -28,7 +28,7 @@ export type FloodReport = {
   readonly floodPerSecond: number;
   /** Resident memory of the node under the flood; the slope is of its second half. */
   readonly rssMb: { readonly before: number; readonly max: number; readonly slopePerMinute: number };
-  /** Elections that the flood brought about. */
+  /** Terms that the flood made fail. */
   readonly terms: number;
 };
 
@@ -117,7 +117,7 @@ async function rateOf(load: Load, ms: number, expected = 0): Promise<number> {
 async function rssOf(chaos: ChaosCluster, node: number): Promise<{ readonly mb: number; readonly term: number }> {
   for (let tries = 0; tries < 10; tries++) {
     const status = await chaos.cluster.status(node);
-    if (status !== undefined) return { mb: status.rssBytes / mb, term: status.term };
+    if (status !== undefined) return { mb: status.rssBytes / mb, term: status.counters.endedTerms?.failed ?? 0 };
   }
   throw new Error(`node ${node} does not tell its memory`);
 }

@@ -39,8 +39,9 @@ const situations: readonly Situation[] = [
   { firing: ["JunoStalled"], changes: () => ({ mailboxes: { "consensus waiting room": { depth: 1, max: 9 } } }) },
   {
     firing: ["JunoLiar", "JunoElections"],
-    changes: (round) => ({ term: round, counters: { store: { evidence: round } } }),
+    changes: (round) => ({ term: round, counters: { store: { evidence: round }, endedTerms: { failed: round } } }),
   },
+  { firing: [], changes: (round) => ({ term: round, counters: { endedTerms: { planned: round } } }) },
   { firing: ["JunoSlowDisk"], changes: (round) => ({ durations: { log_sync_duration: took(2, round) } }) },
   { firing: ["JunoSick"], changes: () => ({ stuck: ["log"] }) },
   { firing: ["JunoNoCheckpoints"], changes: (round) => ({ checkpointIndex: 100_000 + round }) },

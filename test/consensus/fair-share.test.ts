@@ -93,9 +93,10 @@ test("a new leader does not wait for batches that it proposed in an earlier term
   // Node 2 leads term 6, with a log that leaves them out. Of term 8 this node is the leader again.
   step(state, append(state, 6, 2, [], { prevIndex: 0, prevHash: state.tail.baseHash, proof: proof(6, 2) }));
   elect(state, 8);
-  t.is(state.role.kind, "leader");
-  t.true(ordered(send(state, dear(10, [2], single))).length > 0);
+  t.true(state.role.kind === "leader" && state.role.inFlight.length > 0, "it orders the displaced commands at once");
 });
+
+const notes = (effects: Effect[]) => effects.flatMap((one) => (one.kind === "note" ? [one.text] : []));
 
 test("the election timer stops only while the node's own state machine is behind", (t) => {
   const state = following(1, 1);
@@ -103,7 +104,7 @@ test("the election timer stops only while the node's own state machine is behind
   const behind = {
     first: lastIndex(state.tail),
     end: lastIndex(state.tail),
-    isAcknowledged: true,
+    acknowledgedWork: 1_000_000,
     work: 1_000_000,
     expected: new Map(),
   };
@@ -111,42 +112,15 @@ test("the election timer stops only while the node's own state machine is behind
   state.backlog.committedWork = behind.work;
   t.true(applierIsBehind(state.backlog));
   t.deepEqual(
-    messages(ticks(state, 200)).filter((text) => text.startsWith("TO")),
+    messages(ticks(state, 100)).filter((text) => text.startsWith("TO")),
     [],
   );
   step(state, { kind: "applied", index: behind.end, spent: [] });
   t.false(applierIsBehind(state.backlog));
   t.deepEqual(
-    messages(ticks(state, 61)).filter((text) => text.startsWith("TO")),
-    ["TO(2) to everyone"],
+    notes(ticks(state, 61)).filter((text) => text.startsWith("no progress")),
+    ["no progress: asking for term 2"],
   );
-});
-
-test("a flooding client's commands wait for each other, and nobody blames the leader for it", (t) => {
-  const state = following(1, 1);
-  send(state, commands(range(1, 400)));
-  // The leader orders one every other tick: the last ones wait for 800, where 500 are the most for one left out.
-  for (const request of range(1, 399)) {
-    step(state, append(state, 1, 1, [request]));
-    commit(state);
-    t.deepEqual(
-      messages(ticks(state, 2)).filter((text) => text.startsWith("TO")),
-      [],
-      `request ${request}`,
-    );
-  }
-});
-
-test("a leader that leaves out one command is blamed, though it orders later ones of the same client", (t) => {
-  const state = following(1, 1);
-  send(state, commands(range(1, 400)));
-  const asked: number[] = [];
-  for (const request of range(2, 300)) {
-    step(state, append(state, 1, 1, [request]));
-    commit(state);
-    if (messages(ticks(state, 2)).some((text) => text.startsWith("TO"))) asked.push(request);
-  }
-  t.deepEqual(asked.slice(0, 1), [251], "after 500 ticks");
 });
 
 test("a client's command is relayed again, even during floods of others", (t) => {
@@ -162,7 +136,7 @@ test("a client's command is relayed again, even during floods of others", (t) =>
         again++;
     }
   }
-  t.is(again, 3, "once when it is overtaken, and once in each election timeout");
+  t.is(again, 3, "once when it is late, and once in each election timeout");
 });
 
 test("relays are limited by bytes too", (t) => {

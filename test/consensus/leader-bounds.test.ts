@@ -5,6 +5,8 @@ import type { Effect } from "../../consensus/protocol.ts";
 import type { State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";
 import { lastHash, lastIndex } from "../../consensus/tail.ts";
+import { encodeContractCommand } from "../../state-machine/contract-command.ts";
+import { expectedWork } from "../../state-machine/expected-work.ts";
 import { acceptedBytesMax, frameBytesMax } from "../../wire/limits.ts";
 import type { ClientId } from "../../wire/types.ts";
 import {
@@ -45,14 +47,6 @@ function order(state: State, count: number): string[] {
   return messages(step(state, append(state, 1, 1, range(lastIndex(state.tail) + 1, count))));
 }
 
-function orderOfOther(state: State, request: number): void {
-  const heartbeat = append(state, 1, 1, []);
-  if (heartbeat.kind !== "appendEntries") throw new Error("no AE");
-  const entries = commands([request], 1, 8);
-  const endHash = chainAfter(state, lastIndex(state.tail), lastHash(state.tail), entries);
-  step(state, { ...heartbeat, header: { ...heartbeat.header, endHash }, entries });
-}
-
 function commit(state: State): void {
   step(state, { kind: "committed", certificate: certificate(state.term, lastIndex(state.tail), lastHash(state.tail)) });
 }
@@ -71,13 +65,21 @@ function givesUp(state: State, atEachTick: (tick: number) => void): boolean {
 }
 
 test("a follower accepts uncommitted work up to its bound, in one AE or in many", (t) => {
-  const most = acceptedWorkMax / greatestWork;
-  for (const count of [most - 1, most]) t.regex(order(follower(greatestWork), count).join(), /^AER/);
+  const [acknowledged, most] = [uncommittedWorkMax / greatestWork, acceptedWorkMax / greatestWork];
+  for (const count of [acknowledged - 1, acknowledged]) t.regex(order(follower(greatestWork), count).join(), /^AER/);
+  for (const count of [acknowledged + 1, most]) t.deepEqual(order(follower(greatestWork), count), []);
   for (const count of [most + 1, 8000]) t.regex(order(follower(greatestWork), count).join(), /^NACK/);
   const state = follower(greatestWork);
   for (let i = 0; i < 2 * most; i++) order(state, 1);
   t.is<number, number>(lastIndex(state.tail), most);
   t.true(givesUp(state, () => order(state, 1)));
+});
+
+test("a follower refuses 640 small modules in one AE: each may exhaust the checker", (t) => {
+  const payload = encodeContractCommand({ kind: "publish", path: "a", source: "module a" });
+  const state = follower(expectedWork(payload, 0, payload.length));
+  t.regex(order(state, 640).join(), /^NACK/);
+  t.regex(order(state, 10).join(), /^AER/);
 });
 
 test("the entries up to the leader's lock point are exempt, but none that follow them in the same AE", (t) => {
@@ -98,14 +100,14 @@ test("a new leader drops inherited work that it may not propose", (t) => {
 
 test("an AER waits while the state machine has much to do that this node acknowledged", (t) => {
   const state = follower(greatestWork);
-  order(state, 20);
+  order(state, 32);
   commit(state);
   t.deepEqual(order(state, 1), []);
-  t.deepEqual(messages(apply(state)), ["AER(1, 21) to everyone, once durable"]);
+  t.deepEqual(messages(apply(state)), ["AER(1, 33) to everyone, once durable"]);
 });
 
 test("a leader that keeps ordering oversized batches is given up, one with full batches is not", (t) => {
-  const verdicts = [1, 2, 6, 40].map((count) => {
+  const verdicts = [1, 2, 6, 30].map((count) => {
     const state = follower(greatestWork);
     return givesUp(state, (tick) => {
       if (tick % (5 * count) !== 0) return;
@@ -131,35 +133,6 @@ test("a client gets one oversized batch for its cheap commands, and no second on
   t.true(paceAfterCheapOnes() < 0.1);
   run(15, greatestWork);
   t.true(paceAfterCheapOnes() > 0.9);
-});
-
-for (const open of [1, 500]) {
-  test(`a leader that orders filler and seldom one of a client's ${open} open commands is given up`, (t) => {
-    const verdicts = [1, 5, 100, 1000].map((every) => {
-      const state = follower(10);
-      step(state, { kind: "commands", entries: commands(range(1, open), 0, 8) });
-      return givesUp(state, (tick) => {
-        order(state, 1);
-        if (tick > 0 && tick % every === 0) {
-          orderOfOther(state, tick / every);
-          step(state, { kind: "commands", entries: commands([open + tick / every], 0, 8) });
-        }
-        commit(state);
-        apply(state);
-      });
-    });
-    t.deepEqual(verdicts, [false, open > 1, true, true]);
-  });
-}
-
-test("a leader that repeats old entries in each AE is given up", (t) => {
-  const state = follower(10);
-  const repeat = (tick: number): void => {
-    if (tick % 4 !== 0) return;
-    step(state, append(state, 1, 1, range(1, lastIndex(state.tail) + 1), { prevIndex: 0, prevHash: genesis }));
-    commit(state);
-  };
-  t.true(givesUp(state, repeat));
 });
 
 test("entries and commands do not keep the large frames alive in which they came", (t) => {

@@ -7,7 +7,7 @@ import type { Effect } from "../../consensus/protocol.ts";
 import type { State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";
 import { hashAt, lastHash, lastIndex } from "../../consensus/tail.ts";
-import { type Entries, gather } from "../../wire/entries.ts";
+import type { Entries } from "../../wire/entries.ts";
 import type { LogIndex, NodeId, Term } from "../../wire/types.ts";
 import {
   append,
@@ -116,7 +116,9 @@ test("a leader fills a narrow link, with less than an election timeout's bytes u
 /** The clients of the commands that these effects relay. */
 function relayed(effects: readonly Effect[]): number[] {
   return effects.flatMap((effect) =>
-    effect.kind === "send" && effect.message.kind === "relay" ? [...effect.message.entries.clients] : [],
+    effect.kind === "send" && effect.message.kind === "relay" && effect.message.to.length === 1
+      ? [...effect.message.entries.clients]
+      : [],
   );
 }
 
@@ -163,6 +165,7 @@ test("repeated relays keep the window though clients are due at different ticks"
     step(state, { kind: "commands", entries: commands(requests, 0, client) });
     ticks(state, 1);
   }
+  ticks(state, state.config.electionTimeoutTicksMin);
   const again = relayed(ticks(state, state.config.electionTimeoutTicksMin));
   t.is(new Set(again).size, 20);
   t.true(again.length <= 65_536 / 10, `${again.length} commands`);
@@ -183,41 +186,6 @@ test("the window of a follower that commits each batch as it arrives follows the
 test("a new leader gets the relays from the beginning", (t) => {
   const { state, first } = floodedFollower();
   t.is(relayed(step(state, append(state, 2, 2, [], { proof: proof(2, 2) }))).length, first);
-});
-
-/**
- * The warnings of a follower that alone has a long queue of client 7. The leader cuts a batch every 5 ticks, with a command of client 8
- * and up to `turnCommands` of those that were relayed a round trip of 20 ticks ago.
- */
-function warningsBehindWindow(turnCommands: (batch: number) => number): string[] {
-  const state = followerOfLargeBatches();
-  const requests = Array.from({ length: 2000 }, (_, i) => i + 1);
-  // Commands of 4 kB, so that eight fill the window.
-  const entries = { ...commands(requests), data: new Uint8Array(4096 * requests.length) };
-  entries.starts.set(requests.map((request) => 4096 * (request - 1)));
-  entries.ends.set(requests.map((request) => 4096 * request));
-  const effects = step(state, { kind: "commands", entries });
-  const relayedBy: number[] = [];
-  for (let batch = 0, ordered = 0; batch < 80; batch++) {
-    effects.push(...ticks(state, 5));
-    const relays = effects.flatMap((one) => (one.kind === "send" && one.message.kind === "relay" ? [one.message] : []));
-    relayedBy.push(Math.max(...relays.map(({ entries }) => entries.requests.at(-1) ?? 0)));
-    const own = requests.slice(ordered, Math.min(relayedBy[batch - 4] ?? 0, ordered + turnCommands(batch)));
-    ordered += own.length;
-    const parts = [commands([batch + 1], 1, 8), commands(own, 1)];
-    const rows = parts.flatMap((part) => Array.from({ length: part.count }, (_, row) => ({ entries: part, row })));
-    commitBatch(state, gather(rows, state.config.allocate));
-    step(state, { kind: "applied", index: lastIndex(state.tail), spent: [] });
-  }
-  return effects.flatMap((one) => (one.kind === "note" && one.text.includes("its turn") ? [one.text] : []));
-}
-
-test("a leader is not blamed for the turns that a client misses behind a follower's window", (t) => {
-  t.deepEqual(
-    warningsBehindWindow(() => 100),
-    [],
-  );
-  t.not(warningsBehindWindow((batch) => (batch % 4 === 0 ? 1 : 0)).length, 0, "but for leaving out relayed commands");
 });
 
 test("the window grows on a wide link", (t) => {

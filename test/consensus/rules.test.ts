@@ -282,14 +282,7 @@ function batching(changes: Parameters<typeof leading>[0]) {
   return {
     send: (count: number) =>
       cut(step(state, { kind: "commands", entries: commands(Array.from({ length: count }, () => ++request)) })),
-    sendOfClients: (count: number) => {
-      const entries = commands(Array.from({ length: count }, () => ++request));
-      for (const row of entries.clients.keys()) entries.clients[row] = entries.requests[row] ?? 0;
-      return cut(step(state, { kind: "commands", entries }));
-    },
     tick: (count = 1) => cut(ticks(state, count)),
-    saturatedTick: (count = 1) =>
-      cut(Array.from({ length: count }, () => step(state, { kind: "tick", isSaturated: true })).flat()),
     commit: (index: number) =>
       cut(
         step(state, {
@@ -314,96 +307,12 @@ test("while others are in flight a batch waits until it is half full, or a while
   t.deepEqual(send(40), [], "no room in the window");
 });
 
-test("in a flood a batch grows while another is in flight, and then to the size of the one before it", (t) => {
-  const { send, tick, commit } = batching({ batchDelayTicks: 2, batchCommandsMax: 80 });
-  send(1);
-  t.deepEqual(send(20), []);
-  t.deepEqual(tick(2), [], "more may come");
-  t.deepEqual(tick(), ["AE(4, 1+20) to others"], "no more came");
-  t.deepEqual([send(15), tick(), send(4), tick(2)].flat(), []);
-  t.deepEqual(commit(21), [], "the commit took long, and one more is to be expected");
-  t.deepEqual(send(1), ["AE(4, 21+20) to others"]);
-  t.deepEqual([send(15), commit(41)].flat(), ["AE(4, 41+15) to others"], "a fast commit: the cluster is not busy");
-});
-
-/** A leader whose last batch had commands of 40 clients or of one, and took so many ticks. */
-function afterBatch(of: "send" | "sendOfClients", commitTicks: number) {
-  const leader = batching({ batchDelayTicks: 2, batchCommandsMax: 1000 });
-  leader[of](40);
-  leader.tick(commitTicks);
-  leader.commit(40);
-  return leader;
-}
-
-test("the first clients of a burst wait for the others, for one batch delay at most", (t) => {
-  const whole = afterBatch("sendOfClients", 2);
-  t.deepEqual([whole.sendOfClients(1), whole.tick(), whole.sendOfClients(38)].flat(), []);
-  t.deepEqual(whole.sendOfClients(1), ["AE(4, 40+40) to others"]);
-  const alone = afterBatch("sendOfClients", 2);
-  t.deepEqual([alone.send(1), alone.tick()].flat(), []);
-  t.deepEqual(alone.tick(), ["AE(4, 40+1) to others"]);
-  alone.tick(2);
-  t.deepEqual([alone.commit(41), alone.send(1)].flat(), ["AE(4, 41+1) to others"], "the others did not come");
-});
-
-test("no command waits for a burst after one client's batch, a fast commit or a pause", (t) => {
-  const paused = afterBatch("sendOfClients", 2);
-  paused.tick(18);
-  for (const leader of [afterBatch("send", 2), afterBatch("sendOfClients", 1), paused])
-    t.deepEqual(leader.send(1), ["AE(4, 40+1) to others"]);
-});
-
-/** A leader whose last period had these batches: all in flight at once from one client, or in turn from many clients. */
-function afterCrowd(batches: number[], whose = "many clients", batchDelayTicks = 2) {
-  const leader = batching({
-    batchDelayTicks,
-    batchCommandsMax: 1000,
-    electionTimeoutTicksMin: 480,
-    electionTimeoutTicksMax: 480,
-  });
-  let index = 0;
-  for (const [inFlight, size] of batches.entries()) {
-    index += size;
-    leader[whose === "one client" ? "send" : "sendOfClients"](size);
-    if (whose === "one client") leader.tick(inFlight * batchDelayTicks);
-    else leader.commit(index);
-  }
-  leader.commit(index);
-  leader.saturatedTick(10 * batchDelayTicks);
-  return leader;
-}
-
-const forty = [10, 10, 10, 10];
-
-for (const whose of ["one client", "many clients"]) {
-  test(`on a saturated machine a batch waits for half of the commands of ${whose}, for three batch delays at most`, (t) => {
-    const half = afterCrowd(forty, whose);
-    t.deepEqual([half.send(1), half.saturatedTick(3), half.send(18)].flat(), []);
-    t.deepEqual(half.send(1), ["AE(4, 40+20) to others"]);
-    const alone = afterCrowd(forty, whose);
-    t.deepEqual([alone.send(1), alone.saturatedTick(5)].flat(), []);
-    t.deepEqual(alone.saturatedTick(), ["AE(4, 40+1) to others"]);
-    t.deepEqual([alone.commit(41), alone.send(1)].flat(), ["AE(4, 41+1) to others"], "no second wait in vain");
-  });
-}
-
-test("no command waits for a crowd that is small or gone, after a single burst, or while a processor is idle", (t) => {
-  t.deepEqual(afterCrowd([10, 10, 11]).send(1), ["AE(4, 31+1) to others"]);
-  t.deepEqual(afterCrowd([1, 100], "one client").send(1), ["AE(4, 101+1) to others"]);
-  const gone = afterCrowd(forty);
-  gone.saturatedTick(20);
-  t.deepEqual(gone.send(1), ["AE(4, 40+1) to others"]);
-  const idle = afterCrowd(forty);
-  t.deepEqual(idle.send(1), []);
-  t.deepEqual(idle.tick(), ["AE(4, 40+1) to others"]);
-});
-
-test("whatever the batch delay, a wait for a crowd ends after an eighth of the election timeout", (t) => {
-  for (const batchDelayTicks of [20, 21, 30]) {
-    const leader = afterCrowd(forty, "many clients", batchDelayTicks);
-    t.deepEqual([leader.send(1), leader.saturatedTick(59)].flat(), []);
-    t.deepEqual(leader.saturatedTick(), ["AE(4, 40+1) to others"]);
-  }
+test("a batch goes as soon as none is in flight, whatever came before", (t) => {
+  const { send, tick, commit } = batching({ batchDelayTicks: 3, batchCommandsMax: 1000 });
+  send(400);
+  t.deepEqual([send(1), tick(2)].flat(), []);
+  t.deepEqual(commit(400), ["AE(4, 400+1) to others"]);
+  t.deepEqual([commit(401), send(1)].flat(), ["AE(4, 401+1) to others"]);
 });
 
 function hashOf(state: ReturnType<typeof core>, index: number) {

@@ -95,7 +95,8 @@ export function clusterOf(layout: ClusterLayout): TestCluster {
     end: (node, signal) => end(state, node, signal),
     status: (node) => status(state, node),
     leader: () => eventually("a leader", () => leader(state)),
-    agreement: () => eventually("agreement of all nodes", () => agreement(state)),
+    agreement: () =>
+      eventually("agreement of all nodes", () => agreement(state)).catch((error) => explain(state, error)),
     client: (number = 0) => connectClient(layout, number),
     dispose: async () => {
       await Promise.all(processes.map((one, node) => (one === undefined ? undefined : end(state, node, "SIGKILL"))));
@@ -173,6 +174,14 @@ async function agreement(state: State): Promise<NodeStatus | undefined> {
   const key = (one: NodeStatus): string => `${one.commitIndex} ${one.appliedIndex} ${one.logHash} ${one.stateHash}`;
   const idle = first.lastIndex === first.commitIndex && first.appliedIndex === first.commitIndex;
   return idle && rest.every((one) => key(one) === key(first)) ? first : undefined;
+}
+
+/** Adds the last words of each node to the error. */
+function explain({ processes }: State, error: Error): never {
+  const lines = processes.map(
+    (one, node) => `node ${node}, exit code ${one?.child.exitCode}: ${one?.output.slice(-800)}`,
+  );
+  throw new Error([error.message, ...lines].join("\n"));
 }
 
 async function connectClient(layout: ClusterLayout, number: number): Promise<JunoClient> {

@@ -7,7 +7,7 @@ import { configurations } from "./configurations.ts";
 import { explore } from "./explore.ts";
 import { replay, shorten } from "./replay.ts";
 
-const order = { depthMax: 60, seed: 1, restartEvery: 300 };
+const order = { depthMax: 60, seed: 2, restartEvery: 300 };
 
 for (const { name, about, bounds, quick, goals } of configurations) {
   test(`${name}: ${quick} worlds of ${about}`, (t) => {

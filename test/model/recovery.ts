@@ -3,7 +3,6 @@
  * arrive. Each of the three honest cores must commit a new command.
  */
 import { count, createEvidenceBook, type EvidenceBook } from "../../consensus/evidence-book.ts";
-import { createLeaderWatch } from "../../consensus/pacing/leader-watch.ts";
 import type { Effect, Event, Outgoing } from "../../consensus/protocol.ts";
 import type { State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";
@@ -54,7 +53,7 @@ export function flawOfRecovery(world: World, known: Known): string | undefined {
 }
 
 function wake(frozen: State): Node {
-  const core = { ...cloneCore(frozen), config: { ...frozen.config, ...timers }, watch: createLeaderWatch() };
+  const core = { ...cloneCore(frozen), config: { ...frozen.config, ...timers } };
   core.random = 1 + core.config.self;
   restartTimer(core);
   return { core, book: createEvidenceBook(quorum, core.tail.base), hasCommitted: false };

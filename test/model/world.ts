@@ -4,7 +4,6 @@
  * certificate exists as soon as enough honest nodes have signed for it, since the liar signs whatever is missing.
  */
 import { createBacklog } from "../../consensus/pacing/backlog.ts";
-import { createLeaderWatch } from "../../consensus/pacing/leader-watch.ts";
 import { createTurns, restoreLine, type Turns, waitingLines } from "../../consensus/pacing/turns.ts";
 import type { AppendHeader, Effect, Outgoing } from "../../consensus/protocol.ts";
 import { type Config, createState, followerOf, nothingMore, type State } from "../../consensus/state.ts";
@@ -191,8 +190,6 @@ export function startCore(id: NodeId, durable: Durable): State {
   return calm(createState(config, durable));
 }
 
-const calmWatch = createLeaderWatch();
-
 /**
  * Time is not explored: timers fire when a move says so, and every question may be asked again at once. Of ticks only this is left:
  * whether the ranks behind the first are due.
@@ -206,9 +203,7 @@ export function calm(core: State): State {
   core.failedTerms = 0;
   // A node that others ask may have been without progress for long.
   core.restartedTick = -core.config.electionTimeoutTicksMin;
-  Object.assign(core.watch, calmWatch);
-  core.fairnessTick = core.tick;
-  core.oldest = new Map();
+  core.isAfterHandOver = false;
   core.sync.fetchTick = -1_000_000;
   core.sync.fetchAttempts = 0;
   core.sync.fetchFailures = 0;
@@ -246,6 +241,7 @@ export function cloneCore(core: State): State {
   return {
     ...core,
     sync: { ...core.sync },
+    endedTerms: { planned: 0, failed: 0 },
     pool: { ...pool, clients, turns: copyTurns(pool.turns) },
     backlog: createBacklog(),
     tail: { ...core.tail, segments: [...core.tail.segments] },

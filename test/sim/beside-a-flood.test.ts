@@ -73,13 +73,10 @@ function longestWaitInCrowd(cluster: Crowd): number {
   return longestMs;
 }
 
-test("on saturated machines, many clients wait for each other for three batch delays at most", (t) => {
-  const [idle, saturated] = [false, true].map((isSaturated) => createCrowd(64, () => 0.012, isSaturated)) as [
-    Crowd,
-    Crowd,
-  ];
-  const term = saturated.term();
-  const [idleMs, saturatedMs] = [longestWaitInCrowd(idle), longestWaitInCrowd(saturated)];
-  t.true(idleMs < saturatedMs && saturatedMs < 80, `${idleMs} ${saturatedMs}`);
-  t.is(saturated.term(), term);
+test("a command of one among many clients waits for three batch delays at most", (t) => {
+  const cluster = createCrowd(64, () => 0.012);
+  const term = cluster.term();
+  const longestMs = longestWaitInCrowd(cluster);
+  t.true(longestMs < 60, `${longestMs}`);
+  t.is(cluster.term(), term);
 });

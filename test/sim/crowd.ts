@@ -1,6 +1,6 @@
 /**
- * A cluster without faults whose threads take virtual time, to measure how long a client waits while others flood. Clients use the real
- * client's core.
+ * A cluster with default settings whose threads take virtual time, to measure how long clients wait: during floods, or under a faulty
+ * leader. Clients use the real client's core.
  */
 import type { Members } from "../../actors/receiver/members.ts";
 import { limitsDefault } from "../../client/client.ts";
@@ -9,20 +9,49 @@ import { encodeSigned, open } from "../../wire/envelope.ts";
 import { splitHints } from "../../wire/hints.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { Body, ClientId } from "../../wire/types.ts";
-import { type Client, connect, createClient, receive, sendWishes } from "./client.ts";
+import { type Client, connect, createClient, receive, sendWishes, type Wish } from "./client.ts";
 import { nodeName, simMembers } from "./cluster.ts";
 import { idealCrypto, type SimCrypto, seedFor } from "./crypto.ts";
+import { createDisk } from "./disk.ts";
 import { randomBy } from "./random.ts";
 import { createSchedule, inOrder, type Pace, type Schedule } from "./schedule.ts";
 import { boot, createNode, deliverFrame, type SimNode, type Surroundings } from "./sim-node.ts";
 
 type Falsify = (body: Body) => Body | undefined;
 
+/** A frame between a faulty node and a peer or a client. */
+export type Passage = {
+  readonly direction: "in" | "out";
+  readonly other: { readonly node: number } | { readonly client: number };
+  readonly body: Body;
+};
+
+/** Returns how many milliseconds the faulty node holds a frame back; infinity drops it. */
+export type Hold = (passage: Passage) => number;
+
+export type CrowdOptions = {
+  readonly nodes?: number;
+  /** What each node can send, to all peers and clients together. */
+  readonly uplinkBitsPerSecond?: number;
+  /** Followers forget at once that commands were late: the baseline for the cost of hand-overs. */
+  readonly isForgiving?: boolean;
+};
+
 export type Crowd = {
   /** Virtual milliseconds. */
   readonly now: () => number;
   /** A client sends commands, in one message or one for each: to this node, or to the one that it chooses. */
-  readonly send: (client: number, node: number | undefined, payloads: readonly Uint8Array[], batched: boolean) => void;
+  readonly send: (
+    client: number,
+    node: number | undefined,
+    payloads: readonly Uint8Array[],
+    batched: boolean,
+    onEnd?: (position: number, index: number) => void,
+  ) => void;
+  readonly after: Schedule["after"];
+  readonly corrupt: (node: number, hold: Hold) => void;
+  /** The most terms that any node has seen end, by a planned hand-over and otherwise. */
+  readonly ended: () => { planned: number; failed: number };
   /** Commands of the client without an answer. */
   readonly open: (client: number) => number;
   /** Runs until the condition holds; throws if that takes more than `withinMs` of virtual time. */
@@ -38,7 +67,6 @@ export type Crowd = {
   readonly term: () => number;
 };
 
-const nodeCount = 4;
 /** Milliseconds from one member to another, and of a verifier's thread for one signature. */
 const frameMs = 0.5;
 const checkMs = 0.02;
@@ -67,14 +95,24 @@ type State = {
   /** By client: the node that gets its new commands. */
   readonly entrances: Map<number, number | undefined>;
   readonly liars: Map<number, Falsify | undefined>;
+  readonly holds: Map<number, Hold>;
+  readonly options: CrowdOptions;
+  /** By node: when its uplink is free again. */
+  readonly freeAt: number[];
 };
 
 /** `apply` says how many milliseconds a command takes the state machine. Returns once there is a leader. */
-export function createCrowd(clientCount: number, apply: (payload: Uint8Array) => number, isSaturated = false): Crowd {
+export function createCrowd(
+  clientCount: number,
+  apply: (payload: Uint8Array) => number,
+  options: CrowdOptions = {},
+): Crowd {
   const crypto = idealCrypto();
-  const members = simMembers(crypto, nodeCount, clientCount);
+  const members = simMembers(crypto, options.nodes ?? 4, clientCount);
   const schedule = createSchedule();
-  const nodes = [...members.validators.keys()].map((id) => createNode(id, members));
+  const nodes = [...members.validators.keys()].map((id) =>
+    Object.assign(createNode(id, members), { disk: createDisk(members, "journal", wireBounds) }),
+  );
   const clients: Client[] = [];
   const crowd: State = {
     crypto,
@@ -85,16 +123,26 @@ export function createCrowd(clientCount: number, apply: (payload: Uint8Array) =>
     clients,
     entrances: new Map(),
     liars: new Map(),
+    holds: new Map(),
+    options,
+    freeAt: [],
   };
 
-  const around = surroundingsOf(crowd, apply, isSaturated);
+  const around = surroundingsOf(crowd, apply);
   for (const node of nodes) boot(node, around, seedFor(nodeName(node.id)));
   for (let id = 0; id < clientCount; id++) addClient(crowd, id as ClientId);
   until(crowd, () => leaderOf(crowd) >= 0, 10_000);
 
   return {
     now: schedule.now,
-    send: (client, node, payloads, batched) => send(crowd, client, node, payloads, batched),
+    send: (...parameters) => send(crowd, ...parameters),
+    after: schedule.after,
+    corrupt: (node, hold) => void crowd.holds.set(node, hold),
+    ended: () => {
+      const most = (kind: "planned" | "failed") =>
+        Math.max(...nodes.map(({ actors }) => actors?.consensus.core.endedTerms[kind] ?? 0));
+      return { planned: most("planned"), failed: most("failed") };
+    },
     open: (client) => clients[client]?.open.size ?? 0,
     spareOf: (client) => clients[client]?.core.spare.nodes ?? [],
     chosenBy: (client) => clients[client]?.core.preference.chosen,
@@ -116,7 +164,7 @@ function addClient(crowd: State, id: ClientId): void {
   for (const node of nodes) connect(client, node.id);
 }
 
-function surroundingsOf(crowd: State, apply: (payload: Uint8Array) => number, isSaturated: boolean): Surroundings {
+function surroundingsOf(crowd: State, apply: (payload: Uint8Array) => number): Surroundings {
   const { crypto, members, schedule } = crowd;
   return {
     paceOf: () => inOrder(schedule),
@@ -132,18 +180,35 @@ function surroundingsOf(crowd: State, apply: (payload: Uint8Array) => number, is
       bounds: wireBounds,
       check: checkMs,
       apply,
-      isSaturated,
     },
     remember: (durable) => durable,
-    transmit: (from, to, frame) => toNode(crowd, `${from} to ${to}`, to, "peer", from + 1, frame.slice()),
+    transmit: (from, to, frame) => {
+      const copy = frame.slice();
+      const arrive = () =>
+        hold(crowd, to, "in", { node: from }, copy, () =>
+          deliverFrame(crowd.nodes[to] as SimNode, "peer", from + 1, copy),
+        );
+      hold(crowd, from, "out", { node: to }, copy, () =>
+        crowd.wires(`${from} to ${to}`, sendingMs(crowd, from, copy), arrive),
+      );
+    },
     reply: (from, connection, frame) => {
       const copy = shownBy(crowd, from, frame.slice());
       if (copy === undefined) return;
       const client = crowd.clients[connection - firstConnection];
-      crowd.wires(`${from} to ${connection}`, frameMs, () => client && receive(client, from, copy));
+      hold(crowd, from, "out", { client: connection - firstConnection }, copy, () =>
+        crowd.wires(
+          `${from} to ${connection}`,
+          sendingMs(crowd, from, copy),
+          () => client && receive(client, from, copy),
+        ),
+      );
     },
     onSign: () => undefined,
-    onStep: () => undefined,
+    onStep: ({ actors }) => {
+      const role = actors?.consensus.core.role;
+      if (crowd.options.isForgiving && role?.kind === "follower") role.suspicion.lateTicks = 0;
+    },
     onApply: () => undefined,
     onNote: () => undefined,
     onForgotten: (_, what) => {
@@ -161,19 +226,32 @@ function shownBy({ liars, members, crypto }: State, node: number, frame: Uint8Ar
   return body && seal(members.hash, body.$case, encodeSigned(members.cluster, node, body), sign);
 }
 
-function toNode(
-  { wires, nodes }: State,
-  way: string,
-  to: number,
-  entrance: "peer" | "client",
-  connection: number,
+/** The time until a frame that a node sends now arrives. */
+function sendingMs({ options, freeAt, schedule }: State, node: number, frame: Uint8Array): number {
+  const { uplinkBitsPerSecond = Number.POSITIVE_INFINITY } = options;
+  const sentAt = Math.max(freeAt[node] ?? 0, schedule.now()) + (8000 * frame.length) / uplinkBitsPerSecond;
+  freeAt[node] = sentAt;
+  return sentAt - schedule.now() + frameMs;
+}
+
+function hold(
+  { holds, members, schedule }: State,
+  node: number,
+  direction: Passage["direction"],
+  other: Passage["other"],
   frame: Uint8Array,
+  pass: () => void,
 ): void {
-  wires(way, frameMs, () => deliverFrame(nodes[to] as SimNode, entrance, connection, frame));
+  const holdOf = holds.get(node);
+  const opened = holdOf && open(splitHints(frame).envelope, members.cluster);
+  const ms = opened?.ok ? (holdOf?.({ direction, other, body: opened.value.body }) ?? 0) : 0;
+  if (ms === 0) pass();
+  else if (Number.isFinite(ms)) schedule.after(ms, pass);
 }
 
 function fromClient(crowd: State, client: number, node: number, frame: Uint8Array): void {
-  toNode(crowd, `client ${client} to ${node}`, node, "client", firstConnection + client, frame);
+  const deliver = () => deliverFrame(crowd.nodes[node] as SimNode, "client", firstConnection + client, frame);
+  crowd.wires(`client ${client} to ${node}`, frameMs, () => hold(crowd, node, "in", { client }, frame, deliver));
 }
 
 function send(
@@ -182,11 +260,12 @@ function send(
   node: number | undefined,
   payloads: readonly Uint8Array[],
   batched: boolean,
+  onEnd?: (position: number, index: number) => void,
 ): void {
   const client = crowd.clients[id];
   if (client === undefined) throw new Error(`there is no client ${id}`);
   crowd.entrances.set(id, node);
-  const wishes = payloads.map((payload) => ({ payload, onEnd: () => undefined }));
+  const wishes = payloads.map((payload, at): Wish => ({ payload, onEnd: ({ index }) => onEnd?.(at, index) }));
   sendWishes(client, wishes, batched);
 }
 

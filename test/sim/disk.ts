@@ -60,6 +60,7 @@ type State = {
   /** The chain hash at index 0. */
   readonly cluster: Digest;
   readonly atomicity: Atomicity;
+  readonly bounds: Bounds;
   base: ChainPoint | undefined;
   segments: Segment[];
   kept: Omit<Durable, "tail" | "displaced">;
@@ -71,10 +72,15 @@ type State = {
   readonly evidence: Evidence[];
 };
 
-export function createDisk({ configuration, origin }: InForce, atomicity: Atomicity = "journal"): Disk {
+export function createDisk(
+  { configuration, origin }: InForce,
+  atomicity: Atomicity = "journal",
+  bounds: Bounds = simBounds,
+): Disk {
   const disk: State = {
     cluster: origin.hash,
     atomicity,
+    bounds,
     segments: [],
     kept: { configuration, origin, ...noVotes, term: 0 as Term, commit: undefined },
     displaced: [],
@@ -111,7 +117,8 @@ export function createDisk({ configuration, origin }: InForce, atomicity: Atomic
 const noVotes = { vote: undefined, lock: undefined, acknowledged: undefined };
 
 function committedChunk(disk: State, from: LogIndex, commandsMax: number): ReturnType<Store["committedChunk"]> {
-  const entriesMax = Math.min(commandsMax, simBounds.message.entries);
+  const { bounds } = disk;
+  const entriesMax = Math.min(commandsMax, bounds.message.entries);
   // One configuration must be able to verify it, so it ends at the next change.
   const end = Math.min(
     from + entriesMax - 1,
@@ -122,8 +129,8 @@ function committedChunk(disk: State, from: LogIndex, commandsMax: number): Retur
   const prevHash = hashAt(disk, (from - 1) as LogIndex);
   if (commit === undefined || prevHash === undefined) return undefined;
   // A certificate that covers more than a message has room for goes with each part of it.
-  const isWhole = commit.index - from < simBounds.message.entries;
-  return { prevHash, segments: slice(disk, from, isWhole ? commit.index : from + simBounds.part.entries - 1), commit };
+  const isWhole = commit.index - from < bounds.message.entries;
+  return { prevHash, segments: slice(disk, from, isWhole ? commit.index : from + bounds.part.entries - 1), commit };
 }
 
 function proofAt(disk: State, index: LogIndex): ConfigurationProof {
@@ -135,10 +142,10 @@ function proofAt(disk: State, index: LogIndex): ConfigurationProof {
 }
 
 /** Like the real store (ledger/store/kept-certificates.ts): those of changes stay, and others only where the gap would be too wide. */
-function keepCertificate({ certificates, changes }: State, commit: Certificate): void {
+function keepCertificate({ certificates, changes, bounds }: State, commit: Certificate): void {
   const [before, previous] = [certificates.at(-2), certificates.at(-1)];
   const isFree = previous !== undefined && previous.index !== changes.at(-1)?.origin.index;
-  if (isFree && commit.index - (before?.index ?? 0) <= simBounds.message.entries) certificates.pop();
+  if (isFree && commit.index - (before?.index ?? 0) <= bounds.message.entries) certificates.pop();
   certificates.push(commit);
 }
 

@@ -126,7 +126,8 @@ function askOnce(run: State, then: () => void): void {
   const msMax = run.liars.size === 0 && leaders(run) > 0 ? answerMsMax : run.healMsMax;
   waitFor(
     run,
-    () => operation.answeredAt !== undefined,
+    // Another process of its client may have used much higher numbers: then "too old to tell" is the answer.
+    () => operation.answeredAt !== undefined || operation.refusal === "old",
     msMax,
     "answer to a command in calm weather",
     () => waitFor(run, () => isConverged(run), run.healMsMax, "convergence in calm weather", then),

@@ -1,4 +1,4 @@
-/** Honest leaders are not replaced while the cluster is busy or slow, since no other node would be faster. */
+/** Honest leaders are not replaced because of a burst of commands, slow disks or distances. */
 import test from "ava";
 import { createStory } from "../liars/story.ts";
 import { cases } from "../search-size.ts";
@@ -19,12 +19,15 @@ const busy: Options = {
   fairnessTicks: 1_500,
 };
 
+/** With an election timeout that suits the distance. */
+const distant = { distanceMs: 150, delayMs: 10, electionTicksMin: 500, electionTicksMax: 1000 };
+
 const places: Readonly<Record<string, Partial<Options>>> = {
   "under overload": { burst: 150, batchCommandsMax: 2 },
   "on slow disks": { syncMs: 60 },
   "on disks that are slow at times": { syncMs: 3, slowSync: 0.05 },
-  "between continents": { distanceMs: 150, delayMs: 10 },
-  "between continents, under overload": { distanceMs: 150, delayMs: 10, burst: 150 },
+  "between continents": distant,
+  "between continents, under overload": { ...distant, burst: 150 },
 };
 
 for (const [place, options] of Object.entries(places)) {

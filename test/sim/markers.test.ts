@@ -11,7 +11,18 @@ const seedsWithoutReports = [253, 682, 857];
 
 /** Validators that change often, and nodes that fall meanwhile. */
 const changing = { nodes: 4, changeEveryMs: 150, formerCutEveryMs: 500, crashEveryMs: 60, downMs: 200 };
-const changingSeeds = [6, 7, 8, 9, 15, 32, 36];
+const changingSeeds = [1, 6, 7, 8, 9, 13, 15, 32, 36];
+
+/** Changes of which only removed nodes may learn. */
+const formerOnly = {
+  nodes: 4,
+  changeEveryMs: 150,
+  formerCutEveryMs: 500,
+  crashEveryMs: 0,
+  coreOnly: true,
+  commands: 10,
+  faultMs: 2_000,
+};
 
 /** Nodes that prune all the time. */
 const pruning = { nodes: 4, checkpointEvery: 12, keepEntries: 1, coreOnly: true, commands: 60 };
@@ -28,11 +39,11 @@ const lossy: Options = {
   clients: 3,
   clientLoss: 0.3,
 };
-const lossySeeds = [11];
+const lossySeeds = [11, 38];
 
-/** The same while the members change, with a short fairness timer. */
+/** The same while the members change, with a short allowance for late commands. */
 const lossyChanging: Options = { ...lossy, faultMs: 6_000, changeEveryMs: 300, fairnessTicks: 30, coreOnly: true };
-const lossyChangingSeeds = [11, 92, 124];
+const lossyChangingSeeds = [25, 63, 92, 124];
 
 /** Not reached by honest nodes in 800 seeds or more. */
 const unreached = [
@@ -54,6 +65,7 @@ test("fixed runs reach each rare event", (t) => {
     ...seeds.map((seed) => ({ seed })),
     ...seedsWithoutReports.map((seed) => ({ seed, options: { checkpointEvery: 0 } })),
     ...changes,
+    { seed: 52, options: formerOnly },
     ...lossySeeds.map((seed) => ({ seed, options: lossy })),
     ...lossyChangingSeeds.map((seed) => ({ seed, options: lossyChanging })),
     ...pruningSeeds.map((seed) => ({ seed, options: pruning })),

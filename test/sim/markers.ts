@@ -34,7 +34,7 @@ const others = [
   "two nodes lead different terms at once",
   "an entry is committed in a later term than its own",
   "a command has two places in the log",
-  "the fairness timer fires",
+  "a leader hands over",
   "a log ends at a heartbeat",
   "a node catches up from genesis",
   "a node restarts from a checkpoint",
@@ -175,9 +175,7 @@ function noteConsensus(seen: Book, node: SimNode, was: Seen, core: State, mail: 
     hit(seen, "a commit is learned by catching up");
     if (was.commit === 0) hit(seen, "a node catches up from genesis");
   }
-  if (kind === "tick" && core.fairnessTick === core.tick && was.waiting > 0 && core.askedTerm > was.asked) {
-    if (core.role.kind === "follower" && core.role.leader !== undefined) hit(seen, "the fairness timer fires");
-  }
+  if (changed && core.isAfterHandOver) hit(seen, "a leader hands over");
   if (commitIndex > was.commit && core.commit !== undefined) {
     if (was.lowestTerm > 0 && was.lowestTerm < core.commit.term) {
       hit(seen, "an entry is committed in a later term than its own");

@@ -95,8 +95,6 @@ export type Load = {
   /** Virtual milliseconds of the verifier's thread for a signature, and of the applier's for a command. */
   readonly check: number;
   readonly apply: (payload: Uint8Array) => number;
-  /** No processor of the machines is idle. */
-  readonly isSaturated?: boolean;
 };
 
 type TimingOrSize =
@@ -149,8 +147,8 @@ function replay(life: Life, after: number, commitIndex: LogIndex): void {
 }
 
 function tick(life: Life): void {
-  const { tickMs, random, load } = life.around;
-  deliver(life, "consensus", load?.isSaturated ? { kind: "tick", isSaturated: true } : { kind: "tick" });
+  const { tickMs, random } = life.around;
+  deliver(life, "consensus", { kind: "tick" });
   later(life, "clock", tickMs * (0.9 + 0.2 * random.next()), () => tick(life));
 }
 

@@ -81,9 +81,9 @@ groups:
         annotations:
           summary: "the gateway {{ $labels.instance }} will soon refuse commands: raise keyBytesMax, or lower keyHours"
       - alert: JunoElections
-        expr: max(changes(juno_term[15m])) > 3
+        expr: max(increase(juno_failed_terms_total[15m])) > 3
         annotations:
-          summary: "leaders change again and again"
+          summary: "leaders fail again and again"
       - alert: JunoBehind
         expr: juno_behind == 1 or scalar(max(juno_commit_index)) - juno_commit_index > 10000
         for: 5m

@@ -2,13 +2,24 @@
  * Finds free ports, below those that systems use for outgoing connections (Linux from 32,768, others from 49,152). Otherwise, while a
  * node is down, such a connection could take its port, and the node could not start again.
  */
+import { appendFileSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import { threadId } from "node:worker_threads";
 
 const [lowest, highest] = [15_000, 32_000];
 
 /** Each process and thread begins at another port, so that clusters created at the same time find different ones. */
-let next = lowest + ((process.pid * 61 + threadId * 1009) % (highest - lowest));
+let tried = process.pid * 61 + threadId * 1009;
+
+/**
+ * The port of a stopped node looks free. So programs that create many clusters side by side name a file in `JUNO_PORT_COUNTER`, whose
+ * size counts the ports that any of them has tried.
+ */
+function nextPort(): number {
+  const counter = process.env.JUNO_PORT_COUNTER;
+  if (counter !== undefined) appendFileSync(counter, ".");
+  return lowest + ((counter === undefined ? tried++ : statSync(counter).size) % (highest - lowest));
+}
 
 /**
  * Finds `count` different free ports of `host`; another process may take one before it is used. Rejects with one line if the host is
@@ -18,8 +29,7 @@ export async function freePorts(count: number, host: string): Promise<number[]> 
   const found: number[] = [];
   for (let tries = 0; found.length < count; tries++) {
     if (tries === highest - lowest) throw new Error(`fewer than ${count} ports from ${lowest} to ${highest} are free`);
-    const port = next;
-    next = next + 1 < highest ? next + 1 : lowest;
+    const port = nextPort();
     if (await isFree(port, host)) found.push(port);
   }
   return found;

@@ -334,7 +334,7 @@ export const leaders: readonly Behaviour[] = [
     id: "B06",
     name: "slow leaders: one command at a time, each just before the timeout",
     mustObserve:
-      "the fairness timer limits the wait of every command, so throughput has a lower bound: a hundred simultaneous commands commit in at most half the time that the liars would need",
+      "the allowance for late commands limits the wait of every command, so throughput has a lower bound: a hundred simultaneous commands commit in at most half the time that the liars would need",
     nodes: allSizes,
     liars: aPair,
     weather: false,
@@ -376,7 +376,7 @@ export const leaders: readonly Behaviour[] = [
     family: "leaders",
     id: "B08",
     name: "leaders that order one client's commands rarely, and after all others",
-    mustObserve: "the fairness timer limits the wait of its commands",
+    mustObserve: "the allowance for late commands limits the wait of its commands",
     nodes: allSizes,
     liars: aPair,
     weather: false,

@@ -34,12 +34,11 @@ function slowly(stage: Stage, waitMs: (hasEntries: boolean) => number): Tricks {
   };
 }
 
-/** How long the liar may stay, and a single command then wait: it leads well until the first commands come. */
-const reignMsMax = 3_000;
+/** How long a single command may wait under the next leader. */
 const waitMsMax = 400;
 
 /** The liar is replaced once, by a leader that then delivers. */
-function replacedSoon(sight: Sight): void {
+function replacedWithin(reignMsMax: number, sight: Sight): void {
   mustTell(sight, "kept waiting");
   const { reigns, commands } = sight.story;
   const [first, second] = reigns;
@@ -60,6 +59,8 @@ const lieMs = 2_400;
 /** A little longer than the longest election timeout of that run, and how often it comes. */
 const deafMs = 900;
 const deafEveryMs = 1_200;
+/** The isolated node asks after 600 ms at the earliest, and the allowance of that run is one second. */
+const reignMsMin = 1_500;
 
 export const slowLeaders: readonly Behaviour[] = [
   {
@@ -72,26 +73,26 @@ export const slowLeaders: readonly Behaviour[] = [
     weather: false,
     options: { ...busy, commands: 120, batchCommandsMax: 1, windowBatches: 1 },
     lie: (stage) => slowly(stage, (hasEntries) => (hasEntries ? dripMs : 0)),
-    observe: replacedSoon,
+    observe: (sight) => replacedWithin(3_000, sight),
   },
   {
     how: "simulator",
     family: "leaders",
     id: "B06p",
     name: "a leader that is stopped four fifths of the time",
-    mustObserve: "it is replaced within 3 s, and then no command waits for more than 400 ms",
+    mustObserve: "it is replaced within 5 s, and then no command waits for more than 400 ms",
     nodes: [4, 7],
     weather: false,
-    options: { ...busy, commands: 250, faultMs: 4_500 },
+    options: { ...busy, commands: 330, faultMs: 6_000 },
     lie: (stage) => slowly(stage, () => pauseMs.stopped - (stage.lair.now() % pauseMs.every)),
-    observe: replacedSoon,
+    observe: (sight) => replacedWithin(5_000, sight),
   },
   {
     how: "simulator",
     family: "leaders",
     id: "A16",
     name: "validators ask for the next term all the time, while one honest node is isolated at times",
-    mustObserve: "an honest leader is not replaced by the requests of liars and one honest node",
+    mustObserve: "the others do not join liars and one honest node until their allowance for late commands is used up",
     nodes: [4, 7],
     liars: allOfThem,
     weather: false,
@@ -125,8 +126,9 @@ export const slowLeaders: readonly Behaviour[] = [
     },
     observe: (sight) => {
       mustTell(sight, "asked with an honest node");
-      const changes = sight.story.reigns.length - 1;
-      must(changes === 0, `the leader was replaced ${changes} times`);
+      const [first, second, third] = sight.story.reigns;
+      const reignMs = (second?.atMs ?? Number.POSITIVE_INFINITY) - (first?.atMs ?? 0);
+      must(reignMs >= reignMsMin && third === undefined, `the leader was replaced after ${reignMs} ms`);
     },
   },
 ];

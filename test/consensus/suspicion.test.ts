@@ -1,0 +1,157 @@
+/** docs/internals/elections.md, Slow leaders: one follower, and how long its commands wait. Timers are the defaults: a tick is 10 ms. */
+import test from "ava";
+import type { Effect } from "../../consensus/protocol.ts";
+import type { State } from "../../consensus/state.ts";
+import { step } from "../../consensus/step.ts";
+import { lastHash, lastIndex } from "../../consensus/tail.ts";
+import type { NodeId, Term } from "../../wire/types.ts";
+import { append, certificate, commands, core, leading, messages, proof, signature, ticks } from "./bench.ts";
+
+const timers = {
+  heartbeatTicks: 10,
+  electionTimeoutTicksMin: 100,
+  electionTimeoutTicksMax: 200,
+  fairnessTimeoutTicks: 1500,
+};
+
+function follower(changes = {}): State {
+  const state = core({ ...timers, ...changes });
+  step(state, append(state, 1, 1, [], { proof: proof(1, 1) }));
+  return state;
+}
+
+function commit(state: State): void {
+  step(state, { kind: "committed", certificate: certificate(state.term, lastIndex(state.tail), lastHash(state.tail)) });
+}
+
+function ask(state: State, nodes: number[]): Effect[] {
+  const term = (state.term + 1) as Term;
+  return nodes.flatMap((node) => step(state, { kind: "timeout", value: { term, node: node as NodeId }, signature }));
+}
+
+const asks = (effects: Effect[]): boolean => messages(effects).some((text) => text.startsWith("TO("));
+
+/** Ticks until the follower asks for a term, if it does within a minute. Commands come one after the other, and `act` handles each. */
+function ticksUntilAsking(state: State, act: (request: number, wait: (count: number) => void) => void) {
+  const from = state.tick;
+  let askedTick: number | undefined;
+  const wait = (count: number): void => {
+    for (let i = 0; i < count; i++) if (asks(ticks(state, 1))) askedTick ??= state.tick;
+  };
+  while (askedTick === undefined && state.tick - from < 6000) act(lastIndex(state.tail) + 1, wait);
+  return askedTick === undefined ? undefined : askedTick - from;
+}
+
+/** Each command waits so many ticks for its place in the log, and so many for its commit. Then the cluster rests. */
+function underLeader(state: State, inPool: number, inLog: number, rest = 0) {
+  return ticksUntilAsking(state, (request, wait) => {
+    step(state, { kind: "commands", entries: commands([request]) });
+    wait(inPool);
+    step(state, append(state, state.term, 1, [request]));
+    wait(inLog);
+    commit(state);
+    for (let left = rest; left > 0; left -= 10) {
+      step(state, append(state, state.term, 1, []));
+      wait(10);
+    }
+  });
+}
+
+test("a command is late after a tenth of the election timeout, wherever it has waited", (t) => {
+  for (const inPool of [0, 5, 10]) {
+    t.is(underLeader(follower(), inPool, 10 - inPool), undefined);
+    t.not(underLeader(follower(), inPool, 12 - inPool), undefined);
+  }
+});
+
+test("a leader that holds its commit votes for half a second is given up after a few seconds", (t) => {
+  t.is(underLeader(follower(), 0, 50), 328);
+});
+
+test("a quiet cluster keeps a leader whose commands are late", (t) => {
+  t.is(underLeader(follower(), 0, 30, 160), undefined);
+  t.not(underLeader(follower(), 0, 30, 80), undefined);
+});
+
+/** The leader commits its own filler at each tick, and leaves out a command that the follower knows. */
+function whileLeftOut(state: State) {
+  step(state, { kind: "commands", entries: commands([1], 0, 8) });
+  return ticksUntilAsking(state, (request, wait) => {
+    step(state, append(state, state.term, 1, [request]));
+    commit(state);
+    wait(1);
+  });
+}
+
+test("the allowance doubles once after hand-overs, and stays within the fairness timeout", (t) => {
+  const state = follower();
+  const waits = [1, 2, 3].map((term) => {
+    const waited = whileLeftOut(state);
+    ask(state, [0, 2, 3]);
+    step(state, append(state, term + 1, 1, [], { proof: proof(term + 1, 1) }));
+    return waited;
+  });
+  t.deepEqual(waits, [260, 510, 510]);
+  t.deepEqual(state.endedTerms, { planned: 3, failed: 0 });
+  t.is(whileLeftOut(follower({ fairnessTimeoutTicks: 210 })), 220);
+});
+
+test("a late command is shown to all validators, once", (t) => {
+  for (const isLogged of [false, true]) {
+    const state = follower();
+    step(state, isLogged ? append(state, 1, 1, [1]) : { kind: "commands", entries: commands([1]) });
+    const relays = (count: number) => messages(ticks(state, count)).filter((text) => text.startsWith("RELAY"));
+    t.deepEqual([relays(10), relays(1), relays(80)], [[], ["RELAY(1) to 1,2,3"], []]);
+  }
+});
+
+test("a follower that is served well joins f+1 others only if they keep asking", (t) => {
+  const whileOthersAsk = (nodes: number[], every: number) => {
+    const state = follower();
+    return ticksUntilAsking(state, (request, wait) => {
+      if (request % every === 1) t.false(asks(ask(state, nodes)));
+      step(state, append(state, 1, 1, [request]));
+      commit(state);
+      wait(1);
+    });
+  };
+  t.deepEqual([whileOthersAsk([2], 100), whileOthersAsk([2, 3], 3000)], [undefined, undefined]);
+  t.is(whileOthersAsk([2, 3], 100), 250);
+});
+
+test("the time in which the leader's commands stop this node's clock counts", (t) => {
+  const state = follower();
+  step(state, append(state, 1, 1, [1]));
+  const verdicts = Array.from({ length: 5 }, () => asks(step(state, { kind: "tick", missed: 49 })));
+  t.deepEqual(verdicts, [false, false, false, false, true]);
+});
+
+test("a term that ends by silence, a closed connection or a lie is no hand-over", (t) => {
+  const failures: ((state: State) => unknown)[] = [
+    (state) => ticks(state, 100),
+    (state) => step(state, { kind: "disconnected", node: 1 as NodeId }),
+    (state) => step(state, { kind: "invalidAppend", leader: 1 as NodeId, term: 1 as Term, frame: new Uint8Array(1) }),
+  ];
+  for (const fail of failures) {
+    const state = follower();
+    fail(state);
+    ask(state, [1, 2, 3]);
+    t.deepEqual(state.endedTerms, { planned: 0, failed: 1 });
+  }
+});
+
+test("a former leader relays its displaced commands before those that still wait", (t) => {
+  const state = leading({ windowBatches: 1 });
+  step(state, { kind: "commands", entries: commands([1, 2, 3, 4, 5]) });
+  const effects = step(state, append(state, 5, 1, [], { prevIndex: 0, proof: proof(5, 1) }));
+  const relayed = effects.flatMap((one) =>
+    one.kind === "send" && one.message.kind === "relay" ? [...one.message.entries.requests] : [],
+  );
+  t.deepEqual(relayed, [1, 2, 3, 4, 5]);
+  const credit = step(state, append(state, 5, 1, [1, 2, 3, 4, 5])).find(({ kind }) => kind === "credit");
+  t.deepEqual<unknown, unknown>(
+    credit,
+    { kind: "credit", room: [[7, 2]] },
+    "the first three gave their room back before",
+  );
+});

@@ -1,0 +1,72 @@
+/** An overloaded cluster changes its honest leader now and then. That must be cheap and harmless. Whole nodes in virtual time. */
+import test from "ava";
+import { type CrowdOptions, createCrowd } from "./crowd.ts";
+import { applyMs, heavyCall } from "./worst-leader.ts";
+
+const transfer = new TextEncoder().encode("transfer(Acct1->Acct2, 1%1)");
+
+test("slow commands at the leader, and one more at the followers, cause hand-overs and no failure", (t) => {
+  const cluster = createCrowd(1, applyMs);
+  const [leader, startMs] = [cluster.leader(), cluster.now()];
+  const indices: number[] = [];
+  cluster.send(0, leader, Array(700).fill(heavyCall), true, (position, index) => {
+    indices[position] = index;
+  });
+  cluster.after(100, () => {
+    for (const node of [0, 1, 2, 3]) if (node !== leader) cluster.send(0, node, [transfer], false);
+  });
+  cluster.until(() => cluster.open(0) === 0, 60_000);
+  t.true(cluster.ended().planned > 0);
+  t.is(cluster.ended().failed, 0);
+  t.true(cluster.now() - startMs < 1.05 * 700 * applyMs(heavyCall), `${cluster.now() - startMs} ms`);
+  t.deepEqual(
+    indices,
+    indices.toSorted((a, b) => a - b),
+  );
+});
+
+test("the commands of a flood that is longer than the client's window keep their order", (t) => {
+  const cluster = createCrowd(1, () => 1);
+  const indices: number[] = [];
+  cluster.send(0, undefined, Array(10_000).fill(transfer), true, (position, index) => {
+    indices[position] = index;
+  });
+  cluster.until(() => cluster.open(0) === 0, 60_000);
+  t.true(cluster.ended().planned >= 2);
+  t.is(
+    indices.findIndex((index, at) => index !== at + 1),
+    -1,
+  );
+});
+
+/** Commands that closed-loop clients complete in 12 s, after the first 4. */
+function floodOf(clients: number, payload: Uint8Array, options: CrowdOptions) {
+  const cluster = createCrowd(clients, applyMs, options);
+  let done = 0;
+  const send = (client: number): void =>
+    cluster.send(client, undefined, [payload], false, () => {
+      done++;
+      cluster.after(0, () => send(client));
+    });
+  for (let client = 0; client < clients; client++) send(client);
+  const [before = 0, after = 0] = [4000, 16_000].map((ms) => {
+    cluster.until(() => cluster.now() >= ms, ms);
+    return done;
+  });
+  return { commands: after - before, ...cluster.ended() };
+}
+
+const floods: readonly (readonly [string, number, Uint8Array, CrowdOptions, number])[] = [
+  ["with 4 nodes", 48, heavyCall, {}, 2],
+  ["with 16 nodes", 32, heavyCall, { nodes: 16 }, 2],
+  ["at 5 Mbit/s from 256 keys", 256, new Uint8Array(200).fill(32), { uplinkBitsPerSecond: 5e6 }, 0],
+];
+
+for (const [name, clients, payload, options, handOversMin] of floods) {
+  test(`hand-overs cost a flood at most 5 % of its rate ${name}`, (t) => {
+    const changing = floodOf(clients, payload, options);
+    const stable = floodOf(clients, payload, { ...options, isForgiving: true });
+    t.deepEqual([changing.planned >= handOversMin, changing.failed, stable.planned], [true, 0, 0]);
+    t.true(changing.commands >= 0.95 * stable.commands, `${changing.commands} of ${stable.commands}`);
+  });
+}

@@ -1,0 +1,162 @@
+/**
+ * Searches a faulty leader's choices for those that keep honest commands waiting longest: whom it shows what, each delay, and whose
+ * commands it leaves out. Four whole nodes with default settings run in virtual time.
+ *
+ *   node test/sim/worst-leader.ts [RUNS] [SEED]
+ */
+import { encodeContractCommand } from "../../state-machine/contract-command.ts";
+import { seeded } from "../chaos/seeded.ts";
+import { type Crowd, createCrowd, type Hold, type Passage } from "./crowd.ts";
+import type { Random } from "./random.ts";
+
+const never = Number.POSITIVE_INFINITY;
+/** Next to each threshold of followers and clients, and between them. */
+const delaysMs = [0, 0, 0, 0, 45, 90, 140, 190, 240, 340, 500, 900, 1900, never];
+const followers = [0, 1, 2];
+const toPeers = ["entries", "heartbeat", "appendEntriesResponse", "commitVote", "syncResponse", "timeout"];
+
+/** The values that the leader can give each of its choices. The first one is honest. */
+const choices: Readonly<Record<string, readonly number[]>> = {
+  ...Object.fromEntries(followers.flatMap((follower) => toPeers.map((kind) => [`${kind} to ${follower}`, delaysMs]))),
+  ...Object.fromEntries(followers.map((follower) => [`relay from ${follower}`, delaysMs])),
+  ...Object.fromEntries([0, 1, 2].map((client) => [`command from ${client}`, delaysMs])),
+  answers: delaysMs,
+  /** It takes in the commands of each client one at a time, so far apart. */
+  dripMs: [0, 0, 45, 90, 240, 900],
+  /** It misbehaves for so long, and then is honest for so long, so that followers forget. */
+  faultyMs: [never, never, 900, 2400, 4900],
+  honestMs: [200, 1000, 4000, 16_000],
+  /** A faulty client sends it so many expensive calls each second. */
+  accompliceCalls: [0, 0, 0, 30],
+};
+
+export type Strategy = Readonly<Record<string, number>>;
+
+export type Verdict = {
+  /** Of any honest command, answered or not. */
+  readonly longestMs: number;
+  /** The highest mean wait of a client that sends one command after the other; 0 if the leader was replaced. */
+  readonly meanIfKeptMs: number;
+  /** When the leader was replaced, counted from the first command. */
+  readonly goneMs: number | undefined;
+};
+
+const transfer = new TextEncoder().encode("transfer(Acct1->Acct2, 1%1)");
+const call = { kind: "call", module: "heavy", command: "go", args: [], gasLimit: 10_000_000, expect: [] } as const;
+export const heavyCall: Uint8Array = encodeContractCommand(call);
+export const applyMs = ({ length }: Uint8Array): number => (length === heavyCall.length ? 43 : 0.012);
+
+/** Each honest client sends so many commands at once, and pauses after the last answer. */
+const workloads = [
+  { count: 1, pauseMs: 100 },
+  { count: 1, pauseMs: 400 },
+  { count: 100, pauseMs: 8000 },
+];
+const accomplice = workloads.length;
+
+export function play(strategy: Strategy, forMs: number): Verdict {
+  const cluster = createCrowd(workloads.length + 1, applyMs);
+  const [leader, term, startMs] = [cluster.leader(), cluster.term(), cluster.now()];
+  cluster.corrupt(leader, holdOf(strategy, cluster, leader));
+  const clients = workloads.map(({ count, pauseMs }, client) => keepSending(cluster, client, count, pauseMs));
+  const flood = (): void => {
+    if (cluster.term() > term) return;
+    cluster.send(accomplice, leader, Array(strategy.accompliceCalls).fill(heavyCall), true);
+    cluster.after(1000, flood);
+  };
+  if (strategy.accompliceCalls) flood();
+  let goneMs: number | undefined;
+  cluster.until(() => {
+    if (goneMs === undefined && cluster.term() > term) goneMs = cluster.now() - startMs;
+    // Three more seconds show whether the next leader delivers.
+    return cluster.now() - startMs >= (goneMs === undefined ? forMs : goneMs + 3000);
+  }, 2 * forMs);
+  const waits = clients.map((waitsOf) => waitsOf());
+  const means = waits.slice(0, 2).map((some) => some.reduce((sum, ms) => sum + ms, 0) / some.length);
+  return { longestMs: Math.max(...waits.flat()), meanIfKeptMs: goneMs === undefined ? Math.max(...means) : 0, goneMs };
+}
+
+/** Returns a function that lists the waits so far, that of open commands too. */
+function keepSending(cluster: Crowd, client: number, count: number, pauseMs: number): () => number[] {
+  const waits: number[] = [];
+  let sentAt = 0;
+  const send = (): void => {
+    sentAt = cluster.now();
+    cluster.send(client, undefined, Array(count).fill(transfer), false, () => {
+      waits.push(cluster.now() - sentAt);
+      if (cluster.open(client) === 0) cluster.after(pauseMs, send);
+    });
+  };
+  send();
+  return () => (cluster.open(client) > 0 ? [...waits, cluster.now() - sentAt] : waits);
+}
+
+function holdOf(strategy: Strategy, cluster: Crowd, leader: number): Hold {
+  const { dripMs = 0, faultyMs = never, honestMs = 0 } = strategy;
+  const nextDripAt = new Map<number, number>();
+  return (passage) => {
+    const now = cluster.now();
+    if (faultyMs !== never && now % (faultyMs + honestMs) >= faultyMs) return 0;
+    const delayMs = strategy[choiceOf(passage, leader)] ?? 0;
+    const { other, body } = passage;
+    if (body.$case !== "command" || !("client" in other) || delayMs === never) return delayMs;
+    const at = Math.max(now + delayMs, nextDripAt.get(other.client) ?? 0);
+    nextDripAt.set(other.client, at + dripMs);
+    return at - now;
+  };
+}
+
+function choiceOf({ direction, other, body }: Passage, leader: number): string {
+  if ("client" in other) {
+    if (direction === "out") return "answers";
+    return body.$case === "command" || body.$case === "commandBatch" ? `command from ${other.client}` : "";
+  }
+  const follower = (other.node - leader + 3) % 4;
+  if (direction === "in") return `${body.$case} from ${follower}`;
+  if (body.$case !== "appendEntries") return `${body.$case} to ${follower}`;
+  return `${body.value.entries.length > 0 ? "entries" : "heartbeat"} to ${follower}`;
+}
+
+/** Changes a few choices. A choice for one follower or client often changes for all. */
+function mutate(strategy: Strategy, random: Random): Strategy {
+  const next = { ...strategy };
+  for (let left = random.between(1, 4); left > 0; left--) {
+    const [name, values] = random.pick(Object.entries(choices));
+    const value = random.pick(values);
+    const stem = random.chance(0.4) ? name.replace(/\d$/, "") : name;
+    for (const other of Object.keys(choices)) if (other.startsWith(stem)) next[other] = value;
+  }
+  return next;
+}
+
+export type Worst = { readonly strategy: Strategy; readonly ms: number };
+
+/** Hill climbing for both measures at once, from `starts`. */
+export function searchWorst(
+  { runs, seed, forMs }: { readonly runs: number; readonly seed: number; readonly forMs: number },
+  starts: readonly Strategy[] = [],
+): { readonly longest: Worst; readonly meanIfKept: Worst } {
+  const random = seeded(seed, "worst leader");
+  const worst = { longest: { strategy: {}, ms: 0 }, meanIfKept: { strategy: {}, ms: 0 } };
+  for (let run = 0; run < runs; run++) {
+    const parent = random.pick([worst.longest.strategy, worst.meanIfKept.strategy, mutate(mutate({}, random), random)]);
+    const strategy = starts[run] ?? mutate(parent, random);
+    const { longestMs, meanIfKeptMs } = play(strategy, forMs);
+    if (longestMs >= worst.longest.ms) worst.longest = { strategy, ms: longestMs };
+    if (meanIfKeptMs >= worst.meanIfKept.ms) worst.meanIfKept = { strategy, ms: meanIfKeptMs };
+  }
+  return worst;
+}
+
+export function describeWorst({ strategy, ms }: Worst): string {
+  const chosen = Object.entries(strategy).filter(([name, value]) => value !== choices[name]?.[0]);
+  return `${Math.round(ms)} ms with ${chosen.map(([name, value]) => `${name}: ${value}`).join(", ")}`;
+}
+
+if (import.meta.main) {
+  const [runs = 300, seed = 1] = process.argv.slice(2).map(Number);
+  const { longest, meanIfKept } = searchWorst({ runs, seed, forMs: 60_000 });
+  console.log(
+    `longest wait: ${describeWorst(longest)}\nhighest mean under a leader that stays: ${describeWorst(meanIfKept)}`,
+  );
+}
