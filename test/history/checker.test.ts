@@ -95,12 +95,29 @@ const reports = [0, 1, 2, 3].map(
 const at = (time: number): Outcome => ({ ...paid, time: new Date(time).toISOString() });
 const past = (outcome: Outcome): Observation => ({ kind: "pastReceipt", via, index: 3, outcome });
 
+/** The second posting is of an earlier day. The last two repeat its reference, with equal and with other contents. */
+const postings = [
+  ["a", "1970-01-05", 5],
+  ["b", "1970-01-02", 2],
+  ["b", "1970-01-02", 2],
+  ["b", "1970-01-02", 3],
+] as const;
+const bookLog = postings.map(([ref, day, amount], i): LogEntry => {
+  const legs = [["Bank", amount] as const, ["Sales", -amount] as const];
+  return { index: 8 + i, client: 0, request: 108 + i, kind: "other", posting: { ref, day, memo: "", legs } };
+});
+const posted = (index: number, fault: string): Observation => ({ kind: "posted", via, ref: "b", index, fault });
+const line = { index: 8, day: "1970-01-05", ref: "a", memo: "", others: ["Sales"], amount: "5", balance: "7" };
+const period = { account: "Bank", from: "1970-01-03", to: "1970-01-05", index: 11, atLeast: 9 };
+const statement: Of<"statement"> = { kind: "statement", via, ...period, opening: "2", lines: [line], closing: "7" };
+
 /** Every history begins with the sends that explain the log. */
 function flawsIn(...history: Observation[]): string[] {
   const all = [send("a", large), send("b", refused), send("c", refused), ...history];
+  const hasBooks = history.some(({ kind }) => kind === "posted" || kind === "statement");
   const hasTimes = JSON.stringify(history).includes("1970-");
   return flawsOf(
-    hasTimes ? [...log, ...reports] : log,
+    hasBooks ? [...log, ...bookLog] : hasTimes ? [...log, ...reports] : log,
     all.map((one, atUs) => ({ ...one, by: "user", atUs })),
   );
 }
@@ -116,6 +133,7 @@ test("true statements pass", (t) => {
     [{ ...mirror, paid: [] }, { kind: "mirrorGap", via, first: 1, last: 3 } as const],
     [follow(3, {}), entry(paid), entry({ index: 4, request: 104, repeat: true }), entry(refusal(5))],
     [past(at(1_001)), follow(3, { since: "1970-01-01T00:00:01.001Z" }), entry(at(1_001))],
+    [posted(9, ""), posted(10, "AlreadyPosted"), posted(11, "ReferenceTaken"), statement],
     [follow(-1, { module: "bank" }), entry(refusal(6)), upgrade],
     [follow(1, { event: "bank.Large" }), entry(paid), { kind: "gone", via, feed: "f", first: 6 } as const],
   ];
@@ -200,6 +218,17 @@ const lies: Record<Kind, readonly (readonly [RegExp, ...Observation[]])[]> = {
     [/the proof's index/, { ...proof, index: 5 }],
     [/the sender of 3/, { ...proof, outcome: { ...proof.outcome, client: 1 } }],
     [/the call at 3/, { ...proof, outcome: { ...proof.outcome, call: { args: { ...call.args, to: "2" } } } }],
+  ],
+  posted: [
+    [/entry 8 is not the posting b/, posted(8, "")],
+    [/the fault of the posting at 10/, posted(10, "")],
+    [/the fault of the posting at 11/, posted(11, "AlreadyPosted")],
+  ],
+  statement: [
+    [/has to include 9/, { ...statement, index: 8 }],
+    [/the statement of Bank at 8/, { ...statement, index: 8, atLeast: 0 }],
+    [/the statement of Bank at 11/, { ...statement, lines: [] }],
+    [/the statement of Bank at 11/, { ...statement, opening: "0", lines: [{ ...line, balance: "5" }], closing: "5" }],
   ],
   defect: [[/a refused receipt/, { kind: "defect", via, text: "a refused receipt" }]],
 };

@@ -21,6 +21,9 @@ test("all that payers, readers, feeds, exports and the mirror are told during fa
     "rows",
     "export",
     "mirror",
+    "posted via library",
+    "posted via balancer",
+    "statement",
   ];
   t.deepEqual(
     wanted.filter((one) => !seen.has(one)),

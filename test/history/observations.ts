@@ -52,6 +52,9 @@ export type Observation = { readonly via: string } & (
   | { readonly kind: "receipt" | "proof"; readonly index: number; readonly outcome: Outcome }
   /** The checked receipt that a gateway has built for a past entry. */
   | { readonly kind: "pastReceipt"; readonly index: number; readonly outcome: Outcome }
+  /** The result of a posting in the books; `fault` is empty if it took effect. */
+  | { readonly kind: "posted"; readonly ref: string; readonly index: number; readonly fault: string }
+  | Statement
   /** An answer that is wrong whatever the log says, such as a receipt that fails its check. */
   | { readonly kind: "defect"; readonly text: string }
 );
@@ -69,6 +72,11 @@ type Send = {
 
 /** `atLeast` is the index that the answer has to include. */
 type Read = { readonly index: number; readonly atLeast: number };
+
+type Statement = Read & {
+  readonly kind: "statement";
+  readonly lines: readonly object[];
+} & Readonly<Record<"account" | "from" | "to" | "opening" | "closing", string>>;
 
 /** The file in one transaction, with the events of the entries after `after`. */
 type Mirror = {

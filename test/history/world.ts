@@ -14,6 +14,7 @@ import { seeded } from "../chaos/seeded.ts";
 import { eventually, junoEntry, oneThread, rareTicks } from "../e2e/cluster-processes.ts";
 import { sourceOf } from "./bank.ts";
 import { end, type Program, programOf, start } from "./programs.ts";
+import { openBook } from "./users/bookkeeping.ts";
 import { openUser, type Setup, type User } from "./users/user.ts";
 
 export type World = {
@@ -96,6 +97,7 @@ export async function startWorld(world: World): Promise<void> {
     launch(world, name, () => [junoEntry, "gateway", "--config", config], launchedMark);
   }
   await publishNext(world);
+  await openBook(operator);
   const { index } = await operator.library.call("bank", "open", { args: {}, gas: 5_000_000 });
   const bank = await waitForBank(direct[0], index);
   await waitForBank(direct[1], index);

@@ -5,6 +5,7 @@
  */
 import type { Kind, Observation, Of, Recorded } from "../observations.ts";
 import type { LogEntry } from "./audited-log.ts";
+import { checkPosted, checkStatement } from "./books.ts";
 import { commandDiffers, differs, type Flaw, outcomeDiffers } from "./compare.ts";
 import { checkEntry, checkFollow, checkGone, type Feed } from "./feeds.ts";
 import { checkError, checkResult, checkSend, flawsOfCounts, type Order } from "./payments.ts";
@@ -45,6 +46,8 @@ const checks: { readonly [K in Kind]: (checking: Checking, observation: Of<K>) =
     timeDiffers(checking, index, outcome.time ?? "missing"),
   proof: ({ truth }, { index, outcome }) =>
     differs("the proof's index", outcome.index, index) ?? commandDiffers(truth, outcome),
+  posted: checkPosted,
+  statement: checkStatement,
   defect: (_, { text }) => text,
 };
 

@@ -4,6 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { bookkeepingActivities } from "./bookkeeping.ts";
 import { followingActivities } from "./following.ts";
 import { payingActivities } from "./paying.ts";
 import { readingActivities } from "./reading.ts";
@@ -19,7 +20,7 @@ if (user.name.startsWith("payer")) {
 }
 const activities = user.name.startsWith("payer")
   ? payingActivities(user)
-  : { ...readingActivities(user), ...followingActivities(user) };
+  : { ...readingActivities(user), ...followingActivities(user), ...bookkeepingActivities(user) };
 const open = new Set(Object.keys(activities));
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
