@@ -83,15 +83,16 @@ function balancesTable(session: Session, found: Balances): string {
 }
 
 /** Prints nothing before it has all pages, so that half a statement cannot pass for a whole one. */
-export function statement(this: Context, flags: StatementFlags, name: string, given: string): Promise<void> {
+export function statement(this: Context, flags: StatementFlags, name: string, account: string): Promise<void> {
   return withSession(this, flags, async (session) => {
     const { month, from, to } = flags;
     const book = await findBook(session, name);
-    const account = given.normalize("NFC");
     using spool = openSpool<Statement>();
     try {
-      for await (const page of statementPages(session.gateway, name, account, { keeper: book.keeper, month, from, to }))
-        spool.add(page);
+      await inEitherForm(account, async (form) => {
+        for await (const page of statementPages(session.gateway, name, form, { keeper: book.keeper, month, from, to }))
+          spool.add(page);
+      });
     } catch (error) {
       if (!(error instanceof GatewayError && error.code === "not-found")) throw error;
       throw new Stop(visible(`${error.message}${await similarAccounts(session, book, account)}`));
@@ -102,6 +103,17 @@ export function statement(this: Context, flags: StatementFlags, name: string, gi
       if (stdout.writableNeedDrain) await once(stdout, "drain");
     }
   });
+}
+
+/** The import composes accents, but a program may have posted a name with separate ones. */
+async function inEitherForm<T>(name: string, read: (form: string) => Promise<T>): Promise<T> {
+  try {
+    return await read(name);
+  } catch (error) {
+    const composed = name.normalize("NFC");
+    if (composed !== name && error instanceof GatewayError && error.code === "not-found") return read(composed);
+    throw error;
+  }
 }
 
 async function similarAccounts({ books }: Session, { name, keeper }: Book, account: string): Promise<string> {
@@ -154,7 +166,7 @@ function statementRows({ lines, from, to, opening, closing, next }: Statement, i
 export function receipt(this: Context, flags: BooksFlags, name: string, ref: string): Promise<void> {
   return withSession(this, flags, async (session) => {
     const { keeper } = await findBook(session, name);
-    const { index, isReversed } = await session.books.posting(name, ref.normalize("NFC"), { keeper });
+    const { index, isReversed } = await inEitherForm(ref, (form) => session.books.posting(name, form, { keeper }));
     if (isReversed) this.process.stderr.write("This posting was reversed later, which its receipt does not show.\n");
     await printReceipt(this, session.gateway, index);
   });
