@@ -3,7 +3,7 @@
  * behind nginx. All tests share one cluster.
  */
 import { execFile } from "node:child_process";
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -299,6 +299,23 @@ test.serial("runs the commands of getting started, and the README's program", as
   writeFileSync(join(folder, "pay.mjs"), blocksOf(readme, "js").join(""));
   await follow(t, newcomer, [second.slice(up.length)]);
   t.deepEqual(await stopAll(newcomer), [0]);
+});
+
+test.serial("keeps books from an empty folder to a verified receipt, and starts without a warning", async (t) => {
+  const empty = join(folder, "accountant");
+  mkdirSync(empty);
+  symlinkSync(join(folder, "node_modules"), join(empty, "node_modules"));
+  const juno = join(own, "dist/cli/juno.js");
+  const adapt = (command: string) =>
+    command.replace("up --detach", "$& --base-port 0").replace("npx juno", `node "${juno}"`);
+  const accountant: Reader = { folder: empty, env: { ...env, GATEWAY: undefined }, running: [], adapt };
+  t.teardown(() => execute(process.execPath, [juno, "down"], { cwd: empty }).catch(() => undefined));
+  const [start = "", ...rest] = blocksOf(join(own, "docs/books.md"), "console");
+  await follow(t, accountant, [start]);
+  const logs = ["up.log", "gateway/gateway.log", ...[0, 1, 2, 3].map((n) => `node${n}/node.log`)];
+  for (const log of logs)
+    t.notRegex(readFileSync(join(empty, "juno-data", log), "utf8"), /"level":[4-6]0|warning|no leader/i, log);
+  await follow(t, accountant, rest);
 });
 
 /** The files that the gateway's page names and that browsers may keep. */
