@@ -90,7 +90,7 @@ test.serial("is small, and has the pages, the wire's schema and the grammar", (t
   const sizes = readdirSync(own, { recursive: true, withFileTypes: true }).map((entry) =>
     entry.isFile() ? statSync(join(entry.parentPath, entry.name)).size : 0,
   );
-  t.true(sizes.reduce((sum, size) => sum + size, 0) < 6_500_000);
+  t.true(sizes.reduce((sum, size) => sum + size, 0) < 7_500_000);
   for (const file of ["docs/guide.md", "wire/juno.proto", "hopper/tools/hopper.tmLanguage.json"])
     t.true(existsSync(join(own, file)), file);
 });
@@ -288,6 +288,7 @@ test.serial("runs the commands of getting started, and the README's program", as
         )
         .replace(/npm run (--silent )?juno --/, `node "${own}/dist/cli/juno.js"`)
         .replace("npx node", "node")
+        .replace(" examples/", ` ${own}/examples/`)
         .replace("localhost:10300", env.GATEWAY),
   };
   const isUp = () => clusterIsUp(join(folder, "juno-data/gateway/config.toml"));
