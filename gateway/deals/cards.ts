@@ -107,7 +107,7 @@ export type DealFolder = {
 const ownSchema = z.object({ card: cardSchema, bind: address, key: z.string() });
 const partnerSchema = z.object({ card: cardSchema, gib: z.number().min(0), accepted: z.number() });
 
-/** Each call of its functions looks at the files again. A damaged file counts as missing, with one warning. */
+/** Each call of its functions looks at the files again. A file that is damaged or unreadable counts as missing, with one warning. */
 export function openDealFolder(path: string, warn: (text: string) => void): DealFolder {
   const cardIn =
     <T extends { readonly card: Card }>(schema: z.ZodType<T>) =>
@@ -147,12 +147,22 @@ function filesIn<T extends object>(
     known.set(file, { stamp, value });
     return value;
   };
-  return () => {
+  const readAll = (): (T & { readonly file: string })[] => {
     const names = statSync(folder, { throwIfNoEntry: false }) === undefined ? [] : readdirSync(folder);
     return names.flatMap((name) => {
       const file = join(folder, name);
       const value = name.endsWith(".json") && form.test(name.slice(0, -".json".length)) ? valueIn(file) : undefined;
       return value === undefined ? [] : [{ ...value, file }];
     });
+  };
+  let reported = "";
+  return () => {
+    try {
+      return readAll();
+    } catch (error) {
+      if (because(error) !== reported) warn(`${folder} is ignored: ${because(error)}`);
+      reported = because(error);
+      return [];
+    }
   };
 }

@@ -35,7 +35,10 @@ export async function askPartner<T extends Topic>(
   const own = dialer.folder.own().toSorted((a, b) => Number(b.fingerprint === last) - Number(a.fingerprint === last));
   let reason = "this gateway has no card of its own";
   for (const one of own) {
-    const sent = await post(lineTo(dialer, party, one, cards).agent, newest, topic, body);
+    // TLS throws at once for a damaged key.
+    const send = async (): Promise<Buffer | Failed> =>
+      post(lineTo(dialer, party, one, cards).agent, newest, topic, body);
+    const sent = await send().catch((error: unknown) => ({ reason: because(error), isFinal: false }));
     const answer = Buffer.isBuffer(sent) ? decodeMessage(sent, answerSchemas[topic]) : undefined;
     if (answer !== undefined) return answer;
     reason = Buffer.isBuffer(sent) ? "its answer is malformed" : sent.reason;
