@@ -10,6 +10,7 @@ import { viewOf } from "./cluster-view.ts";
 import { CommandLine } from "./command-line.ts";
 import { commitLatency } from "./commit-latency.ts";
 import { Contracts } from "./contracts.ts";
+import { Deals } from "./deals.ts";
 import { Entries } from "./entries.ts";
 import { Flood } from "./flood.ts";
 import { latency } from "./format.ts";
@@ -22,7 +23,7 @@ import { TokenForm } from "./token-form.ts";
 import { Members } from "./values.ts";
 
 const tokenKey = "juno-token";
-const tabs = ["ledger", "contracts", "receipts"] as const;
+const tabs = ["ledger", "contracts", "deals", "receipts"] as const;
 
 export function App(): ComponentChild {
   const [token, setToken] = useState(sessionStorage.getItem(tokenKey) ?? undefined);
@@ -122,6 +123,7 @@ function Ledger({ api, history, commitIndex }: LedgerProps): ComponentChild {
       ),
     ),
     tab === "contracts" && h(Contracts, { api }),
+    tab === "deals" && h(Deals, { token: sessionStorage.getItem(tokenKey) ?? undefined }),
     tab === "receipts" && genesis !== undefined && h(Receipts, { api, genesis }),
     tab === "ledger" &&
       h(

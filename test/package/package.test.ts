@@ -270,6 +270,27 @@ test.serial("walks through a private deal", async (t) => {
   t.regex(await typeErrorsIn(["sell.ts", "wrong.ts"]), /^wrong.ts.*\n( .*\n)* .*'price'.*\n$|^wrong.ts.*'price'.*\n$/);
 });
 
+withBrowser("lists that deal with its steps in the console", async (t) => {
+  const page = await openPage(env.GATEWAY);
+  const shared = join(config, "../token");
+  if (existsSync(shared))
+    await page
+      .getByLabel("Token")
+      .fill(readFileSync(shared, "utf8"))
+      .then(() => page.keyboard.press("Enter"));
+  await page.getByRole("button", { name: "deals", exact: true }).click();
+  if (!existsSync(shared)) {
+    await page
+      .getByLabel("Token for deals")
+      .fill(readFileSync(join(reader.folder, "juno-data/client2/deals/token"), "utf8"));
+    await page.keyboard.press("Enter");
+  }
+  await page.getByText("supply: north, east; last step 2").click();
+  t.regex(await page.getByRole("row", { name: "offer" }).innerText(), /north.*offer\(tea, .*"terms.txt"/s);
+  t.regex(await page.getByRole("row", { name: "buy" }).innerText(), /east.*24000 of Unit\(client1, USD\)/s);
+  await page.getByText("east has erased the document").waitFor();
+});
+
 test.serial("ends at SIGTERM with exit code 0", async (t) => {
   t.is((await stopAll(reader)).at(-1), 0);
 });
