@@ -175,7 +175,7 @@ const booksCommand: Command<Context> = buildCommand<BooksBenchFlags, [], Context
       nodes: nodesFlag,
       postings: {
         kind: "parsed",
-        parse: wholeNumberIn(5_000, 500_000),
+        parse: wholeNumberIn(30_000, 400_000),
         brief: "Postings of the short book; the long one has ten times as many",
         placeholder: "count",
         default: "100000",
@@ -192,7 +192,7 @@ const booksCommand: Command<Context> = buildCommand<BooksBenchFlags, [], Context
   },
   docs: {
     brief: "The import and the statements of juno books; exits with 1 if a ratio is outside its bound",
-    customUsage: [{ input: "-n 1 --postings 10000", brief: "a tenth of the size, on one node" }],
+    customUsage: [{ input: "-n 1 --postings 30000", brief: "the smallest size, on one node; some five minutes" }],
   },
 });
 
