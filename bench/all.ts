@@ -7,7 +7,7 @@ import { checkBenchmark } from "./check.ts";
 import { coresBenchmark } from "./cores.ts";
 import { floodBenchmark } from "./flood.ts";
 import { gasBenchmark } from "./gas.ts";
-import { type PartName, partNames } from "./harness/flags.ts";
+import { type PartName, publishedParts } from "./harness/flags.ts";
 import { type Benchmark, type CommonFlags, outFolder, runBenchmark } from "./harness/session.ts";
 import { historyBenchmark } from "./history.ts";
 import { hopperBenchmark } from "./hopper.ts";
@@ -21,7 +21,7 @@ import { throughputBenchmark } from "./throughput.ts";
 
 export type AllFlags = CommonFlags & { readonly against?: string; readonly only?: readonly PartName[] };
 
-export async function all(context: Context, { against, only = partNames, ...flags }: AllFlags): Promise<void> {
+export async function all(context: Context, { against, only = publishedParts, ...flags }: AllFlags): Promise<void> {
   const parts = partsOf(context, { ...flags, out: outFolder(flags.out, "all", new Date().toISOString()) }, against);
   const signals = listenToStopSignals();
   const failed: PartName[] = [];

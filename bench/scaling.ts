@@ -1,4 +1,4 @@
-/** `juno bench scaling`: fits a cost model to clusters on this machine, and predicts larger clusters. See docs/internals/scaling-model.md. */
+/** `juno bench scaling`: fits a cost model to clusters on this machine, and predicts larger clusters. See docs/benchmarking.md. */
 import { closeSync, fdatasyncSync, mkdtempSync, openSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

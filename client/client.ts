@@ -42,7 +42,7 @@ import { type ClientStatus, statusOf } from "./client-status.ts";
 import { createIdentity, type Identity } from "./core/identity.ts";
 import type { SignedRoots } from "./core/signed-roots.ts";
 import { answeringNodes, type Config, type Limits } from "./core/state.ts";
-import type { OnSigned, Receipt } from "./job.ts";
+import type { AgreedResult, OnSigned } from "./job.ts";
 import { encodePayload, encodeQuestion } from "./payload.ts";
 import { type Answer, type AskOptions, ask } from "./queries.ts";
 import { completeReceipt } from "./receipts/complete-receipt.ts";
@@ -98,7 +98,7 @@ export type FloodOptions = SendOptions & {
   /** Sends many commands in one message; otherwise each command has its own. */
   readonly batched: boolean;
   /** Called for each receipt, so that a million commands need little memory. `position` counts payloads from 0. */
-  readonly onReceipt?: (receipt: Receipt, position: number) => void;
+  readonly onReceipt?: (receipt: AgreedResult, position: number) => void;
   /** Called for each command that validators refuse, with the error of `send`. Without it, the first refusal ends the flood. */
   readonly onRefusal?: (error: Error, position: number) => void;
 };
@@ -119,17 +119,17 @@ export type JunoClient = Warned & {
   readonly id: number;
   /** The 32 bytes of the key with which this client signs. */
   publicKey(): Uint8Array;
-  send(payload: Payload, options?: SendOptions): Promise<Receipt>;
+  send(payload: Payload, options?: SendOptions): Promise<AgreedResult>;
   /** Sends up to a thousand commands in each message. The receipts are in the order of the payloads, and each command has its own end. */
-  sendBatch(payloads: readonly Payload[], options?: SendOptions): Promise<Receipt>[];
+  sendBatch(payloads: readonly Payload[], options?: SendOptions): Promise<AgreedResult>[];
   /** Sends each command in its own message. */
-  sendMany(payloads: readonly Payload[], options?: SendOptions): Promise<Receipt>[];
+  sendMany(payloads: readonly Payload[], options?: SendOptions): Promise<AgreedResult>[];
   /**
    * Sends commands again that were signed with this client's key before, by an earlier process (see `SendOptions.onSigned`) or in read-only
    * mode. Best call it before anything else is sent, and send nothing until all have their receipts: a much higher number makes them too
    * old. They then get a new number, or reject with `TooOldToTell` if nobody knows whether they took effect.
    */
-  pass(envelopes: readonly Uint8Array[], options?: SendOptions): Promise<Receipt>[];
+  pass(envelopes: readonly Uint8Array[], options?: SendOptions): Promise<AgreedResult>[];
   /** Reads payloads as fast as they can be sent; resolves when every command has its receipt. */
   flood(payloads: Iterable<Payload>, options: FloodOptions): Promise<void>;
   /**
@@ -318,7 +318,7 @@ async function run(
   const isShort = "payloads" in work && Boolean(options?.short);
   const onResult: JobHandlers["onResult"] = ({ request, index, outcome, nodes, firstSentAt }, position) =>
     onReceipt?.(
-      warned<Receipt>(
+      warned<AgreedResult>(
         { request, index, outcome, nodes, latencyMs: performance.now() - firstSentAt, ...(isShort && { short: true }) },
         warnings,
       ),
@@ -328,8 +328,8 @@ async function run(
 }
 
 /** A promise for each command of a job. A refusal rejects only its own; an error of the job rejects all that have no end yet. */
-function receiptsOf(count: number, start: (each: Each) => Promise<void>): Promise<Receipt>[] {
-  const waiting = Array.from({ length: count }, () => Promise.withResolvers<Receipt>());
+function receiptsOf(count: number, start: (each: Each) => Promise<void>): Promise<AgreedResult>[] {
+  const waiting = Array.from({ length: count }, () => Promise.withResolvers<AgreedResult>());
   const runAll = async (): Promise<void> =>
     start({
       onReceipt: (receipt, position) => waiting[position]?.resolve(receipt),

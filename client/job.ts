@@ -7,7 +7,7 @@ import type { Agreement } from "./core/matching.ts";
 import type { Result } from "./ledger.ts";
 
 /** The result of a request, as f+1 validators agree on it. */
-export type Receipt = Warned & {
+export type AgreedResult = Warned & {
   readonly request: RequestId;
   /** The log entry at which the request took effect. */
   readonly index: LogIndex;

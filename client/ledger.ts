@@ -36,7 +36,7 @@ import type { ClientStatus } from "./client-status.ts";
 import type { ContractCall } from "./contracts/encode-call.ts";
 import { createKnownModules, type KnownModules, resolveCall } from "./contracts/known-modules.ts";
 import { publishedModules } from "./contracts/published-modules.ts";
-import { errorOfJob, type Receipt, RequestTaken, StillPending } from "./job.ts";
+import { type AgreedResult, errorOfJob, RequestTaken, StillPending } from "./job.ts";
 import { tooOldNode } from "./node-version.ts";
 import { openClientOf } from "./open-client.ts";
 import type { AskOptions } from "./queries.ts";
@@ -194,7 +194,7 @@ async function sendWithReceipt(
 }
 
 /** Waits for the end of every command, so that an error can say what became of each. */
-async function resultsOf(receipts: readonly Promise<Receipt>[]): Promise<Result[]> {
+async function resultsOf(receipts: readonly Promise<AgreedResult>[]): Promise<Result[]> {
   const ends = await Promise.all(receipts.map((receipt) => receipt.then(resultOf, (error: Error) => error)));
   const errors = [...new Set(ends.filter((end) => end instanceof Error))];
   if (errors.length === 0) return ends.filter((end): end is Result => !(end instanceof Error));
@@ -202,7 +202,7 @@ async function resultsOf(receipts: readonly Promise<Receipt>[]): Promise<Result[
   throw Object.assign(ofAll ?? errorOfJob(errors, [], ends.length), { results: ends });
 }
 
-function resultOf({ request, index, nodes, outcome, short }: Receipt): Result {
+function resultOf({ request, index, nodes, outcome, short }: AgreedResult): Result {
   const { ok, text, diff: changes } = showOutcome(outcome);
   if (short) return { request, index, ok, text, changes, nodes, ...typedAnswer({ ok, text }), short };
   return { request, index, ok, text, changes, nodes, ...typedOutcome({ ok, text, changes }) };

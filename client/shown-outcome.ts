@@ -1,7 +1,7 @@
 /** Decodes the outcomes in receipts, for people and programs. */
 import type { Change, Outcome } from "../state-machine/outcome.ts";
 import { decodeOutcome } from "../state-machine/outcome-bytes.ts";
-import type { Receipt } from "./job.ts";
+import type { AgreedResult } from "./job.ts";
 
 export type ShownOutcome = {
   readonly request: number;
@@ -19,6 +19,6 @@ export function showOutcome(outcome: Uint8Array): Outcome {
   return { ok: false, text, diff: [] };
 }
 
-export function showReceipt({ request, index, outcome }: Receipt): ShownOutcome {
+export function showReceipt({ request, index, outcome }: AgreedResult): ShownOutcome {
   return { request, index, ...showOutcome(outcome) };
 }

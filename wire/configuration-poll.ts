@@ -43,7 +43,7 @@ type Parts = {
   readonly onConflict?: (reason: string) => void;
 };
 
-export type Follower = Parts & {
+export type ConfigurationPoller = Parts & {
   readonly prefix: Uint8Array;
   readonly changes: ProvenChanges;
   newest: InForce;
@@ -74,7 +74,7 @@ const againMs = 10_000;
 const closedMs = 600_000;
 
 /** Begins with a configuration that the caller trusts: that of the genesis, or a stored one. */
-export function createFollower(parts: Parts, newest: InForce): Follower {
+export function createPoller(parts: Parts, newest: InForce): ConfigurationPoller {
   const changes = createProvenChanges(parts.hash, parts.checks, newest);
   return {
     ...parts,
@@ -94,102 +94,107 @@ export function createFollower(parts: Parts, newest: InForce): Follower {
   };
 }
 
-export function addNode(follower: Follower, node: NodeId, now: number): void {
-  follower.connected.add(node);
-  follower.restsUntil = Math.min(follower.restsUntil, now + restMs);
-  askNext(follower, now);
+export function addNode(poller: ConfigurationPoller, node: NodeId, now: number): void {
+  poller.connected.add(node);
+  poller.restsUntil = Math.min(poller.restsUntil, now + restMs);
+  askNext(poller, now);
 }
 
-export function removeNode(follower: Follower, node: NodeId, now: number): void {
-  const { connected, askedAt, reports, closedAt } = follower;
+export function removeNode(poller: ConfigurationPoller, node: NodeId, now: number): void {
+  const { connected, askedAt, reports, closedAt } = poller;
   connected.delete(node);
-  follower.answered.delete(node);
+  poller.answered.delete(node);
   const isAsked = now - (askedAt.get(node) ?? Number.NEGATIVE_INFINITY) < restMs;
   // No node of version 0.1 runs after a change: then the node has restarted, or refused the key.
-  if (isAsked && !reports.has(node) && follower.newest.configuration.index === 0) closedAt.set(node, now);
-  if (follower.waitingFor !== node) return;
-  follower.waitingFor = undefined;
-  follower.restsUntil = now;
+  if (isAsked && !reports.has(node) && poller.newest.configuration.index === 0) closedAt.set(node, now);
+  if (poller.waitingFor !== node) return;
+  poller.waitingFor = undefined;
+  poller.restsUntil = now;
 }
 
 /** To be called now and then, and with `isUrgent` when nodes do not answer as they should: they may be members no longer. */
-export function askNext(follower: Follower, now: number, isUrgent = false): void {
-  const { connected, askedAt, closedAt, restsUntil } = follower;
+export function askNext(poller: ConfigurationPoller, now: number, isUrgent = false): void {
+  const { connected, askedAt, closedAt, restsUntil } = poller;
   if (now < restsUntil && !isUrgent) return;
   const isOpen = (node: NodeId) =>
     now - (askedAt.get(node) ?? Number.NEGATIVE_INFINITY) >= (isUrgent ? restMs : againMs) &&
     now - (closedAt.get(node) ?? Number.NEGATIVE_INFINITY) >= (isUrgent ? againMs : closedMs);
   const [node] = [...connected].filter(isOpen).sort((a, b) => (askedAt.get(a) ?? 0) - (askedAt.get(b) ?? 0));
-  if (node !== undefined) askNode(follower, node, now);
+  if (node !== undefined) askNode(poller, node, now);
 }
 
 export function askNode(
-  follower: Follower,
+  poller: ConfigurationPoller,
   node: NodeId,
   now: number,
-  from: LogIndex = askFrom(follower.changes),
+  from: LogIndex = askFrom(poller.changes),
 ): void {
-  follower.askedAt.set(node, now);
-  follower.waitingFor = node;
-  follower.restsUntil = now + restMs;
-  follower.ask(node, from);
+  poller.askedAt.set(node, now);
+  poller.waitingFor = node;
+  poller.restsUntil = now + restMs;
+  poller.ask(node, from);
 }
 
 /** Returns whether the frame is an answer about the configuration, valid or not. */
-export function receiveConfiguration(follower: Follower, from: NodeId, frame: Uint8Array, now: number): boolean {
-  if (!beginsWith(frame, follower.prefix)) return false;
-  const { changes } = follower;
+export function receiveConfiguration(
+  poller: ConfigurationPoller,
+  from: NodeId,
+  frame: Uint8Array,
+  now: number,
+): boolean {
+  if (!beginsWith(frame, poller.prefix)) return false;
+  const { changes } = poller;
   const before = changes.newest;
   const known = changes.all.size;
   const answer = changes.conflict === undefined ? receiveProofs(changes, from, frame) : undefined;
   if (answer === undefined) return true;
   if (changes.conflict !== undefined) {
-    follower.onConflict?.(conflictText(changes.conflict));
+    poller.onConflict?.(conflictText(changes.conflict));
     return true;
   }
-  adopt(follower, before);
+  adopt(poller, before);
   const { report, flaw, askAgainFrom } = answer;
-  const wasAsked = follower.waitingFor === from;
-  if (flaw !== undefined) count(follower, flaw);
-  if (report === undefined) count(follower, "answer without a member's signature");
+  const wasAsked = poller.waitingFor === from;
+  if (flaw !== undefined) count(poller, flaw);
+  if (report === undefined) count(poller, "answer without a member's signature");
   else {
-    follower.reports.set(from, report);
-    if (follower.connected.has(from)) follower.answered.add(from);
-    if (wasAsked) follower.waitingFor = undefined;
+    poller.reports.set(from, report);
+    if (poller.connected.has(from)) poller.answered.add(from);
+    if (wasAsked) poller.waitingFor = undefined;
   }
-  if (askAgainFrom !== undefined && (changes.all.size > known || mayRepeat(follower, from, now)))
-    askNode(follower, from, now, askAgainFrom);
-  else if (follower.confirmed !== changes.newest) {
-    follower.restsUntil = now;
-    askNext(follower, now);
+  if (askAgainFrom !== undefined && (changes.all.size > known || mayRepeat(poller, from, now)))
+    askNode(poller, from, now, askAgainFrom);
+  else if (poller.confirmed !== changes.newest) {
+    poller.restsUntil = now;
+    askNext(poller, now);
   } else if (
     wasAsked &&
     report !== undefined &&
-    follower.calmMs !== undefined &&
-    follower.answered.size === follower.connected.size
+    poller.calmMs !== undefined &&
+    poller.answered.size === poller.connected.size
   )
-    follower.restsUntil = now + follower.calmMs;
+    poller.restsUntil = now + poller.calmMs;
   return true;
 }
 
 /** A node that answers each request with a false proof gets one more request in each pause, not one for each answer. */
-function mayRepeat({ repeatedAt }: Follower, node: NodeId, now: number): boolean {
+function mayRepeat({ repeatedAt }: ConfigurationPoller, node: NodeId, now: number): boolean {
   if (now - (repeatedAt.get(node) ?? Number.NEGATIVE_INFINITY) < restMs) return false;
   repeatedAt.set(node, now);
   return true;
 }
 
-function adopt(follower: Follower, before: Proven): void {
-  const { changes, confirmed } = follower;
+function adopt(poller: ConfigurationPoller, before: Proven): void {
+  const { changes, confirmed } = poller;
   for (const { inForce, proof } of wayTo(changes.newest, before)) {
-    follower.newest = inForce;
-    if (proof !== undefined) follower.onChange?.(inForce, proof);
+    poller.newest = inForce;
+    if (proof !== undefined) poller.onChange?.(inForce, proof);
   }
-  follower.newest = changes.newest.inForce;
-  follower.confirmed = newestConfirmed(changes);
-  for (const { inForce } of wayTo(follower.confirmed, confirmed)) follower.onConfirmed?.(inForce);
+  poller.newest = changes.newest.inForce;
+  poller.confirmed = newestConfirmed(changes);
+  for (const { inForce } of wayTo(poller.confirmed, confirmed)) poller.onConfirmed?.(inForce);
 }
 
-function count({ refused }: Follower, reason: string): void {
+function count({ refused }: ConfigurationPoller, reason: string): void {
   refused.set(reason, (refused.get(reason) ?? 0) + 1);
 }

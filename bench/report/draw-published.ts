@@ -18,7 +18,6 @@ import { latencyBenchmark } from "../latency.ts";
 import { microBenchmark } from "../micro.ts";
 import { peersBenchmark } from "../peers.ts";
 import { recoveryBenchmark } from "../recovery.ts";
-import { scalingBenchmark } from "../scaling.ts";
 import { throughputBenchmark } from "../throughput.ts";
 import type { RunFile } from "./run-file.ts";
 import { publishedFolder } from "./write-pages.ts";
@@ -35,7 +34,6 @@ const benchmarks = [
   microBenchmark,
   hopperBenchmark,
   gasBenchmark,
-  scalingBenchmark,
   peersBenchmark,
 ];
 

@@ -12,7 +12,6 @@ import { partNames, steadyMark } from "../harness/flags.ts";
 import { ownRoot } from "../harness/installation.ts";
 import { boundsFile, boundText, judge, readBounds } from "../harness/judge.ts";
 import { workloadTitle } from "../harness/workloads.ts";
-import { scalingBlocks } from "../scaling/tables.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
 import { shown, titleOf } from "./result-table.ts";
 import type { RunFile } from "./run-file.ts";
@@ -21,14 +20,11 @@ import { ofMetric, type Summary } from "./series.ts";
 /** The run files that the pages show. */
 export const publishedFolder: string = join(ownRoot, "docs", "benchmarks");
 /** Pages that may have blocks. */
-export const pages: readonly string[] = ["README.md", "docs/performance.md", "docs/internals/scaling-model.md"].map(
-  (name) => join(ownRoot, name),
-);
+export const pages: readonly string[] = ["README.md", "docs/performance.md"].map((name) => join(ownRoot, name));
 
 type Writers = Readonly<Record<string, (file: RunFile) => string>>;
 
 const ownBlocks: Readonly<Record<string, Writers>> = {
-  scaling: scalingBlocks,
   check: { ratios: boundedRatios },
   against: { ratios: versionRatios },
   peers: { rates: peerRates, steady: peerLatencies },
@@ -79,11 +75,12 @@ function blockOf(file: RunFile, block: string): string {
   return metricTable(summaries);
 }
 
-function setup({ setup: own, settings, errors }: RunFile): string {
+function setup({ benchmark, setup: own, settings, errors }: RunFile): string {
   const { cpu, cores, commit, dirty } = own;
   return [
     `Measured ${own.startedAt.slice(0, 10)}: ${cpu.replace(/ \(family .*/, "")}, ${cores} cores, commit ${commit}${dirty ? " with changes" : ""}.`,
-    ...(settings.workload === undefined ? [] : [`Load: ${workloadTitle(settings)}.`]),
+    // Each row of `peers` names its own load.
+    ...(settings.workload === undefined || benchmark === "peers" ? [] : [`Load: ${workloadTitle(settings)}.`]),
     ...(settings.quick === true ? ["**A quick run: not a result.**"] : []),
     ...errors.slice(0, 1).map((error) => `**Incomplete: ${error}**`),
   ].join(" ");

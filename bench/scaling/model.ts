@@ -1,6 +1,7 @@
 /**
  * A cost model of a node: what a command, a batch and a vote cost each of its threads, fitted to measured runs.
- * prediction.ts predicts clusters with it; docs/internals/scaling-model.md explains the method.
+ * prediction.ts predicts clusters with it: throughput is the lowest limit of all processors, the busiest thread, the verifying threads, the
+ * leader's uplink and the window. It leaves out packet loss, TLS, memory and disk bandwidth, waking threads, clients and elections.
  */
 import { costOf, type Equation, fitCosts } from "./least-squares.ts";
 

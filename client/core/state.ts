@@ -1,7 +1,7 @@
 /** The state of the client's core, and its configuration. */
 import type { ChangeChecks } from "../../wire/change-members.ts";
 import type { InForce } from "../../wire/configuration.ts";
-import { createFollower, type Follower } from "../../wire/configuration-poll.ts";
+import { type ConfigurationPoller, createPoller } from "../../wire/configuration-poll.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import { signedPrefix } from "../../wire/signed-prefix.ts";
 import type { Configuration, LogIndex, NodeId } from "../../wire/types.ts";
@@ -50,7 +50,7 @@ export type State = {
   readonly length: LengthWish;
   readonly pump: Pump;
   readonly queries: Queries | undefined;
-  readonly poller: Follower | undefined;
+  readonly poller: ConfigurationPoller | undefined;
   /** The first bytes of frames with entries of the log, which only the host reads. */
   readonly logPrefix: Uint8Array;
   tickedAt: number | undefined;
@@ -91,7 +91,7 @@ export function createState(config: Config): State {
     length: createLengthWish(),
     pump: createPump({ pending, retry, preference, signing, emit }),
     queries: signing && createQueries({ config: members, numbering: signing.numbering, emit }),
-    poller: createPoller(config, emit),
+    poller: pollerOf(config, emit),
     logPrefix: signedPrefix("logResponse", config.cluster),
     tickedAt: undefined,
     grace: "unbegun",
@@ -99,9 +99,9 @@ export function createState(config: Config): State {
   };
 }
 
-function createPoller({ poll, hash, inForce }: Config, emit: Emit): Follower | undefined {
+function pollerOf({ poll, hash, inForce }: Config, emit: Emit): ConfigurationPoller | undefined {
   if (poll === undefined) return undefined;
-  return createFollower(
+  return createPoller(
     {
       hash,
       checks: poll.checks,

@@ -8,8 +8,8 @@ import { type CommandReader, createCommandReader } from "../../wire/command-read
 import { type InForce, whyUnchangeable } from "../../wire/configuration.ts";
 import {
   askNode,
-  createFollower,
-  type Follower,
+  type ConfigurationPoller,
+  createPoller,
   receiveConfiguration,
   removeNode,
 } from "../../wire/configuration-poll.ts";
@@ -30,7 +30,7 @@ export type Session = {
   /** The effects of the event that is being handled. */
   readonly effects: Effect[];
   readonly reader: CommandReader;
-  readonly members: Follower;
+  readonly members: ConfigurationPoller;
   readonly learner: Learner;
   readonly begunAt: number;
   now: number;
@@ -55,7 +55,7 @@ export function openSession(config: Config, position: Position, now: number, eff
     config,
     effects,
     reader: createCommandReader(checks.cluster),
-    members: createFollower({ hash, checks, ask }, inForce),
+    members: createPoller({ hash, checks, ask }, inForce),
     learner: createLearner({ nodes: [], hash, verify: checks.verify, from, inForce, bounds }),
     begunAt: now,
     now,

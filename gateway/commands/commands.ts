@@ -7,7 +7,7 @@
  * Rule  a command is signed again only if its last envelope can never take effect
  */
 import type { JunoClient } from "../../client/client.ts";
-import { type OnSigned, type Receipt, TooOldToTell } from "../../client/job.ts";
+import { type AgreedResult, type OnSigned, TooOldToTell } from "../../client/job.ts";
 import { open } from "../../wire/envelope.ts";
 import type { ClientId, Digest, RequestId } from "../../wire/types.ts";
 import { type Failure, failureOf, notSent, undecided } from "../http/command-answers.ts";
@@ -25,7 +25,7 @@ export type Sent = {
   request: RequestId | undefined;
   /** Its signed bytes, for as long as they may have to be sent again. */
   envelope: Uint8Array | undefined;
-  receipt: Receipt | undefined;
+  receipt: AgreedResult | undefined;
   failure: Failure | undefined;
 };
 
@@ -57,7 +57,7 @@ type Parts = {
   readonly searchLog: SearchLog;
   /** From then on, commands under way stay unfinished on disk: the next start sends them again. */
   readonly stopped: AbortSignal;
-  readonly onSettled: (receipt: Receipt) => void;
+  readonly onSettled: (receipt: AgreedResult) => void;
 };
 
 export type Commands = Parts & {
@@ -217,7 +217,7 @@ function ownCommandOf({ cluster, client }: Commands, { envelope = new Uint8Array
   return { ...opened.value.body.value, envelope };
 }
 
-function end(commands: Commands, sent: Sent, how: Receipt | Failure): void {
+function end(commands: Commands, sent: Sent, how: AgreedResult | Failure): void {
   if (!isUnderWay(sent)) return;
   const { submission, position } = sent;
   const { key, isStored } = submission;

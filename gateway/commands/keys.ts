@@ -8,7 +8,7 @@
  */
 import { closeSync, fsyncSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import type { Receipt, SignedCommand } from "../../client/job.ts";
+import type { AgreedResult, SignedCommand } from "../../client/job.ts";
 import { because } from "../../config/files/because.ts";
 import {
   bytesOf,
@@ -34,7 +34,7 @@ export type KeyedCommand = {
   readonly request: RequestId;
   /** The bytes that were sent; empty once there is a result, or will be none. */
   readonly envelope: Uint8Array;
-  readonly receipt: Receipt | undefined;
+  readonly receipt: AgreedResult | undefined;
   /** Why there will be no result, or, if there is an envelope, why it waits until its caller asks again. */
   readonly failure: string | undefined;
 };
@@ -215,9 +215,9 @@ export function commandsOfKey(keys: Keys, key: string): readonly KeyedCommand[] 
   });
 }
 
-function receiptOnDisk({ statements }: Keys, { key, position, request }: KeyedCommand, index: LogIndex): Receipt {
-  let whole: Receipt | undefined;
-  const read = (): Receipt => {
+function receiptOnDisk({ statements }: Keys, { key, position, request }: KeyedCommand, index: LogIndex): AgreedResult {
+  let whole: AgreedResult | undefined;
+  const read = (): AgreedResult => {
     whole ??= statements.findResult.all(key, position).map(readRow)[0]?.receipt;
     if (whole?.request !== request) throw new Error("the Idempotency-Key has expired during this request");
     return whole;
@@ -263,7 +263,7 @@ export function queueResult(
   keys: Keys,
   key: string,
   position: number,
-  { index, outcome, nodes, short }: Receipt,
+  { index, outcome, nodes, short }: AgreedResult,
 ): void {
   const result = [index, outcome, nodes.join(" ")];
   const sum = rowChecksum(key, position, ...result, ...(short ? [1] : []));

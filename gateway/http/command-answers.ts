@@ -1,6 +1,6 @@
 /** The one mapping from the ends of commands to HTTP. Each refusal says in `effect` whether the command took effect. */
 
-import { ReadOnly, type Receipt, RequestTaken, StillPending, TooOldToTell } from "../../client/job.ts";
+import { type AgreedResult, ReadOnly, RequestTaken, StillPending, TooOldToTell } from "../../client/job.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { resultCodeOf } from "../../ledger/sqlite.ts";
 import type { Effect, Problem, Result } from "../../sdk/types.ts";
@@ -67,7 +67,7 @@ export function failureAnswer(failure: Failure, headers: Answer["headers"] = {})
 /** The result is short if the caller wants that, or if the first request with its key did. */
 export async function resultOf(
   client: number,
-  { request, index, nodes, outcome, short }: Omit<Receipt, "latencyMs">,
+  { request, index, nodes, outcome, short }: Omit<AgreedResult, "latencyMs">,
   wantsShort = false,
 ): Promise<Result> {
   const { ok, text, diff: changes } = showOutcome(wantsShort ? shortOutcome(outcome) : outcome);

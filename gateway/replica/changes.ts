@@ -8,8 +8,8 @@ import { sha256 } from "../../pools/sha256.ts";
 import { clientsUrlOf, type InForce, inForceAtFirst } from "../../wire/configuration.ts";
 import {
   askNode,
-  createFollower,
-  type Follower,
+  type ConfigurationPoller,
+  createPoller,
   receiveConfiguration,
   removeNode,
 } from "../../wire/configuration-poll.ts";
@@ -32,7 +32,7 @@ export type Changes = {
 type Own = {
   readonly asker: Asker;
   readonly links: Links;
-  readonly members: Follower;
+  readonly members: ConfigurationPoller;
   /** The answers that brought new proofs, in order. */
   readonly proving: Uint8Array[];
   /** The last signed answer of each node, and the nodes that have sent one since the last request. */
@@ -53,7 +53,7 @@ export function openChanges(asker: Asker, newest: () => InForce): Changes {
     const body: Body = { $case: "configurationRequest", value: { client, node, fromIndex } };
     links.send(node, seal(sha256, body.$case, encodeSigned(cluster, client, body), sign));
   };
-  const members = createFollower({ hash: sha256, checks: checksFor(cluster), ask }, inForceAtFirst(genesis, cluster));
+  const members = createPoller({ hash: sha256, checks: checksFor(cluster), ask }, inForceAtFirst(genesis, cluster));
   const links = openLinks({
     urls: new Map(),
     ...(tls === undefined ? {} : { tls }),

@@ -3,7 +3,7 @@
  *
  * Rule  docs/internals/requests.md, Request ids: no request takes effect after one that is a whole window above it
  */
-import type { Receipt } from "../../client/job.ts";
+import type { AgreedResult } from "../../client/job.ts";
 import { requestWindowWidth } from "../../consensus/request-window.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { type CommandReader, createCommandReader } from "../../wire/command-reader.ts";
@@ -15,7 +15,7 @@ import type { Chunk } from "./chunk.ts";
 import { type Freshness, waitForReplica } from "./fresh-reads.ts";
 import type { Replica } from "./replica.ts";
 
-export type Found = Receipt | "never" | "unknown";
+export type Found = AgreedResult | "never" | "unknown";
 
 export type Sought = { readonly client: ClientId; readonly request: RequestId; readonly envelope: Uint8Array };
 type Search = Sought & { readonly resolve: (found: Found) => void };

@@ -2,11 +2,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import test from "ava";
-import { partNames } from "../../bench/harness/flags.ts";
+import { publishedParts } from "../../bench/harness/flags.ts";
 import { fillBlocks, markdownTable } from "../../bench/report/figure-blocks.ts";
 import { type RunFile, writeRunFile } from "../../bench/report/run-file.ts";
 import { pages, publishedFolder, writeBlock, writePages } from "../../bench/report/write-pages.ts";
-import { scalingBlocks } from "../../bench/scaling/tables.ts";
 import { sampleRun } from "./sample-run.ts";
 
 const fix = "the page differs from the run files in docs/benchmarks: npm run bench:pages";
@@ -22,7 +21,7 @@ for (const page of pages) {
   });
 }
 
-test("the pages show every published picture, every part of bench all, and each block of the predictions once", (t) => {
+test("the pages show every published picture and every part of bench all", (t) => {
   const text = pages.map((page) => readFileSync(page, "utf8")).join("\n");
   const shown = Array.from(text.matchAll(/benchmarks\/([\w-]+\.svg)\)/g), ([, name]) => name);
   const drawn = readdirSync(publishedFolder).filter((name) => name.endsWith(".svg"));
@@ -32,10 +31,8 @@ test("the pages show every published picture, every part of bench all, and each 
     named.push(...blocks.split(" + ").map((block) => `${run} ${block}`));
     return "";
   });
-  const ofScaling = named.filter((name) => name.startsWith("scaling "));
-  t.deepEqual(ofScaling.sort(), ["setup", ...Object.keys(scalingBlocks)].map((block) => `scaling ${block}`).sort());
   t.deepEqual(
-    partNames.filter((part) => !named.includes(`${part} setup`)),
+    publishedParts.filter((part) => !named.includes(`${part} setup`)),
     [],
     "each has its date",
   );
@@ -59,72 +56,6 @@ test("a ratio beyond its bound, a quick run and a failed group are marked; a par
   t.regex(text, /A quick run: not a result.*Incomplete: links: no leader/);
 });
 
-test("tables follow the run file", (t) => {
-  const file = published("scaling");
-  const changed = (metric: string, factor: number): RunFile => ({
-    ...file,
-    summary: file.summary.map((one) => (one.metric === metric ? { ...one, median: one.median * factor } : one)),
-  });
-  const of = (block: string, run: RunFile) => scalingBlocks[block]?.(run) ?? "";
-  for (const metric of [
-    "predicted throughput, one site",
-    "predicted throughput, regions",
-    "predicted latency of a command alone",
-  ]) {
-    t.not(of("predictions", changed(metric, 3)), of("predictions", file), `the predictions lack ${metric}`);
-  }
-  t.not(of("costs", changed("fitted processor time", 3)), of("costs", file));
-  t.notRegex(
-    Object.keys(scalingBlocks)
-      .map((block) => of(block, file))
-      .join("\n"),
-    /NaN|undefined|Infinity/,
-  );
-  const error = t.throws(() => of("predictions", { ...file, summary: [] }), { instanceOf: RangeError });
-  t.regex(error.message, /^the run file lacks: /);
-});
-
-test("the last line of the predictions has the errors of checks with the same limits", (t) => {
-  const file = published("scaling");
-  const errorsOf = (run: RunFile) =>
-    (scalingBlocks.predictions?.(run) ?? "").match(/^\| error where checked .*$/m)?.[0];
-  const withoutChecks = file.summary.filter(({ metric }) => metric !== "check");
-  t.is(
-    errorsOf({ ...file, summary: withoutChecks }),
-    `| error where checked |${" not checked |".repeat(6)}`,
-    "a run without --check",
-  );
-  const [latency] = file.summary.filter(({ metric }) => metric === "check");
-  if (latency === undefined) throw new Error("the published run has checks");
-  const check = (x: string, series: string, median: number) => ({ ...latency, x, series, median });
-  const checks = [
-    ["4 nodes, 20 Mbit/s: rate", 110],
-    ["4 nodes, 50 ms one way, batches of 50: rate", 90],
-    ["4 nodes in a flood: rate", 130],
-    ["4 nodes, 5 ms one way: p50 of a command alone", 101],
-  ] as const;
-  const summary = checks.flatMap(([x, value]) => [check(x, "predicted", value), check(x, "measured", 100)]);
-  const cells = errorsOf({ ...file, summary: [...withoutChecks, ...summary] })?.split(" | ");
-  // 25 Gbit/s: one site is limited by threads, regions by the window; then the latencies.
-  t.deepEqual(cells?.slice(3), ["+30 %", "-10 %", "not checked", "+1 % |"]);
-});
-
-test("each predicted rate names its limit", (t) => {
-  const file = published("scaling");
-  const lines = (scalingBlocks.predictions?.(file) ?? "").split("\n").filter((line) => /^\| \d/.test(line));
-  t.is(lines.length, 6);
-  // On a narrow network the leader's uplink limits a large cluster, whatever was measured here.
-  t.regex(lines.at(-1) ?? "", /^\| 64 \| \d+ uplink \| \d+ uplink \|/);
-  for (const line of lines) {
-    for (const cell of line.split("|").slice(2, 6)) {
-      t.regex(
-        cell,
-        /^ \d+ (uplink|window|processors|verifying threads|receiver|consensus|log|commit-tracker|applier|sender) $/,
-      );
-    }
-  }
-});
-
 test("blocks are written again, the text around them stays, and a second time changes nothing", (t) => {
   const page = ["before", "<!-- figures: a b -->", "old", "", "| old |", "<!-- end of figures -->", "after", ""].join(
     "\n",
@@ -146,7 +77,7 @@ test("blocks are written again, the text around them stays, and a second time ch
   for (const text of [open, `${open}\n${open}\n<!-- end of figures -->`]) {
     t.throws(() => fillBlocks(text, () => ""), { instanceOf: RangeError, message: /has no end/ });
   }
-  t.throws(() => writeBlock("scaling", "nothing"), { message: "no block nothing of scaling" });
+  t.throws(() => writeBlock("gas", "nothing"), { message: "no block nothing of gas" });
   t.throws(() => writeBlock("nothing", "setup"), { message: /no run file .*nothing\.json/ });
   t.deepEqual(writePages("/tmp"), [], "another folder's figures are no page's");
   t.is(

@@ -5,7 +5,7 @@ import { opensslEngine } from "../../pools/openssl.ts";
 import { generateKeyPair } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { inForceAtFirst } from "../../wire/configuration.ts";
-import { addNode, askNext, createFollower, receiveConfiguration, removeNode } from "../../wire/configuration-poll.ts";
+import { addNode, askNext, createPoller, receiveConfiguration, removeNode } from "../../wire/configuration-poll.ts";
 import { encodeSigned } from "../../wire/envelope.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import { seal } from "../../wire/signature-input.ts";
@@ -30,7 +30,7 @@ const answers = keys.map(({ secretSeed }, node) => {
   return seal(sha256, "configurationResponse", signed, (input) => opensslEngine.sign(input, secretSeed));
 });
 
-type Polling = { readonly follower: ReturnType<typeof createFollower>; readonly answer: (node: number) => void };
+type Polling = { readonly follower: ReturnType<typeof createPoller>; readonly answer: (node: number) => void };
 
 /** The seconds of the first 40 in which two nodes are asked; they answer at once. */
 function secondsOfRequests(meanwhile: (polling: Polling, now: number) => void): number[] {
@@ -39,7 +39,7 @@ function secondsOfRequests(meanwhile: (polling: Polling, now: number) => void): 
   let now = 0;
   const ask = (node: NodeId) => void [asked.push(now / 1000), open.push(node)];
   const parts = { hash: sha256, checks: checksFor(cluster), ask, calmMs: 15_000 };
-  const follower = createFollower(parts, inForceAtFirst(genesis, cluster));
+  const follower = createPoller(parts, inForceAtFirst(genesis, cluster));
   const answer = (node: number) =>
     void receiveConfiguration(follower, node as NodeId, answers[node] ?? new Uint8Array(), now);
   for (const node of [0, 1]) addNode(follower, node as NodeId, now);
