@@ -30,6 +30,7 @@ import { sha256 } from "../pools/sha256.ts";
 import type { OutsideKey } from "../pools/signing-key.ts";
 import { checkOptions, commandGuards, kinds, queryNames, type Warned, warned } from "../sdk/check-options.ts";
 import type { Receipt as ProvingReceipt } from "../sdk/check-receipt.ts";
+import { type ListedMember, namedMembersOf } from "../sdk/named-members.ts";
 import type { Fits, Names } from "../sdk/stray-names.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
 import { helloIdOf } from "../wire/answer-tree.ts";
@@ -41,7 +42,7 @@ import { urlsOf } from "./addresses.ts";
 import { type ClientStatus, statusOf } from "./client-status.ts";
 import { createIdentity, type Identity } from "./core/identity.ts";
 import type { SignedRoots } from "./core/signed-roots.ts";
-import { answeringNodes, type Config, type Limits } from "./core/state.ts";
+import { answeringNodes, type Config, type Limits, newestOf } from "./core/state.ts";
 import type { AgreedResult, OnSigned } from "./job.ts";
 import { encodePayload, encodeQuestion } from "./payload.ts";
 import { type Answer, type AskOptions, ask } from "./queries.ts";
@@ -144,6 +145,8 @@ export type JunoClient = Warned & {
     draft: ProvingReceipt,
     options: { readonly index?: number; readonly signal?: AbortSignal },
   ): Promise<Checked<ProvingReceipt>>;
+  /** The members of the newest configuration that this client has verified. */
+  members(): readonly ListedMember[];
   status(): ClientStatus;
   /** Closes the connections; commands under way reject with `StillPending`. */
   close(): Promise<void>;
@@ -269,6 +272,7 @@ export async function connectWith(
       lastReceipt = receipt.catch(() => undefined);
       return receipt;
     },
+    members: () => namedMembersOf(newestOf(session.core).configuration),
     status: () => statusOf(session),
     close,
     [Symbol.asyncDispose]: close,

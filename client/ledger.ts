@@ -10,6 +10,7 @@
  */
 
 import { addAbortListener } from "node:events";
+import { resolveNames, warningsOfNames } from "../hopper/json/member-names.ts";
 import {
   checkCommand,
   checkOptions,
@@ -143,7 +144,9 @@ export function ledgerOf(client: JunoClient): Ledger {
   const send = async (given: Command, options?: SendOptions & ReceiptOption): Promise<Result> => {
     const { known: command, warnings } = checked(given);
     warnings.push(...checkOptions(options, sendNames));
-    const payload = isPayload(command) ? command : await untilAborted(payloadOf(known, command), options?.signal);
+    const payload = isPayload(command)
+      ? command
+      : await untilAborted(payloadOf(client, known, command), options?.signal);
     const result = options?.receipt
       ? await sendWithReceipt(client, payload, options)
       : resultOf(await client.send(payload, options));
@@ -157,7 +160,7 @@ export function ledgerOf(client: JunoClient): Ledger {
       const commands = read.map((one) => one.known);
       const payloads = commands.every(isPayload)
         ? commands
-        : await untilAborted(Promise.all(commands.map((one) => payloadOf(known, one))), options?.signal);
+        : await untilAborted(Promise.all(commands.map((one) => payloadOf(client, known, one))), options?.signal);
       const results = await resultsOf(client.sendBatch(payloads, options));
       return results.map((result, i) => warned(result, [...(read[i]?.warnings ?? []), ...warnings]));
     },
@@ -168,7 +171,10 @@ export function ledgerOf(client: JunoClient): Ledger {
     },
     query: async (module, expression, options) => {
       const warnings = checkOptions(options, queryNames);
-      const question = `${module}\n${expression}`;
+      const named = resolveNames(client.members(), expression);
+      if (!named.ok) throw new Error(named.reason);
+      warnings.push(...warningsOfNames(client.members(), expression));
+      const question = `${module}\n${named.value}`;
       const { receipt, ...asking } = knownPart(spreadable(options ?? {}), queryNames);
       const { outcome, ...answer } = await (receipt
         ? queryWithReceipt(client, question, asking)
@@ -216,9 +222,12 @@ function checked(command: Command): { readonly known: Command; readonly warnings
   return isPayload(command) ? { known: command, warnings: [] } : checkCommand(command);
 }
 
-async function payloadOf(known: KnownModules, command: Command): Promise<string | Uint8Array> {
+async function payloadOf(client: JunoClient, known: KnownModules, command: Command): Promise<string | Uint8Array> {
   if (isPayload(command)) return command;
-  const call = "signed" in command ? await relayed(known, command.signed) : await resolveCall(known, toJson(command));
+  const call =
+    "signed" in command
+      ? await relayed(known, command.signed)
+      : await resolveCall(known, toJson(command), client.members());
   if (!call.ok) throw new Error(call.reason);
   return encodeContractCommand(call.value);
 }

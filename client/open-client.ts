@@ -9,7 +9,7 @@ import { juno } from "../config/juno-command.ts";
 import type { Environment } from "../config/settings/layers.ts";
 import { readTls } from "../config/settings/tls-setting.ts";
 import { configurationOf } from "../wire/configuration.ts";
-import type { Checked, Member } from "../wire/types.ts";
+import type { Checked, Configuration, Member } from "../wire/types.ts";
 import { connect, type JunoClient } from "./client.ts";
 
 /** Which client to act as: the one of `config`, or the one with the id `client` in the cluster's folder `dir`, by default the first. */
@@ -64,13 +64,17 @@ async function connectAs({ file, config }: FoundClient): Promise<Checked<OpenedC
 
 /** All members that a client knows from its files; none if these have a mistake. */
 export function readMembers(which: WhichClient, env: Environment): readonly Member[] {
+  const { clients = [], admins = [], validators = [] } = readConfiguration(which, env) ?? {};
+  return [...clients, ...admins, ...validators];
+}
+
+/** The newest configuration in a client's files; undefined if these have a mistake. */
+export function readConfiguration(which: WhichClient, env: Environment): Configuration | undefined {
   const found = findClient(which, env);
   const identity = found.ok ? readClientIdentity(found.value.config) : found;
-  if (!found.ok || !identity.ok) return [];
+  if (!found.ok || !identity.ok) return undefined;
   const { genesis, clusterId } = identity.value;
-  const { clients, admins, validators } =
-    newestKnown(found.value.config.client, clusterId)?.configuration ?? configurationOf(genesis);
-  return [...clients, ...admins, ...validators];
+  return newestKnown(found.value.config.client, clusterId)?.configuration ?? configurationOf(genesis);
 }
 
 /** Reads a client's key and genesis, without dialing anyone. */

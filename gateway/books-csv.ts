@@ -11,19 +11,20 @@ export function balancesCsv(balances: Balances["balances"], bom: boolean): strin
 
 /** One page's rows. The first row has the opening balance and the last one the closing balance, each with the statement's log index. */
 export function statementCsv(page: Statement, isFirst: boolean, bom: boolean): string {
-  const rows = page.lines.map(({ day, ref, memo, others, amount, balance, index }): CsvCell[] => [
+  const rows = page.lines.map(({ day, ref, memo, others, amount, balance, index, time }): CsvCell[] => [
     day,
     ref,
     memo,
     others.join(", "),
     index,
+    time ?? null,
     { decimal: amount },
     { decimal: balance },
   ]);
-  const titles = ["day", "reference", "memo", "other_accounts", "index", "amount", "balance"];
+  const titles = ["day", "reference", "memo", "other_accounts", "index", "recorded", "amount", "balance"];
   if (isFirst)
-    rows.unshift(titles, [page.from, null, "Opening balance", null, page.index, null, { decimal: page.opening }]);
+    rows.unshift(titles, [page.from, null, "Opening balance", null, page.index, null, null, { decimal: page.opening }]);
   if (page.next === null)
-    rows.push([page.to, null, "Closing balance", null, page.index, null, { decimal: page.closing }]);
+    rows.push([page.to, null, "Closing balance", null, page.index, null, null, { decimal: page.closing }]);
   return csvOf(rows, bom && isFirst);
 }

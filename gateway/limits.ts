@@ -141,3 +141,5 @@ export const dearOutcomeBytesMin: number = 64 * 1024;
 export const lagMs = 2_000;
 /** The longest wait for the reports that give an entry its time and its receipt. They usually come within a second. */
 export const timeMs = 10_000;
+/** How long a statement waits for the times of its newest postings. It is still answered without them, since its figures need no quorum. */
+export const statementTimeMs = 5_000;

@@ -32,7 +32,10 @@ export type BalanceOptions = BookOptions & {
 };
 
 /** Both days are included. A month such as "2016-03" stands for both. */
-export type StatementOptions = BookOptions & { readonly [Name in "month" | "from" | "to"]?: string | undefined };
+export type StatementOptions = BookOptions & { readonly [Name in "month" | "from" | "to"]?: string | undefined } & {
+  /** Waits a few seconds at most for the `time` of postings that were made a moment ago. */
+  readonly timed?: boolean | undefined;
+};
 
 export type Books = {
   /** All books, or those of one name. */
@@ -68,7 +71,7 @@ export function booksOf(gateway: Gateway): Books {
         gateway.json<Balances>(pathOf(book, "balances", own)),
       ),
     statement: (book, account, options = {}) =>
-      checked(options, { ...ofBook, month: text, from: text, to: text }, async (own) => {
+      checked(options, { ...ofBook, month: text, from: text, to: text, timed: kinds.switch }, async (own) => {
         const pages: Statement[] = [];
         for await (const page of statementPages(gateway, book, account, own)) pages.push(page);
         const last = pages.at(-1);
@@ -85,8 +88,9 @@ export async function* statementPages(
   gateway: Gateway,
   book: string,
   account: string,
-  options: StatementOptions,
+  { timed, ...period }: StatementOptions,
 ): AsyncGenerator<Statement, void, undefined> {
+  const options = { ...period, timed: timed ? 1 : undefined };
   let page = await gateway.json<Statement>(pathOf(book, "statement", { ...options, account }));
   yield page;
   while (page.next !== null) {

@@ -1,5 +1,7 @@
 /** Encodes the commands that a program signs itself. No compiler runs. */
+
 import type { ModuleInterface } from "../hopper/json/interface.ts";
+import type { NamedMember } from "../hopper/json/member-names.ts";
 import { encodeContractCommand } from "../state-machine/contract-command.ts";
 import { readSignedFile, type SignedFile, signedCommandOf } from "../state-machine/proposal.ts";
 import { encodeTypedCall, splitTable } from "../state-machine/typed-call.ts";
@@ -10,6 +12,8 @@ type Context = {
   readonly interfaceOf: (path: string) => Promise<ModuleInterface | undefined>;
   /** The number of the rules that validators confirm. */
   readonly rules: () => Promise<number>;
+  /** The members that validators confirm. Asked only for a call that may name one. */
+  readonly members: () => Promise<readonly NamedMember[]>;
 };
 
 /** Rejects with a `TypeError` that names the mistake. */
@@ -26,7 +30,7 @@ export async function payloadOf(
   return payload;
 }
 
-async function encodeCall(call: Call, { interfaceOf }: Context): Promise<Uint8Array> {
+async function encodeCall(call: Call, { interfaceOf, members }: Context): Promise<Uint8Array> {
   const { module, args, expect: given = [] } = call;
   const expect = given.filter((one) => typeof one !== "string");
   if (args === undefined || expect.length < given.length) {
@@ -37,9 +41,23 @@ async function encodeCall(call: Call, { interfaceOf }: Context): Promise<Uint8Ar
   const interfaces = new Map<string, ModuleInterface | undefined>();
   for (const path of [module, ...expect.map(({ table }) => splitTable(module, table).path)])
     interfaces.set(path, await interfaceOf(path));
-  const encoded = encodeTypedCall({ ...call, args, expect }, (path) => interfaces.get(path));
+  const encoded = encodeTypedCall(
+    { ...call, args, expect },
+    (path) => interfaces.get(path),
+    mayHaveNames([args, expect]) ? await members() : [],
+  );
   if (!encoded.ok) throw new TypeError(encoded.reason);
   return encodeContractCommand(encoded.value);
+}
+
+function mayHaveNames(values: object): boolean {
+  const open = new Set<unknown>([values]);
+  // The loop also visits the values that it adds.
+  for (const value of open) {
+    if (typeof value === "string" && value.startsWith("@")) return true;
+    if (typeof value === "object" && value !== null) for (const part of Object.values(value)) open.add(part);
+  }
+  return false;
 }
 
 async function encodeSigned(file: SignedFile, { rules }: Context): Promise<Uint8Array> {

@@ -3,6 +3,7 @@
  *
  * Rule  a key's command is signed again only if f+1 validators have signed that its last envelope can never take effect
  */
+
 import type { ModuleInterface } from "../hopper/json/interface.ts";
 import { maySignAgain } from "../wire/claim.ts";
 import { createCommandReader } from "../wire/command-reader.ts";
@@ -14,6 +15,7 @@ import { GatewayError } from "./errors.ts";
 import type { GenesisFile } from "./genesis.ts";
 import { changesOf, type Gateway } from "./http.ts";
 import { type Members, membersOf, validatorsOf } from "./members.ts";
+import { type ListedMember, namedMembersOf } from "./named-members.ts";
 import { payloadOf } from "./payloads.ts";
 import { isCheckDue, numbersOf, openNumber, type RequestNumbers, skipRefused, skipUsed } from "./request-numbers.ts";
 import { persist, refusedResult, type Sending, type SendOptions, sendOnce, stillPending } from "./send.ts";
@@ -108,8 +110,15 @@ async function payloadsOf(
   const rulesOf = (known: Known | undefined): number => known?.members.configurations.at(-1)?.configuration.rules ?? 0;
   const rules = async (): Promise<number> =>
     rulesOf(rulesOf(sender.known) < 3 ? await refresh(sender, sending) : sender.known);
+  // Once for all commands, so that a name never stands for a key that was replaced before they were sent.
+  let refreshed: Promise<Known> | undefined;
+  const members = async (): Promise<readonly ListedMember[]> => {
+    refreshed ??= refresh(sender, sending);
+    const newest = (await refreshed).members.configurations.at(-1);
+    return newest === undefined ? [] : namedMembersOf(newest.configuration);
+  };
   const payloads: Uint8Array[] = [];
-  for (const command of commands) payloads.push(await payloadOf(command, { interfaceOf, rules }));
+  for (const command of commands) payloads.push(await payloadOf(command, { interfaceOf, rules, members }));
   return payloads;
 }
 

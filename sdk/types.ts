@@ -357,6 +357,8 @@ export type Statement = {
 export type StatementLine = {
   /** The posting's log entry. */
   readonly index: number;
+  /** When that entry was recorded, in RFC 3339. Absent for about a second. */
+  readonly time?: string;
   /** Such as 2016-03-31. */
   readonly day: string;
   readonly ref: string;

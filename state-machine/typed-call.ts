@@ -3,10 +3,13 @@
  *
  *     const command = encodeTypedCall({ module: "std/money", command: "transfer", args }, (path) => interfaces.get(path));
  */
+
 import { limits } from "../hopper/ir/cost-table.ts";
 import type { Shape } from "../hopper/ir/ir.ts";
 import { type Encoded, encodeArguments, encodeJson } from "../hopper/json/encode-json.ts";
+import { parseExactJson } from "../hopper/json/exact-json.ts";
 import { type JsonFields, type JsonValue, keyColumnsOf, type ModuleInterface } from "../hopper/json/interface.ts";
+import type { NamedMember } from "../hopper/json/member-names.ts";
 import { readValue } from "../hopper/json/read-value.ts";
 import { readInteger } from "../hopper/json/scalars.ts";
 import { decode } from "../hopper/run/codec/decode.ts";
@@ -58,18 +61,22 @@ export function flawOfCall(call: Pick<TypedCall, "gas">): string | undefined {
   return Number.isSafeInteger(gas) && gas >= 1 ? undefined : "gas must be a whole number from 1";
 }
 
-/** Values have to be in their JSON form. */
-export function encodeTypedCall(call: TypedCall, find: FindInterface): Encoded<CallCommand> {
+/** Values have to be in their JSON form. A principal may name one of the `members`. */
+export function encodeTypedCall(
+  call: TypedCall,
+  find: FindInterface,
+  members: readonly NamedMember[] = [],
+): Encoded<CallCommand> {
   const { module, command, args: values, gas: gasLimit = gasDefault, expect: wanted = [] } = call;
   const flaw = flawOfCall(call);
   if (flaw !== undefined) return refuse(flaw);
   const called = find(module);
   if (called === undefined) return refuse(`module: no module ${JSON.stringify(module)} is published`);
-  const args = encodeArguments(called, command, values);
+  const args = encodeArguments(called, command, values, members);
   if (!args.ok) return args;
   const expect: ContractExpectation[] = [];
   for (const [i, one] of wanted.entries()) {
-    const expectation = encodeExpectation(module, one, find);
+    const expectation = encodeExpectation(module, one, find, members);
     if (!expectation.ok) return refuse(`expect[${i}].${expectation.reason}`);
     expect.push(expectation.value);
   }
@@ -81,6 +88,7 @@ export function encodeExpectation(
   module: string,
   wanted: TypedExpectation,
   find: FindInterface,
+  members: readonly NamedMember[] = [],
 ): Encoded<ContractExpectation> {
   const { path, name } = splitTable(module, wanted.table);
   const { tables = [], shapes = [] } = find(path) ?? {};
@@ -91,9 +99,9 @@ export function encodeExpectation(
   const columns = keyColumnsOf(table);
   const [first, second] = columns.length === 2 ? columns : [];
   if (first === undefined && wanted.unit !== undefined) return refuse(`unit: the key of ${name} has no unit`);
-  const unit = first && encodeJson(wanted.unit, first.shape, shapes, "unit");
+  const unit = first && encodeJson(wanted.unit, first.shape, shapes, "unit", members);
   if (unit?.ok === false) return unit;
-  const account = encodeJson(wanted.account, second?.shape ?? table.key, shapes, "account");
+  const account = encodeJson(wanted.account, second?.shape ?? table.key, shapes, "account", members);
   if (!account.ok) return account;
   return {
     ok: true,
@@ -125,7 +133,25 @@ export function showTypedCall({ module, command, args }: CallCommand, called?: M
 }
 
 /** Undefined unless these are the canonical bytes of a value of the shape. */
-export function jsonOfBytes(bytes: string, shape: Shape, { shapes }: ModuleInterface): JsonValue | undefined {
+export function jsonOfBytes(
+  bytes: string,
+  shape: Shape,
+  { shapes }: Pick<ModuleInterface, "shapes">,
+): JsonValue | undefined {
   const decoded = decode(bytes, shape, shapes);
   return decoded.ok ? readValue(showUpTo(limits.valueBytes, decoded.value, shape, shapes).text) : undefined;
+}
+
+/** Reads the text of a principal as JSON, and replaces the names in it by keys. */
+export function principalOfJson(members: readonly NamedMember[], text: string): Encoded<JsonValue> {
+  const shape = { of: "Principal" } as const;
+  try {
+    const bytes = encodeJson(parseExactJson(text), shape, [], "principal", members);
+    if (!bytes.ok) return bytes;
+    const value = jsonOfBytes(bytes.value, shape, { shapes: [] });
+    return value === undefined ? refuse("this principal is too large") : { ok: true, value };
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    return refuse("this is not JSON; give members' names, key:HASH, or a principal as JSON");
+  }
 }

@@ -82,7 +82,11 @@ const open = buildCommand<OpenFlags, [string], Context>({
         "Digits after the point; default: those of the currency",
       ),
       ...sending,
-      keeper: optional(textOf, "name,...", "The members of whom any one may keep the book; default: this client"),
+      keeper: optional(
+        textOf,
+        "name,...",
+        "The members of whom any one may keep the book; default: this client, or its organisation",
+      ),
     },
     positional: { kind: "tuple", parameters: [book] },
   },

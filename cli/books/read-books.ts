@@ -10,7 +10,7 @@ import type { Context } from "../context.ts";
 import { openSpool } from "../mirror/spool.ts";
 import { type OutputForm, renderItems, visible } from "../print-data.ts";
 import { printReceipt } from "../storage/receipt.ts";
-import { type BooksFlags, findBook, nameOfPrincipal, type Session, withSession } from "./session.ts";
+import { type BooksFlags, findBook, flagOfPrincipal, type Session, withSession } from "./session.ts";
 import { Stop } from "./stop.ts";
 import { layoutOf, showRows, showTable, widen } from "./text-table.ts";
 
@@ -24,7 +24,7 @@ export function listBooks(this: Context, flags: ListFlags): Promise<void> {
     const { books } = await session.books.list();
     const rowOf = ({ name, keeper, code, closed, decimals, accounts }: Book): string[] => [
       name,
-      nameOfPrincipal(session, keeper),
+      flagOfPrincipal(session, keeper),
       code,
       closed ?? "",
       String(decimals),
@@ -57,7 +57,7 @@ export function balances(this: Context, flags: BalancesFlags, name: string): Pro
 }
 
 function headingOf(session: Session, what: string, { book, index }: Pick<Balances, "book" | "index">): string {
-  const keeper = nameOfPrincipal(session, book.keeper);
+  const keeper = flagOfPrincipal(session, book.keeper);
   return `${visible(what)}\n${visible(`Book "${book.name}" of ${keeper}, in ${book.code}, as of log index ${index}`)}\n\n`;
 }
 
@@ -65,8 +65,8 @@ function headingOf(session: Session, what: string, { book, index }: Pick<Balance
 function balancesTable(session: Session, found: Balances): string {
   const { book, at, balances: rows } = found;
   const total = rows.reduce((sum, { balance }) => sum + (readAmount(balance, book.decimals) ?? 0n), 0n);
-  const ownerOf = ({ owner = book.keeper }: (typeof rows)[number]): string => nameOfPrincipal(session, owner);
-  const keeper = nameOfPrincipal(session, book.keeper);
+  const ownerOf = ({ owner = book.keeper }: (typeof rows)[number]): string => flagOfPrincipal(session, owner);
+  const keeper = flagOfPrincipal(session, book.keeper);
   const isShared = rows.some((row) => row.floor !== undefined || ownerOf(row) !== keeper);
   const lines = [
     ["account", "owner", "floor", "balance"],
@@ -90,7 +90,13 @@ export function statement(this: Context, flags: StatementFlags, name: string, ac
     using spool = openSpool<Statement>();
     try {
       await inEitherForm(account, async (form) => {
-        for await (const page of statementPages(session.gateway, name, form, { keeper: book.keeper, month, from, to }))
+        for await (const page of statementPages(session.gateway, name, form, {
+          keeper: book.keeper,
+          month,
+          from,
+          to,
+          timed: flags.output !== "table",
+        }))
           spool.add(page);
       });
     } catch (error) {

@@ -1,14 +1,26 @@
 /** What every verb of `juno books` starts with: its gateway, its book, the members' names, and the report of a failure. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { readIdentity, type WhichClient } from "../../client/open-client.ts";
 import { commandLine } from "../../config/juno-command.ts";
-import { type JsonValue, memberOf } from "../../hopper/json/interface.ts";
+import type { JsonValue } from "../../hopper/json/interface.ts";
+import {
+  anyOf,
+  keysNamed,
+  keysOfAnyOne,
+  type NamedMember,
+  nameOfPrincipal,
+  organisationOf,
+  principalNamed,
+} from "../../hopper/json/member-names.ts";
 import { type Books, booksOf } from "../../sdk/books.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import type { Gateway } from "../../sdk/http.ts";
 import { principalOf } from "../../sdk/sign-call.ts";
 import type { Book } from "../../sdk/types.ts";
+import { principalOfJson } from "../../state-machine/typed-call.ts";
+import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type GatewayFlags, gatewayOf, Unavailable } from "../mirror/gateway-flags.ts";
@@ -18,15 +30,13 @@ import { Stop } from "./stop.ts";
 
 export type BooksFlags = GatewayFlags & WhichClient & { readonly timeout: number; readonly keeper?: string };
 
-type Member = { readonly name: string; readonly principal: string; readonly former: readonly string[] };
-
 export type Session = {
   readonly context: Context;
   readonly flags: BooksFlags;
   /** Its `json` waits while the gateway is catching up. */
   readonly gateway: Gateway;
   readonly books: Books;
-  readonly members: readonly Member[];
+  readonly members: readonly NamedMember[];
 };
 
 const retryMs = 250;
@@ -40,7 +50,7 @@ export async function withSession(
   if (!opened.ok) return fail(context, exitCodes.usage, opened.reason);
   const gateway = patient(opened.value, flags.timeout);
   try {
-    const { members } = await gateway.json<{ members: Member[] }>("/v1/members");
+    const { members } = await gateway.json<{ members: NamedMember[] }>("/v1/members");
     await act({ context, flags, gateway, books: booksOf(gateway), members });
   } catch (error) {
     if (error instanceof Stop) return fail(context, error.code, error.message);
@@ -71,56 +81,49 @@ function patient(gateway: Gateway, seconds: number): Gateway {
   return { ...gateway, json };
 }
 
-/** The key of the client that the flags name; undefined without its files, as on a machine that only has a gateway's address. */
-export function ownPrincipal({ context, flags }: Session): string | undefined {
+/**
+ * The organisation of the client that the flags name, or else its key. Undefined without the client's files, as on a machine that only
+ * has a gateway's address.
+ */
+export function ownPrincipal({ context, flags, members }: Session): JsonValue | undefined {
   const identity = readIdentity(flags, context.process.env);
-  return identity.ok ? principalOf(identity.value.publicKey) : undefined;
+  if (!identity.ok) return undefined;
+  const key = principalOf(identity.value.publicKey);
+  const organisation = organisationOf(members, nameOfPrincipal(members, key)?.name ?? "");
+  const named = organisation === undefined ? undefined : principalNamed(members, organisation);
+  return named?.ok ? named.value : key;
 }
 
-/** Reads a member's name, `key:HASH`, or JSON. Several, with commas between them, mean any one of them. */
-export function principalNamed({ members }: Session, flag: string, written: string): JsonValue {
-  if (written.startsWith("{")) {
-    try {
-      return JSON.parse(written);
-    } catch {
-      throw new Stop(`${flag}: this is not JSON; give members' names, key:HASH, or a principal as JSON`);
-    }
-  }
-  const keys = written.split(",").map((part) => {
-    const name = part.trim().replace(/^@/, "");
-    if (/^key:[\da-f]{64}$/.test(name)) return name;
-    const member = members.find((one) => one.name === name);
-    if (member !== undefined) return member.principal;
-    throw new Stop(
-      `${flag}: "${visible(name)}" is no member; the members are ${members.map((one) => one.name).join(", ")}`,
-    );
-  });
-  return keys.length === 1 ? keys.join() : { $: "atLeast", 0: "1", 1: [...new Set(keys)].sort() };
+/** Reads a name, `key:HASH`, or JSON. Several, with commas between them, mean any one of them. */
+export function principalOfFlag({ members }: Session, flag: string, written: string): JsonValue {
+  const checked = <T>(read: Checked<T>): T => {
+    if (read.ok) return read.value;
+    throw new Stop(visible(`${flag}: ${read.reason}`));
+  };
+  if (written.startsWith("{")) return checked(principalOfJson(members, written));
+  const parts = written.split(",").map((part) => part.trim().replace(/^@/, ""));
+  return anyOf(parts.flatMap((name) => (/^key:[\da-f]{64}$/.test(name) ? name : checked(keysNamed(members, name)))));
 }
 
-/** In the form that `principalNamed` reads. */
-export function nameOfPrincipal(session: Session, principal: JsonValue): string {
-  if (typeof principal === "string")
-    return session.members.find((one) => [one.principal, ...one.former].includes(principal))?.name ?? principal;
-  const keys = memberOf(principal, "1");
-  const isAnyOne = memberOf(principal, "$") === "atLeast" && memberOf(principal, "0") === "1";
-  if (!isAnyOne || !Array.isArray(keys) || keys.length < 2 || keys.some((one) => typeof one !== "string"))
-    return JSON.stringify(principal);
-  return keys.map((one) => nameOfPrincipal(session, one)).join(",");
+/** In the form that `principalOfFlag` reads. */
+export function flagOfPrincipal(session: Session, principal: JsonValue): string {
+  const named = nameOfPrincipal(session.members, principal)?.name;
+  const listed = keysOfAnyOne(principal)?.map((key) => flagOfPrincipal(session, key));
+  return named ?? listed?.sort().join(",") ?? (typeof principal === "string" ? principal : JSON.stringify(principal));
 }
 
 /** If several keepers use the name, the book is that of `--keeper`, or else this client's own. */
 export async function findBook(session: Session, name: string): Promise<Book> {
   const { keeper } = session.flags;
   const { books: named } = await session.books.list({ name });
-  const wanted = keeper === undefined ? ownPrincipal(session) : principalNamed(session, "--keeper", keeper);
+  const wanted = keeper === undefined ? ownPrincipal(session) : principalOfFlag(session, "--keeper", keeper);
   // By names, so that a member's former keys count too.
   const isWanted = (one: Book): boolean =>
-    wanted !== undefined && nameOfPrincipal(session, one.keeper) === nameOfPrincipal(session, wanted);
+    wanted !== undefined && flagOfPrincipal(session, one.keeper) === flagOfPrincipal(session, wanted);
   const exact = named.find((one) => isDeepStrictEqual(one.keeper, wanted));
   const book = keeper === undefined && named.length === 1 ? named[0] : (exact ?? named.find(isWanted));
   if (book !== undefined) return book;
-  const keepers = named.map((one) => nameOfPrincipal(session, one.keeper)).join("; ");
+  const keepers = named.map((one) => flagOfPrincipal(session, one.keeper)).join("; ");
   if (named.length > 0)
     throw new Stop(visible(`choose among the books "${name}" with --keeper; their keepers are ${keepers}`));
   const opening = commandLine("books", "open", name, "--currency", "CODE");

@@ -1,5 +1,4 @@
 /** `juno books open`, `account`, `post`, `reverse` and `close`: each sends one command. */
-import { isDeepStrictEqual } from "node:util";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { JunoClient } from "../../client/client.ts";
 import { createKnownModules, resolveCall } from "../../client/contracts/known-modules.ts";
@@ -19,7 +18,7 @@ import { exitCodes } from "../exit-codes.ts";
 import { visible } from "../print-data.ts";
 import { flawOfName, limits } from "./limits.ts";
 import { openSender, reasonOf, type Sender, type SenderFlags, timeoutSignal, untilGatewayHas } from "./sender.ts";
-import { findBook, nameOfPrincipal, ownPrincipal, principalNamed, type Session, withSession } from "./session.ts";
+import { findBook, flagOfPrincipal, ownPrincipal, principalOfFlag, type Session, withSession } from "./session.ts";
 import { Stop } from "./stop.ts";
 
 /** With `cosigner`, the command is written to `out` for signatures, and is not sent. */
@@ -39,10 +38,13 @@ export function openBook(this: Context, flags: OpenFlags, name: string): Promise
     const { code, decimals } = currencyOf(flags);
     await using sender = await openSender(session, flags);
     const own = flags.viaGateway ? undefined : ownPrincipal(session);
-    const keeper = flags.keeper === undefined ? own : principalNamed(session, "--keeper", flags.keeper);
-    if (keeper === undefined) throw new Stop("with --via-gateway, name the gateway's client as --keeper");
-    const terms = `in ${code} with ${decimals} decimals, kept by ${nameOfPrincipal(session, keeper)}`;
-    const old = (await session.books.list({ name })).books.find((one) => isDeepStrictEqual(one.keeper, keeper));
+    const keeper = flags.keeper === undefined ? own : principalOfFlag(session, "--keeper", flags.keeper);
+    if (keeper === undefined)
+      throw new Stop("with --via-gateway, name the gateway's client or organisation as --keeper");
+    const terms = `in ${code} with ${decimals} decimals, kept by ${flagOfPrincipal(session, keeper)}`;
+    // By names, so that a replaced key does not lead to a second book.
+    const isOwn = (one: Book): boolean => flagOfPrincipal(session, one.keeper) === flagOfPrincipal(session, keeper);
+    const old = (await session.books.list({ name })).books.find(isOwn);
     if (old !== undefined && (old.code !== code || old.decimals !== decimals))
       throw new Stop(
         visible(`the book "${name}" exists, in ${old.code} with ${old.decimals} decimals; choose another name`),
@@ -103,10 +105,10 @@ export function setAccount(this: Context, flags: AccountFlags, bookName: string,
     // A flag that is left out keeps what the account has.
     const old = balances.find(({ account }) => account === name);
     const owner =
-      flags.owner === undefined ? (old?.owner ?? book.keeper) : principalNamed(session, "--owner", flags.owner);
+      flags.owner === undefined ? (old?.owner ?? book.keeper) : principalOfFlag(session, "--owner", flags.owner);
     const floor = flags.floor ?? old?.floor ?? "none";
     const units = floor === "none" ? "Nothing" : { $: "Just", 0: String(unitsOf(book, "--floor", floor)) };
-    const done = `The account "${name}" belongs to ${nameOfPrincipal(session, owner)}, and has ${floor === "none" ? "no floor" : `the floor ${floor}`}`;
+    const done = `The account "${name}" belongs to ${flagOfPrincipal(session, owner)}, and has ${floor === "none" ? "no floor" : `the floor ${floor}`}`;
     await sendOrWrite(session, flags, callOf(book, "account", { name, owner, floor: units }), done);
   });
 }

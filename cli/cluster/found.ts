@@ -38,6 +38,7 @@ export async function foundJoin(this: Context, flags: JoinOptions, ...files: str
     plain.length === 0
       ? "Links use TLS."
       : `warning: links are not encrypted, since these founders' cards have no certificate: ${plain.join(", ")}.`,
+    `In contracts and books, @${own} is your organisation: its command line and its gateway both sign for it.`,
     "Compare this cluster id with every founder, by another channel than the cards took.",
     `If all are equal: ${commandLine("start", "--config", join(flags.dir, own, "config.toml"))}`,
   ];

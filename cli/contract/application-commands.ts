@@ -55,6 +55,11 @@ export const rowsCommand: Command<Context> = buildCommand<RowsFlags, [string], C
         placeholder: "index",
         optional: true,
       },
+      readable: {
+        kind: "boolean",
+        brief: "Spread records over columns, and show dates, names and decimals",
+        default: false,
+      },
       bom: { kind: "boolean", brief: "Begin CSV with a byte-order mark, by which Excel knows UTF-8", default: false },
       output: {
         ...outputFlag,

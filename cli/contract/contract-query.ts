@@ -4,9 +4,11 @@ import type { Answer } from "../../client/queries.ts";
 import { queryWithReceipt, type WithReceipt } from "../../client/receipts/with-receipt.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { stateAt } from "../../cluster/replica/state-at.ts";
+import { resolveNames, warningsOfNames } from "../../hopper/json/member-names.ts";
 import { typedAnswer } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { knownMembers } from "../known-members.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
 import { createProgress } from "../progress.ts";
 import { ledgerToAudit, type TrustedGenesis } from "../storage/audit.ts";
@@ -23,13 +25,13 @@ export type QueryFlags = ClientFlags &
     readonly receipt?: string;
   };
 
-export async function contractQuery(
-  this: Context,
-  flags: QueryFlags,
-  module: string,
-  expression: string,
-): Promise<void> {
+export async function contractQuery(this: Context, flags: QueryFlags, module: string, typed: string): Promise<void> {
   const { ledger, at, genesis, atLeast } = flags;
+  const members = knownMembers(this, flags);
+  const named = resolveNames(members, typed);
+  if (!named.ok) return fail(this, exitCodes.usage, named.reason);
+  const expression = named.value;
+  for (const warning of warningsOfNames(members, expression)) this.process.stderr.write(`warning: ${warning}\n`);
   if (ledger === undefined) {
     if (at === undefined && genesis === undefined) await askCluster(this, flags, module, expression);
     else fail(this, exitCodes.usage, "--at and --genesis are for a ledger file; name the file with --ledger");

@@ -1,7 +1,8 @@
 /** `juno contract rows`: prints all rows of a table as of one index. */
+
 import { once } from "node:events";
-import { csvOf } from "../../gateway/csv.ts";
-import { columnsOf, type JsonRow } from "../../hopper/json/columns.ts";
+import { type CsvCell, csvOf } from "../../gateway/csv.ts";
+import { type Column, columnsOf, type JsonRow } from "../../hopper/json/columns.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import type { Gateway } from "../../sdk/http.ts";
@@ -10,10 +11,11 @@ import type { PublishedModule } from "../../sdk/types.ts";
 import { splitTable } from "../../state-machine/typed-call.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { type Cell, type CellColumn, cellColumns, cellOf, titleOf } from "../mirror/cell.ts";
+import { type CellColumn, cellColumns, cellOf, titleOf } from "../mirror/cell.ts";
 import { type GatewayFlags, gatewayOf, Unavailable } from "../mirror/gateway-flags.ts";
 import { NoRoom, openSpool } from "../mirror/spool.ts";
 import { type OutputForm, visible } from "../print-data.ts";
+import { type CsvColumn, readableColumns } from "./readable-columns.ts";
 
 export type RowsFlags = GatewayFlags & {
   readonly key?: { readonly columns: readonly unknown[] };
@@ -21,6 +23,7 @@ export type RowsFlags = GatewayFlags & {
   readonly atLeast?: number;
   readonly at?: number;
   readonly bom: boolean;
+  readonly readable: boolean;
   readonly output: OutputForm | "csv";
 };
 
@@ -35,6 +38,8 @@ export async function contractRows(this: Context, flags: RowsFlags, table: strin
   const { stdout } = this.process;
   const gateway = gatewayOf(flags);
   if (!gateway.ok) return fail(this, exitCodes.usage, gateway.reason);
+  if (flags.readable && flags.output.endsWith("json"))
+    return fail(this, exitCodes.usage, "--readable is for a table or CSV; leave it out for JSON");
   for (let attempt = 1; ; attempt++) {
     using spool = openSpool<string>();
     try {
@@ -55,14 +60,17 @@ export async function contractRows(this: Context, flags: RowsFlags, table: strin
 
 async function* piecesOf(
   gateway: Gateway,
-  { key, where, atLeast, at, output, bom }: RowsFlags,
+  { key, where, atLeast, at, output, bom, readable }: RowsFlags,
   table: string,
 ): AsyncGenerator<string> {
   // This refuses a wrong table or index.
   const { index: seen } = await pageOf(gateway, table, { atLeast, at, limit: 1 });
   const { path, name } = splitTable("", table);
   const { index, interface: module } = await gateway.json<PublishedModule>(`/v1/modules/${path}?atLeast=${seen}`);
-  const columns = columnsFor(module, name, output);
+  const own = module.tables.flatMap((one) => (one.name === name ? columnsOf(one, module.shapes) : []));
+  const columns: readonly CsvColumn[] = readable
+    ? await readableColumns(gateway, module, own, Math.max(index, seen))
+    : columnsFor(own, module, output);
   // A gateway that has reached `index` refuses rows of another version than the one of these columns.
   const options = { key: key?.columns, where, atLeast: index, at: at ?? Math.max(index, seen), limit: pageSize };
   let [count, isFirst] = [0, true];
@@ -82,16 +90,15 @@ async function* piecesOf(
 
 /** People get fractions only in their exact form. */
 function columnsFor(
-  { tables, shapes }: ModuleInterface,
-  table: string,
+  columns: readonly Column[],
+  { shapes }: ModuleInterface,
   output: RowsFlags["output"],
 ): CellColumn<JsonRow>[] {
-  const columns = tables.flatMap((one) => (one.name === table ? columnsOf(one, shapes) : []));
   if (output === "csv") return cellColumns(columns, shapes);
   return columns.map(({ name, shape, read }) => ({ name, read: (row) => cellOf(read(row), shape) }));
 }
 
-function titlesOf(columns: readonly CellColumn<JsonRow>[]): string[] {
+function titlesOf(columns: readonly CsvColumn[]): string[] {
   const titles = new Set<string>();
   for (const { name } of columns) {
     let title = titleOf(name);
@@ -101,8 +108,10 @@ function titlesOf(columns: readonly CellColumn<JsonRow>[]): string[] {
   return [...titles];
 }
 
-function aligned(lines: readonly Cell[][]): string {
-  const texts = lines.map((line) => line.map((cell) => visible(String(cell ?? ""))));
+function aligned(lines: readonly CsvCell[][]): string {
+  const texts = lines.map((line) =>
+    line.map((cell) => visible(String((typeof cell === "object" ? cell?.decimal : cell) ?? ""))),
+  );
   const widths = texts[0]?.map((_, i) => Math.min(widthMax, Math.max(...texts.map((line) => line[i]?.length ?? 0))));
   return texts
     .map(

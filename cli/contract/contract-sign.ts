@@ -1,4 +1,5 @@
 /** `juno contract sign`, `submit` and `who`: commands that go as a file from one signer to the next. */
+
 import { join } from "node:path";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { sourceFinder } from "../../client/find-source.ts";
@@ -15,11 +16,12 @@ import type { Checked } from "../../wire/types.ts";
 import { confirm } from "../confirm.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { knownMembers } from "../known-members.ts";
 import { openKeyFile, openSigner } from "../open-key.ts";
 import { askModules } from "./ask-modules.ts";
 import { readProposal, writeProposal } from "./proposal.ts";
 import { type ReceiptFlag, type SendFlags, sendPayloads } from "./send.ts";
-import { showCommand } from "./show-command.ts";
+import { showForSigning } from "./show-command.ts";
 
 /** With `keys`, a command is not sent, but written to a file that these keys sign. */
 export type ForSigning = {
@@ -102,7 +104,9 @@ export async function contractSign(this: Context, flags: SignFlags, file: string
     return;
   }
   const { stdin, stdout } = this.process;
-  stdout.write(`${showCommand(proposal.command, sourceFinder())}\nvalid up to log index ${proposal.until}\n`);
+  stdout.write(
+    `${showForSigning(proposal.command, sourceFinder(), knownMembers(this, flags))}\nvalid up to log index ${proposal.until}\n`,
+  );
   if (stdin.isTTY === true && !flags.yes && !(await confirm("Sign it?", this.process))) {
     fail(this, exitCodes.failed, "not signed, as you answered");
     return;
@@ -163,7 +167,7 @@ export async function contractSubmit(this: Context, flags: SubmitFlags, file: st
 /** Before rules 3 the submitting client counts as a signer, so it sees the command first, and is asked on a terminal. */
 async function maySubmit(context: Context, flags: SubmitFlags, command: PlainCommand): Promise<boolean> {
   const { stdin, stderr } = context.process;
-  stderr.write(`${showCommand(command, sourceFinder())}\n`);
+  stderr.write(`${showForSigning(command, sourceFinder(), knownMembers(context, flags))}\n`);
   stderr.write(
     "Until rules 3 are in force, your client signs what it submits: the command can use all that it owns.\n",
   );

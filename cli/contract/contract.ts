@@ -7,6 +7,7 @@ import { unreadable } from "../../config/files/because.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
 import { isTable } from "../../config/settings/layers.ts";
 import { LossyJson, parseExactJson } from "../../hopper/json/exact-json.ts";
+import { resolveNames } from "../../hopper/json/member-names.ts";
 import type { Data } from "../../hopper/run/value.ts";
 import type { Source } from "../../hopper/tools/load-modules.ts";
 import { runLine } from "../../hopper/tools/run-line.ts";
@@ -16,6 +17,7 @@ import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { principalOf } from "../hopper/signers.ts";
+import { knownMembers } from "../known-members.ts";
 import { askModules, type Unlisted } from "./ask-modules.ts";
 import { type ForSigning, sendOrPropose } from "./contract-sign.ts";
 import { warnOfDeadKeys } from "./dead-keys.ts";
@@ -47,13 +49,17 @@ export async function contractCall(this: Context, flags: CallFlags, file: string
     failures.push(listed);
     return "unasked";
   }, given);
-  const read = await resolveCall(known, {
-    module: file,
-    command: call,
-    gas: flags.gas,
-    expect: flags.expect ?? [],
-    ...values.value,
-  });
+  const read = await resolveCall(
+    known,
+    {
+      module: file,
+      command: call,
+      gas: flags.gas,
+      expect: flags.expect ?? [],
+      ...values.value,
+    },
+    knownMembers(this, flags),
+  );
   const [failure] = failures;
   if (!read.ok && failure !== undefined) {
     // A mistake against a local module stands, unless the cluster has another version.
@@ -94,11 +100,17 @@ export async function contractPolicy(
 ): Promise<void> {
   const session = startSession({ sha256, find: () => undefined }, emptySource);
   if ("refused" in session) throw new Error("assert: an empty module checks");
-  const ran = runLine(session, `(${principalOf(who)}, ${principalOf(policy)})`);
+  const both = resolveNames(knownMembers(this, flags), `(${principalOf(who)}, ${principalOf(policy)})`);
+  if (!both.ok) return fail(this, exitCodes.usage, both.reason);
+  const ran = runLine(session, both.value);
   const value = "called" in ran ? ran.called.outcome.value : undefined;
   if (value === undefined || !("type" in ran) || ran.type !== "(Principal, Principal)") {
     const why = "refused" in ran ? ran.refused : "two principals are needed";
-    fail(this, exitCodes.usage, `${why}\na principal is key("..."), atLeast(2, [...]) or role(key("..."), "name")`);
+    fail(
+      this,
+      exitCodes.usage,
+      `${why}\na principal is @name, key("..."), atLeast(2, [...]) or role(key("..."), "name")`,
+    );
     return;
   }
   warnOfDeadKeys(this, flags, principalOf(policy));

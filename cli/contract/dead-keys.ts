@@ -27,7 +27,7 @@ export function warnOfDeadKeys(context: Context, which: WhichClient, text: strin
     const instead =
       meant === undefined
         ? `${commandLine("contract", "who")} prints a client's principal`
-        : `${meant.name} is key("${bytesToHex(sha256(meant.publicKey))}")`;
+        : `${meant.name} is key("${bytesToHex(sha256(meant.publicKey))}"), which you can write as @${meant.name} in a call`;
     context.process.stderr.write(`warning: nobody can sign for key(${JSON.stringify(name)}): ${why}; ${instead}\n`);
   }
 }

@@ -2,6 +2,8 @@
 
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { IrModule, Shape } from "../../hopper/ir/ir.ts";
+import { namesFor } from "../../hopper/json/member-names.ts";
+import { readableText, type Style } from "../../hopper/json/readable.ts";
 import { lowerModule } from "../../hopper/lower/lower-module.ts";
 import { bytesOfText } from "../../hopper/run/codec/canonical.ts";
 import { decode } from "../../hopper/run/codec/decode.ts";
@@ -13,15 +15,27 @@ import { partsOfKey } from "../../hopper/run/tables/table.ts";
 import { type Data, principal as tags } from "../../hopper/run/value.ts";
 import { createLibrary, type FindSource, loadModule } from "../../hopper/tools/load-modules.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { booksModule } from "../../sdk/books.ts";
+import type { ListedMember } from "../../sdk/named-members.ts";
 import type { ContractExpectation, PlainCommand } from "../../state-machine/contract-command.ts";
 import { visible, visibleLines, visibleNotation } from "../print-data.ts";
+import { explainPolicy } from "./explain-policy.ts";
 
 /** More than any value in a command takes, unless names of constructors are very long: a signer has to see all that it signs. */
 const shownMax = 4_000_000;
 const principal = { of: "Principal" } as const;
 
+/** For the one who signs: a policy first in plain words, and a call with dates and members' names. */
+export function showForSigning(command: PlainCommand, find: FindSource, members: readonly ListedMember[]): string {
+  const shown = showCommand(command, find, { nameOf: namesFor(members), hasDays: true });
+  if (command.kind === "policy") return `${explainPolicy(members, command.who, command.policy)}\n${shown}`;
+  const hasAmounts =
+    command.kind === "call" && command.module === booksModule && /^(post|account)$/.test(command.command);
+  return hasAmounts ? `${shown}\nAmounts are in the smallest unit of the book's currency, such as cents.` : shown;
+}
+
 /** Arguments of a module whose source is not found are shown as bytes. Every text in the command may be a stranger's. */
-export function showCommand(command: PlainCommand, find: FindSource): string {
+export function showCommand(command: PlainCommand, find: FindSource, style?: Style): string {
   switch (command.kind) {
     case "publish":
       return `publish ${visible(command.path)}:\n${visibleLines(command.source)}`;
@@ -34,8 +48,8 @@ export function showCommand(command: PlainCommand, find: FindSource): string {
     }
     case "call": {
       const { module, command: name, gasLimit, expect } = command;
-      const limits = expect.map((one) => `, expecting ${expectationOf(one, find)}`);
-      const args = argumentsOf(command, find).join(", ");
+      const limits = expect.map((one) => `, expecting ${expectationOf(one, find, style)}`);
+      const args = argumentsOf(command, find, style).join(", ");
       return visibleNotation(
         `${nameOf(module)}.${nameOf(name)}(${args}) for at most ${gasLimit} gas${limits.join("")}`,
       );
@@ -57,22 +71,28 @@ export function showPrincipal(who: Data): string {
   return visibleNotation(show(who).replaceAll(show(consortium(sha256)), 'key("consortium")'));
 }
 
-function argumentsOf({ module, command, args }: Extract<PlainCommand, { kind: "call" }>, find: FindSource): string[] {
+function argumentsOf(
+  { module, command, args }: Extract<PlainCommand, { kind: "call" }>,
+  find: FindSource,
+  style?: Style,
+): string[] {
   const ir = moduleOf(module, find);
   const params = ir?.commands.find(({ name }) => name === command)?.params;
   return args.map((bytes, i) => {
     const param = params?.[i];
-    return param === undefined ? shown(bytes, undefined, ir) : `${param.name} = ${shown(bytes, param.shape, ir)}`;
+    return param === undefined
+      ? shown(bytes, undefined, ir)
+      : `${param.name} = ${shown(bytes, param.shape, ir, style)}`;
   });
 }
 
 /** In the notation of `--expect`, with the row's unit and account. */
-function expectationOf({ table, account, unit, least }: ContractExpectation, find: FindSource): string {
+function expectationOf({ table, account, unit, least }: ContractExpectation, find: FindSource, style?: Style): string {
   const dot = table.lastIndexOf(".");
   const ir = moduleOf(table.slice(0, Math.max(dot, 0)), find);
   const found = ir?.tables.find(({ name }) => name === table.slice(dot + 1));
   const [unitShape, accountShape] = found === undefined ? [] : partsOfKey(found);
-  const inside = `${unit === "" ? "" : `${shown(unit, unitShape, ir)}, `}${shown(account, accountShape, ir)}`;
+  const inside = `${unit === "" ? "" : `${shown(unit, unitShape, ir, style)}, `}${shown(account, accountShape, ir, style)}`;
   return `${nameOf(table)}[${inside}] >= ${least}`;
 }
 
@@ -83,8 +103,9 @@ function moduleOf(path: string, find: FindSource): IrModule | undefined {
 }
 
 /** Shows the bytes in hex if the type is unknown. */
-function shown(bytes: string, shape: Shape | undefined, ir: IrModule | undefined): string {
+function shown(bytes: string, shape: Shape | undefined, ir: IrModule | undefined, style?: Style): string {
   const read = shape === undefined || ir === undefined ? undefined : decode(bytes, shape, ir.shapes);
   if (shape === undefined || ir === undefined || read?.ok !== true) return `0x"${bytesToHex(bytesOfText(bytes))}"`;
-  return showUpTo(shownMax, read.value, shape, ir.shapes).text;
+  const { text } = showUpTo(shownMax, read.value, shape, ir.shapes);
+  return style === undefined ? text : readableText(text, shape, ir.shapes, style);
 }

@@ -1,4 +1,5 @@
 /** The verbs of `juno deal` that ask the party's gateway. */
+
 import { readFileSync, statSync } from "node:fs";
 import { basename, extname } from "node:path";
 import { unreadable } from "../../config/files/because.ts";
@@ -7,6 +8,7 @@ import { hashForm } from "../../deals/items.ts";
 import { stepBytesMax } from "../../deals/limits.ts";
 import { parseExactJson } from "../../hopper/json/exact-json.ts";
 import { type JsonValue, memberOf } from "../../hopper/json/interface.ts";
+import { namesUsedIn, resolveNames } from "../../hopper/json/member-names.ts";
 import { type Attachment, type Deal, dealOf, dealsOf, openDeal, type StepOptions } from "../../sdk/deals.ts";
 import type { Gateway } from "../../sdk/http.ts";
 import type { DealParty, DealState, DealStep, DealStepPage } from "../../sdk/types.ts";
@@ -62,16 +64,21 @@ async function findDeal(gateway: Gateway, id: string): Promise<Deal> {
 
 /** Replaces each `@name` in Hopper's notation by that party's principal, except inside of texts. */
 async function withParties(gateway: Gateway, text: string): Promise<string> {
-  const tokens = /"(?:[^"\\]|\\.)*"|@([A-Za-z0-9][\w.-]*)/gs;
-  if (!text.matchAll(tokens).some(([, name]) => name !== undefined)) return text;
+  const names = namesUsedIn(text);
+  if (names.length === 0) return text;
   const own = await dealsOf(gateway).party();
-  return text.replaceAll(tokens, (token, name?: string) => {
-    if (name === undefined) return token;
-    const party = [own, ...own.partners].find((one) => one.name === name);
-    if (party === undefined)
-      throw new Failed(`${token} is neither this party nor a partner; juno deal partner lists those`);
-    return `key("${party.principal.slice("key:".length)}")`;
-  });
+  const parties = [own, ...own.partners].map(({ name, principal }) => ({
+    role: "client",
+    name: name ?? "",
+    principal,
+    former: [],
+  }));
+  const unknown = names.find((name) => !parties.some((one) => one.name === name));
+  if (unknown !== undefined)
+    throw new Failed(`@${unknown} is neither this party nor a partner; juno deal partner lists those`);
+  const named = resolveNames(parties, text);
+  if (!named.ok) throw new Failed(named.reason);
+  return named.value;
 }
 
 function nameOf({ name, principal }: DealParty): string {

@@ -25,6 +25,8 @@ export type PromptOptions = {
 
 const promptText = "hopper> ";
 const moreText = "   ...> ";
+/** Times print as literals, which can be typed again. */
+const withDates = { hasDays: false };
 
 type Prompt = {
   readonly options: PromptOptions;
@@ -126,7 +128,7 @@ function answer(prompt: Prompt, line: string): string {
   const ran = runLine(session, line);
   if ("refused" in ran) return refuse(prompt, ran.refused);
   if ("defined" in ran) return `defined ${ran.defined}`;
-  const shown = showCalled(session.machine, ran.type, ran.called, namesIn(prompt.seen, sha256));
+  const shown = showCalled(session.machine, ran.type, ran.called, namesIn(prompt.seen, sha256), withDates);
   return ran.called.outcome.failure === undefined ? shown : refuse(prompt, shown);
 }
 
@@ -192,7 +194,7 @@ function loadAgain(prompt: Prompt, file: string): string | undefined {
 }
 
 function rowLines(prompt: Prompt, changes: Parameters<typeof showChanges>[1]): readonly string[] {
-  return showChanges(prompt.session.machine, changes, namesIn(prompt.seen, sha256));
+  return showChanges(prompt.session.machine, changes, namesIn(prompt.seen, sha256), withDates);
 }
 
 const width = Math.max(...Object.keys(promptWords).map((word) => word.length));

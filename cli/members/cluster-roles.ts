@@ -190,7 +190,8 @@ function chooseSigners(configuration: Configuration, preferred: readonly string[
   return { ok: true, value: [...new Set([...first.value, ...approvers])].slice(0, thresholdOf(configuration)) };
 }
 
-export function membersNamed(members: readonly Member[], names: readonly string[]): Checked<readonly Member[]> {
+export function membersNamed(members: readonly Member[], written: readonly string[]): Checked<readonly Member[]> {
+  const names = written.map((name) => name.replace(/^@/, ""));
   const known = members.map(({ name }) => name);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) return { ok: false, reason: `nobody is called "${unknown}"; known are ${listOf(known)}` };

@@ -1,10 +1,15 @@
 /** `juno entries`: lists the commands in the log with their times and results, from a gateway. */
+
 import { once } from "node:events";
 import { type CsvCell, csvOf } from "../../gateway/csv.ts";
+import type { ModuleInterface } from "../../hopper/json/interface.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import { queryOf } from "../../sdk/events.ts";
 import type { Gateway } from "../../sdk/http.ts";
-import type { Entry } from "../../sdk/types.ts";
+import type { ListedMember } from "../../sdk/named-members.ts";
+import { currencyIn, readableCall, readableResult } from "../../sdk/readable-outcome.ts";
+import type { Entry, PublishedModule } from "../../sdk/types.ts";
+import { typedOutcome } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type GatewayFlags, gatewayOf, Unavailable } from "../mirror/gateway-flags.ts";
@@ -23,8 +28,10 @@ export type EntriesFlags = GatewayFlags & {
 
 type Page = { entries: Entry[]; last: number; next: number; timedUpTo?: number; warnings?: string[] };
 
+type Named = Entry & { readonly clientName?: string | undefined };
+
 const pageSize = 1000;
-const titles = ["index", "time", "client", "command", "ok", "result"];
+const titles = ["index", "time", "client", "command", "ok", "result", "client_name"];
 
 /** Prints nothing before it has all entries, so that a failure leaves no file that looks complete. */
 export async function listEntries(this: Context, flags: EntriesFlags): Promise<void> {
@@ -37,7 +44,10 @@ export async function listEntries(this: Context, flags: EntriesFlags): Promise<v
   const warned = new Set<string>();
   try {
     if (output === "csv") spool.add(csvOf([titles], bom));
-    for await (const { entries, warnings = [] } of pagesOf(gateway.value, flags)) {
+    const show = output === "csv" || output === "table" ? await readableEntries(gateway.value) : undefined;
+    for await (const { entries: listed, warnings = [] } of pagesOf(gateway.value, flags)) {
+      const entries: Named[] = [];
+      for (const entry of listed) entries.push((await show?.(entry)) ?? entry);
       for (const warning of warnings) warned.add(warning);
       if (output === "csv") spool.add(csvOf(entries.map(cellsOf), false));
       else spool.add(entries.map((entry) => textOf(entry, output, count++ === 0)).join(""));
@@ -56,6 +66,28 @@ export async function listEntries(this: Context, flags: EntriesFlags): Promise<v
   }
 }
 
+/** Gives the texts of a contract's entry dates, members' names and decimals. */
+async function readableEntries(gateway: Gateway): Promise<(entry: Entry) => Promise<Named>> {
+  const { members } = await gateway.json<{ members: ListedMember[] }>("/v1/members");
+  const { modules } = await gateway.json<{ modules: { path: string }[] }>("/v1/modules");
+  const unread = new Set(modules.map(({ path }) => path));
+  const interfaces = new Map<string, ModuleInterface>();
+  const clients = new Map(members.flatMap(({ role, id, name }) => (role === "client" ? [[id, name] as const] : [])));
+  return async (entry) => {
+    const named = { ...entry, clientName: clients.get(entry.client) };
+    const { ok = false, text = "" } = entry;
+    const outcome = typedOutcome({ ok, text });
+    if (outcome.gas === undefined) return named;
+    const [, module = "", command = ""] = /^([\w/]+)\.(\w+)\(/.exec(entry.command) ?? [];
+    for (const path of [module, ...(outcome.events ?? []).map((one) => one.module)])
+      if (unread.delete(path))
+        interfaces.set(path, (await gateway.json<PublishedModule>(`/v1/modules/${path}`)).interface);
+    const reader = { members, find: (path: string) => interfaces.get(path), currency: currencyIn(outcome) };
+    const result = ok ? readableResult(reader, text, { module, command }) : text;
+    return { ...named, command: readableCall(reader, entry.command), text: result };
+  };
+}
+
 /** Up to the index that the gateway has now, once it has read the log itself. */
 async function* pagesOf(gateway: Gateway, { from = 1, output, ...flags }: EntriesFlags): AsyncGenerator<Page> {
   const { index: end } = await gateway.json<{ index: number }>("/v1/modules");
@@ -69,8 +101,8 @@ async function* pagesOf(gateway: Gateway, { from = 1, output, ...flags }: Entrie
   }
 }
 
-function cellsOf({ index, time, client, command, ok, text }: Entry): CsvCell[] {
-  return [index, time ?? null, client, command, ok ?? null, text ?? "a repeat, without effect"];
+function cellsOf({ index, time, client, command, ok, text, clientName }: Named): CsvCell[] {
+  return [index, time ?? null, client, command, ok ?? null, text ?? "a repeat, without effect", clientName ?? null];
 }
 
 function textOf(entry: Entry, output: OutputForm, isFirst: boolean): string {

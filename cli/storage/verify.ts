@@ -6,14 +6,21 @@ import { readSource, standardSource } from "../../client/find-source.ts";
 import { unreadable } from "../../config/files/because.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
 import { LossyJson, parseExactJson } from "../../hopper/json/exact-json.ts";
-import type { ModuleInterface } from "../../hopper/json/interface.ts";
+import type { JsonValue, ModuleInterface } from "../../hopper/json/interface.ts";
+import { namesFor, withMemberNames } from "../../hopper/json/member-names.ts";
+import { readableFields } from "../../hopper/json/readable.ts";
+import { booksModule } from "../../sdk/books.ts";
 import { type Disclosure, isDisclosure } from "../../sdk/check-disclosure.ts";
 import { checkReceipt, type EntryReceipt, type Receipt, type Verified } from "../../sdk/check-receipt.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
+import type { ListedMember } from "../../sdk/named-members.ts";
+import { currencyIn, type Reader, readableChange, readableResult, styleFor } from "../../sdk/readable-outcome.ts";
+import type { ShownCall } from "../../state-machine/typed-call.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { readTrusted, type TrustFlags } from "../contract/read-trusted.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { membersAfter } from "../known-members.ts";
 import { type OutputForm, renderItems, visible } from "../print-data.ts";
 
 export type VerifyFlags = TrustFlags & {
@@ -60,8 +67,15 @@ export async function verify(this: Context, flags: VerifyFlags, file: string): P
   }
   const named = called === undefined ? checked : checkReceipt(genesis, receipt, called.value);
   const verified = named.ok ? named.value : checked.value;
+  const interfaces = new Map(called === undefined ? [] : [[called.value.path, called.value]]);
+  const find = (path: string): ModuleInterface | undefined => {
+    const standard = interfaces.has(path) ? undefined : interfaceFor(undefined, path);
+    if (standard?.ok) interfaces.set(path, standard.value);
+    return interfaces.get(path);
+  };
+  const reader = { members: membersAfter(genesis, receipt.changes), find, currency: currencyIn(verified) };
   this.process.stdout.write(
-    renderItems(flags.output, [verified], () => describe(genesis, configurationFile, verified)),
+    renderItems(flags.output, [verified], () => describe(genesis, configurationFile, verified, reader)),
   );
 }
 
@@ -87,12 +101,31 @@ function interfaceFor(file: string | undefined, path = ""): Checked<ModuleInterf
   return module?.ok ? { ok: true, value: interfaceOfModule(module.value) } : module;
 }
 
-function describe({ name, clusterId }: GenesisFile, configurationFile: string | undefined, verified: Verified): string {
+function argumentsOf(reader: Reader, { module, command, args }: ShownCall): JsonValue {
+  const { commands = [], shapes = [] } = reader.find(module) ?? {};
+  const params = commands.find(({ name }) => name === command)?.params ?? [];
+  return readableFields(args, params, shapes, styleFor(reader, module));
+}
+
+function describe(
+  { name, clusterId }: GenesisFile,
+  configurationFile: string | undefined,
+  verified: Verified,
+  reader: Omit<Reader, "members"> & { readonly members: readonly ListedMember[] },
+): string {
   const { index, trust, query, call, command, client, signedBy = [], ok, text, changes, time } = verified;
   const label =
     verified.isResultProved === false ? "WARNING" : verified.repeat ? "REPEAT " : ok ? "result " : "REFUSED";
-  const sent = call === undefined ? command : `${call.module}.${call.command} ${JSON.stringify(call.args)}`;
-  const [result, ...events] = ok ? text.split("\n") : [text];
+  const sent =
+    call === undefined ? command : `${call.module}.${call.command} ${JSON.stringify(argumentsOf(reader, call))}`;
+  // Texts of the demo have no types, and the name of an account must stay as it is.
+  const isTyped = verified.gas !== undefined;
+  const [result, ...events] = ok ? (isTyped ? readableResult(reader, text, call) : text).split("\n") : [text];
+  const rows = isTyped ? changes.map((one) => readableChange(reader, one)) : changes;
+  const { members, currency } = reader;
+  const sender = members.find(({ role, id }) => role === "client" && id === client);
+  const unit = currency === undefined ? "the smallest unit of the book's currency, such as cents" : currency.code;
+  const hasAmounts = call?.module === booksModule || verified.events?.some(({ module }) => module === booksModule);
   const lines = [
     `Valid: cluster ${name} (${clusterId.slice(0, 16)}) at index ${index}, signed by ${trust.signedText}`,
     `${trust.hasEnoughSigners ? "trust  " : "WARNING"}  ${trust.restsOnText}`,
@@ -100,12 +133,15 @@ function describe({ name, clusterId }: GenesisFile, configurationFile: string | 
       ? "         A member's configuration.json shows later validators: put it next to the genesis, or name it by --configuration."
       : `         Your configuration is ${configurationFile}.`,
     ...(time === undefined ? [] : [`time     committed by ${time}`]),
-    query === undefined ? `command  ${sent}` : `query    ${query.module}: ${query.expression}`,
-    ...(client === undefined ? [] : [`sent by  client ${client}`]),
-    ...signedBy.map((key) => `signer   ${key}`),
+    query === undefined
+      ? `command  ${sent}`
+      : `query    ${query.module}: ${withMemberNames(members, query.expression)}`,
+    ...(client === undefined ? [] : [`sent by  client ${client}${sender === undefined ? "" : ` (@${sender.name})`}`]),
+    ...signedBy.map((key) => `signer   ${namesFor(members)(key) ?? key}`),
+    ...(hasAmounts ? [`amounts  in ${unit}`] : []),
     `${label}  ${result}`,
     ...events.map((line) => `         ${line}`),
-    ...changes.map(({ key, before, after }) => `row      ${key}: ${before ?? "none"} -> ${after ?? "none"}`),
+    ...rows.map(({ key, before, after }) => `row      ${key}: ${before ?? "none"} -> ${after ?? "none"}`),
   ];
   return lines.map(visible).join("\n");
 }

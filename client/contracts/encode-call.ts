@@ -4,7 +4,9 @@
  *     encodeCall({ module: "std/money", command: "issue", args: { u, to, n: "5" } }, find);
  *     encodeCall({ module: "std/money", command: 'issue(Unit(key("…"), "USD"), main(key("…")), 5)' }, find);
  */
+
 import type { CheckedModule } from "../../hopper/check/checked-module.ts";
+import { type NamedMember, resolveNames, withDaysAsTimes } from "../../hopper/json/member-names.ts";
 import type { ContractExpectation } from "../../state-machine/contract-command.ts";
 import {
   type CallCommand,
@@ -18,7 +20,13 @@ import {
   type TypedExpectation,
 } from "../../state-machine/typed-call.ts";
 import type { Checked } from "../../wire/types.ts";
-import { interfaceOfModule, pathOfExpectation, readWrittenCall, readWrittenExpectation } from "./written-call.ts";
+import {
+  argumentFailure,
+  interfaceOfModule,
+  pathOfExpectation,
+  readWrittenCall,
+  readWrittenExpectation,
+} from "./written-call.ts";
 
 /** With `args`, `command` is a name. Without, it is a call in Hopper's notation, which must not contain texts of strangers. */
 export type ContractCall = Omit<TypedCall, "args" | "expect"> & {
@@ -34,11 +42,12 @@ export function moduleOfExpectation(module: string, wanted: string | TypedExpect
   return typeof wanted === "string" ? (pathOfExpectation(wanted) ?? module) : splitTable(module, wanted.table).path;
 }
 
-/** `argumentGas` limits what it costs to compute each text in Hopper's notation here. */
+/** `argumentGas` limits what it costs to compute each text in Hopper's notation here. A principal may name one of the `members`. */
 export function encodeCall(
   call: ContractCall,
   find: FindModule,
   argumentGas: number = Number.POSITIVE_INFINITY,
+  members: readonly NamedMember[] = [],
 ): Checked<CallCommand> {
   const { module: path, command, args, gas: gasLimit = gasDefault, expect: wanted = [] } = call;
   const flaw = flawOfCall(call);
@@ -51,8 +60,8 @@ export function encodeCall(
   };
   const read =
     args === undefined
-      ? readWrittenCall(module, command, argumentGas)
-      : encodeTypedCall({ module: path, command, args }, findInterface);
+      ? readAsTyped(command, members, (text) => readWrittenCall(module, text, argumentGas))
+      : encodeTypedCall({ module: path, command, args }, findInterface, members);
   if (!read.ok) return read;
   const expect: ContractExpectation[] = [];
   for (const [i, one] of wanted.entries()) {
@@ -60,13 +69,26 @@ export function encodeCall(
     if (owner === undefined) return unpublished(moduleOfExpectation(path, one));
     const expectation =
       typeof one === "string"
-        ? readWrittenExpectation(owner, one, argumentGas)
-        : encodeExpectation(path, one, findInterface);
+        ? readAsTyped(one, members, (text) => readWrittenExpectation(owner, text, argumentGas))
+        : encodeExpectation(path, one, findInterface, members);
     if (!expectation.ok)
       return typeof one === "string" ? expectation : { ok: false, reason: `expect[${i}].${expectation.reason}` };
     expect.push(expectation.value);
   }
   return { ok: true, value: { kind: "call", ...read.value, gasLimit, expect } };
+}
+
+/** Accepts members' names, and days as times. A text that checks as it is keeps its meaning, in which `2016-12-10` is a subtraction. */
+function readAsTyped<T>(
+  typed: string,
+  members: readonly NamedMember[],
+  read: (text: string) => Checked<T>,
+): Checked<T> {
+  const named = resolveNames(members, typed);
+  if (!named.ok) return named;
+  const first = read(named.value);
+  const timed = first.ok || first.reason === argumentFailure("OutOfGas") ? named.value : withDaysAsTimes(named.value);
+  return timed === named.value ? first : read(timed);
 }
 
 function unpublished(path: string): Checked<never> {

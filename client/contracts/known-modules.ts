@@ -2,9 +2,11 @@
  * Finds the modules that a program's calls name, and checks each once: a file, a standard module, or else the cluster's version.
  * An upgrade keeps the parameters of commands, so the cluster is asked again only for a command that is unknown here.
  */
+
 import { statSync } from "node:fs";
 import type { CheckedModule } from "../../hopper/check/checked-module.ts";
 import { newestRules, rulesOf } from "../../hopper/ir/rules.ts";
+import type { NamedMember } from "../../hopper/json/member-names.ts";
 import { createLibrary, loadModule, pathOf, type Source } from "../../hopper/tools/load-modules.ts";
 import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
 import { importsAmong, startRecheck } from "../../state-machine/recheck.ts";
@@ -39,7 +41,11 @@ export function createKnownModules(ask: KnownModules["ask"], given: readonly Sou
 }
 
 /** `call.module` is a file or a path. Rejects as `ask` does. */
-export async function resolveCall(known: KnownModules, call: ContractCall): Promise<Checked<CallCommand>> {
+export async function resolveCall(
+  known: KnownModules,
+  call: ContractCall,
+  members: readonly NamedMember[] = [],
+): Promise<Checked<CallCommand>> {
   const called = await moduleWith(known, call.module, /^\s*(\w+)\s*(\(|$)/.exec(call.command)?.[1]);
   if (!called.ok) return called;
   const { path } = called.value;
@@ -51,7 +57,7 @@ export async function resolveCall(known: KnownModules, call: ContractCall): Prom
     if (!found.ok) return found;
     modules.set(other, found.value);
   }
-  return encodeCall({ ...call, module: path }, (name) => modules.get(name));
+  return encodeCall({ ...call, module: path }, (name) => modules.get(name), undefined, members);
 }
 
 /** The module of a file or a path. Rejects as `ask` does. */

@@ -272,6 +272,7 @@ export const balancesSchema: z.ZodType<Api.Balances> = z
 const statementLine = z
   .object({
     index: z.int().describe("The posting's log entry."),
+    time: z.string().exactOptional().describe("When that entry was recorded, in RFC 3339. Absent for about a second."),
     day,
     ref: z.string(),
     memo: z.string(),

@@ -4,6 +4,7 @@
  *
  * Rule  the answer does not depend on the thread, and a cheap text never waits for a dear one
  */
+
 import { extname } from "node:path";
 import { MessageChannel, Worker } from "node:worker_threads";
 import { type Remote, wrap } from "comlink";
@@ -11,6 +12,7 @@ import type { ContractCall, FindModule } from "../../client/contracts/encode-cal
 import { argumentFailure } from "../../client/contracts/written-call.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { withinAllowance } from "../../hopper/core/budget.ts";
+import type { NamedMember } from "../../hopper/json/member-names.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import { endpointOf } from "../../pools/endpoint.ts";
 import { threadMemory } from "../../pools/thread-memory.ts";
@@ -73,19 +75,24 @@ export async function queryInTurns(
 }
 
 /** `paths` are all that the call names. A path that is not published means the standard module. */
-type CallToEncode = { readonly call: ContractCall; readonly paths: readonly string[]; readonly published: FindModule };
+type CallToEncode = {
+  readonly call: ContractCall;
+  readonly paths: readonly string[];
+  readonly published: FindModule;
+  readonly members?: readonly NamedMember[];
+};
 
 /** Undefined if the check takes more than `checkStepsMax`, or if the signal aborts. */
 export async function encodeCallInTurns(
   checker: Checker,
-  { call, paths, published }: CallToEncode,
+  { call, paths, published, members = [] }: CallToEncode,
   signal: AbortSignal,
 ): Promise<Encoded> {
   const find: FindModule = (path) => published(path) ?? standardModule(path);
-  const encoded = encodeWithin({ steps: turnStepsMax, gas: turnGasMax }, call, find);
+  const encoded = encodeWithin({ steps: turnStepsMax, gas: turnGasMax }, call, find, members);
   if (encoded !== undefined && (encoded.ok || encoded.reason !== argumentFailure("OutOfGas"))) return encoded;
   const hashes = new Map(paths.map((path) => [path, published(path)?.hash]));
-  return runJob(checker, paths, signal, async (remote) => remote.encodeCall(call, hashes));
+  return runJob(checker, paths, signal, async (remote) => remote.encodeCall(call, hashes, members));
 }
 
 function runJob<T>(

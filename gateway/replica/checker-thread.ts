@@ -5,11 +5,13 @@
  * Out   encoded calls and compiled queries; undefined for a text that takes more than `checkStepsMax`
  * Owns  a checked copy of each module that a text has needed, and no rows
  */
+
 import { workerData } from "node:worker_threads";
 import { expose } from "comlink";
 import type { ContractCall } from "../../client/contracts/encode-call.ts";
 import { withinAllowance } from "../../hopper/core/budget.ts";
 import { rulesOf } from "../../hopper/ir/rules.ts";
+import type { NamedMember } from "../../hopper/json/member-names.ts";
 import { lowerModule } from "../../hopper/lower/lower-module.ts";
 import { endpointOf } from "../../pools/endpoint.ts";
 import { type CompiledQuery, compileQuery } from "../../state-machine/query.ts";
@@ -23,7 +25,11 @@ export type CheckerService = {
   readonly learn: (rules: number, sources: readonly PublishedSource[]) => void;
   readonly compileQuery: (hash: string, expression: string) => CompiledQuery | undefined;
   /** `hashes` has the version of each published path that the call names. */
-  readonly encodeCall: (call: ContractCall, hashes: ReadonlyMap<string, string | undefined>) => Encoded;
+  readonly encodeCall: (
+    call: ContractCall,
+    hashes: ReadonlyMap<string, string | undefined>,
+    members: readonly NamedMember[],
+  ) => Encoded;
 };
 
 let modules = startRecheck(rulesOf(1));
@@ -40,11 +46,11 @@ const service: CheckerService = {
     const queried = { module, source, ir: lowerModule(module, rules), rules, isStopped: stopped.has(hash), checked };
     return withinAllowance(checkStepsMax, () => compileQuery(queried, expression));
   },
-  encodeCall: (call, hashes) => {
+  encodeCall: (call, hashes, members) => {
     const found = new Map(
       [...hashes].map(([path, hash]) => [path, modules.checked.get(hash ?? "") ?? standardModule(path)]),
     );
-    return encodeWithin({ steps: checkStepsMax, gas: argumentGasMax }, call, (path) => found.get(path));
+    return encodeWithin({ steps: checkStepsMax, gas: argumentGasMax }, call, (path) => found.get(path), members);
   },
 };
 

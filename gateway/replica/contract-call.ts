@@ -1,5 +1,7 @@
 /** Makes the payloads of contracts' commands: calls in either notation, and commands that end users have signed. */
+
 import { type FindModule, moduleOfExpectation } from "../../client/contracts/encode-call.ts";
+import { namedMembersOf } from "../../sdk/named-members.ts";
 import type { Call } from "../../sdk/types.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { messageOf, readSignedFile, type SignedFile, signedCommandOf } from "../../state-machine/proposal.ts";
@@ -15,7 +17,7 @@ import type { Replica } from "./replica.ts";
 
 export type ContractBody = { readonly call: Call } | { readonly signed: SignedFile };
 
-type ContractSource = Freshness & Pick<Replica, "state"> & { readonly checker: Checker };
+type ContractSource = Freshness & Pick<Replica, "state" | "newest"> & { readonly checker: Checker };
 
 /** The list ends with the first failure. */
 export async function encodeContractBodies(
@@ -49,7 +51,8 @@ async function payloadOfCall(replica: ContractSource, call: Call, signal: AbortS
   if (paths.length > 1) await eachInSlices(paths, find);
   const hasAll = await waitForReplica(replica, () => paths.every((path) => find(path) !== undefined), lagMs, signal);
   if (!hasAll && !replica.progress().isReady) return notSent("behind", detailOfProgress(replica.progress()));
-  const encoded = await encodeCallInTurns(replica.checker, { call, paths, published }, signal);
+  const members = namedMembersOf(replica.newest().configuration);
+  const encoded = await encodeCallInTurns(replica.checker, { call, paths, published, members }, signal);
   if (encoded === undefined && signal.aborted) return stopping;
   if (encoded === undefined)
     return notSent("malformed", "this call takes too long to check; give its arguments as values, in `args`");

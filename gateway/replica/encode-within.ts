@@ -1,6 +1,8 @@
 /** Encodes a contract's call with a bound on the work. */
+
 import { type ContractCall, encodeCall, type FindModule } from "../../client/contracts/encode-call.ts";
 import { withinAllowance } from "../../hopper/core/budget.ts";
+import type { NamedMember } from "../../hopper/json/member-names.ts";
 import type { CallCommand } from "../../state-machine/typed-call.ts";
 import type { Checked } from "../../wire/types.ts";
 
@@ -12,7 +14,8 @@ export function encodeWithin(
   { steps, gas }: { readonly steps: number; readonly gas: number },
   call: ContractCall,
   find: FindModule,
+  members: readonly NamedMember[] = [],
 ): Encoded {
   const texts = 1 + (call.expect ?? []).filter((one) => typeof one === "string").length;
-  return withinAllowance(steps, () => encodeCall(call, find, Math.floor(gas / texts)));
+  return withinAllowance(steps, () => encodeCall(call, find, Math.floor(gas / texts), members));
 }

@@ -84,7 +84,7 @@ export function replicaRoutes(replica: StartedReplica, prover: Prover): readonly
     timeOf: replica.results.timeOf,
   });
   return [
-    ...logRoutes({ origin: genesis.origin?.index, replica, entries, contracts }),
+    ...logRoutes({ origin: genesis.origin?.index, replica, entries, contracts, newest: replica.newest }),
     ...receiptRoutes(replica),
     ...tableRoutes(replica),
     ...booksRoutes(replica),

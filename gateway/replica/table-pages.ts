@@ -1,4 +1,5 @@
 /** Reads the rows of a contract's table page by page, in the order of their keys' bytes. */
+
 import { hash } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
@@ -14,6 +15,7 @@ import {
   memberOf,
   type TableInterface,
 } from "../../hopper/json/interface.ts";
+import type { NamedMember } from "../../hopper/json/member-names.ts";
 import { readColumns, readValue } from "../../hopper/json/read-value.ts";
 import { bytesOfText, head } from "../../hopper/run/codec/canonical.ts";
 import { decode } from "../../hopper/run/codec/decode.ts";
@@ -32,6 +34,8 @@ export type FoundTable = {
   readonly module: ModuleInterface;
   readonly declared: TableInterface;
   readonly table: Table;
+  /** Those whom a key or a condition may name. */
+  readonly members: readonly NamedMember[];
 };
 
 export type PageRequest = {
@@ -74,7 +78,11 @@ type Scan = {
 };
 
 /** `name` is written as `std/money.purse`. */
-export function findTable({ machine, checked }: Contracts, name: string): Checked<FoundTable> {
+export function findTable(
+  { machine, checked }: Contracts,
+  name: string,
+  members: readonly NamedMember[] = [],
+): Checked<FoundTable> {
   const { path, name: own } = splitTable("", name);
   const { current = "", lineage } = machine.names.get(path) ?? {};
   const source = checked.get(current);
@@ -82,7 +90,8 @@ export function findTable({ machine, checked }: Contracts, name: string): Checke
     return refuse(`no module ${JSON.stringify(path)} is published; name a table as in std/money.purse`);
   const module = interfaceOfModule(source);
   const [declared, table] = [module.tables.find((one) => one.name === own), machine.tables.get(`${lineage}/${own}`)];
-  if (declared !== undefined && table !== undefined) return { ok: true, value: { machine, module, declared, table } };
+  if (declared !== undefined && table !== undefined)
+    return { ok: true, value: { machine, module, declared, table, members } };
   return refuse(
     `${path} has no table ${JSON.stringify(own)}; it has: ${module.tables.map((one) => one.name).join(", ")}`,
   );
@@ -93,13 +102,13 @@ function refuse(reason: string): Checked<never> {
 }
 
 /** The bytes with which all keys begin that have these first columns. */
-function prefixOf({ declared, module }: FoundTable, key: readonly unknown[]): Checked<string> {
+function prefixOf({ declared, module, members }: FoundTable, key: readonly unknown[]): Checked<string> {
   const columns = keyColumnsOf(declared);
   let prefix = declared.key.of === "tuple" ? head(4, columns.length) : "";
   for (const [i, value] of key.entries()) {
     const column = columns[i];
     if (column === undefined) return refuse(`key: its columns are ${columns.map(({ name }) => name).join(", ")}`);
-    const bytes = encodeJson(value, column.shape, module.shapes, `key[${i}]`);
+    const bytes = encodeJson(value, column.shape, module.shapes, `key[${i}]`, members);
     if (!bytes.ok) return bytes;
     prefix += bytes.value;
   }
@@ -120,7 +129,7 @@ export function namesOfRow(found: FoundTable, key: readonly unknown[]): Checked<
 }
 
 /** Besides columns, `where` knows the fields of each of several constructors, and `$` for a constructor's name. */
-function conditionOf({ declared, module }: FoundTable, name: string, wanted: unknown): Checked<Condition> {
+function conditionOf({ declared, module, members }: FoundTable, name: string, wanted: unknown): Checked<Condition> {
   const { shapes } = module;
   const tag: Column = { name: "$", shape: { of: "Text" }, read: ({ value }) => memberOf(value, "$") ?? value };
   const known = [
@@ -132,7 +141,7 @@ function conditionOf({ declared, module }: FoundTable, name: string, wanted: unk
     `where.${name}: unknown; the fields are ${[...new Set(known.map((one) => one.name))].join(", ")}`,
   );
   for (const { shape, read } of known.filter((one) => one.name === name)) {
-    const bytes = encodeJson(wanted, shape, shapes, `where.${name}`);
+    const bytes = encodeJson(wanted, shape, shapes, `where.${name}`, members);
     if (bytes.ok) {
       const value = jsonOfBytes(bytes.value, shape, module);
       return { ok: true, value: (row) => isDeepStrictEqual(read(row), value) };

@@ -67,7 +67,7 @@ const versions: ReadonlyMap<string, readonly string[]> = new Map(
 /** The versions of 0.4, where they differ or are new. */
 const sinceRules4: ReadonlyMap<string, string> = new Map([
   ["std/account", "640bf154bf36d1de8ff61f4e33bdcbf79f25923a92b41ea1c2d90cec57c84d5b"],
-  ["std/books", "ba01fabd2c2074733b56a245b3e16820e80ae669651364ad58bd8f4f77ad1fa1"],
+  ["std/books", "ab214169d049ffff85542ef02ff98e4f9c67bca0f3e9675f826c38970591de2e"],
   ["std/deal", "88aa76a4acfab203d9d2f0bbe23bf73dfb198bc2c11786ec816574a2709b54e0"],
 ]);
 

@@ -4,6 +4,7 @@
  *     const args = encodeArguments(money, "issue", { u: { issuer: "key:4173…", code: "USD" }, to, n: "100" });
  *     if (!args.ok) console.log(args.reason);      // args.u.code: expected a text
  */
+
 import { limits } from "../ir/cost-table.ts";
 import type { Shape } from "../ir/ir.ts";
 import { bytesOfHex, encodeInt, encodeText, head } from "../run/codec/canonical.ts";
@@ -11,13 +12,22 @@ import { canonical } from "../run/primitives/integer.ts";
 import { cutAfter } from "../run/print/show.ts";
 import { principal } from "../run/value.ts";
 import { type Field, fieldsOf, type ModuleInterface, type NamedShapes } from "./interface.ts";
+import { type NamedMember, principalNamed } from "./member-names.ts";
 import { fractionLettersMax, otherReadingOf, readFraction, readInteger, readTime } from "./scalars.ts";
 
 /** Bytes are strings of characters below 256. A reason begins with the place of the mistake. */
 export type Encoded<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly reason: string };
 
 /** `place` has the name of the whole value, and then the field or position at each level. `room` is in bytes. */
-type Walk = { readonly shapes: NamedShapes; readonly place: (string | number)[]; room: number };
+type Walk = {
+  readonly shapes: NamedShapes;
+  readonly members: Members;
+  readonly place: (string | number)[];
+  room: number;
+};
+
+/** Those whom a principal may name, as `"@north"`. */
+type Members = readonly NamedMember[];
 
 class Mismatch extends Error {}
 
@@ -28,21 +38,39 @@ const reasonLettersMax = 500;
 export const argumentsBytesMax: number = 64 * 1024;
 
 /** The bytes of each argument of a command, from an object with a member for each parameter. */
-export function encodeArguments(module: ModuleInterface, command: string, args: unknown): Encoded<readonly string[]> {
+export function encodeArguments(
+  module: ModuleInterface,
+  command: string,
+  args: unknown,
+  members: Members = [],
+): Encoded<readonly string[]> {
   const params = module.commands.find(({ name }) => name === command)?.params;
   if (params !== undefined)
-    return walking(module.shapes, "args", argumentsBytesMax, (walk) => writeFields(walk, args, params));
+    return walking({ shapes: module.shapes, members }, "args", argumentsBytesMax, (walk) =>
+      writeFields(walk, args, params),
+    );
   const reason = `command: ${module.path} has no command ${JSON.stringify(command)}; it has ${namesOf(module.commands)}`;
   return { ok: false, reason: cutAfter(reasonLettersMax, reason) };
 }
 
 /** The bytes of one value. `name` stands for it in a reason. */
-export function encodeJson(json: unknown, shape: Shape, shapes: NamedShapes, name: string): Encoded<string> {
-  return walking(shapes, name, Number.POSITIVE_INFINITY, (walk) => write(walk, json, shape));
+export function encodeJson(
+  json: unknown,
+  shape: Shape,
+  shapes: NamedShapes,
+  name: string,
+  members: Members = [],
+): Encoded<string> {
+  return walking({ shapes, members }, name, Number.POSITIVE_INFINITY, (walk) => write(walk, json, shape));
 }
 
-function walking<T>(shapes: NamedShapes, name: string, room: number, act: (walk: Walk) => T): Encoded<T> {
-  const walk: Walk = { shapes, place: [name], room };
+function walking<T>(
+  { shapes, members }: Pick<Walk, "shapes" | "members">,
+  name: string,
+  room: number,
+  act: (walk: Walk) => T,
+): Encoded<T> {
+  const walk: Walk = { shapes, members, place: [name], room };
   try {
     return { ok: true, value: act(walk) };
   } catch (error) {
@@ -208,10 +236,17 @@ const principalFields: Readonly<Record<"atLeast" | "role" | "module", readonly F
 };
 
 function writePrincipal(walk: Walk, json: unknown): string {
+  if (typeof json === "string" && json.startsWith("@")) {
+    const named = principalNamed(walk.members, json.slice(1));
+    if (!named.ok) throw new Mismatch(named.reason);
+    return writePrincipal(walk, named.value);
+  }
   const key = writeHex(json, /^key:([\da-fA-F]{64})$/);
   if (key !== undefined) return arrayOf([head(major.whole, principal.key), key]);
   const form = isObject(json) ? json.$ : undefined;
   if (form !== "atLeast" && form !== "role" && form !== "module")
-    expected('a principal: "key:" and 64 hex digits, or an object whose "$" is atLeast, role or module');
+    expected(
+      'a principal: "key:" and 64 hex digits, "@" and the name of a member, or an object whose "$" is atLeast, role or module',
+    );
   return arrayOf([head(major.whole, principal[form]), ...writeFields(walk, json, principalFields[form], "$")]);
 }

@@ -30,12 +30,13 @@ export function readFraction(json: unknown): readonly [bigint, bigint] | undefin
   return [numerator / divisor, denominator / divisor];
 }
 
+const dayForm = /^\d{4}-\d\d-\d\d$/;
 const timeForm =
   /^(\d{4})-(\d\d)-(\d\d)[T ]([01]\d|2[0-3]):([0-5]\d):([0-5]\d)(?:\.(\d+))?(?:Z|([+-])([01]\d|2[0-3]):([0-5]\d))$/i;
 
-/** Milliseconds since 1970, from RFC 3339 with a zone, or from a whole number that has no other reading. Parts of a millisecond are dropped. */
+/** Milliseconds since 1970, from RFC 3339 with a zone, from a day (its start in UTC), or from a whole number that has no other reading. Parts of a millisecond are dropped. */
 export function readTime(json: unknown): bigint | undefined {
-  const parts = typeof json === "string" ? timeForm.exec(json) : null;
+  const parts = typeof json === "string" ? timeForm.exec(dayForm.test(json) ? `${json}T00:00:00Z` : json) : null;
   if (parts === null) {
     const ms = readInteger(json);
     return ms === undefined || otherReadingOf(json) !== undefined ? undefined : ms;

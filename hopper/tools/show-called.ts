@@ -1,9 +1,9 @@
 /** Shows the result of a line, at the prompt and in `juno hopper run`. */
 
+import type { Style } from "../json/readable.ts";
 import type { Machine } from "../run/machine.ts";
-import { showUpTo } from "../run/print/show.ts";
 import type { Called } from "../run/test-run.ts";
-import { type KeyNames, showChanges, showEvents, withNames } from "./show-effects.ts";
+import { type KeyNames, showChanges, showEvents, showStyled, withNames } from "./show-effects.ts";
 
 const shownMax = 10_000;
 
@@ -13,13 +13,14 @@ export function showCalled(
   type: string,
   { linked, command, outcome }: Called,
   names: KeyNames,
+  style?: Style,
 ): string {
   const { value, failure, gasUsed, changes, events } = outcome;
   const lines: string[] = [];
   if (value !== undefined) {
-    const shown = withNames(showUpTo(shownMax, value, command.result, linked.ir.shapes).text, names);
+    const shown = withNames(showStyled(shownMax, value, command.result, linked.ir.shapes, style), names);
     lines.push(`${shown} : ${type}`);
   } else lines.push(`failed with ${failure?.name}${failure?.where === undefined ? "" : ` in ${failure.where}`}`);
-  lines.push(...showChanges(machine, changes, names), ...showEvents(events, names));
+  lines.push(...showChanges(machine, changes, names, style), ...showEvents(events, names, style));
   return [lines[0], ...lines.slice(1).map((line) => `  ${line}`), `  ${gasUsed} gas`].join("\n");
 }

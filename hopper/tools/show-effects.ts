@@ -1,4 +1,6 @@
 /** Shows the effects of a command to people: rows before and after, events, and keys by name. */
+import type { NamedShape, Shape } from "../ir/ir.ts";
+import { readableItems, readableText, type Style } from "../json/readable.ts";
 import type { Emitted } from "../run/execution.ts";
 import type { Machine } from "../run/machine.ts";
 import { keyOfName } from "../run/primitives/primitives.ts";
@@ -29,12 +31,31 @@ export function withNames(text: string, names: KeyNames): string {
   });
 }
 
+/** Without a style, it is the value as nodes print it. */
+export function showStyled(
+  most: number,
+  value: Value,
+  shape: Shape,
+  shapes: readonly NamedShape[],
+  style?: Style,
+): string {
+  const { text } = showUpTo(most, value, shape, shapes);
+  return style === undefined ? text : readableText(text, shape, shapes, style);
+}
+
 /** Lines with `-` for the rows before and `+` for the rows after. */
-export function showChanges(machine: Machine, changes: readonly Change[], names: KeyNames): readonly string[] {
+export function showChanges(
+  machine: Machine,
+  changes: readonly Change[],
+  names: KeyNames,
+  style?: Style,
+): readonly string[] {
   return changes.flatMap(({ table, key, before, after }) => {
-    const inside = showKeyUpTo(shownMax, key, table.shape.key, table.shapes).text;
+    const { text } = showKeyUpTo(shownMax, key, table.shape.key, table.shapes);
+    const columns = table.shape.key.of === "tuple" ? table.shape.key.items : [table.shape.key];
+    const inside = style === undefined ? text : readableItems(text, columns, table.shapes, style);
     const place = `${tableName(machine, table.id)}[${inside}]`;
-    const shown = (value: Value): string => showUpTo(shownMax, value, table.shape.value, table.shapes).text;
+    const shown = (value: Value): string => showStyled(shownMax, value, table.shape.value, table.shapes, style);
     const lines: string[] = [];
     if (before !== undefined) lines.push(`- ${place} = ${shown(before)}`);
     if (after !== undefined) lines.push(`+ ${place} = ${shown(after)}`);
@@ -50,13 +71,13 @@ function tableName(machine: Machine, id: string): string {
   return id;
 }
 
-export function showEvents(events: readonly Emitted[], names: KeyNames): readonly string[] {
+export function showEvents(events: readonly Emitted[], names: KeyNames, style?: Style): readonly string[] {
   return events.map(({ module: { ir }, event, fields }) => {
     const emitted = ir.events[event];
     if (emitted === undefined) throw new Error("assert: an event is one of its module");
     const parts = emitted.fields.map(({ name, shape }, i) => {
       const value = fields[i];
-      return `${name} = ${value === undefined ? "?" : showUpTo(shownMax, value, shape, ir.shapes).text}`;
+      return `${name} = ${value === undefined ? "?" : showStyled(shownMax, value, shape, ir.shapes, style)}`;
     });
     return withNames(`! ${ir.path}.${emitted.name}${parts.length === 0 ? "" : ` { ${parts.join(", ")} }`}`, names);
   });

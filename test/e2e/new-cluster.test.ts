@@ -96,7 +96,7 @@ test.serial("the admins name publishers, and turn the demo off and on, also from
   renameSync(at("admin1/key.pem"), at("elsewhere.pem"));
   t.regex(await juno(t, 4, "demo", "on", "--file", at("on.json")), /needs the signature of admin1/);
   const shown = await juno(t, 0, "contract", "sign", at("on.json"), "--key", at("elsewhere.pem"), "--yes");
-  t.regex(shown, /^role\(key\("consortium"\), "demo"\) has no policy/);
+  t.regex(shown, /^Turn the demo on for everyone\.\nrole\(key\("consortium"\), "demo"\) has no policy/);
   await juno(t, 0, "contract", "submit", at("on.json"));
   await juno(t, 0, "send", "CreateAccount A");
   await juno(t, 0, "audit", at("node0/data"));

@@ -99,7 +99,10 @@ test.serial("the mirror, CSV and juno verify show the entry's time", async (t) =
   using db = new DatabaseSync(at("mirror.sqlite"));
   t.is(db.prepare('SELECT _time FROM "a/clock.Read" WHERE _index = ?').get(index)?._time, time);
   const csv = await juno("entries", "--since", time ?? "", "--gateway", gateway.url, "-o", "csv");
-  t.regex(csv, new RegExp(`^index,time,client,command,ok,result\n(.*\n)*${index},${time},1,a/clock.read\\(\\),true,`));
+  t.regex(
+    csv,
+    new RegExp(`^index,time,client,command,ok,result,client_name\n(.*\n)*${index},${time},1,a/clock.read\\(\\),true,`),
+  );
   t.is(JSON.parse(await juno("entries", "--gateway", gateway.url, "-o", "json")).length, 605);
   writeFileSync(at("read.json"), await juno("receipt", `${index}`, "--gateway", gateway.url));
   t.regex(await juno("verify", at("read.json")), new RegExp(`^Valid: .*committed by ${time}.*a/clock.read`, "s"));

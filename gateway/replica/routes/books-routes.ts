@@ -1,7 +1,10 @@
 /** The books of `std/books`: their list, balances, statements, and postings by reference. */
+
 import { z } from "zod";
 import { booksModule } from "../../../sdk/books.ts";
+import { namedMembersOf } from "../../../sdk/named-members.ts";
 import type { Book, Statement } from "../../../sdk/types.ts";
+import { principalOfJson } from "../../../state-machine/typed-call.ts";
 import { balancesCsv, statementCsv } from "../../books-csv.ts";
 import { problem } from "../../http/problems.ts";
 import { type Answer, json, type Route, route, type Values } from "../../http/route.ts";
@@ -14,7 +17,8 @@ import {
   statementSchema,
 } from "../../http/schemas.ts";
 import { withList } from "../../http/with-list.ts";
-import { atLeastMs, linesPerPageMax } from "../../limits.ts";
+import { eachInSlices } from "../../in-slices.ts";
+import { atLeastMs, linesPerPageMax, statementTimeMs } from "../../limits.ts";
 import { openSnapshot, rangeOf } from "../books/books-file.ts";
 import { type BooksIndex, hasBooks, repairBooks } from "../books/books-index.ts";
 import { dayOfText, firstDayOf, monthOf } from "../books/days.ts";
@@ -49,7 +53,7 @@ const ofBook = {
   keeper: z
     .string()
     .optional()
-    .describe("If several keepers have a book of this name: key:HASH, or a principal as JSON."),
+    .describe("If several keepers have a book of this name: @NAME, key:HASH, or a principal as JSON."),
   atLeast: atLeastParameter(),
 };
 const formats = {
@@ -89,6 +93,12 @@ const statementQuery = {
     .regex(cursorForm, "expected the `next` of a page")
     .optional()
     .describe("The `next` of the page before."),
+  timed: z
+    .int()
+    .min(0)
+    .max(1)
+    .default(0)
+    .describe("1: waits briefly for the `time` of the newest postings, as CSV always does."),
   ...formats,
 };
 
@@ -171,14 +181,12 @@ function requireModule(parts: Parts, { name }: Wanted): void {
   throw new Refusal("not-found", `there is no book ${JSON.stringify(name)}: ${why}`);
 }
 
-function bookAt({ state }: Parts, at: number, { name, keeper }: Wanted): Promise<Book> {
-  let principal: unknown = keeper;
-  try {
-    if (keeper?.startsWith("{")) principal = JSON.parse(keeper);
-  } catch {
-    throw new Refusal("malformed", "keeper: expected key:HASH, or a principal as JSON");
-  }
-  return readBook({ state, at }, name, principal);
+function bookAt({ state, newest }: Parts, at: number, { name, keeper }: Wanted): Promise<Book> {
+  if (keeper === undefined || !/^[{@]/.test(keeper)) return readBook({ state, at }, name, keeper);
+  const text = keeper.startsWith("@") ? JSON.stringify(keeper) : keeper;
+  const principal = principalOfJson(namedMembersOf(newest().configuration), text);
+  if (!principal.ok) throw new Refusal("malformed", `keeper: ${principal.reason}`);
+  return readBook({ state, at }, name, principal.value);
 }
 
 /** Calls `read` with the state and the file as of one index, which is no earlier than the replica's at this moment. */
@@ -229,8 +237,15 @@ function periodOf({ month, from, to }: Values<typeof statementQuery>): Record<"f
 
 async function statementAnswer(parts: Parts, wanted: Wanted, query: Values<typeof statementQuery>): Promise<Answer> {
   const request = { ...query, ...periodOf(query) };
-  const pageAfter = (after: string | undefined, of = wanted): Promise<Statement> =>
-    withLines(parts, of, (source) => readStatement(source, { ...request, after }));
+  const waitMs = query.timed === 1 || query.format === "csv" ? statementTimeMs : 0;
+  const until = performance.now() + waitMs;
+  const pageAfter = async (after: string | undefined, of = wanted): Promise<Statement> => {
+    const page = await withLines(parts, of, (source) => readStatement(source, { ...request, after }));
+    const last = page.lines.reduce((most, { index }) => Math.max(most, index), 0);
+    const leftMs = until - performance.now();
+    if (leftMs > 0) await waitForReplica(parts, () => last <= parts.results.timedUpTo, leftMs, wanted.signal);
+    return withTimes(parts, page);
+  };
   const first = await pageAfter(query.after);
   const { lines, ...head } = first;
   if (query.format === "json") return withList(json(head), "lines", lines, JSON.stringify);
@@ -247,6 +262,16 @@ async function statementAnswer(parts: Parts, wanted: Wanted, query: Values<typeo
     }
   }
   return csvAnswer([first.book.name, query.account, first.from, first.to], first.index, pieces());
+}
+
+/** A line has no time while too few validators have reported, or after the gateway has pruned its entry. */
+async function withTimes({ results }: Parts, page: Statement): Promise<Statement> {
+  const lines: Statement["lines"][number][] = [];
+  await eachInSlices(page.lines, (line) => {
+    const ms = line.index < results.first ? undefined : results.timeOf(line.index);
+    lines.push(ms === undefined ? line : { ...line, time: new Date(ms).toISOString() });
+  });
+  return { ...page, lines };
 }
 
 /** The file's name has only harmless characters, since users choose the names of books and accounts. */

@@ -3,7 +3,9 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { z } from "zod";
 import type { Proof } from "../../../sdk/check-proof.ts";
+import { namedMembersOf } from "../../../sdk/named-members.ts";
 import type { Contracts } from "../../../state-machine/contracts.ts";
+import type { InForce } from "../../../wire/configuration.ts";
 import type { LogIndex } from "../../../wire/types.ts";
 import { chunkFrom, eventStream, gone, jsonLines, serverSent } from "../../http/event-stream.ts";
 import { problem } from "../../http/problems.ts";
@@ -25,6 +27,8 @@ type Parts = {
   readonly replica: Freshness;
   readonly entries: EntryWriter;
   readonly contracts: Contracts;
+  /** For the names of members in a key. */
+  readonly newest?: () => InForce;
 };
 
 const timeParameter = z
@@ -162,7 +166,7 @@ async function beyondTheEnd(
 }
 
 /** Or why it cannot be applied. */
-function filterOf({ replica, contracts }: Parts, { query, warnings }: Call<Selection>): Filter | Answer {
+function filterOf({ replica, contracts, newest }: Parts, { query, warnings }: Call<Selection>): Filter | Answer {
   const { client, account, module, event, table, key, text, typed, reports } = query;
   const since = query.since === undefined ? undefined : readTime(query.since, "first");
   const until = query.until === undefined ? undefined : readTime(query.until, "last");
@@ -188,7 +192,7 @@ function filterOf({ replica, contracts }: Parts, { query, warnings }: Call<Selec
   const needsModules = filter.isTyped || (module ?? event ?? table) !== undefined;
   if (needsModules && replica.progress().applied < replica.results.last) return behind(replica.progress());
   if (table === undefined) return key === undefined ? filter : problem("malformed", "key: it needs `table`");
-  const found = findTable(contracts, table);
+  const found = findTable(contracts, table, newest && namedMembersOf(newest().configuration));
   if (!found.ok) return replica.progress().isReady ? problem("not-found", found.reason) : behind(replica.progress());
   const row = key === undefined ? undefined : namesOfRow(found.value, key);
   return row?.ok === false ? problem("malformed", row.reason) : { ...filter, row: row?.value };

@@ -5,8 +5,10 @@ import { interfaceOfModule } from "../../../client/contracts/written-call.ts";
 import { type Prover, queryWithReceipt } from "../../../client/receipts/with-receipt.ts";
 import { showOutcome } from "../../../client/shown-outcome.ts";
 import { showType } from "../../../hopper/core/type.ts";
+import { resolveNames, warningsOfNames } from "../../../hopper/json/member-names.ts";
 import { type Machine, moduleNamed } from "../../../hopper/run/machine.ts";
 import type { List, Rat, Value } from "../../../hopper/run/value.ts";
+import { namedMembersOf } from "../../../sdk/named-members.ts";
 import { demoPath } from "../../../state-machine/demo/front.ts";
 import type { Outcome } from "../../../state-machine/outcome.ts";
 import { typedAnswer } from "../../../state-machine/typed-outcome.ts";
@@ -221,9 +223,14 @@ function describe({ state }: Replica, path: string, hash: string): Described | u
 async function queryAnswer(
   replica: Source,
   prover: Prover,
-  { body, query, signal }: Call<{ receipt: number }, z.output<typeof questionSchema>>,
+  { body, query, signal, warnings }: Call<{ receipt: number }, z.output<typeof questionSchema>>,
 ): Promise<Answer> {
-  const { module, expression, atLeast } = body;
+  const { module, atLeast } = body;
+  const members = namedMembersOf(replica.newest().configuration);
+  const named = resolveNames(members, body.expression);
+  if (!named.ok) return problem("malformed", `expression: ${named.reason}`);
+  const expression = named.value;
+  warnings.push(...warningsOfNames(members, expression));
   const text = new TextEncoder().encode(`${module}\n${expression}`);
   if (text.length > questionBytesMax) return problem("malformed", `a query has at most ${questionBytesMax} bytes`);
   const fromReplica = (more: object = {}): Promise<Answer> =>

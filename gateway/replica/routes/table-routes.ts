@@ -1,5 +1,7 @@
 /** Lists the rows of contracts' tables, from the gateway's replica. */
+
 import { z } from "zod";
+import { namedMembersOf } from "../../../sdk/named-members.ts";
 import { problem } from "../../http/problems.ts";
 import { type Answer, json, type Route, route } from "../../http/route.ts";
 import { anyObject, jsonValueSchema, problemAnswer } from "../../http/schemas.ts";
@@ -55,11 +57,11 @@ export function tableRoutes(replica: Replica & Freshness): readonly Route[] {
 }
 
 async function pageAnswer(
-  { state: { machine, appliedIndex, past } }: Replica,
+  { state: { machine, appliedIndex, past }, newest }: Replica,
   table: string,
   query: PageRequest & { readonly at?: string | undefined },
 ): Promise<Answer> {
-  const found = findTable(machine.contracts, table);
+  const found = findTable(machine.contracts, table, namedMembersOf(newest().configuration));
   if (!found.ok) return problem("not-found", found.reason);
   const moment =
     query.at === undefined ? undefined : { past, at: query.at === "now" ? appliedIndex() : Number(query.at) };

@@ -54,10 +54,16 @@ export function bookkeepingActivities(user: User): Record<string, Activity> {
         const first = today() + 2 - random.pick([0, 5, 50, 100]);
         const [account, atLeast] = [random.pick(accounts), user.known];
         const period = { from: dayOf(first), to: dayOf(first + random.between(0, 100)) };
-        const { index, opening, lines, closing } = await balanced.books.statement("trade", account, {
+        const {
+          index,
+          opening,
+          lines: timed,
+          closing,
+        } = await balanced.books.statement("trade", account, {
           ...period,
           atLeast,
         });
+        const lines = timed.map(({ time: _, ...line }) => line);
         record({ kind: "statement", via: "balancer", account, ...period, index, atLeast, opening, lines, closing });
         return true;
       },

@@ -207,7 +207,7 @@ test("the prompt reads lines from a pipe, and shows each with its result", async
       "hopper> :at 1970-01-01T00:01Z",
       "at 1970-01-01T00:01Z",
       "hopper> now",
-      "60000 : Time",
+      "1970-01-01T00:01Z : Time",
       "hopper> -- a remark",
       "hopper> :load /other.hop",
       "loaded /other.hop, with empty tables",

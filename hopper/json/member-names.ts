@@ -1,0 +1,138 @@
+/**
+ * Translates between principals and the names of a cluster's members. Names exist only in tools: commands and outcomes have keys.
+ *
+ *     principalNamed(members, "north-gateway");            // { ok: true, value: "key:4173…" }
+ *     resolveNames(members, "main(@north-gateway)");       // { ok: true, value: 'main(key("4173…"))' }
+ *     nameOfPrincipal(members, "key:4173…");               // { name: "north-gateway", isFormer: false }
+ *
+ * The clients `north-client` and `north-gateway`, which `juno found` makes, form the organisation `north`. Either signs for it.
+ */
+import type { Encoded } from "./encode-json.ts";
+import { type JsonValue, memberOf } from "./interface.ts";
+import { principalNotation } from "./readable.ts";
+
+/** As `/v1/members` lists it. Keys are written `key:HASH`. */
+export type NamedMember = {
+  readonly role: string;
+  readonly name: string;
+  readonly principal: string;
+  readonly former: readonly string[];
+};
+
+/** `isFormer`: it has a key that the member has replaced, and that may have been stolen. */
+export type Naming = { readonly name: string; readonly isFormer: boolean };
+
+const listedMax = 20;
+const partOfOrganisation = /^(.+)-(?:client|gateway)$/;
+
+/** Both clients of an organisation; none if there is no such organisation. A client or an admin keeps its own name. */
+function clientsOf(members: readonly NamedMember[], organisation: string): readonly NamedMember[] {
+  if (members.some(({ role, name }) => name === organisation && (role === "client" || role === "admin"))) return [];
+  const both = [`${organisation}-client`, `${organisation}-gateway`];
+  const clients = members.filter(({ role, name }) => role === "client" && both.includes(name));
+  return clients.length === 2 ? clients : [];
+}
+
+/** The name of the organisation for which this member signs. */
+export function organisationOf(members: readonly NamedMember[], member: string): string | undefined {
+  const organisation = partOfOrganisation.exec(member)?.[1];
+  return organisation !== undefined && clientsOf(members, organisation).length > 0 ? organisation : undefined;
+}
+
+/** The principal for which any one of these keys signs. It does not depend on their order. */
+export function anyOf(keys: readonly string[]): JsonValue {
+  const distinct = [...new Set(keys)].sort();
+  return distinct.length === 1 ? distinct.join() : { $: "atLeast", 0: "1", 1: distinct };
+}
+
+/** The present keys that sign for a member or an organisation. An organisation takes the name of its validator. */
+export function keysNamed(members: readonly NamedMember[], name: string): Encoded<readonly string[]> {
+  const clients = clientsOf(members, name);
+  const found = clients.length > 0 ? clients : members.filter((one) => one.name === name);
+  if (clients.length > 0 || found.length === 1) return { ok: true, value: found.map((one) => one.principal) };
+  const shown = JSON.stringify(name.slice(0, 100));
+  if (found.length > 1) return { ok: false, reason: `several members are called ${shown}; give the key` };
+  if (members.length === 0) return { ok: false, reason: `the members are not known here; give the key of ${shown}` };
+  const listed = members.slice(0, listedMax).map((one) => one.name);
+  const more = members.length > listedMax ? ", …" : "";
+  return { ok: false, reason: `${shown} is no member; the members are ${listed.join(", ")}${more}` };
+}
+
+export function principalNamed(members: readonly NamedMember[], name: string): Encoded<JsonValue> {
+  const keys = keysNamed(members, name);
+  return keys.ok ? { ok: true, value: anyOf(keys.value) } : keys;
+}
+
+/** Undefined unless it is a member's key, or an organisation's principal. */
+export function nameOfPrincipal(members: readonly NamedMember[], principal: JsonValue): Naming | undefined {
+  if (typeof principal === "string") {
+    const member = members.find((one) => one.principal === principal || one.former.includes(principal));
+    if (member === undefined || clientsOf(members, member.name).length > 0) return undefined;
+    return { name: member.name, isFormer: member.principal !== principal };
+  }
+  const keys = keysOfAnyOne(principal);
+  const [one, other] = keys?.length === 2 ? keys.map((key) => nameOfPrincipal(members, key)) : [];
+  if (one === undefined || other === undefined || one.name === other.name) return undefined;
+  const name = organisationOf(members, one.name);
+  if (name === undefined || name !== organisationOf(members, other.name)) return undefined;
+  return { name, isFormer: one.isFormer || other.isFormer };
+}
+
+/** The reverse of `anyOf`, for two keys or more. The same keys in another order are another principal. */
+export function keysOfAnyOne(principal: JsonValue): readonly string[] | undefined {
+  const keys = memberOf(principal, "1");
+  if (memberOf(principal, "$") !== "atLeast" || memberOf(principal, "0") !== "1" || !Array.isArray(keys))
+    return undefined;
+  const isSorted = keys.every((key, i) => typeof key === "string" && (i === 0 || keys[i - 1] < key));
+  return isSorted && keys.length > 1 ? keys : undefined;
+}
+
+/** For the `nameOf` of a style: `@north`, or `@north (former key)`. */
+export function namesFor(members: readonly NamedMember[]): (principal: JsonValue) => string | undefined {
+  return (principal) => {
+    const naming = nameOfPrincipal(members, principal);
+    return naming && `@${naming.name}${naming.isFormer ? " (former key)" : ""}`;
+  };
+}
+
+/** Matches texts and comments first, so that nothing inside them counts. An unclosed text runs to the end, which keeps a search linear. */
+const skipped = /"(?:[^"\\]|\\.)*"?|--[^\n]*/.source;
+const nameTokens = new RegExp(`${skipped}|@([A-Za-z\\d][\\w.-]*)`, "gs");
+const keyTokens = new RegExp(`\\bkey\\(\\s*"([^"\\\\\\n]*)"\\s*\\)|${skipped}`, "gs");
+const dayTokens = new RegExp(`${skipped}|(?<![\\w.-])(\\d{4}-\\d\\d-\\d\\d)(?![\\w.-])`, "gs");
+
+/** Each `@name` in a text in Hopper's notation. */
+export function namesUsedIn(text: string): readonly string[] {
+  return text.includes("@") ? [...text.matchAll(nameTokens)].flatMap(([, name]) => name ?? []) : [];
+}
+
+/** Replaces each `@name` in Hopper's notation by its principal. */
+export function resolveNames(members: readonly NamedMember[], text: string): Encoded<string> {
+  const written = new Map<string | undefined, string>();
+  for (const name of new Set(namesUsedIn(text))) {
+    const principal = principalNamed(members, name);
+    if (!principal.ok) return principal;
+    written.set(name, principalNotation(principal.value));
+  }
+  if (written.size === 0) return { ok: true, value: text };
+  return { ok: true, value: text.replaceAll(nameTokens, (token, name?: string) => written.get(name) ?? token) };
+}
+
+/** Turns each day into a time. Hopper itself reads `2016-03-01` as a subtraction. */
+export function withDaysAsTimes(text: string): string {
+  return text.replaceAll(dayTokens, (token, day?: string) => (day === undefined ? token : `${day}T00:00Z`));
+}
+
+/** Shows members' keys by name in a printed text whose shape is unknown. */
+export function withMemberNames(members: readonly NamedMember[], text: string): string {
+  const nameOf = namesFor(members);
+  return text.replaceAll(keyTokens, (token, hash?: string) => (hash && nameOf(`key:${hash}`)) || token);
+}
+
+/** A warning for each `key("north")` that names a member: that is the hash of the name, and not the member's key. */
+export function warningsOfNames(members: readonly NamedMember[], text: string): readonly string[] {
+  const written = new Set([...text.matchAll(keyTokens)].map(([, name]) => name));
+  return members
+    .filter(({ name }) => name !== "consortium" && written.has(name))
+    .map(({ name }) => `key("${name}") is not the key of the member ${name}; write @${name}`);
+}

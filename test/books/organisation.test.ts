@@ -1,0 +1,102 @@
+/** A founder's command line and gateway keep one book, and people can read what they did. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import test from "ava";
+import { connect } from "../../client/index.ts";
+import { startGateway } from "../../gateway/start-gateway.ts";
+import { openLedger } from "../../sdk/index.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
+import { accepted } from "../cluster/reason-of.ts";
+import { oneThread } from "../e2e/cluster-processes.ts";
+
+const dir = mkdtempSync(join(tmpdir(), "juno-"));
+const at = (name: string) => join(dir, name);
+
+async function juno(...args: string[]) {
+  const ran = await runJunoHere([...args, "--dir", dir]);
+  if (ran.code !== 0) throw new Error(`${args.join(" ")}: ${ran.code} ${ran.stderr}`);
+  return ran;
+}
+
+await juno("found", "card", "--name", "north", "--host", "127.0.0.1", "--base-port", "0", "--out", at("north.card"));
+await juno("found", "join", at("north.card"), "--name", "trade");
+const program = new URL("../../cli/juno.ts", import.meta.url).pathname;
+const env = { ...process.env, ...oneThread };
+const node = spawn(process.execPath, [program, "start", "--config", at("north/config.toml")], { env, stdio: "ignore" });
+const ended = once(node, "exit");
+const files = { client: at("north-gateway/config.toml"), data: at("gateway") };
+const settings = { listen: "http://127.0.0.1:0", unsigned: true, flood: false, hosts: [], origins: [], ...files };
+const gateway = accepted(await startGateway({ gateway: settings, node: [] }, { env: {}, onNote: () => {} }));
+const viaGateway = async (...args: string[]) => (await juno(...args, "--gateway", gateway.url)).stdout;
+const books = (...args: string[]) => viaGateway("books", ...args, "--timeout", "120");
+const ledger = openLedger(gateway.url);
+const book = { keeper: "@north", name: "trade" };
+
+test.after.always(async () => {
+  await gateway.stop();
+  node.kill("SIGKILL");
+  await ended;
+  rmSync(dir, { recursive: true });
+});
+
+test.serial("the command line reverses what the gateway has posted, and an auditor can read the receipt", async (t) => {
+  t.timeout(120_000);
+  t.regex(await books("open", "trade", "--currency", "USD"), /kept by north \(/);
+  const legs = [
+    { account: "Bank", amount: "1250" },
+    { account: "Sales", amount: "-1250" },
+  ];
+  const args = { book, ref: "1", day: "2016-03-01", memo: "@north", legs };
+  await ledger.send({ module: "std/books", command: "post", args });
+  t.regex(
+    await viaGateway(
+      "contract",
+      "rows",
+      "std/books.accounts",
+      "--key",
+      JSON.stringify([book]),
+      "--readable",
+      "-o",
+      "csv",
+    ),
+    /^book.keeper,book.name,name,number,owner,floor,balance,lines,latest\n.*\nnorth,trade,Sales,1,north,,-12.50,1,2016-03-01\n$/,
+  );
+  t.regex(await books("reverse", "trade", "1", "--day", "2016-03-02"), /^Reversed/);
+  writeFileSync(at("receipt.json"), await books("receipt", "trade", "1"));
+  const { stdout } = await juno("verify", at("receipt.json"));
+  for (const part of [
+    '"keeper":"@north","name":"trade"},"ref":"1","day":"2016-03-01"',
+    "(@north-gateway)\namounts  in USD\n",
+    'Posted { book = Book { keeper = @north, name = "trade" }, ref = "1", day = 2016-03-01, memo = "@north"',
+    'Line { account = "Sales", amount = -12.50 }',
+    "balance = 12.50, lines = 1, latest = Just(2016-03-01)",
+  ])
+    t.true(stdout.includes(part), `${part}\n${stdout}`);
+  t.like(JSON.parse((await juno("verify", at("receipt.json"), "-o", "json")).stdout), [
+    { call: { args: { day: "1456790400000", legs } } },
+  ]);
+  t.regex(await viaGateway("entries", "-o", "csv"), /post\(Book \{ keeper = @north, .* 2016-03-01, .*amount = 12.50/);
+  t.like(await ledger.books.balances("trade", { keeper: "@north" }), { balances: [{ balance: "0.00" }] });
+});
+
+test.serial("every way to ask accepts names, refuses unknown ones, and warns of a name as a key", async (t) => {
+  await using client = await connect(at("north-client/config.toml"));
+  const asked = (who: string) => `get books["trade", ${who}].code or "none"`;
+  for (const one of [client, ledger]) {
+    t.like(await one.query("std/books", asked("@north")), { value: "USD" });
+    t.regex((await one.query("std/books", asked('key("north")'))).warnings?.join() ?? "", /write @north$/);
+    await t.throwsAsync(one.query("std/books", asked("@south")), { message: /"south" is no member/ });
+  }
+  t.regex((await juno("contract", "query", "std/books", asked("@north"))).stdout, /^"USD"/);
+  t.regex((await juno("contract", "query", "std/books", asked('key("north")'))).stderr, /^warning: .*write @north/);
+  await juno("contract", "call", "std/books", 'close(Book(@north, "trade"), 2016-03-31)');
+  t.true((await client.call("std/books", "close", { args: { book, day: "2016-04-30" } })).ok);
+  t.regex((await juno("contract", "policy", 'role(@north, "teller")', "@north-admin")).stdout, /^Policy set/);
+  const stranger = { book: { ...book, keeper: "@south" }, day: "2016-05-31" };
+  await t.throwsAsync(ledger.send({ module: "std/books", command: "close", args: stranger }), {
+    message: /args.book.keeper: "south" is no member/,
+  });
+});
