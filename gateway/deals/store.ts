@@ -1,9 +1,9 @@
 /**
  * deals.sqlite: a party's deals, their steps and their items. It is not encrypted.
  *
- * Rule  after `erase` and a `purge` that returns true, no byte of the erased items is in the file or its write-ahead log
+ * Rule  after `erase` and a `purge` that returns true, no label, salt or content of the erased items is in the file or its write-ahead log
  */
-import { closeSync, existsSync, fsyncSync, openSync, rmSync } from "node:fs";
+import { closeSync, fsyncSync, openSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { decodeDocument, type Item, type Label, type Opened, positions } from "../../deals/items.ts";
 import { stepLifeMs } from "../../deals/limits.ts";
@@ -38,8 +38,9 @@ export type StoredDocument = { readonly seal: string; readonly bytes: number; re
 const format = 1;
 
 /**
- * `secure_delete` wipes deleted rows, but not the copies that SQLite leaves in a page when it moves rows to another one. So each private
- * value follows a page of padding. That puts it into overflow pages, which never move.
+ * When SQLite rebalances a table, it now and then leaves a copy of a row in the unused part of a page, which `secure_delete` does not
+ * wipe later. Labels, salts, contents and snapshots therefore follow a page of padding. That puts them into overflow pages, which
+ * rebalancing does not copy. The rows of `step` have no padding: they hold public data, and the hashes of idempotency keys.
  */
 const pageBytes = 1024;
 const padding = `zeroblob(${pageBytes})`;
@@ -78,7 +79,8 @@ export function dealsFileIn(folder: string): string {
 
 /** `cluster` is its id in hex. Throws SQLite's errors, or one line that says what to correct. */
 export function openStore(file: string, party: string, cluster: string, mode: "write" | "build" = "write"): Store {
-  if (!existsSync(file)) {
+  // A crash during the first start can leave an empty file.
+  if (!statSync(file, { throwIfNoEntry: false })?.size) {
     closeSync(openSync(file, "a", 0o600));
     // The size of pages is fixed before the write-ahead log begins.
     using empty = openDatabase(file, "lock");

@@ -1,18 +1,35 @@
 /** The formats of deals, their limits one below and above, the private machine, and the store. */
 import { hash } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import test from "ava";
 import { decodeDocument, encodeDocument, rootOf, sealAll, sealOf } from "../../deals/items.ts";
 import * as limits from "../../deals/limits.ts";
-import { applyCall, openMachine, tryCall } from "../../deals/private-machine.ts";
+import {
+  applyCall,
+  type DealContract,
+  decodeContract,
+  encodeContract,
+  openMachine,
+  tryCall,
+} from "../../deals/private-machine.ts";
 import type { Deal, Event, Proposal, Surroundings, View } from "../../deals/protocol.ts";
 import { dealModuleHash, headOf, noPayments } from "../../deals/public-step.ts";
 import { createParty, step } from "../../deals/step.ts";
 import { headerBytesMax, snapshotSteps } from "../../gateway/deals/limits.ts";
 import { machineAt } from "../../gateway/deals/machines.ts";
 import { decodeMessage, encodeMessage, questionSchemas } from "../../gateway/deals/messages.ts";
-import { erase, openStore, purge, type Store, snapshotOf, stepsFrom, write } from "../../gateway/deals/store.ts";
+import {
+  addDocument,
+  erase,
+  openStore,
+  purge,
+  type Store,
+  saveSnapshot,
+  snapshotOf,
+  stepsFrom,
+  write,
+} from "../../gateway/deals/store.ts";
 import { standardModule } from "../../gateway/replica/published-sources.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { exportContracts } from "../../state-machine/contracts.ts";
@@ -135,6 +152,35 @@ test("a deal has at most 1 MiB of rows, and a call whose outcome would be shorte
     reasonOf(tryCall(machine, callOf("write", { at: 20, text: "x".repeat(room + 1) }))),
     /at most 1048576 bytes of rows/,
   );
+});
+
+test("a contract has at most 256 KiB and 32 modules, and a call at most a million gas", (t) => {
+  const contract = decodeContract(shelf.item) as DealContract;
+  const [module] = contract.modules as [DealContract["modules"][number]];
+  const opens = (modules: DealContract["modules"]) => openMachine(sha256, encodeContract({ ...contract, modules }));
+  const filler = (i: number, comment = "") => ({
+    path: `m${i}`,
+    source: `module m${i}\n--${comment}\ntable t : Nat => Nat\n`,
+  });
+  const withModules = (count: number) => opens([...Array.from({ length: count - 1 }, (_, i) => filler(i)), module]);
+  // One module has to fit into a payload.
+  const withBytes = (count: number) => {
+    const long = [0, 1, 2, 3].map((i) => filler(i, "x".repeat(60_000)));
+    const room = count - encodeContract({ ...contract, modules: [...long, filler(4), module] }).length;
+    return opens([...long, filler(4, "x".repeat(room)), module]);
+  };
+  accepted(withModules(limits.modulesMax));
+  const machine = accepted(withBytes(limits.contractBytesMax));
+  for (const beyond of [withModules(limits.modulesMax + 1), withBytes(limits.contractBytesMax + 1)])
+    t.regex(reasonOf(beyond), /at most 32 modules of 262144 bytes/);
+
+  const fill = (count: number, gas: number) =>
+    tryCall(machine, { payload: shelf.call("fill", { from: 0, count, text: "" }, gas), by: ann, time: 1 });
+  const before = exportContracts(machine.contracts);
+  t.true(fill(1, limits.callGasMax).ok);
+  t.regex(reasonOf(fill(1, limits.callGasMax + 1)), /at most 1000000 gas/);
+  t.regex(reasonOf(fill(100, 100)), /OutOfGas/);
+  t.deepEqual(exportContracts(machine.contracts), before);
 });
 
 test("a contract pays only from its caller's accounts, in the one form of Pay, and at most 16 times", (t) => {
@@ -331,6 +377,56 @@ test("no byte of an erased or dropped document stays in the files, wherever SQLi
     t.deepEqual([found(), store.usage(ann).bytes], [[], 0]);
   });
   fc.assert(property, seededRuns(8));
+});
+
+test("documents that are fetched in any order lie only in overflow pages, and leave no copy when they are erased", (t) => {
+  using party = openParty("ann");
+  // As after a crash during the first start.
+  const file = `${party.file}.empty`;
+  writeFileSync(file, "");
+  const store = openStore(file, ann, "09", "build");
+  using db = store.db;
+  // With this seed and no padding, SQLite leaves a copy of one document.
+  const seed = 23;
+  const drawn = (i: number, purpose: string) => hash("sha256", `${seed} ${purpose} ${i}`);
+  const documents = Array.from({ length: 256 }, (_, i) => ({
+    seal: drawn(i, "seal"),
+    content: note(`secret ${i};${".".repeat(Number.parseInt(drawn(i, "size").slice(0, 2), 16))}`),
+  }));
+  const items = ["key", "contract", "outcome", ...documents.map(({ seal }) => seal)].map((seal) => ({
+    seal,
+    opened: undefined,
+  }));
+  const shown = {
+    deal: "deal",
+    number: 0,
+    head: "deal",
+    before: undefined,
+    by: ann,
+    time: 1,
+    root: "",
+    payments: noPayments,
+  };
+  write(store, {
+    kind: "hold",
+    parties: [ann],
+    steps: [{ ...shown, state: "fetched", key: undefined, command: undefined, items }],
+  });
+  const shuffled = documents.toSorted((a, b) => a.seal.localeCompare(b.seal));
+  for (const { seal, content } of shuffled) addDocument(store, "deal", seal, { salt, content });
+  saveSnapshot(store, "deal", "deal", bytes("secret 0;"));
+  const secretsIn = (part: Buffer) => part.toString("latin1").match(/secret \d+;/g) ?? [];
+  t.true(purge(store));
+  const whole = readFileSync(file);
+  const treePages = db.prepare("SELECT pgoffset, pgsize FROM dbstat WHERE pagetype != 'overflow'").all();
+  const inTrees = treePages.flatMap(({ pgoffset, pgsize }) =>
+    secretsIn(whole.subarray(Number(pgoffset), Number(pgoffset) + Number(pgsize))),
+  );
+  t.true(secretsIn(whole).length > documents.length / 2);
+  for (const { seal } of shuffled) erase(store, { id: "deal", parties: [ann] }, seal, false);
+  t.true(purge(store));
+  t.deepEqual(secretsIn(readFileSync(file)), ["secret 0;"], "only the snapshot is left");
+  t.deepEqual(inTrees, []);
 });
 
 test("a machine starts from its snapshot, and a recovery of the cluster undoes the steps that its log lacks", (t) => {

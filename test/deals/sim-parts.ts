@@ -41,7 +41,7 @@ export function principalNamed(name: string): string {
 
 export type TestContract = {
   readonly item: Uint8Array;
-  readonly call: (command: string, args: Record<string, unknown>) => Uint8Array;
+  readonly call: (command: string, args: Record<string, unknown>, gas?: number) => Uint8Array;
 };
 
 export function contractOf(source: string): TestContract {
@@ -49,8 +49,8 @@ export function contractOf(source: string): TestContract {
   const { path, hash } = module;
   return {
     item: encodeContract({ rules: 4, path, hash, modules: [{ path, source }] }),
-    call: (command, args) =>
-      encodeContractCommand(accepted(encodeCall({ module: path, command, args, gas: 1_000_000 }, () => module))),
+    call: (command, args, gas = 1_000_000) =>
+      encodeContractCommand(accepted(encodeCall({ module: path, command, args, gas }, () => module))),
   };
 }
 
