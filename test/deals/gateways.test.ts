@@ -6,6 +6,7 @@ import { join } from "node:path";
 import test from "ava";
 import { checkSource } from "../../client/contracts/known-modules.ts";
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
+import { findCluster } from "../../config/files/cluster-layout.ts";
 import { stepBytesMax } from "../../deals/limits.ts";
 import { addressOf, openDealFolder, pemOf } from "../../gateway/deals/cards.ts";
 import { messageBytesMax } from "../../gateway/deals/limits.ts";
@@ -13,9 +14,9 @@ import { askPartner, closeDialer } from "../../gateway/deals/partner-dialer.ts";
 import { checkDisclosure, type Deal, type DealStep, type GatewayError, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { eventually } from "../e2e/cluster-processes.ts";
+import { clusterOf, eventually, oneThread } from "../e2e/cluster-processes.ts";
 import { cases } from "../search-size.ts";
-import { filesWith, foundParties, hasText, type Organisation } from "./three-parties.ts";
+import { filesWith, foundParties, hasText, type Organisation, organisation } from "./three-parties.ts";
 
 /** It stands in every private field. */
 const mark = "Qzxmarkedtext";
@@ -355,6 +356,7 @@ test.serial("deals go on while nodes prune, and while a party rotates its key an
   await sell("east knows the new one");
   await north.must("deal", "card", "--retire", "--out", north.cardFile);
   t.regex((await west.juno("deal", "open", "--with", "north")).stderr, /certificate that is on none of its cards/);
+  await west.stop("SIGKILL");
 
   // A change needs two admins.
   cpSync(join(west.dir, "west-admin"), join(east.dir, "west-admin"), { recursive: true });
@@ -468,3 +470,64 @@ test.serial("after the erasure of a whole deal, the party's data lack all of it,
   t.is(await failureOf(seller.attach([{ name: "a", content: "" }])), "422 refused never");
   t.true(checkDisclosure(genesis, await seller.disclose({ all: true })).ok);
 });
+
+test.serial(
+  "after juno recover, both parties undo the steps that the new log lacks, and the deal goes on",
+  async (t) => {
+    id = await north.must("deal", "open", contractFile, "--with", "east", "--attach", terms);
+    [seller, buyer] = [await north.ledger().deals.get(id, supply), await east.ledger().deals.get(id, supply)];
+    await seller.call.offer?.({ name: "tea", order: order(7) });
+    const [kept, paid] = [await historyOf(buyer), Number(await balanceOf(north))];
+    const backup = join(root, "node.sqlite");
+    await cluster.agreement();
+    await north.must("backup", "north", backup);
+    const buy = () =>
+      buyer.call.buy?.({ name: "tea", buyer: principalOf(east), count: 1 }, { expect: limit(-7), key: "tea" });
+    await buy();
+    const seal = kept[0]?.seals[0] ?? "";
+    await buyer.erase(seal);
+    const lost = await north.must("deal", "open", "--with", "east");
+    await Promise.all([
+      north.stop("SIGKILL"),
+      east.stop("SIGKILL"),
+      ...[0, 1, 2].map((id) => cluster.end(id, "SIGKILL")),
+    ]);
+
+    const dir = join(root, "successor/north");
+    const places = ["--genesis", join(north.dir, "genesis.json"), "--dir", dir, "--base-port", "0"];
+    const recovered = await runJunoHere(["recover", backup, "-n", "1", "--threads", "1", ...places]);
+    t.is(recovered.code, 0, recovered.stderr);
+    const successor = clusterOf(accepted(findCluster(dir)));
+    const newNorth = organisation(join(root, "successor"), "north", north.address);
+    t.teardown(() => newNorth.stop("SIGKILL").then(successor.dispose));
+    successor.start(0, oneThread);
+    // East keeps its folders, and gets the new genesis and addresses.
+    copyFileSync(join(dir, "genesis.json"), join(east.dir, "genesis.json"));
+    const nodesIn = /(^\[\[node\]\]\n(?:[^[].*\n|\n)*)+/m;
+    for (const [from, to] of [
+      ["north-gateway", "east-gateway"],
+      ["gateway", "gateway"],
+    ] as const) {
+      const [nodes = ""] = nodesIn.exec(readFileSync(join(dir, from, "config.toml"), "utf8")) ?? [];
+      const file = join(east.dir, to, "config.toml");
+      writeFileSync(file, readFileSync(file, "utf8").replace(nodesIn, nodes));
+    }
+    await Promise.all([newNorth.start(), east.start()]);
+
+    seller = await newNorth.ledger().deals.get(id, supply);
+    t.deepEqual(await historyOf(seller), kept);
+    for (const one of [newNorth, east]) {
+      t.regex(await one.must("deal", "show", id), /step 2 by east.*lost/i);
+      t.like(await (await one.ledger().deals.get(lost)).state(), { state: "lost" });
+    }
+    t.is(Number(await balanceOf(north)), paid);
+    const again = await buy();
+    t.like(again, { step: 2, payments: [{ n: "7" }] });
+    t.deepEqual(await buy(), again);
+    t.is(Number(await balanceOf(north)), paid + 7);
+    t.like(await eventually("the declaration", async () => (await seller.state()).erasures[0]), { seal });
+    const proof = await seller.disclose({ all: true });
+    const newGenesis = JSON.parse(readFileSync(join(dir, "genesis.json"), "utf8"));
+    t.deepEqual([checkDisclosure(newGenesis, proof).ok, checkDisclosure(genesis, proof).ok], [true, false]);
+  },
+);

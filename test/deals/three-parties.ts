@@ -69,7 +69,8 @@ export async function foundParties(nodeSettings: Readonly<Record<string, string>
   return { root, cluster, east, north, west, dispose };
 }
 
-function organisation(root: string, name: string, address: string): Organisation {
+/** Its folder is `name` in `root`. */
+export function organisation(root: string, name: string, address: string): Organisation {
   const dir = join(root, name);
   const config = join(dir, "gateway/config.toml");
   const url = accepted(readGatewayConfig(config, {}, {})).gateway.listen;

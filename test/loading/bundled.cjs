@@ -10,6 +10,7 @@ const entries = [
   "cluster/threads/clients-thread.ts",
   "cluster/threads/reader-thread.ts",
   "cluster/threads/signed-thread.ts",
+  "gateway/deals/deals-thread.ts",
   "gateway/replica/checker-thread.ts",
   "gateway/replica/replica-thread.ts",
   "pools/verify-worker.ts",
