@@ -10,7 +10,7 @@ export function Accounts({ accounts, error }: Props): ComponentChild {
   return h(
     "section",
     { class: "panel accounts", "aria-labelledby": "accounts-title" },
-    h("h2", { id: "accounts-title" }, "Accounts"),
+    h("h2", { id: "accounts-title" }, "Accounts of the demo"),
     accounts === undefined || accounts.length === 0
       ? h("p", { class: "empty" }, accounts === undefined ? nothing : "None yet.")
       : h(

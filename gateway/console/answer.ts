@@ -2,7 +2,11 @@
 import { type ComponentChild, h } from "preact";
 import { useContext, useState } from "preact/hooks";
 import { GatewayError, type QueryResult, Refused, type Result, StillPending } from "../../sdk/index.ts";
-import { count, messageOf, refusalOf } from "./format.ts";
+import type { Api } from "./api.ts";
+import { messageOf, refusalOf } from "./format.ts";
+import { entryLink, isolated } from "./parts.ts";
+import { useLoaded } from "./polling.ts";
+import { modulesOf, type Typing, typedEvents } from "./typing.ts";
 import { callText, Members, Value } from "./values.ts";
 
 export type Notice = { readonly kind: "waiting" | "bad" | "warning"; readonly text: string };
@@ -37,20 +41,34 @@ export function useAnswer(): {
   return { answer, ask };
 }
 
-export function Answered({ answer }: { readonly answer: Answer | undefined }): ComponentChild {
+/** A query has no `typing`. */
+type Props = { readonly api: Api; readonly answer: Answer | undefined; readonly typing?: Typing };
+
+export function Answered({ api, answer, typing }: Props): ComponentChild {
   const members = useContext(Members);
+  const { value: types } = useLoaded(
+    () => api.types(answer?.kind === "result" ? modulesOf([answer.result]) : []),
+    [api, answer],
+  );
   if (answer?.kind !== "result") return h("output", { class: `said said-${answer?.kind}` }, answer?.text);
   const { ok, index, text, value, events = [], receipt } = answer.result;
-  const shown = text.startsWith("() for") ? "Done" : h(Value, { value });
+  // Without a type, only the text tells a time from a number.
+  const hasTime = typing === undefined && /\d{4}-\d\d-\d\dT\d\d:/.test(text);
+  const shown = text.startsWith("() for")
+    ? "Done"
+    : hasTime
+      ? isolated(text)
+      : h(Value, { value, ...(typing && { typing }) });
   const href = `data:application/json,${encodeURIComponent(JSON.stringify(receipt))}`;
   return h(
     "output",
     { class: `said said-${ok ? "good" : "bad"}` },
     h("strong", null, ok ? shown : `Refused: ${text}`),
-    ` at index ${count(index)}. `,
+    [" at index ", entryLink(index), ". "],
     receipt ? h("a", { href, download: `receipt-${index}.json` }, "Save the receipt") : null,
-    events.map(({ module, name, fields }) =>
-      h("code", { class: "event" }, callText(`${module}.${name}`, fields, members)),
-    ),
+    types &&
+      typedEvents(types, events).map((one) =>
+        h("code", { class: "event" }, callText(one.name, one.value, members, one.typing)),
+      ),
   );
 }

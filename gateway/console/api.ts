@@ -1,7 +1,10 @@
 /** The gateway that this page comes from. */
 
+import type { ModuleInterface } from "../../hopper/json/interface.ts";
+import { booksModule } from "../../sdk/books.ts";
 import { changesOf, openGateway } from "../../sdk/http.ts";
 import {
+  type Account,
   type Command,
   GatewayError,
   type HttpLedger,
@@ -10,10 +13,12 @@ import {
   type Result,
   StillPending,
 } from "../../sdk/index.ts";
-import { pageOf, type RowOptions, type RowPage } from "../../sdk/rows.ts";
+import { pageOf, type RowOptions, type RowPage, searchOf } from "../../sdk/rows.ts";
 import type { ModuleSummary, PublishedModule } from "../../sdk/types.ts";
 import type { ClusterAnswer } from "./cluster-view.ts";
 import type { FloodEvent } from "./flood.ts";
+import type { SavedFile } from "./parts.ts";
+import type { Types } from "./typing.ts";
 
 export type Member = {
   readonly role: "validator" | "standby" | "client" | "admin";
@@ -23,12 +28,22 @@ export type Member = {
   readonly former: readonly string[];
 };
 
+type BookPart = "balances" | "statement";
+type Search = Readonly<Record<string, unknown>>;
+
 export type Api = {
   readonly ledger: HttpLedger;
   readonly cluster: () => Promise<ClusterAnswer>;
   readonly flood: (count: number, batched: boolean) => AsyncGenerator<FloodEvent, void, undefined>;
   readonly modules: () => Promise<readonly ModuleSummary[]>;
   readonly module: (path: string) => Promise<PublishedModule>;
+  /** The types of these modules, as of their newest versions. */
+  readonly types: (paths: readonly string[]) => Promise<Types>;
+  /** The demo's accounts, and whether this client may send its commands. */
+  readonly demo: (client: number) => Promise<{ readonly accounts: readonly Account[]; readonly isDemoOn: boolean }>;
+  /** One page. The gateway checks the parameters, which come from the address. */
+  readonly book: <T>(name: string, part: BookPart, query: Search) => Promise<T>;
+  readonly bookCsv: (name: string, part: BookPart, query: Search) => Promise<SavedFile>;
   readonly members: () => Promise<readonly Member[]>;
   /** Signed proofs of the changes of the members. */
   readonly changes: () => Promise<readonly string[]>;
@@ -40,6 +55,8 @@ export type Api = {
 };
 
 const patienceMs = 15_000;
+/** The log asks for types every second, and modules are rarely upgraded. */
+const interfaceKeptMs = 30_000;
 
 export function openApi(token: string | undefined): Api {
   // A proxy may serve the page under a path.
@@ -47,8 +64,26 @@ export function openApi(token: string | undefined): Api {
   const gateway = openGateway(url, token);
   const ledger = openLedger(url, token === undefined ? {} : { token });
   const openKeys = new Map<string, string | undefined>();
+  const module: Api["module"] = (path) =>
+    gateway.json(`/v1/modules/${path.split("/").map(encodeURIComponent).join("/")}`);
+  const interfaceOf = interfaceReader(module);
+  const bookPath = (name: string, part: BookPart, query: Search): string =>
+    `/v1/books/${encodeURIComponent(name)}/${part}${searchOf(query)}`;
   return {
     ledger,
+    module,
+    types: async (paths) => {
+      const found = (await Promise.all([...new Set(paths)].map(interfaceOf))).flatMap((one) => one ?? []);
+      const modules = new Map(found.map((one) => [one.path, one]));
+      return { modules, books: modules.has(booksModule) ? (await ledger.books.list()).books : [] };
+    },
+    demo: (client) => gateway.json(`/v1/accounts?client=${client}`),
+    book: (name, part, query) => gateway.json(bookPath(name, part, query)),
+    bookCsv: async (name, part, query) => {
+      const answer = await gateway.request(bookPath(name, part, { ...query, format: "csv", bom: 1 }));
+      const given = /filename="(.+)"/.exec(answer.headers.get("Content-Disposition") ?? "")?.[1];
+      return { name: given ?? `${part}.csv`, content: await answer.blob() };
+    },
     send: (command) => sendOnce(ledger, openKeys, command),
     members: async () => (await gateway.json<{ members: Member[] }>("/v1/members")).members,
     changes: () => changesOf(gateway),
@@ -64,7 +99,24 @@ export function openApi(token: string | undefined): Api {
       for await (const [name, data] of eventsOf(body)) yield { [name]: JSON.parse(data) };
     },
     modules: async () => (await gateway.json<{ modules: ModuleSummary[] }>("/v1/modules")).modules,
-    module: (path) => gateway.json(`/v1/modules/${path}`),
+  };
+}
+
+/** Resolves with undefined for a path without a module, which a refused call may name. */
+function interfaceReader(module: Api["module"]): (path: string) => Promise<ModuleInterface | undefined> {
+  const kept = new Map<string, { readonly found: ModuleInterface | undefined; readonly until: number }>();
+  return async (path) => {
+    const old = kept.get(path);
+    if (old !== undefined && old.until > Date.now()) return old.found;
+    const found = await module(path).then(
+      (published) => published.interface,
+      (error: unknown) => {
+        if (error instanceof GatewayError && [400, 404, 414].includes(error.status)) return undefined;
+        throw error;
+      },
+    );
+    kept.set(path, { found, until: Date.now() + interfaceKeptMs });
+    return found;
   };
 }
 

@@ -1,35 +1,46 @@
-/** The page: polls the gateway, and shows the cluster, the ledger and the contracts. */
+/** The page: the cluster's health, the search box and the tabs, and below them the view that the address names. */
 
 import { type ComponentChild, h } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { GatewayError, type GenesisFile } from "../../sdk/index.ts";
-import { Accounts } from "./accounts.ts";
-import { type Api, openApi } from "./api.ts";
-import { Chart } from "./chart.ts";
-import { viewOf } from "./cluster-view.ts";
-import { CommandLine } from "./command-line.ts";
-import { commitLatency } from "./commit-latency.ts";
+import { GatewayError } from "../../sdk/index.ts";
+import { type Address, hrefOf, readAddress } from "./address.ts";
+import { openApi } from "./api.ts";
+import { BooksView } from "./books-view.ts";
+import { ClusterTab } from "./cluster-tab.ts";
+import { type OwnGateway, viewOf } from "./cluster-view.ts";
 import { Contracts } from "./contracts.ts";
 import { Deals } from "./deals.ts";
-import { Entries } from "./entries.ts";
-import { Flood } from "./flood.ts";
-import { latency } from "./format.ts";
+import { Log } from "./entries.ts";
+import { EntryView } from "./entry-view.ts";
 import { advance, emptyHistory, type History } from "./history.ts";
-import { NodeCards } from "./node-cards.ts";
-import { healthOf, Overview } from "./overview.ts";
+import { MemberView } from "./member-view.ts";
+import { healthOf } from "./overview.ts";
+import { failure, panel, type ViewProps } from "./parts.ts";
 import { usePolling } from "./polling.ts";
 import { Receipts } from "./receipts.ts";
+import { SearchBox, SearchView } from "./search-view.ts";
 import { TokenForm } from "./token-form.ts";
 import { Members } from "./values.ts";
 
 const tokenKey = "juno-token";
-const tabs = ["ledger", "contracts", "deals", "receipts"] as const;
+
+/** Each tab, with the first parts of the addresses that belong to it. */
+const tabs = {
+  Cluster: ["cluster"],
+  Books: ["books"],
+  Log: ["log", "entry"],
+  Contracts: ["contracts", "tables"],
+  Deals: ["deals"],
+  Members: ["members"],
+  Receipts: ["receipts"],
+} as const;
 
 export function App(): ComponentChild {
   const [token, setToken] = useState(sessionStorage.getItem(tokenKey) ?? undefined);
   const api = useMemo(() => openApi(token), [token]);
+  const address = useAddress();
   const cluster = usePolling(api.cluster, 1_000);
-  const { value: members = [] } = usePolling(api.members, 5_000);
+  const { value: members } = usePolling(api.members, 5_000);
   const [history, setHistory] = useState<History>(emptyHistory);
   useEffect(() => {
     const { value } = cluster;
@@ -44,98 +55,96 @@ export function App(): ComponentChild {
       },
     });
   }
-  const { last: view } = history;
-  const silent = cluster.error !== undefined;
-  const health = view === undefined ? undefined : healthOf(view);
+  const isSilent = cluster.error !== undefined;
+  const gateway = cluster.value?.gateway;
   return [
-    h(
-      "header",
-      { class: "top" },
-      h("img", {
-        src: document.querySelector<HTMLLinkElement>("link[rel=icon]")?.href,
-        alt: "",
-        width: 28,
-        height: 28,
-      }),
-      h("h1", null, "Juno", view === undefined ? null : h("small", null, `cluster ${view.name}`)),
-      h(
-        "p",
-        { class: `health health-${silent ? "bad" : (health?.level ?? "unknown")}`, role: "status" },
-        silent ? "The gateway does not answer; trying again" : (health?.text ?? "Connecting…"),
-      ),
-    ),
+    h(Header, { address, history, isSilent }),
     h(
       "main",
-      { class: silent ? "stale" : "" },
-      view === undefined ? null : h(Cluster, { history, view }),
-      h(Members.Provider, { value: members }, h(Ledger, { api, history, commitIndex: view?.commitIndex ?? 0 })),
-    ),
-  ];
-}
-
-function Cluster({
-  history,
-  view,
-}: {
-  readonly history: History;
-  readonly view: NonNullable<History["last"]>;
-}): ComponentChild {
-  return [
-    h(Overview, { view, rate: history.rates.at(-1) ?? null }),
-    h(NodeCards, { view, downAt: history.downAt, now: history.times.at(-1) ?? 0 }),
-  ];
-}
-
-function latencyText({ timings }: History): string {
-  const known = commitLatency(timings);
-  return known === undefined
-    ? ""
-    : `half committed within ${latency(known.halfMs)}, 99% within ${latency(known.mostMs)}`;
-}
-
-type LedgerProps = { readonly api: Api; readonly history: History; readonly commitIndex: number };
-
-function Ledger({ api, history, commitIndex }: LedgerProps): ComponentChild {
-  const { ledger } = api;
-  const [tab, setTab] = useState<(typeof tabs)[number]>("ledger");
-  const { value: accounts, error, refresh } = usePolling(ledger.accounts, 1_000);
-  const [genesis, setGenesis] = useState<GenesisFile>();
-  useEffect(() => {
-    ledger.genesis().then(setGenesis, () => {});
-  }, [ledger]);
-  return [
-    h(
-      "div",
-      { class: "work" },
-      h(
-        "section",
-        { class: "panel throughput", "aria-labelledby": "chart-title" },
-        h("h2", { id: "chart-title" }, "Commands per second", h("small", null, latencyText(history))),
-        h(Chart, { history }),
-      ),
-      h(Flood, { api, accounts, onDone: refresh }),
-    ),
-    h(
-      "nav",
-      { class: "tabs", "aria-label": "Views" },
-      tabs.map((one) =>
-        h("button", { key: one, type: "button", "aria-current": tab === one, onClick: () => setTab(one) }, one),
-      ),
-    ),
-    tab === "contracts" && h(Contracts, { api }),
-    tab === "deals" && h(Deals, { token: sessionStorage.getItem(tokenKey) ?? undefined }),
-    tab === "receipts" && genesis !== undefined && h(Receipts, { api, genesis }),
-    tab === "ledger" &&
-      h(
-        "div",
-        { class: "books" },
+      { class: isSilent ? "stale" : "" },
+      members !== undefined &&
+        gateway !== undefined &&
         h(
-          "section",
-          { class: "panel ledger", "aria-label": "Ledger" },
-          h(CommandLine, { api, onSent: refresh }),
-          h(Entries, { ledger, genesis, commitIndex }),
+          Members.Provider,
+          { value: members },
+          h(View, { key: hrefOf(address.path), api, address, history, gateway, token }),
         ),
-        h(Accounts, { accounts, error }),
-      ),
+    ),
   ];
+}
+
+function useAddress(): Address {
+  const [address, setAddress] = useState(() => readAddress(location.hash));
+  useEffect(() => {
+    const read = (): void => setAddress(readAddress(location.hash));
+    read();
+    addEventListener("hashchange", read);
+    return () => removeEventListener("hashchange", read);
+  }, []);
+  const title = address.path.join(" / ");
+  useEffect(() => {
+    document.title = title === "" ? "Juno" : `${title} · Juno`;
+  }, [title]);
+  return address;
+}
+
+type HeaderProps = { readonly address: Address; readonly history: History; readonly isSilent: boolean };
+
+function Header({ address, history: { last: view }, isSilent }: HeaderProps): ComponentChild {
+  const health = view && healthOf(view);
+  const [shown = "cluster"] = address.path;
+  const icon = document.querySelector<HTMLLinkElement>("link[rel=icon]")?.href;
+  const links = Object.entries(tabs).map(([name, firsts]) =>
+    h("a", { key: name, href: hrefOf([firsts[0]]), "aria-current": firsts.some((one) => one === shown) }, name),
+  );
+  return h(
+    "header",
+    { class: "top" },
+    h("img", { src: icon, alt: "", width: 28, height: 28 }),
+    h("h1", null, "Juno", view && h("small", null, `cluster ${view.name}`)),
+    h(SearchBox, { address }),
+    h(
+      "p",
+      { class: `health health-${isSilent ? "bad" : (health?.level ?? "unknown")}`, role: "status" },
+      isSilent ? "The gateway does not answer; trying again" : (health?.text ?? "Connecting…"),
+    ),
+    h("nav", { class: "tabs", "aria-label": "Views" }, links),
+  );
+}
+
+type Props = ViewProps & {
+  readonly history: History;
+  readonly gateway: OwnGateway;
+  readonly token: string | undefined;
+};
+
+function View({ api, address, history, gateway, token }: Props): ComponentChild {
+  const props = { api, address };
+  switch (address.path[0] ?? "cluster") {
+    case "cluster":
+      return h(ClusterTab, { api, history, gateway });
+    case "books":
+      return h(BooksView, props);
+    case "log":
+      return h(Log, props);
+    case "entry":
+      return h(EntryView, props);
+    case "contracts":
+    case "tables":
+      return h(Contracts, { ...props, mayCall: gateway.calls });
+    case "deals":
+      return h(Deals, { address, token });
+    case "members":
+      return h(MemberView, props);
+    case "receipts":
+      return h(Receipts, { api });
+    case "search":
+      return h(SearchView, props);
+    default:
+      return panel(
+        "No such page",
+        null,
+        failure("The console has no view with this address. Choose a tab, or search."),
+      );
+  }
 }

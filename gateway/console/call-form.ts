@@ -4,7 +4,6 @@ import { type ComponentChild, h } from "preact";
 import { useContext, useState } from "preact/hooks";
 import type { Shape } from "../../hopper/ir/ir.ts";
 import { constructorsOf } from "../../hopper/json/columns.ts";
-import { parseExactJson } from "../../hopper/json/exact-json.ts";
 import {
   type CommandInterface,
   type Field,
@@ -12,8 +11,10 @@ import {
   type ModuleInterface,
   type NamedShapes,
 } from "../../hopper/json/interface.ts";
+import { booksModule } from "../../sdk/books.ts";
 import { Answered, useAnswer } from "./answer.ts";
 import type { Api, Member } from "./api.ts";
+import { parseInput, resolveInput } from "./read-input.ts";
 import { Members } from "./values.ts";
 
 /** The id of the list of members' names. */
@@ -27,7 +28,7 @@ const hints: Partial<Record<Shape["of"], string>> = {
   Nat: "a whole number",
   Rat: "1.5 or 3%2",
   Duration: "milliseconds",
-  Time: "2027-01-31T12:00:00Z",
+  Time: "2027-01-31 or 2027-01-31T12:00:00Z",
   Bytes: "0x01ff",
   Id: "0x01ff",
   Principal: "a member's name, or key:HASH",
@@ -72,19 +73,19 @@ function controlOf({ place, shape, fields }: Part, shapes: NamedShapes): Compone
   return h("label", { key: place }, h("span", null, place), control);
 }
 
-function valuesOf(parts: readonly Part[], form: FormData, members: readonly Member[]): Record<string, unknown> {
-  const valueOfPart = ({ place, shape, fields }: Part): unknown => {
-    if (fields !== undefined) return valuesOf(fields, form, members);
-    const written = String(form.get(`args.${place}`));
-    if (shape.of === "Text") return written;
-    const text = written.trim();
-    const member = shape.of === "Principal" ? members.find(({ name }) => name === text) : undefined;
-    try {
-      return member?.principal ?? (shape.of === "Bool" || /^["[{]/.test(text) ? parseExactJson(text) : text);
-    } catch {
-      throw new Error(`Not sent: ${place} is not JSON`);
-    }
-  };
+function valuesOf(
+  parts: readonly Part[],
+  form: FormData,
+  shapes: NamedShapes,
+  members: readonly Member[],
+): Record<string, unknown> {
+  const valueOfPart = ({ place, shape, fields }: Part): unknown =>
+    fields === undefined
+      ? resolveInput(parseInput(String(form.get(`args.${place}`)), shape, `Not sent: ${place}`), shape, {
+          shapes,
+          members,
+        })
+      : valuesOf(fields, form, shapes, members);
   return Object.fromEntries(parts.map((part) => [part.name, valueOfPart(part)]));
 }
 
@@ -107,7 +108,7 @@ export function CallForm({ api, module, command, signature }: Props): ComponentC
       api.send({
         module: module.path,
         command: command.name,
-        args: valuesOf(parts, form, members),
+        args: valuesOf(parts, form, module.shapes, members),
         gas: Number(form.get("gas")),
       }),
     );
@@ -124,7 +125,9 @@ export function CallForm({ api, module, command, signature }: Props): ComponentC
         parts.map((part) => controlOf(part, module.shapes)),
         h("label", null, h("span", null, "most gas"), gas),
         h("button", { class: "primary", disabled: answer?.kind === "waiting" }, "Call"),
-        h(Answered, { answer }),
+        module.path === booksModule &&
+          h("output", { class: "hint" }, "Amounts are whole numbers of the smallest unit here, such as cents."),
+        h(Answered, { api, answer, typing: { shape: command.result, shapes: module.shapes } }),
       ),
   );
 }

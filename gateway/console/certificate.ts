@@ -1,81 +1,43 @@
 /** The proof that an entry is committed, checked here and not by the gateway. */
 
 import { type ComponentChild, h } from "preact";
-import { useContext, useEffect, useState } from "preact/hooks";
-import { checkProof, type Entry, type GenesisFile, type HttpLedger, type Proof, type Proven } from "../../sdk/index.ts";
-import { count, messageOf, readable } from "./format.ts";
+import { useContext } from "preact/hooks";
+import { checkProof, type GenesisFile, type Proof, type Proven } from "../../sdk/index.ts";
+import type { Api } from "./api.ts";
+import { count, messageOf, plural } from "./format.ts";
+import { facts } from "./parts.ts";
+import { useLoaded } from "./polling.ts";
 import { Members } from "./values.ts";
 
-type State =
-  | { readonly kind: "checking" }
-  | { readonly kind: "proven"; readonly proven: Proven; readonly proof: Proof; readonly ms: number }
-  | { readonly kind: "later" | "wrong"; readonly text: string };
+type Checked = { readonly genesis: GenesisFile; readonly proof: Proof; readonly proven: Proven };
 
-type Props = {
-  readonly id: string;
-  readonly entry: Entry;
-  readonly ledger: HttpLedger;
-  readonly genesis: GenesisFile | undefined;
-};
-
-export function Certificate({ id, entry, ledger, genesis }: Props): ComponentChild {
-  const [state, setState] = useState<State>({ kind: "checking" });
-  useEffect(() => {
-    if (genesis === undefined) return;
-    let isShown = true;
-    void stateOf(ledger, genesis, entry.index).then((next) => {
-      if (isShown) setState(next);
-    });
-    return () => {
-      isShown = false;
-    };
-  }, [ledger, genesis, entry.index]);
-  return h(
-    "div",
-    { id, class: `certificate certificate-${state.kind}` },
-    h("p", { class: "verdict", role: "status" }, verdictOf(state)),
-    state.kind === "proven" ? h(Facts, { ...state, genesis }) : null,
-    h("pre", null, entry.command, entry.text === undefined ? "" : `\n\n${readable(entry.text)}`),
-  );
+export function Certificate({ api, index }: { readonly api: Api; readonly index: number }): ComponentChild {
+  const { value, error } = useLoaded(() => check(api, index), [api, index]);
+  const box = (kind: string, verdict: string, more?: ComponentChild): ComponentChild =>
+    h("div", { class: `certificate certificate-${kind}` }, h("p", { class: "verdict", role: "status" }, verdict), more);
+  if (value === undefined)
+    return box("checking", error === undefined ? "Checking the signatures…" : `No proof yet: ${messageOf(error)}`);
+  if (typeof value === "string") return box("wrong", `The proof is wrong: ${value}`);
+  const verdict = `Committed: a quorum of ${plural(value.proven.signers.length, "validator")} signed. This page checked the signatures.`;
+  return box("proven", verdict, h(Facts, value));
 }
 
-async function stateOf(ledger: HttpLedger, genesis: GenesisFile, index: number): Promise<State> {
-  try {
-    const proof = await ledger.proof(index);
-    const startedAt = performance.now();
-    const checked = checkProof(genesis, proof);
-    if (!checked.ok) return { kind: "wrong", text: `The proof is wrong: ${checked.reason}` };
-    return { kind: "proven", proven: checked.value, proof, ms: performance.now() - startedAt };
-  } catch (error) {
-    return { kind: "later", text: `No proof yet: ${messageOf(error)}` };
-  }
+/** Or why the proof is wrong. */
+async function check({ ledger }: Api, index: number): Promise<Checked | string> {
+  const [genesis, proof] = await Promise.all([ledger.genesis(), ledger.proof(index)]);
+  const checked = checkProof(genesis, proof);
+  if (!checked.ok) return checked.reason;
+  return checked.value.index === index ? { genesis, proof, proven: checked.value } : "it is that of another entry";
 }
 
-function verdictOf(state: State): string {
-  if (state.kind === "checking") return "Checking the signatures…";
-  if (state.kind !== "proven") return state.text;
-  const { signers } = state.proven;
-  return `Committed: a quorum of ${signers.length} validators signed. This page checked their signatures.`;
-}
-
-function Facts({
-  proven,
-  proof,
-  genesis,
-}: Extract<State, { kind: "proven" }> & Pick<Props, "genesis">): ComponentChild {
+function Facts({ proven, proof, genesis }: Checked): ComponentChild {
   const present = useContext(Members).filter(({ role }) => role === "validator");
-  const nameOf = (id: number) =>
-    [...present, ...(genesis?.validators ?? [])].find((one) => one.id === id)?.name ?? `node ${id}`;
+  const nameOf = (id: number) => [...present, ...genesis.validators].find((one) => one.id === id)?.name ?? `node ${id}`;
   const { certificate } = proof;
-  const rows: readonly (readonly [string, ComponentChild])[] = [
-    ["Signed by", proven.signers.map((id) => h("span", { key: id, class: "signer" }, nameOf(id)))],
+  return facts([
+    ["Validators", proven.signers.map((id) => h("span", { key: id, class: "signer" }, nameOf(id)))],
     ["Certificate", `for index ${count(certificate.index)} in term ${count(certificate.term)}`],
     ["Log hash", h("code", null, certificate.hash)],
     ["Request", h("code", null, `${proven.client}/${proven.request}`)],
-  ];
-  return h(
-    "dl",
-    null,
-    rows.map(([name, value]) => h("div", { key: name }, h("dt", null, name), h("dd", null, value))),
-  );
+  ]);
 }

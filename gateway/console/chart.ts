@@ -1,64 +1,33 @@
 /** The curve of committed commands over the last two minutes, with a mark for each failure and each new leader. */
 import { type ComponentChild, h } from "preact";
-import { useEffect, useRef } from "preact/hooks";
-import uPlot from "uplot";
+import { useMemo, useRef } from "preact/hooks";
+import type uPlot from "uplot";
 import { count } from "./format.ts";
 import { type History, type Mark, shownSeconds } from "./history.ts";
+import { type Look, Plot } from "./plot.ts";
 
 const markRowPx = 15;
 
 export function Chart({ history }: { readonly history: History }): ComponentChild {
-  const box = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>(null);
   const marks = useRef<readonly Mark[]>([]);
   marks.current = history.marks;
-  useEffect(() => {
-    const { current } = box;
-    if (current === null) return;
-    const make = (): void => {
-      plot.current?.destroy();
-      plot.current = new uPlot(
-        optionsOf(current, () => marks.current),
-        dataOf(history),
-        current,
-      );
-    };
-    make();
-    // The colours of a canvas do not follow the style sheet.
-    const scheme = matchMedia("(prefers-color-scheme: dark)");
-    scheme.addEventListener("change", make);
-    const resized = new ResizeObserver(() => plot.current?.setSize(sizeOf(current)));
-    resized.observe(current);
-    return () => {
-      scheme.removeEventListener("change", make);
-      resized.disconnect();
-      plot.current?.destroy();
-    };
-  }, []);
-  useEffect(() => plot.current?.setData(dataOf(history)), [history]);
+  const data = useMemo(() => dataOf(history), [history]);
   const { rates } = history;
   const now = rates.at(-1) ?? 0;
   const most = Math.max(0, ...rates.map((rate) => rate ?? 0));
   const summary = `Commands per second over the last two minutes: now ${count(now)}, at most ${count(most)}`;
-  return h("div", { class: "chart", ref: box, role: "img", "aria-label": summary });
+  return h(Plot, { data, summary, optionsOf: (look) => optionsOf(look, () => marks.current) });
 }
 
 function dataOf({ times, rates }: History): uPlot.AlignedData {
   return [[...times], [...rates]];
 }
 
-function sizeOf({ clientWidth, clientHeight }: HTMLElement): { width: number; height: number } {
-  return { width: clientWidth, height: clientHeight };
-}
-
-function optionsOf(box: HTMLElement, marks: () => readonly Mark[]): uPlot.Options {
-  const colour = (name: string): string => colourOf(box, name);
-  const axis = { stroke: colour("--muted"), font: "12px system-ui, sans-serif", ticks: { show: false } };
-  const grid = { stroke: colour("--line"), width: 1 };
+function optionsOf(
+  { colour, axis, grid }: Look,
+  marks: () => readonly Mark[],
+): Omit<uPlot.Options, "width" | "height"> {
   return {
-    ...sizeOf(box),
-    legend: { show: false },
-    cursor: { show: false },
     padding: [2 * markRowPx, 12, 0, 0],
     scales: {
       x: { range: () => [Date.now() / 1000 - shownSeconds, Date.now() / 1000] },
@@ -81,14 +50,6 @@ function optionsOf(box: HTMLElement, marks: () => readonly Mark[]): uPlot.Option
     series: [{}, { stroke: colour("--accent"), fill: colour("--accent-soft"), width: 2, points: { show: false } }],
     hooks: { draw: [(plot) => drawMarks(plot, marks(), colour)] },
   };
-}
-
-/** A style's colour as a canvas takes it: `light-dark()` is resolved only on an element. */
-function colourOf(box: HTMLElement, name: string): string {
-  box.style.color = `var(${name})`;
-  const { color } = getComputedStyle(box);
-  box.style.color = "";
-  return color;
 }
 
 /** Labels stand above the curve; one that would overlap another goes into the next row. */

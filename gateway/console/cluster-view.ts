@@ -26,7 +26,17 @@ type Left = {
 
 type Durations = { readonly bounds: readonly number[]; readonly counts: readonly number[] };
 
+/** What the gateway lets this page do, and how far it knows the log. */
+export type OwnGateway = {
+  readonly client: number;
+  readonly calls: boolean;
+  readonly demo: boolean;
+  readonly floods: boolean;
+  readonly commitIndex: number;
+};
+
 export type ClusterAnswer = {
+  readonly gateway?: OwnGateway;
   readonly name: string;
   /** Validators that must agree. */
   readonly quorum: number;
@@ -74,26 +84,35 @@ export type ClusterView = {
   /** How many more may fail; negative if too few are left to commit anything. */
   readonly faultsLeft: number;
   readonly leader: NodeView | undefined;
+  /** False if no node gives this gateway its status, so that leader and term are unknown. */
+  readonly hasStatus: boolean;
   readonly term: number;
   readonly commitIndex: number;
 };
 
 /** `last` is the view before; a busy node keeps its figures from there. */
 export function viewOf(
-  { name, quorum, leader, term, commitIndex, nodes }: ClusterAnswer,
+  { name, quorum, leader, term, commitIndex, nodes, gateway }: ClusterAnswer,
   last: ClusterView | undefined,
 ): ClusterView {
-  const highest = Math.max(commitIndex ?? 0, ...nodes.map(({ status }) => status?.commitIndex ?? 0));
+  const highest = Math.max(
+    commitIndex ?? gateway?.commitIndex ?? 0,
+    ...nodes.map(({ status }) => status?.commitIndex ?? 0),
+  );
   const shown = nodes.map((node) => nodeView(node, highest, last));
   // A node that still replays its log answers, but does not vote. Neither does one that has left.
   const up = shown.filter(({ role }) => role !== "down" && role !== "starting" && role !== "left").length;
+  // An organisation's gateway gets the status of its own nodes only. They are too few to confirm a leader, so their word counts.
+  const own = nodes.flatMap(({ status }) => status ?? []).sort((a, b) => b.term - a.term);
+  const newest = shown.some(({ role }) => role === "up") ? own[0] : undefined;
   return {
     name,
     nodes: shown,
     up,
     faultsLeft: up - quorum,
-    leader: shown.find(({ id, role }) => id === leader && role !== "down"),
-    term: term ?? 0,
+    leader: shown.find(({ id, role }) => id === (leader ?? newest?.leader) && role !== "down"),
+    hasStatus: own.length > 0,
+    term: term ?? own[0]?.term ?? 0,
     commitIndex: commitIndex ?? highest,
   };
 }

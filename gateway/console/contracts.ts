@@ -1,26 +1,28 @@
 /** Published contracts: the rows of their tables, a form for each command, a box for queries, and their source. */
 import { type ComponentChild, h } from "preact";
-import { useContext, useEffect, useState } from "preact/hooks";
+import { useContext, useState } from "preact/hooks";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
 import type { QueryResult } from "../../sdk/index.ts";
-import type { PublishedModule } from "../../sdk/types.ts";
+import { hrefOf } from "./address.ts";
 import { Answered, useAnswer } from "./answer.ts";
 import type { Api } from "./api.ts";
 import { CallForm, membersList } from "./call-form.ts";
-import { messageOf } from "./format.ts";
-import { usePolling } from "./polling.ts";
+import { failure, missing, type ViewProps } from "./parts.ts";
+import { useLoaded, usePolling } from "./polling.ts";
 import { TableView } from "./table-view.ts";
 import { Members } from "./values.ts";
 
 /** Its commands are those of the command line. */
 const demoPath = "demo/juno";
 
-export function Contracts({ api }: { readonly api: Api }): ComponentChild {
+type Props = ViewProps & { readonly mayCall: boolean };
+
+/** Shows `#/contracts/std/money` and `#/tables/std/money.purse`. */
+export function Contracts({ api, address, mayCall }: Props): ComponentChild {
   const { value: modules, error } = usePolling(api.modules, 5_000);
-  const [chosen, setChosen] = useState<string>();
-  const path = chosen ?? (modules?.find((one) => one.path !== demoPath) ?? modules?.[0])?.path;
-  if (modules === undefined)
-    return h("p", { class: "empty panel" }, error === undefined ? "Reading…" : messageOf(error));
+  const [chosen, table] = address.path.slice(1).join("/").split(".");
+  const path = chosen || (modules?.find((one) => one.path !== demoPath) ?? modules?.[0])?.path;
+  if (modules === undefined) return h("div", { class: "panel" }, missing(error));
   if (path === undefined) {
     const command = h("code", null, "npx juno contract publish std/money");
     return h("p", { class: "empty panel" }, "No contract is published yet. To publish one: ", command);
@@ -33,24 +35,22 @@ export function Contracts({ api }: { readonly api: Api }): ComponentChild {
       { class: "panel", "aria-label": "Contracts" },
       modules.map((one) =>
         h(
-          "button",
-          { key: one.path, type: "button", "aria-current": one.path === path, onClick: () => setChosen(one.path) },
+          "a",
+          { key: one.path, href: hrefOf(["contracts", ...one.path.split("/")]), "aria-current": one.path === path },
           one.path,
         ),
       ),
     ),
-    h(Contract, { key: modules.find((one) => one.path === path)?.hash, api, path }),
+    h(Contract, { key: modules.find((one) => one.path === path)?.hash, api, address, mayCall, path, table }),
   );
 }
 
-function Contract({ api, path }: { readonly api: Api; readonly path: string }): ComponentChild {
-  const [module, setModule] = useState<PublishedModule>();
+type ContractProps = Props & { readonly path: string; readonly table: string | undefined };
+
+function Contract({ api, address, mayCall, path, table }: ContractProps): ComponentChild {
   const members = useContext(Members);
-  const [problem, setProblem] = useState<string>();
-  useEffect(() => {
-    api.module(path).then(setModule, (error: unknown) => setProblem(messageOf(error)));
-  }, [api, path]);
-  if (module === undefined) return h("p", { class: "empty panel" }, problem ?? "Reading…");
+  const { value: module, error } = useLoaded(() => api.module(path), [api, path]);
+  if (module === undefined) return h("div", { class: "panel" }, missing(error));
   const { commands, tables } = module.interface;
   const forms = commands.map((command, i) =>
     h(CallForm, {
@@ -61,12 +61,12 @@ function Contract({ api, path }: { readonly api: Api; readonly path: string }): 
       signature: module.commands[i] ?? command.name,
     }),
   );
-  const hasForms = path !== demoPath && forms.length > 0;
+  const hasForms = mayCall && path !== demoPath && forms.length > 0;
   return h(
     "section",
     { class: "panel contract", "aria-labelledby": "contract-title" },
     h("h2", { id: "contract-title" }, path),
-    h(Tables, { api, module: module.interface }),
+    h(Tables, { api, address, module: module.interface, name: table }),
     hasForms && h("div", { class: "offers" }, h("h3", null, "Commands, signed by the gateway's client"), forms),
     h(
       "datalist",
@@ -74,6 +74,7 @@ function Contract({ api, path }: { readonly api: Api; readonly path: string }): 
       members.map(({ role, name }) => role === "client" && h("option", { value: name })),
     ),
     h(Question, {
+      api,
       placeholder: `get ${tables[0]?.name ?? "table"}[…]`,
       query: (expression, receipt) => api.ledger.query(path, expression, { receipt }),
     }),
@@ -81,35 +82,36 @@ function Contract({ api, path }: { readonly api: Api; readonly path: string }): 
       "details",
       null,
       h("summary", null, "Source"),
+      h("p", { class: "hint raw" }, "Hash ", h("code", null, module.hash)),
       h("pre", { class: "source", tabIndex: 0, "aria-label": "Source" }, module.source),
     ),
   );
 }
 
-function Tables({ api, module }: { readonly api: Api; readonly module: ModuleInterface }): ComponentChild {
-  const [table, setTable] = useState(module.tables[0]);
-  if (table === undefined) return null;
-  const tabs = module.tables.map((one) =>
-    h(
-      "button",
-      { key: one.name, type: "button", "aria-current": one === table, onClick: () => setTable(one) },
-      one.name,
-    ),
-  );
+type TablesProps = ViewProps & { readonly module: ModuleInterface; readonly name: string | undefined };
+
+function Tables({ api, address, module, name }: TablesProps): ComponentChild {
+  const table = module.tables.find((one) => name === undefined || one.name === name);
+  if (table === undefined) return name !== undefined && failure(`${module.path} has no table ${JSON.stringify(name)}.`);
+  const tabs = module.tables.map((one) => {
+    const href = hrefOf(["tables", ...`${module.path}.${one.name}`.split("/")]);
+    return h("a", { key: one.name, href, "aria-current": one === table }, one.name);
+  });
   return h(
     "div",
-    null,
+    { class: "contract" },
     h("div", { class: "tabs", role: "group", "aria-label": "Tables" }, tabs),
-    h(TableView, { key: table.name, api, module, table, hasHistory: module.path !== demoPath }),
+    h(TableView, { key: table.name, api, address, module, table, hasHistory: module.path !== demoPath }),
   );
 }
 
 type QuestionProps = {
+  readonly api: Api;
   readonly placeholder: string;
   readonly query: (text: string, withReceipt: boolean) => Promise<QueryResult>;
 };
 
-function Question({ placeholder, query }: QuestionProps): ComponentChild {
+function Question({ api, placeholder, query }: QuestionProps): ComponentChild {
   const [text, setText] = useState("");
   const { answer, ask } = useAnswer();
   const submit = (event: Event): void => {
@@ -130,6 +132,6 @@ function Question({ placeholder, query }: QuestionProps): ComponentChild {
     ),
     h("button", { disabled }, "Query"),
     h("button", { type: "button", disabled, onClick: () => ask(() => query(text, true)) }, "Prove"),
-    h(Answered, { answer }),
+    h(Answered, { api, answer }),
   );
 }

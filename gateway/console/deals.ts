@@ -5,7 +5,8 @@ import { memberOf } from "../../hopper/json/interface.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import { type Gateway, openGateway } from "../../sdk/http.ts";
 import type { DealPage, DealParty, DealState, DealStep, DealStepPage } from "../../sdk/types.ts";
-import { count } from "./format.ts";
+import { type Address, hrefOf, hrefWith } from "./address.ts";
+import { count, second } from "./format.ts";
 import { usePolling } from "./polling.ts";
 import { briefly, callText, Members } from "./values.ts";
 
@@ -14,7 +15,13 @@ const tokenKey = "juno-deal-token";
 const pollMs = 2_000;
 const pageSize = 25;
 
-export function Deals({ token }: { readonly token: string | undefined }): ComponentChild {
+export function Deals({
+  address,
+  token,
+}: {
+  readonly address: Address;
+  readonly token: string | undefined;
+}): ComponentChild {
   const [ownToken, setOwnToken] = useState(sessionStorage.getItem(tokenKey) ?? undefined);
   const gateway = useMemo(() => openGateway(new URL(".", location.href).href, ownToken ?? token), [ownToken, token]);
   const { value: deals, error } = usePolling(
@@ -37,7 +44,9 @@ export function Deals({ token }: { readonly token: string | undefined }): Compon
           h(Trouble, { error }),
           deals?.length === 0 &&
             h("p", { class: "hint" }, "This party has no deals. ", h("code", null, "juno deal open"), " opens one."),
-          deals?.slice(0, shown).map((deal) => h(DealItem, { key: deal.id, gateway, deal })),
+          deals
+            ?.filter(({ id }, i) => i < shown || id === address.query.deal)
+            .map((deal) => h(DealItem, { key: deal.id, address, gateway, deal })),
           (deals?.length ?? 0) > shown &&
             h(
               "p",
@@ -101,27 +110,34 @@ function nameOf({ name, principal }: DealParty): string {
   return name ?? `${principal.slice(0, 12)}…`;
 }
 
-type DealProps = { readonly gateway: Gateway; readonly deal: DealState };
+type DealProps = { readonly address: Address; readonly gateway: Gateway; readonly deal: DealState };
 
-function DealItem({ gateway, deal }: DealProps): ComponentChild {
-  const [isOpen, setOpen] = useState(false);
+function DealItem({ address, gateway, deal }: DealProps): ComponentChild {
+  const isOpen = address.query.deal === deal.id;
+  const onClick = (event: Event): void => {
+    event.preventDefault();
+    location.hash = hrefOf(["deals"], { deal: isOpen ? undefined : deal.id });
+  };
   const { id, parties, contract, state, steps } = deal;
   const kind = state === "open" ? (contract?.path ?? "documents") : state;
   return h(
     "details",
-    { onToggle: ({ currentTarget }: { readonly currentTarget: HTMLDetailsElement }) => setOpen(currentTarget.open) },
+    { open: isOpen },
     h(
       "summary",
-      null,
+      { onClick },
       h("code", { title: id }, id.slice(0, 8)),
       ` ${kind}: ${parties.map(nameOf).join(", ")}; last step ${count(steps)}`,
     ),
-    isOpen && h(Steps, { gateway, deal }),
+    isOpen && h(Steps, { address, gateway, deal }),
   );
 }
 
-function Steps({ gateway: { json }, deal: { id, steps: last } }: DealProps): ComponentChild {
-  const [chosen, setChosen] = useState<number>();
+function Steps({ address, gateway: { json }, deal: { id, steps: last } }: DealProps): ComponentChild {
+  const chosen = /^\d{1,15}$/.test(address.query.from ?? "") ? Number(address.query.from) : undefined;
+  const setChosen = (step: number | undefined): void => {
+    location.hash = hrefWith(address, { from: step?.toString() });
+  };
   const from = chosen ?? Math.max(last + 1 - pageSize, 0);
   // The list shows a partner's declaration only with the deal's next change here.
   const ask = useCallback(
@@ -189,7 +205,7 @@ function StepRow({ step: { step, by, time, call, payments, documents } }: { read
     null,
     lines([count(step)]),
     lines([nameOf(by)]),
-    lines([time.replace(/\.\d+Z$/, "Z")]),
+    lines([second(time)]),
     lines(call === undefined ? (step === 0 ? ["opened"] : []) : [callText(call.command, call.args, members)]),
     lines(paid),
     lines(

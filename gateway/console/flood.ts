@@ -73,7 +73,8 @@ export function Flood({ api, accounts, onDone }: Props): ComponentChild {
     h(
       "p",
       { class: "hint" },
-      "Moves 1 from Acct1 to Acct2, thousands of times. Every transfer is signed, ordered and agreed on.",
+      "Moves 1 from Acct1 to Acct2, thousands of times. The transfers stay in the log. Before real use: ",
+      h("code", null, "juno demo off"),
     ),
     h(
       "div",

@@ -1,9 +1,9 @@
 /** Numbers, amounts and times as people read them. */
 
-const grouped = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
+const wholes = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 
 export function count(value: number): string {
-  return grouped.format(value);
+  return wholes.format(value);
 }
 
 /** "1 node", "3 nodes". */
@@ -18,14 +18,48 @@ export function amount(text: string): string {
   const [, sign = ""] = parts;
   const [above, below] = [BigInt(parts[2] ?? 0), BigInt(parts[3] ?? 1)];
   const [whole, rest] = [above / below, above % below];
-  if (rest === 0n) return sign + grouped.format(whole);
+  if (rest === 0n) return sign + wholes.format(whole);
   const decimals = (rest * decimalsScale) / below;
   if (decimals * below !== rest * decimalsScale) return `${sign}${above}/${below}`;
-  return `${sign}${grouped.format(whole)}.${decimals.toString().padStart(6, "0").replace(/0+$/, "")}`;
+  return `${sign}${wholes.format(whole)}.${decimals.toString().padStart(6, "0").replace(/0+$/, "")}`;
 }
 
 /** For six digits after the point. */
 const decimalsScale = 1_000_000n;
+
+/** `-1234.50` as `-1,234.50`. */
+export function grouped(decimal: string): string {
+  return decimal.replace(/(?<=^-?)[1-9]\d*/, (whole) => wholes.format(BigInt(whole)));
+}
+
+/** A time in UTC, without a loss: "2016-03-01" for a midnight, otherwise "2016-03-01 12:00:00 UTC". */
+export function moment(ms: number): string {
+  const time = new Date(ms);
+  if (Number.isNaN(time.getTime())) return `${ms} ms after 1970`;
+  return time
+    .toISOString()
+    .replace("T00:00:00.000Z", "")
+    .replace("T", " ")
+    .replace(/(\.000)?Z$/, " UTC");
+}
+
+/** A time in RFC 3339, cut to the second. */
+export function second(time: string): string {
+  return `${time.slice(0, 19).replace("T", " ")} UTC`;
+}
+
+const units = [
+  ["d", 86_400_000n],
+  ["h", 3_600_000n],
+  ["min", 60_000n],
+  ["s", 1_000n],
+] as const;
+
+/** In the largest unit that needs no rounding. */
+export function exactDuration(ms: bigint): string {
+  const [name, size] = units.find(([, one]) => ms !== 0n && ms % one === 0n) ?? ["ms", 1n];
+  return `${ms / size} ${name}`;
+}
 
 /** "45 s", "12 min", "3 h", "2 days". */
 export function duration(ms: number): string {

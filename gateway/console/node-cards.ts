@@ -21,13 +21,41 @@ const dotsMax = 7;
 /** How long a card shows that its node was down: one that is restarted at once is down for only a second. */
 const scarMs = 15_000;
 
-type Props = { readonly view: ClusterView; readonly downAt: ReadonlyMap<number, number>; readonly now: number };
+type Props = {
+  readonly view: ClusterView;
+  /** The index of each validator's newest report in the log. */
+  readonly reports: ReadonlyMap<number, number> | undefined;
+  readonly downAt: ReadonlyMap<number, number>;
+  readonly now: number;
+};
 
-export function NodeCards({ view, downAt, now }: Props): ComponentChild {
+export function NodeCards({ view, reports, downAt, now }: Props): ComponentChild {
   return h(
     "ul",
     { class: "nodes", "aria-label": "Nodes" },
-    view.nodes.map((node) => h(NodeCard, { key: node.id, node, silentMs: (now - (downAt.get(node.id) ?? 0)) * 1000 })),
+    view.nodes.map((node) =>
+      node.role === "up"
+        ? h(OtherCard, { key: node.id, node, view, reported: reports?.get(node.id) })
+        : h(NodeCard, { key: node.id, node, silentMs: (now - (downAt.get(node.id) ?? 0)) * 1000 }),
+    ),
+  );
+}
+
+type OtherProps = { readonly node: NodeView; readonly view: ClusterView; readonly reported: number | undefined };
+
+/** A node that gives this gateway no status, as those of other organisations do. */
+function OtherCard({ node, view, reported }: OtherProps): ComponentChild {
+  const role = view.leader?.id === node.id ? "leader" : "up";
+  const links = view.nodes.flatMap(({ name, peers }) =>
+    peers.filter(({ id }) => id === node.id).map(({ connected }) => `${connected ? "linked" : "no link"} to ${name}`),
+  );
+  const notes = [reported !== undefined && `last report in entry ${count(reported)}`, links.join(", ")];
+  return h(
+    "li",
+    { class: `node node-${role}`, "data-role": role },
+    h("header", null, h("h3", null, node.name), h("span", { class: "role" }, roles[role])),
+    h("p", { class: "node-index" }, "connected"),
+    [...notes, "only its operator sees its status"].map((note) => note && h("p", { class: "node-note" }, note)),
   );
 }
 
@@ -45,7 +73,7 @@ function NodeCard({ node, silentMs }: { readonly node: NodeView; readonly silent
       : h(
           "div",
           { class: "node-links" },
-          h(Links, { peers }),
+          peers.length > 0 && h(Links, { peers }),
           h(
             "span",
             { class: "queues", role: "img", "aria-label": queuesText(queues) },
@@ -91,7 +119,6 @@ function indexOf({ role, commitIndex, replayed }: NodeView): string {
 
 function noteOf({ role, left, behind, uptimeMs, pid }: NodeView, hasScar: boolean): ComponentChild {
   if (role === "down") return "ended, or out of reach";
-  if (role === "up") return "no HTTP address for details";
   if (role === "busy") return "slow to answer; older figures";
   if (role === "starting") return "reads its log";
   if (left !== undefined) return leftText(left);

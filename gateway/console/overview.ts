@@ -6,12 +6,12 @@ import { count, plural } from "./format.ts";
 
 type Health = { readonly level: "good" | "warning" | "bad"; readonly text: string };
 
-export function healthOf({ nodes, up, faultsLeft, leader }: ClusterView): Health {
+export function healthOf({ nodes, up, faultsLeft, leader, hasStatus }: ClusterView): Health {
   if (faultsLeft < 0) {
     return { level: "bad", text: `Stopped: ${plural(-faultsLeft, "more node")} must return to commit anything` };
   }
   if (nodes.some(({ evidence }) => evidence > 0)) return { level: "bad", text: "A node has lied: see the nodes' logs" };
-  if (leader === undefined) return { level: "warning", text: "The nodes are choosing a leader" };
+  if (leader === undefined && hasStatus) return { level: "warning", text: "The nodes are choosing a leader" };
   if (up < nodes.length) {
     const missing = plural(nodes.length - up, "node is", "nodes are");
     return {
@@ -19,11 +19,14 @@ export function healthOf({ nodes, up, faultsLeft, leader }: ClusterView): Health
       text: `${missing} missing; ${faultsLeft === 0 ? "no other" : `${count(faultsLeft)} more`} may crash`,
     };
   }
-  return { level: "good", text: "All nodes work" };
+  return {
+    level: "good",
+    text: nodes.some(({ role }) => role === "up") ? "All nodes are connected" : "All nodes work",
+  };
 }
 
 export function Overview({ view, rate }: { readonly view: ClusterView; readonly rate: number | null }): ComponentChild {
-  const { nodes, up, faultsLeft, leader, term, commitIndex } = view;
+  const { nodes, up, faultsLeft, leader, term, commitIndex, hasStatus } = view;
   return h(
     "dl",
     { class: "figures" },
@@ -36,7 +39,9 @@ export function Overview({ view, rate }: { readonly view: ClusterView; readonly 
       faultsLeft < 0 ? "figure-bad" : faultsLeft === 0 ? "figure-warning" : "",
       nodes.length === 0 ? undefined : `of ${nodes.length}, ${toleranceText(nodes.length)}`,
     ),
-    figure("Leader", leader?.name ?? "none", leader === undefined ? "figure-warning" : "", `term ${count(term)}`),
+    !hasStatus
+      ? figure("Leader", "unknown")
+      : figure("Leader", leader?.name ?? "none", leader === undefined ? "figure-warning" : "", `term ${count(term)}`),
   );
 }
 

@@ -3,6 +3,7 @@ import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import { GatewayError } from "../../sdk/index.ts";
 
 export type Polled<T> = {
+  /** Never the answer to an earlier `ask`, which would stand under another address. */
   readonly value: T | undefined;
   /** Why the last question had no answer; undefined after the next one that has. */
   readonly error: unknown;
@@ -10,8 +11,13 @@ export type Polled<T> = {
   readonly refresh: () => void;
 };
 
-export function usePolling<T>(ask: () => Promise<T>, everyMs: number): Polled<T> {
-  const [state, setState] = useState<{ readonly value?: T; readonly error?: unknown }>({});
+/** After these, every further question would fail as well. */
+const finalStatuses = [400, 401, 404, 410];
+const retryMs = 2_000;
+
+/** Asks again after `everyMs`, until an answer `isFinal`. */
+export function usePolling<T>(ask: () => Promise<T>, everyMs: number, isFinal?: (value: T) => boolean): Polled<T> {
+  const [state, setState] = useState<{ readonly ask?: unknown; readonly value?: T; readonly error?: unknown }>({});
   const run = useRef<() => void>(() => {});
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -21,11 +27,11 @@ export function usePolling<T>(ask: () => Promise<T>, everyMs: number): Polled<T>
       const mine = ++round;
       try {
         const value = await ask();
-        if (mine === round) setState({ value });
+        if (mine === round) setState({ ask, value });
+        if (isFinal?.(value)) return;
       } catch (error) {
-        if (mine === round) setState((old) => ({ ...old, error }));
-        // Without the right token, or without this route, every further question would fail as well.
-        if (error instanceof GatewayError && (error.status === 401 || error.status === 404)) return;
+        if (mine === round) setState((old) => ({ ...(old.ask === ask && old), ask, error }));
+        if (error instanceof GatewayError && finalStatuses.includes(error.status)) return;
       }
       if (mine === round) timer = setTimeout(next, everyMs);
     };
@@ -36,5 +42,11 @@ export function usePolling<T>(ask: () => Promise<T>, everyMs: number): Polled<T>
       clearTimeout(timer);
     };
   }, [ask, everyMs]);
-  return { value: state.value, error: state.error, refresh: useCallback(() => run.current(), []) };
+  const { value, error } = state.ask === ask ? state : { value: undefined, error: undefined };
+  return { value, error, refresh: useCallback(() => run.current(), []) };
+}
+
+/** Asks until it has an answer, and again when one of `inputs` changes. */
+export function useLoaded<T>(ask: () => Promise<T>, inputs: readonly unknown[]): Polled<T> {
+  return usePolling(useCallback(ask, inputs), retryMs, () => true);
 }

@@ -2,15 +2,18 @@
 import { type ComponentChild, h } from "preact";
 import { useContext, useState } from "preact/hooks";
 import { isDisclosure } from "../../sdk/check-disclosure.ts";
-import { checkReceipt, type GenesisFile, type Verified } from "../../sdk/index.ts";
+import { checkReceipt, type Verified } from "../../sdk/index.ts";
 import { membersOf } from "../../sdk/members.ts";
 import type { Api } from "./api.ts";
-import { count, readable } from "./format.ts";
+import { count, messageOf, moment, readable } from "./format.ts";
+import { type Fact, facts } from "./parts.ts";
+import { modulesOf, type Types, typedCall, typedEvents, typedRow } from "./typing.ts";
 import { briefly, callText, Difference, Members, nameOfKey } from "./values.ts";
 
-type Verdict = ReturnType<typeof checkReceipt>;
+type Valid = { readonly verified: Verified; readonly types: Types };
+type Verdict = ({ readonly ok: true } & Valid) | { readonly ok: false; readonly reason: string };
 
-async function verdictOn(api: Api, genesis: GenesisFile, file: File): Promise<Verdict> {
+async function verdictOn(api: Api, file: File): Promise<Verdict> {
   const read = await file
     .text()
     .then(JSON.parse)
@@ -18,21 +21,26 @@ async function verdictOn(api: Api, genesis: GenesisFile, file: File): Promise<Ve
   if (read === undefined) return { ok: false, reason: "the file is not JSON in UTF-8" };
   if (isDisclosure(read)) return { ok: false, reason: "this is the disclosure of a deal; check it with juno verify" };
   const receipt = read?.receipt ?? read;
+  const genesis = await api.ledger.genesis();
   // The checks remember the changes of this genesis, so the receipt cannot leave out those that the gateway knows.
   const members = membersOf(genesis, await api.changes().catch(() => []));
   if (!members.ok) return members;
   const checked = checkReceipt(genesis, receipt);
-  const path = checked.ok ? checked.value.call?.module : undefined;
-  const called = path === undefined ? undefined : await api.module(path).catch(() => undefined);
-  return called === undefined ? checked : checkReceipt(genesis, receipt, called.interface);
+  if (!checked.ok) return checked;
+  const types = await api.types(modulesOf([checked.value]));
+  const named = checkReceipt(genesis, receipt, types.modules.get(checked.value.call?.module ?? ""));
+  return named.ok ? { ok: true, verified: named.value, types } : named;
 }
 
-export function Receipts({ api, genesis }: { readonly api: Api; readonly genesis: GenesisFile }): ComponentChild {
+export function Receipts({ api }: { readonly api: Api }): ComponentChild {
+  const [problem, setProblem] = useState<string>();
   const [verdict, setVerdict] = useState<Verdict>();
   const choose = async ({ currentTarget }: { readonly currentTarget: HTMLInputElement }): Promise<void> => {
     const file = currentTarget.files?.[0];
     setVerdict(undefined);
-    if (file !== undefined) setVerdict(await verdictOn(api, genesis, file));
+    setProblem(undefined);
+    if (file !== undefined)
+      await verdictOn(api, file).then(setVerdict, (error: unknown) => setProblem(messageOf(error)));
   };
   return h(
     "section",
@@ -44,26 +52,31 @@ export function Receipts({ api, genesis }: { readonly api: Api; readonly genesis
       "This page checks the signatures against this gateway's genesis. With your own copy: ",
       h("code", null, "juno verify FILE"),
     ),
+    problem !== undefined && h("p", { class: "said said-warning", role: "status" }, `Not checked: ${problem}`),
     verdict?.ok === false && h("p", { class: "said said-bad", role: "status" }, `Not valid: ${verdict.reason}`),
-    verdict?.ok === true && h(Facts, { verified: verdict.value }),
+    verdict?.ok === true && h(Facts, verdict),
   );
 }
 
-function Facts({ verified }: { readonly verified: Verified }): ComponentChild {
+function Facts({ verified, types }: Valid): ComponentChild {
   const members = useContext(Members);
   const { ok, index, trust, query, call, command, text, signedBy = [], events = [], rows = [], time } = verified;
   const refusal = verified.isResultProved === false ? ", but without the result" : ", and it shows a refusal";
-  const sent = call === undefined ? command : callText(`${call.module}.${call.command}`, call.args, members);
-  const facts: readonly (readonly [string, ComponentChild])[] = [
+  const typed = call && typedCall(types, call);
+  const sent = typed === undefined ? command : callText(typed.name, typed.value, members, typed.typing);
+  const shown: readonly Fact[] = [
     query === undefined ? ["Command", sent] : ["Query", `${query.module}: ${query.expression}`],
     ...signedBy.map((key) => ["Signer", nameOfKey(members, key) ?? key] as const),
-    ...(time === undefined ? [] : [["Committed by", time] as const]),
+    ...(time === undefined ? [] : [["Committed by", moment(Date.parse(time))] as const]),
     ["Result", readable(text.split("\n")[0] ?? "")],
-    ...events.map(({ module, name, fields }) => ["Event", callText(`${module}.${name}`, fields, members)] as const),
-    ...rows.map(
-      ({ module, table, key, before, after }) =>
-        ["Row", [`${module}.${table}${briefly(key, members)} `, h(Difference, { before, after })]] as const,
+    ...typedEvents(types, events).map(
+      ({ name, value, typing }): Fact => ["Event", callText(name, value, members, typing)],
     ),
+    ...rows.map((row): Fact => {
+      const { key, typing } = typedRow(types, row);
+      const difference = h(Difference, { before: row.before, after: row.after, typing });
+      return ["Row", [`${row.module}.${key.name}${briefly(key.value, members, key.typing)} `, difference]];
+    }),
     ["Trust", trust.restsOnText],
   ];
   return h(
@@ -74,10 +87,6 @@ function Facts({ verified }: { readonly verified: Verified }): ComponentChild {
       { class: "verdict", role: "status" },
       `Valid${ok ? "" : refusal}: at entry ${count(index)}, signed by ${trust.signedText}.`,
     ),
-    h(
-      "dl",
-      null,
-      facts.map(([name, value]) => h("div", null, h("dt", null, name), h("dd", { class: "change" }, value))),
-    ),
+    facts(shown),
   );
 }

@@ -1,131 +1,206 @@
-/** A contract's table, page by page. A row opens to its history. */
+/** A contract's table, page by page, with a filter. A row opens to its history. */
 import { type ComponentChild, h } from "preact";
-import { useCallback, useState } from "preact/hooks";
+import { useCallback, useContext } from "preact/hooks";
 import { type Column, columnsOf, type JsonRow } from "../../hopper/json/columns.ts";
 import type { ModuleInterface, TableInterface } from "../../hopper/json/interface.ts";
+import { booksModule } from "../../sdk/books.ts";
+import type { RowOptions, RowPage } from "../../sdk/rows.ts";
+import { type Address, hrefWith, readIndex } from "./address.ts";
 import type { Api } from "./api.ts";
-import { count, messageOf } from "./format.ts";
+import { second } from "./format.ts";
+import { entryLink, isolated, missing, pager, type ViewProps } from "./parts.ts";
 import { usePolling } from "./polling.ts";
-import { Difference, isNumeric, Value } from "./values.ts";
+import { parseInput, resolveInput } from "./read-input.ts";
+import { type Types, typedRow, typingIn } from "./typing.ts";
+import { Difference, isNumeric, Members, Value } from "./values.ts";
 
 const pageSize = 20;
 const pollMs = 2_000;
+/** With a filter, the gateway answers a request after a limited number of rows, also if none has passed. */
+const requestsMax = 20;
 
-type Props = {
-  readonly api: Api;
+type Props = ViewProps & {
   readonly module: ModuleInterface;
   readonly table: TableInterface;
   readonly hasHistory: boolean;
 };
 
-export function TableView({ api, module, table, hasHistory }: Props): ComponentChild {
+export function TableView({ api, address, module, table, hasHistory }: Props): ComponentChild {
   const name = `${module.path}.${table.name}`;
-  const [cursors, setCursors] = useState<readonly string[]>([]);
-  const [open, setOpen] = useState<string>();
-  const after = cursors.at(-1);
-  const { value: page, error } = usePolling(
-    useCallback(() => api.page(name, { limit: pageSize, after }), [api, name, after]),
-    pollMs,
-  );
-  if (page === undefined) return h("p", { class: "empty" }, error === undefined ? "Reading…" : messageOf(error));
+  const members = useContext(Members);
   const columns = columnsOf(table, module.shapes);
+  const { after, where, key, row: open } = address.query;
+  const ask = useCallback(async () => {
+    const resolved = (json: unknown, column: Column | undefined): unknown =>
+      resolveInput(json, column?.shape, { shapes: module.shapes, members });
+    const conditions = Object.entries(conditionsOf(where)).map(([field, json]) => [
+      field,
+      resolved(
+        json,
+        columns.find((one) => one.name === field),
+      ),
+    ]);
+    const keys =
+      key === undefined
+        ? undefined
+        : [parseInput(key, undefined, "key")].flat().map((json, i) => resolved(json, columns[i]));
+    const page = await fullPage(api, name, {
+      after,
+      key: keys,
+      where: where === undefined ? undefined : Object.fromEntries(conditions),
+    });
+    return { page, types: await api.types([module.path]) };
+  }, [api, name, after, where, key]);
+  const { value, error } = usePolling(ask, where === undefined ? pollMs : 5 * pollMs);
+  const filter = h(Filter, { address, columns, hint: module.path === booksModule ? "amounts: smallest unit" : "" });
+  if (value === undefined) return [filter, missing(error)];
+  const { page, types } = value;
   const titles = columns.map((column) => h("th", { scope: "col", class: classOf(column) }, column.name));
   const lines = page.rows.map((row) => {
     const id = JSON.stringify(row.key);
     const toggle = {
-      type: "button",
+      class: "button",
+      href: hrefWith(address, { row: open === id ? undefined : id, from: undefined }),
       "aria-expanded": open === id,
-      onClick: () => setOpen(open === id ? undefined : id),
-    } as const;
+    };
     return h(
       "tbody",
       { key: id },
-      h("tr", null, cellsOf(columns, row), h("td", { class: "number" }, hasHistory && h("button", toggle, "History"))),
-      open === id && h("tr", null, h("td", { colSpan: columns.length + 1 }, h(RowHistory, { api, table: name, id }))),
+      h(
+        "tr",
+        null,
+        cellsOf(columns, row, types, module),
+        h("td", { class: "number" }, hasHistory && h("a", toggle, "History")),
+      ),
+      open === id &&
+        h(
+          "tr",
+          null,
+          h("td", { colSpan: columns.length + 1 }, h(RowHistory, { api, address, types, table: name, id })),
+        ),
     );
   });
+  const to = (start: string | undefined): string =>
+    hrefWith(address, { after: start, row: undefined, from: undefined });
+  const none = page.next === null ? "no rows, " : "no rows so far, ";
   return [
+    filter,
     h(
       "div",
       { class: "rows" },
       h("table", { "aria-label": name }, h("thead", null, h("tr", null, titles, h("td", null))), lines),
     ),
-    h(Pager<string>, {
-      starts: cursors,
-      next: page.next,
-      onChange: setCursors,
-      note: `${lines.length === 0 ? "no rows " : ""}at index ${count(page.index)}`,
-    }),
+    pager({ First: after !== undefined && to(undefined), Next: page.next !== null && to(page.next) }, [
+      `${lines.length === 0 ? none : ""}as of entry `,
+      entryLink(page.index),
+    ]),
   ];
+}
+
+async function fullPage(api: Api, table: string, options: RowOptions): Promise<RowPage> {
+  let page = await api.page(table, { ...options, limit: pageSize });
+  for (let i = 1; i < requestsMax && page.next !== null && page.rows.length < pageSize; i++) {
+    const more = await api.page(table, { ...options, after: page.next, limit: pageSize - page.rows.length });
+    page = { ...more, rows: [...page.rows, ...more.rows] };
+  }
+  return page;
+}
+
+function conditionsOf(where: string | undefined): object {
+  const read = parseInput(where ?? "{}", undefined, "where");
+  if (typeof read === "object" && read !== null && !Array.isArray(read)) return read;
+  throw new Error('where has to be a JSON object, such as {"owner":"client0"}');
+}
+
+type FilterProps = { readonly address: Address; readonly columns: readonly Column[]; readonly hint: string };
+
+/** Each submission adds one condition to the address. */
+function Filter({ address, columns, hint }: FilterProps): ComponentChild {
+  const { where, key } = address.query;
+  const first = { after: undefined, row: undefined, from: undefined };
+  const onSubmit = (event: Event & { readonly currentTarget: HTMLFormElement }): void => {
+    event.preventDefault();
+    const form = new FormData(event.currentTarget);
+    const [name, written] = [String(form.get("column")), String(form.get("value"))];
+    // The view reports malformed conditions when it reads them from the address.
+    const added = orElse(() => parseInput(written, columns.find((one) => one.name === name)?.shape, name), written);
+    const all = { ...orElse(() => conditionsOf(where), {}), [name]: added };
+    location.hash = hrefWith(address, { ...first, where: JSON.stringify(all) });
+  };
+  const choices = columns.map(({ name }) => h("option", null, name));
+  const all = hrefWith(address, { ...first, where: undefined, key: undefined });
+  return [
+    h(
+      "form",
+      { class: "filters", onSubmit },
+      h("label", null, h("span", null, "Column"), h("select", { name: "column" }, choices)),
+      h(
+        "label",
+        null,
+        h("span", null, "Equals"),
+        h("input", { name: "value", placeholder: hint, autocomplete: "off" }),
+      ),
+      h("button", null, "Filter"),
+    ),
+    (where ?? key) !== undefined &&
+      pager(
+        { "All rows": all },
+        where === undefined ? "Only the rows of one key" : ["Only rows with ", isolated(where)],
+      ),
+  ];
+}
+
+function orElse<T>(read: () => T, fallback: T): T {
+  try {
+    return read();
+  } catch {
+    return fallback;
+  }
 }
 
 function classOf({ shape }: Column): string {
   return isNumeric(shape) ? "number" : "";
 }
 
-function cellsOf(columns: readonly Column[], row: JsonRow): ComponentChild {
+function cellsOf(columns: readonly Column[], row: JsonRow, types: Types, { path }: ModuleInterface): ComponentChild {
+  const typing = typingIn(types, path, row.key[0]);
   return columns.map((column) =>
-    h("td", { class: classOf(column) }, h(Value, { value: column.read(row), shape: column.shape })),
+    h(
+      "td",
+      { class: classOf(column) },
+      h(Value, { value: column.read(row), typing: { ...typing, shape: column.shape } }),
+    ),
   );
 }
 
-type PagerProps<Start> = {
-  /** Where each page after the first began, up to the one shown. */
-  readonly starts: readonly Start[];
-  readonly next: Start | null;
-  readonly onChange: (starts: readonly Start[]) => void;
-  readonly note: string;
-};
-
-function Pager<Start>({ starts, next, onChange, note }: PagerProps<Start>): ComponentChild {
-  const forward = (): void => {
-    if (next !== null && next !== starts.at(-1)) onChange([...starts, next]);
-  };
-  const buttons = [
-    h(
-      "button",
-      { type: "button", disabled: starts.length === 0, onClick: () => onChange(starts.slice(0, -1)) },
-      "Previous",
-    ),
-    h("button", { type: "button", disabled: next === null, onClick: forward }, "Next"),
-  ];
-  return h("p", { class: "pager" }, (starts.length > 0 || next !== null) && buttons, h("small", null, note));
-}
-
 /** `id` is the row's key in JSON. */
-function RowHistory({
-  api,
-  table,
-  id,
-}: {
-  readonly api: Api;
-  readonly table: string;
-  readonly id: string;
-}): ComponentChild {
-  const [starts, setStarts] = useState<readonly number[]>([]);
-  const from = starts.at(-1) ?? 1;
+type HistoryProps = ViewProps & { readonly types: Types; readonly table: string; readonly id: string };
+
+function RowHistory({ api, address, types, table, id }: HistoryProps): ComponentChild {
+  const from = readIndex(address.query.from) ?? 1;
   const ask = useCallback(
     () => api.entriesFrom(from, pageSize + 1, { table, key: JSON.parse(id), typed: true }),
     [api, table, id, from],
   );
   const { value: entries, error } = usePolling(ask, pollMs);
-  if (entries === undefined) return error === undefined ? "Reading…" : messageOf(error);
-  const items = entries.slice(0, pageSize).map(({ index, call, command, rows = [] }) => {
+  if (entries === undefined) return missing(error);
+  const items = entries.slice(0, pageSize).map(({ index, call, command, time, rows = [] }) => {
     const row = rows.find((one) => `${one.module}.${one.table}` === table && JSON.stringify(one.key) === id);
+    const difference =
+      row && h(Difference, { before: row.before, after: row.after, typing: typedRow(types, row).typing });
     return h(
       "li",
       { key: index },
-      h("span", { class: "entry-index" }, count(index)),
+      h("span", { class: "entry-index" }, entryLink(index)),
       h("code", null, call === undefined ? command : `${call.module}.${call.command}`),
-      h(
-        "span",
-        { class: "change" },
-        row === undefined ? "one of very many rows" : h(Difference, { before: row.before, after: row.after }),
-      ),
+      h("span", { class: "change" }, difference ?? "one of very many rows"),
+      h("small", null, time && second(time)),
     );
   });
+  const next = entries[pageSize]?.index;
+  const to = (start: number | undefined): string => hrefWith(address, { from: start?.toString() });
   return [
     h("ol", { class: "row-history" }, items),
-    h(Pager<number>, { starts, next: entries[pageSize]?.index ?? null, onChange: setStarts, note: "" }),
+    pager({ Oldest: from > 1 && to(undefined), Later: next !== undefined && to(next) }),
   ];
 }

@@ -5,7 +5,7 @@ import type { ClientStatus } from "../../client/client-status.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { faultyMax, quorumOf } from "../../wire/quorum.ts";
 import type { Configuration } from "../../wire/types.ts";
-import { signerScopes } from "../callers/scopes.ts";
+import { hasKind, type Scopes, signerScopes } from "../callers/scopes.ts";
 import { json, type Route, route } from "../http/route.ts";
 import { anyObject } from "../http/schemas.ts";
 import type { Statuses } from "../node-status.ts";
@@ -20,6 +20,15 @@ type Parts = {
   readonly clusterId: string;
   readonly statuses: () => Promise<Statuses>;
   readonly client: () => ClientStatus;
+};
+
+/** The gateway itself. */
+type Own = {
+  readonly client: number;
+  /** Whether it signs callers' commands with its key. */
+  readonly signs: boolean;
+  readonly floods: boolean;
+  readonly commitIndex: () => number;
 };
 
 export type NodeView = {
@@ -65,6 +74,15 @@ const clusterSchema = z.object({
   leader: z.int().nullable(),
   term: z.int().nullable(),
   commitIndex: z.int().nullable(),
+  gateway: z
+    .object({
+      client: z.int().describe("The client whose key it has."),
+      calls: z.boolean().describe("It signs calls of contracts for this caller."),
+      demo: z.boolean().describe("It signs the demo's commands for this caller."),
+      floods: z.boolean().describe("This caller may start a flood."),
+      commitIndex: z.int().describe("The highest index that it knows to be committed."),
+    })
+    .describe("The gateway that answers."),
   nodes: z.array(
     z.object({
       id: z.int(),
@@ -86,7 +104,7 @@ const genesisSchema = z.looseObject({
   admins: members,
 });
 
-export function clusterRoutes(parts: Parts): readonly Route[] {
+export function clusterRoutes(parts: Parts, own: Own): readonly Route[] {
   return [
     route({
       id: "getCluster",
@@ -100,7 +118,8 @@ export function clusterRoutes(parts: Parts): readonly Route[] {
           schema: clusterSchema,
         },
       },
-      handle: async () => json(clusterView(parts, await parts.statuses())),
+      handle: async ({ caller }) =>
+        json({ ...clusterView(parts, await parts.statuses()), gateway: gatewayView(own, caller.scopes) }),
     }),
     route({
       id: "getGenesis",
@@ -113,6 +132,20 @@ export function clusterRoutes(parts: Parts): readonly Route[] {
       handle: async () => ({ status: 200, type: "application/json", content: parts.genesisText }),
     }),
   ];
+}
+
+function gatewayView(
+  { client, signs, floods, commitIndex }: Own,
+  scopes: Scopes,
+): z.output<typeof clusterSchema>["gateway"] {
+  const demo = signs && hasKind(scopes, ["demo"]);
+  return {
+    client,
+    calls: signs && hasKind(scopes, ["call"]),
+    demo,
+    floods: demo && floods,
+    commitIndex: commitIndex(),
+  };
 }
 
 export function clusterView(

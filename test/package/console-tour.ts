@@ -9,6 +9,7 @@ async function screenshot(page: Page, name: string): Promise<void> {
   if (folder !== undefined) await page.screenshot({ path: join(folder, `${name}.png`), fullPage: true });
 }
 
+const follow = (page: Page, name: string) => page.getByRole("link", { name, exact: true }).first().click();
 const click = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).first().click();
 
 export async function readLog(t: ExecutionContext, page: Page): Promise<void> {
@@ -26,6 +27,7 @@ export async function readLog(t: ExecutionContext, page: Page): Promise<void> {
     page.getByRole("columnheader", { name: "Name" }),
   ];
   t.true(((await balance.boundingBox())?.height ?? 99) < 1.5 * ((await title.boundingBox())?.height ?? 0), "one line");
+  await follow(page, "Log");
   const coin = page.locator(".entry .change").filter({ hasText: "amount 100 → 96" });
   t.regex(await coin.innerText(), /^purse\[Unit\(client2, EUR\)/);
   t.true(await coin.evaluate((element) => element.scrollWidth <= element.clientWidth));
@@ -34,7 +36,7 @@ export async function readLog(t: ExecutionContext, page: Page): Promise<void> {
 
 /** The table of prices has more than one page. Returns the file of the call's receipt. */
 export async function useContract(t: ExecutionContext, page: Page): Promise<string> {
-  await click(page, "contracts");
+  await follow(page, "Contracts");
   await page.getByText(/^offer\(/).click();
   const form = page.getByRole("form", { name: "offer" });
   for (const [label, text] of [
@@ -50,17 +52,17 @@ export async function useContract(t: ExecutionContext, page: Page): Promise<stri
   const [saved] = await Promise.all([page.waitForEvent("download"), form.getByText("Save the receipt").click()]);
   await page
     .getByRole("row", { name: /client2 Tea 5,000/ })
-    .getByRole("button")
+    .getByRole("link")
     .click();
   t.regex(await page.locator(".row-history").innerText(), /shop.offer\s+4\s.*shop.offer\s+4 → 5000/s);
   await screenshot(page, "contract");
-  await click(page, "Next");
+  await follow(page, "Next");
   await page.getByRole("cell", { name: "<b>item</b> 19" }).waitFor();
   return saved.path();
 }
 
 export async function checkReceipts(t: ExecutionContext, page: Page, file: string): Promise<void> {
-  await click(page, "receipts");
+  await follow(page, "Receipts");
   await page.getByLabel("Check a receipt").setInputFiles(file);
   t.regex(await page.locator(".certificate-proven").innerText(), /^Valid: .*shop.offer\(client2, Tea, 5000\)/s);
   await screenshot(page, "receipt");

@@ -278,7 +278,7 @@ withBrowser("lists that deal with its steps in the console", async (t) => {
       .getByLabel("Token")
       .fill(readFileSync(shared, "utf8"))
       .then(() => page.keyboard.press("Enter"));
-  await page.getByRole("button", { name: "deals", exact: true }).click();
+  await page.getByRole("link", { name: "Deals", exact: true }).click();
   if (!existsSync(shared)) {
     await page
       .getByLabel("Token for deals")

@@ -10,6 +10,7 @@ import { type Machine, moduleNamed } from "../../../hopper/run/machine.ts";
 import type { List, Rat, Value } from "../../../hopper/run/value.ts";
 import { namedMembersOf } from "../../../sdk/named-members.ts";
 import { demoPath } from "../../../state-machine/demo/front.ts";
+import { demoRefusal } from "../../../state-machine/demo-access.ts";
 import type { Outcome } from "../../../state-machine/outcome.ts";
 import { typedAnswer } from "../../../state-machine/typed-outcome.ts";
 import { questionBytesMax } from "../../../wire/limits.ts";
@@ -46,6 +47,8 @@ const freshness = { atLeast: atLeastParameter() };
 export function stateRoutes(replica: Source, prover: Prover): readonly Route[] {
   const { contracts } = replica.state.machine;
   const index = () => replica.state.appliedIndex();
+  const isDemoOn = (client: number): boolean =>
+    demoRefusal(contracts.machine, replica.state.machine.signersOf(client), false) === null;
   return [
     route({
       id: "listAccounts",
@@ -53,16 +56,24 @@ export function stateRoutes(replica: Source, prover: Prover): readonly Route[] {
       path: "/v1/accounts",
       scope: ["read"],
       summary: "The demo's accounts, the first 256 by name",
-      query: freshness,
+      query: { ...freshness, client: z.int().min(0).optional().describe("Adds `isDemoOn` for this client.") },
       answers: {
         200: {
           about: "`accounts`, as of `index`.",
-          schema: z.object({ index: z.int(), accounts: z.array(accountSchema) }),
+          schema: z.object({
+            index: z.int(),
+            accounts: z.array(accountSchema),
+            isDemoOn: z.boolean().optional().describe("False if the admins have turned the demo off for `client`."),
+          }),
         },
       },
       handle: ({ query, signal }) =>
         whenFresh(replica, { ...query, signal }, () =>
-          json({ index: index(), accounts: accountsOf(contracts.machine) }),
+          json({
+            index: index(),
+            accounts: accountsOf(contracts.machine),
+            ...(query.client !== undefined && { isDemoOn: isDemoOn(query.client) }),
+          }),
         ),
     }),
     route({

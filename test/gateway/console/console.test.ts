@@ -142,15 +142,15 @@ run(
   },
 );
 
-run("a row of the ledger opens to its certificate, and the text of others stays text", async (t) => {
+run("a row of the ledger leads to its certificate, and the text of others stays text", async (t) => {
   const opened = await openClientOf(join(dir, "client1", "config.toml"), {});
   if (!opened.ok) return t.fail(opened.reason);
   await opened.value.client.send('<img src="x" onerror="document.title = 1">');
   await opened.value.client.close();
-  await page.getByRole("button", { name: "<img src" }).first().click();
+  await page.getByRole("link", { name: "<img src" }).first().click();
   t.regex(await page.getByText("validators signed").innerText(), /^Committed: a quorum of 3 /);
-  t.is(await page.title(), "Juno");
-  t.is(await page.locator(".entry img").count(), 0);
+  t.regex(await page.title(), /^entry \/ \d+ · Juno$/);
+  t.is(await page.locator("main img").count(), 0);
 });
 
 run("a page of another origin learns why it is refused", async (t) => {

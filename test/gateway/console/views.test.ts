@@ -1,11 +1,15 @@
 /** What the console computes from the gateway's answers, without a browser. */
 import test from "ava";
+import { hrefOf, readAddress, readIndex } from "../../../gateway/console/address.ts";
 import { type ClusterAnswer, viewOf } from "../../../gateway/console/cluster-view.ts";
 import { commitLatency } from "../../../gateway/console/commit-latency.ts";
-import { amount, refusalOf } from "../../../gateway/console/format.ts";
+import { amount, grouped, moment, refusalOf } from "../../../gateway/console/format.ts";
 import { advance, emptyHistory } from "../../../gateway/console/history.ts";
+import { healthOf } from "../../../gateway/console/overview.ts";
+import { resolveInput } from "../../../gateway/console/read-input.ts";
 import { briefly } from "../../../gateway/console/values.ts";
 import { sampleStatus } from "../../cluster/sample-status.ts";
+import fc from "../../properties.ts";
 
 test("amounts are exact", (t) => {
   const shown = ["0%1", "-1234567%1", "3%2", "1796325%2", "-1%1000", "1%3", "text"].map(amount);
@@ -18,6 +22,59 @@ test("a text cannot pass for a member or for further arguments", (t) => {
   const members = [{ role: "client", id: 0, name: "bank", principal, former: [] }] as const;
   const args = { to: principal, item: "Tea", name: "bank", memo: "x, 500)", empty: "", n: "5" };
   t.is(briefly(args, members), '(bank, Tea, "bank", "x, 500)", "", 5)');
+});
+
+test("any name survives an address, and any address can be read", (t) => {
+  const name = fc.oneof(
+    fc.string({ unit: "binary", minLength: 1 }),
+    fc.string({ unit: fc.constantFrom(..."/?#%&=+ :.3A"), minLength: 1 }),
+  );
+  fc.assert(
+    fc.property(fc.array(name), name, (path, q) => {
+      t.deepEqual(readAddress(new URL(hrefOf(path, { q }), "http://localhost").hash), { path, query: { q } });
+      t.notThrows(() => readAddress(q));
+    }),
+  );
+  t.deepEqual(["16,537", "7", "1,5", "0", "1e3"].map(readIndex), [16537, 7, undefined, undefined, undefined]);
+});
+
+test("values are shown and read by their types", (t) => {
+  const principal = `key:${"ab".repeat(32)}`;
+  const members = [{ role: "client", id: 0, name: "bank", principal, former: [] }] as const;
+  const items = [
+    { of: "Time" },
+    { of: "Int" },
+    { of: "Nat" },
+    { of: "Duration" },
+    { of: "Principal" },
+    { of: "Text" },
+  ] as const;
+  const shape = { of: "tuple", items } as const;
+  const value = ["757900800000", "-5", "5", "90000", principal, principal];
+  t.is(
+    briefly(value, members, { shape, shapes: [], decimals: 2 }),
+    `[1994-01-07, -0.05, 5, 90 s, bank, "${principal}"]`,
+  );
+  t.regex(briefly(value, members, { shape, shapes: [], decimals: null }), /, -5 smallest units, /);
+  t.deepEqual([1, 1000, 9e15].map(moment), [
+    "1970-01-01 00:00:00.001 UTC",
+    "1970-01-01 00:00:01 UTC",
+    "9000000000000000 ms after 1970",
+  ]);
+  t.deepEqual(["-0.05", "-1234.5678", "123456789012345678901"].map(grouped), [
+    "-0.05",
+    "-1,234.5678",
+    "123,456,789,012,345,678,901",
+  ]);
+  const role = (key: string) => ({ $: "atLeast", 0: "1", 1: [key, { $: "role", 0: key, 1: "bank" }] });
+  t.deepEqual(resolveInput(["2016-03-01", "1", "2", "3", role("@bank"), "@bank"], shape, { shapes: [], members }), [
+    "2016-03-01T00:00:00Z",
+    "1",
+    "2",
+    "3",
+    role(principal),
+    "@bank",
+  ]);
 });
 
 /** Three nodes that have committed so much after so many seconds; node 0 has another process after its death. */
@@ -52,6 +109,16 @@ test("the history has rates by the nodes' clocks, and marks failures and new lea
   history = advance(emptyHistory, viewOf(answer(1, 1000), undefined), 0);
   history = advance(history, viewOf(answer(2, 2000), history.last), 1);
   t.deepEqual(commitLatency(history.timings), { halfMs: 4, mostMs: 64 });
+});
+
+test("an organisation's console takes the leader from its own node", (t) => {
+  const nodes = answer(1, 1000).nodes.map((node) => ({
+    ...node,
+    status: node.id === 0 ? sampleStatus({ leader: 2, term: 7, commitIndex: 1000 }) : null,
+  }));
+  const shown = viewOf({ ...answer(1, 1000), leader: null, term: null, commitIndex: null, nodes }, undefined);
+  t.like(shown, { up: 4, leader: { id: 2 }, term: 7, commitIndex: 1000 });
+  t.is(healthOf(shown).level, "good");
 });
 
 test("a node that has left answers, but takes no part", (t) => {

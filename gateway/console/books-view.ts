@@ -1,0 +1,112 @@
+/** The books of `std/books`, and the balances of one book. */
+import { type ComponentChild, h } from "preact";
+import { useContext } from "preact/hooks";
+import type { Balances, Book } from "../../sdk/types.ts";
+import { hrefOf, hrefOfBook, hrefWith, readIndex } from "./address.ts";
+import { count, grouped, plural } from "./format.ts";
+import { MemberLink } from "./member-view.ts";
+import {
+  Download,
+  entryLink,
+  filterForm,
+  isolated,
+  link,
+  missing,
+  pager,
+  panel,
+  table,
+  type ViewProps,
+} from "./parts.ts";
+import { useLoaded } from "./polling.ts";
+import { resolveInput } from "./read-input.ts";
+import { StatementView } from "./statement-view.ts";
+import { Members } from "./values.ts";
+
+const pageSize = 200;
+
+export function BooksView({ api, address }: ViewProps): ComponentChild {
+  const [, book, ...account] = address.path;
+  const known = { shapes: [], members: useContext(Members) };
+  const keeper = address.query.keeper && String(resolveInput(address.query.keeper, { of: "Principal" }, known));
+  if (book === undefined) return h(BookList, { api, address });
+  if (account.length === 0) return h(BalancesView, { api, address, book, keeper });
+  return h(StatementView, { api, address, book, keeper, account: account.join("/") });
+}
+
+function BookList({ api }: ViewProps): ComponentChild {
+  const { value, error } = useLoaded(() => api.ledger.books.list(), [api]);
+  if (value === undefined) return panel("Books", null, missing(error));
+  const example = h("code", null, "npx juno books open trade --currency USD");
+  const none = h("p", { class: "empty" }, "There is no book yet. To open one: ", example);
+  return panel("Books", null, value.books.length === 0 ? none : bookTable(value.books, value.books));
+}
+
+export function bookTable(shown: readonly Book[], all: readonly Book[]): ComponentChild {
+  const rows = shown.map((book) => [
+    link(hrefOfBook(book, all), isolated(book.name)),
+    h(MemberLink, { principal: book.keeper }),
+    isolated(book.code),
+    book.closed ?? "open",
+    count(book.accounts),
+  ]);
+  return table("Books", ["Name", "Keeper", "Currency", "Closed up to", ["Accounts", "number"]], rows);
+}
+
+const filters = [
+  { name: "search", label: "Name contains" },
+  { name: "at", label: "At the end of", type: "date" },
+  { name: "depth", label: "Add up to level", type: "number", hint: "all" },
+] as const;
+
+export type BookProps = ViewProps & { readonly book: string; readonly keeper: string | undefined };
+
+function BalancesView({ api, address, book, keeper }: BookProps): ComponentChild {
+  const { search, at, depth } = address.query;
+  const query = { keeper, search, at, depth };
+  const { value, error } = useLoaded(
+    () => api.book<Balances>(book, "balances", query),
+    [api, book, ...Object.values(query)],
+  );
+  return panel(
+    [link(hrefOf(["books"]), "Books"), " / ", isolated(book)],
+    value && h(Download, { text: "Download CSV", load: () => api.bookCsv(book, "balances", query) }),
+    filterForm(address, filters, ["page"]),
+    value === undefined ? missing(error) : h(BalanceTable, { address, ...value }),
+  );
+}
+
+function BalanceTable({ address, index, book, balances }: Balances & Pick<ViewProps, "address">): ComponentChild {
+  const { keeper, at, depth } = address.query;
+  const page = readIndex(address.query.page) ?? 1;
+  const shown = balances.slice((page - 1) * pageSize, page * pageSize);
+  const rows = shown.map(({ account, balance, owner, floor }) => {
+    // A sum has no statement, so it leads to the accounts that it adds up.
+    const href =
+      depth === undefined
+        ? hrefOf(["books", book.name, account], { keeper, to: at })
+        : hrefWith(address, { depth: undefined, page: undefined, search: account });
+    const isOwn = owner === undefined || JSON.stringify(owner) === JSON.stringify(book.keeper);
+    const terms = [
+      !isOwn && [" owned by ", h(MemberLink, { principal: owner })],
+      floor && ` at least ${grouped(floor)}`,
+    ];
+    return [[link(href, isolated(account)), h("small", null, terms)], grouped(balance)];
+  });
+  const to = (other: number): string => hrefWith(address, { page: String(other) });
+  const closed = book.closed === null ? "" : `, closed up to ${book.closed}`;
+  return [
+    h("p", { class: "hint" }, "Kept by ", h(MemberLink, { principal: book.keeper }), `${closed}. Debits are positive.`),
+    table(
+      "Balances",
+      [
+        ["Account", "name"],
+        [`Balance in ${book.code}`, "number"],
+      ],
+      rows,
+    ),
+    pager({ Previous: page > 1 && to(page - 1), Next: page * pageSize < balances.length && to(page + 1) }, [
+      `${plural(balances.length, depth === undefined ? "account" : "sum")}, as of entry `,
+      entryLink(index),
+    ]),
+  ];
+}
