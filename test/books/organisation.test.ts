@@ -1,7 +1,8 @@
 /** A founder's command line and gateway keep one book, and people can read what they did. */
 import { spawn } from "node:child_process";
+import { createPrivateKey, sign } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
@@ -99,4 +100,16 @@ test.serial("every way to ask accepts names, refuses unknown ones, and warns of 
   await t.throwsAsync(ledger.send({ module: "std/books", command: "close", args: stranger }), {
     message: /args.book.keeper: "south" is no member/,
   });
+});
+
+test.serial("a program that signs its own calls can use names, and a cosigner reads them", async (t) => {
+  const key = createPrivateKey(readFileSync(at("north-client/key.pem")));
+  const signer = { client: 0, sign: async (message: Uint8Array) => sign(null, message, key) };
+  const own = openLedger(gateway.url, { signer, genesis: JSON.parse(readFileSync(at("genesis.json"), "utf8")) });
+  t.true((await own.send({ module: "std/books", command: "close", args: { book, day: "2016-05-31" } })).ok);
+  await books("close", "trade", "2016-06-30", "--cosigner", "@north-admin", "--out", at("close.json"));
+  t.regex(
+    (await juno("contract", "sign", at("close.json"), "--key", at("north-admin/key.pem"))).stdout,
+    /^std\/books.close\(book = Book \{ keeper = @north, name = "trade" \}, day = 2016-06-30\)/,
+  );
 });
