@@ -1,6 +1,5 @@
 /** The books of `std/books`, and the balances of one book. */
 import { type ComponentChild, h } from "preact";
-import { useContext } from "preact/hooks";
 import type { Balances, Book } from "../../sdk/types.ts";
 import { hrefOf, hrefOfBook, hrefWith, readIndex } from "./address.ts";
 import { count, grouped, plural } from "./format.ts";
@@ -18,16 +17,13 @@ import {
   type ViewProps,
 } from "./parts.ts";
 import { useLoaded } from "./polling.ts";
-import { resolveInput } from "./read-input.ts";
 import { StatementView } from "./statement-view.ts";
-import { Members } from "./values.ts";
 
 const pageSize = 200;
 
 export function BooksView({ api, address }: ViewProps): ComponentChild {
   const [, book, ...account] = address.path;
-  const known = { shapes: [], members: useContext(Members) };
-  const keeper = address.query.keeper && String(resolveInput(address.query.keeper, { of: "Principal" }, known));
+  const { keeper } = address.query;
   if (book === undefined) return h(BookList, { api, address });
   if (account.length === 0) return h(BalancesView, { api, address, book, keeper });
   return h(StatementView, { api, address, book, keeper, account: account.join("/") });
@@ -38,12 +34,12 @@ function BookList({ api }: ViewProps): ComponentChild {
   if (value === undefined) return panel("Books", null, missing(error));
   const example = h("code", null, "npx juno books open trade --currency USD");
   const none = h("p", { class: "empty" }, "There is no book yet. To open one: ", example);
-  return panel("Books", null, value.books.length === 0 ? none : bookTable(value.books, value.books));
+  return panel("Books", null, value.books.length === 0 ? none : bookTable(value.books));
 }
 
-export function bookTable(shown: readonly Book[], all: readonly Book[]): ComponentChild {
-  const rows = shown.map((book) => [
-    link(hrefOfBook(book, all), isolated(book.name)),
+function bookTable(books: readonly Book[]): ComponentChild {
+  const rows = books.map((book) => [
+    link(hrefOfBook(book, books), isolated(book.name)),
     h(MemberLink, { principal: book.keeper }),
     isolated(book.code),
     book.closed ?? "open",

@@ -1,7 +1,7 @@
 /** A form for one command of a contract, with a control for each part of its arguments. The gateway's client signs. */
 
 import { type ComponentChild, h } from "preact";
-import { useContext, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { Shape } from "../../hopper/ir/ir.ts";
 import { constructorsOf } from "../../hopper/json/columns.ts";
 import {
@@ -13,9 +13,8 @@ import {
 } from "../../hopper/json/interface.ts";
 import { booksModule } from "../../sdk/books.ts";
 import { Answered, useAnswer } from "./answer.ts";
-import type { Api, Member } from "./api.ts";
-import { parseInput, resolveInput } from "./read-input.ts";
-import { Members } from "./values.ts";
+import type { Api } from "./api.ts";
+import { parseInput } from "./read-input.ts";
 
 /** The id of the list of members' names. */
 export const membersList = "members";
@@ -73,19 +72,11 @@ function controlOf({ place, shape, fields }: Part, shapes: NamedShapes): Compone
   return h("label", { key: place }, h("span", null, place), control);
 }
 
-function valuesOf(
-  parts: readonly Part[],
-  form: FormData,
-  shapes: NamedShapes,
-  members: readonly Member[],
-): Record<string, unknown> {
+function valuesOf(parts: readonly Part[], form: FormData): Record<string, unknown> {
   const valueOfPart = ({ place, shape, fields }: Part): unknown =>
     fields === undefined
-      ? resolveInput(parseInput(String(form.get(`args.${place}`)), shape, `Not sent: ${place}`), shape, {
-          shapes,
-          members,
-        })
-      : valuesOf(fields, form, shapes, members);
+      ? parseInput(String(form.get(`args.${place}`)), shape, `Not sent: ${place}`)
+      : valuesOf(fields, form);
   return Object.fromEntries(parts.map((part) => [part.name, valueOfPart(part)]));
 }
 
@@ -97,7 +88,6 @@ type Props = {
 };
 
 export function CallForm({ api, module, command, signature }: Props): ComponentChild {
-  const members = useContext(Members);
   const [isOpen, setOpen] = useState(false);
   const { answer, ask } = useAnswer();
   const parts = isOpen ? partsOf(command.params, module.shapes) : [];
@@ -108,7 +98,7 @@ export function CallForm({ api, module, command, signature }: Props): ComponentC
       api.send({
         module: module.path,
         command: command.name,
-        args: valuesOf(parts, form, module.shapes, members),
+        args: valuesOf(parts, form),
         gas: Number(form.get("gas")),
       }),
     );

@@ -2,6 +2,7 @@
 import { type ComponentChild, h } from "preact";
 import { useContext } from "preact/hooks";
 import type { JsonValue } from "../../hopper/json/interface.ts";
+import { nameOfPrincipal, organisationOf } from "../../hopper/json/member-names.ts";
 import { hrefOf } from "./address.ts";
 import type { Api, Member } from "./api.ts";
 import { EntryList, useEntries } from "./entries.ts";
@@ -14,12 +15,12 @@ export function MemberView({ api, address }: ViewProps): ComponentChild {
   const members = useContext(Members);
   const [, name] = address.path;
   if (name === undefined) return panel("Members", null, memberTable(members));
-  const found = members.filter((one) => one.name === name);
+  const found = members.filter((one) => one.name === name || organisationOf(members, one.name) === name);
   if (found.length === 0) return panel("Member", null, failure(`No present member is called ${JSON.stringify(name)}.`));
   return found.map((member) => h(OneMember, { api, member }));
 }
 
-export function memberTable(members: readonly Member[]): ComponentChild {
+function memberTable(members: readonly Member[]): ComponentChild {
   const rows = members.map(({ name, role, principal }) => [
     link(hrefOf(["members", name]), name),
     role,
@@ -47,9 +48,9 @@ function Newest({ api, by }: { readonly api: Api; readonly by: string }): Compon
   return h(EntryList, { page, error });
 }
 
-/** Plain text for a principal that is no member. */
+/** Plain text for a principal that is neither a member nor an organisation. */
 export function MemberLink({ principal }: { readonly principal: JsonValue }): ComponentChild {
-  const member = useContext(Members).find((one) => [one.principal, ...one.former].some((key) => key === principal));
+  const member = nameOfPrincipal(useContext(Members), principal);
   const shown = h(Value, { value: principal });
   return member === undefined ? shown : link(hrefOf(["members", member.name]), shown);
 }

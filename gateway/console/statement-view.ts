@@ -4,7 +4,7 @@ import type { Statement } from "../../sdk/types.ts";
 import { hrefOf, hrefWith } from "./address.ts";
 import { BalanceChart } from "./balance-chart.ts";
 import type { BookProps } from "./books-view.ts";
-import { grouped } from "./format.ts";
+import { grouped, second } from "./format.ts";
 import {
   Download,
   entryLink,
@@ -67,9 +67,9 @@ function Lines({ address, statement }: Pick<ViewProps, "address"> & { readonly s
   const { after, month, ...period } = address.query;
   const monthHref = (other: string | undefined): string =>
     hrefOf(address.path, { keeper: period.keeper, month: other });
-  const rows = lines.map(({ index: entry, day, ref, memo, others, amount, balance }) => [
+  const rows = lines.map(({ index: entry, day, ref, memo, others, amount, balance, time }) => [
     h("a", { class: "quiet", href: monthHref(day.slice(0, 7)), title: "Show this month" }, day),
-    link(hrefOf(["entry", entry]), isolated(ref)),
+    h("a", { href: hrefOf(["entry", entry]), title: time && `Recorded ${second(time)}` }, isolated(ref)),
     [
       memo !== "" && h("div", null, isolated(memo)),
       others.map((other, i) => [

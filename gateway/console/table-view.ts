@@ -1,6 +1,6 @@
 /** A contract's table, page by page, with a filter. A row opens to its history. */
 import { type ComponentChild, h } from "preact";
-import { useCallback, useContext } from "preact/hooks";
+import { useCallback } from "preact/hooks";
 import { type Column, columnsOf, type JsonRow } from "../../hopper/json/columns.ts";
 import type { ModuleInterface, TableInterface } from "../../hopper/json/interface.ts";
 import { booksModule } from "../../sdk/books.ts";
@@ -10,9 +10,9 @@ import type { Api } from "./api.ts";
 import { second } from "./format.ts";
 import { entryLink, isolated, missing, pager, type ViewProps } from "./parts.ts";
 import { usePolling } from "./polling.ts";
-import { parseInput, resolveInput } from "./read-input.ts";
+import { parseInput } from "./read-input.ts";
 import { type Types, typedRow, typingIn } from "./typing.ts";
-import { Difference, isNumeric, Members, Value } from "./values.ts";
+import { Difference, isNumeric, Value } from "./values.ts";
 
 const pageSize = 20;
 const pollMs = 2_000;
@@ -27,27 +27,14 @@ type Props = ViewProps & {
 
 export function TableView({ api, address, module, table, hasHistory }: Props): ComponentChild {
   const name = `${module.path}.${table.name}`;
-  const members = useContext(Members);
   const columns = columnsOf(table, module.shapes);
   const { after, where, key, row: open } = address.query;
   const ask = useCallback(async () => {
-    const resolved = (json: unknown, column: Column | undefined): unknown =>
-      resolveInput(json, column?.shape, { shapes: module.shapes, members });
-    const conditions = Object.entries(conditionsOf(where)).map(([field, json]) => [
-      field,
-      resolved(
-        json,
-        columns.find((one) => one.name === field),
-      ),
-    ]);
-    const keys =
-      key === undefined
-        ? undefined
-        : [parseInput(key, undefined, "key")].flat().map((json, i) => resolved(json, columns[i]));
+    const keys = key === undefined ? undefined : [parseInput(key, undefined, "key")].flat();
     const page = await fullPage(api, name, {
       after,
       key: keys,
-      where: where === undefined ? undefined : Object.fromEntries(conditions),
+      where: where === undefined ? undefined : conditionsOf(where),
     });
     return { page, types: await api.types([module.path]) };
   }, [api, name, after, where, key]);
@@ -106,10 +93,10 @@ async function fullPage(api: Api, table: string, options: RowOptions): Promise<R
   return page;
 }
 
-function conditionsOf(where: string | undefined): object {
+function conditionsOf(where: string | undefined): Readonly<Record<string, unknown>> {
   const read = parseInput(where ?? "{}", undefined, "where");
-  if (typeof read === "object" && read !== null && !Array.isArray(read)) return read;
-  throw new Error('where has to be a JSON object, such as {"owner":"client0"}');
+  if (typeof read === "object" && read !== null && !Array.isArray(read)) return { ...read };
+  throw new Error('where has to be a JSON object, such as {"owner":"@client0"}');
 }
 
 type FilterProps = { readonly address: Address; readonly columns: readonly Column[]; readonly hint: string };

@@ -48,7 +48,7 @@ export function partsOf(value: JsonValue, typing: Typing): readonly Typed[] {
     });
 }
 
-export function itemOf(shape: Shape | undefined, position: number): Shape | undefined {
+function itemOf(shape: Shape | undefined, position: number): Shape | undefined {
   if (shape?.of === "list") return shape.item;
   if (shape?.of === "map") return { of: "tuple", items: [shape.key, shape.value] };
   return shape?.of === "tuple" ? shape.items[position] : undefined;

@@ -3,6 +3,7 @@ import { type ComponentChild, type Context, createContext, h } from "preact";
 import { useContext } from "preact/hooks";
 import type { Shape } from "../../hopper/ir/ir.ts";
 import { type JsonValue, memberOf } from "../../hopper/json/interface.ts";
+import { keysNamed, nameOfPrincipal } from "../../hopper/json/member-names.ts";
 import { showAmount } from "../../sdk/decimals.ts";
 import type { Member } from "./api.ts";
 import { amount, exactDuration, grouped, moment } from "./format.ts";
@@ -10,16 +11,18 @@ import { partsOf, type Typing, untyped } from "./typing.ts";
 
 export const Members: Context<readonly Member[]> = createContext<readonly Member[]>([]);
 
-/** Undefined for an end user's key. */
-export function nameOfKey(members: readonly Member[], key: string): string | undefined {
-  const member = members.find(({ principal, former }) => principal === key || former.includes(key));
-  return member === undefined || member.principal === key ? member?.name : `${member.name} (former key)`;
+/** Of a member or an organisation; undefined for any other value, such as an end user's key. */
+export function nameOfKey(members: readonly Member[], principal: JsonValue): string | undefined {
+  const naming = nameOfPrincipal(members, principal);
+  return naming && `${naming.name}${naming.isFormer ? " (former key)" : ""}`;
 }
 
 /** One line, with records' fields in their order and without labels. */
 export function briefly(value: JsonValue, members: readonly Member[], typing: Typing = untyped): string {
   if (typeof value === "boolean") return String(value);
   if (typeof value === "string") return numberText(value, typing) ?? quotedIfNeeded(value, members, typing.shape);
+  const organisation = nameOfKey(members, value);
+  if (organisation !== undefined) return organisation;
   const parts = partsOf(value, typing).map((part) => briefly(part.value, members, part.typing));
   const kind = memberOf(value, "$") ?? "";
   if (kind === "Just" && typing.shape !== undefined && parts.length === 1 && parts[0] !== "Nothing")
@@ -39,7 +42,8 @@ function quotedIfNeeded(value: string, members: readonly Member[], shape: Shape 
   const isHash = /^(key:|0x)[\da-f]{16,}$/.test(value);
   if (isHash && shape?.of !== "Text") return nameOfKey(members, value) ?? `${value.slice(0, 12)}…`;
   // A stranger's text must not pass for several values, or for a member.
-  const isPlain = /^[^,()[\]"…\p{C}]+$/u.test(value) && !members.some(({ name }) => name === value.trim());
+  const isName = members.some(({ name }) => name === value.trim()) || keysNamed(members, value.trim()).ok;
+  const isPlain = /^[^,()[\]"…\p{C}]+$/u.test(value) && !isName;
   return isPlain && !isHash ? value : JSON.stringify(value);
 }
 

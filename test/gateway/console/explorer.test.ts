@@ -146,6 +146,12 @@ run("the search box takes an index, an account, a member and a hash, and says wh
 run("a table is filtered by a member's name and a day, and wrong addresses get a reason", async (t) => {
   await page.goto(`${url()}/#/tables/std/books.accounts?where={"owner":"@client0"}`);
   await page.getByRole("row", { name: "Income:Sales" }).waitFor();
+  await page.getByLabel("Column").selectOption("owner");
+  await page.getByLabel("Equals").fill("client1");
+  await page.keyboard.press("Enter");
+  await page.getByText("no rows, as of entry").waitFor();
+  await page.goBack();
+  await page.getByRole("row", { name: "Income:Sales" }).waitFor();
   await page.getByLabel("Column").selectOption("latest");
   await page.getByLabel("Equals").fill('{"$":"Just","0":"2016-03-01"}');
   await page.keyboard.press("Enter");

@@ -6,7 +6,7 @@ import { commitLatency } from "../../../gateway/console/commit-latency.ts";
 import { amount, grouped, moment, refusalOf } from "../../../gateway/console/format.ts";
 import { advance, emptyHistory } from "../../../gateway/console/history.ts";
 import { healthOf } from "../../../gateway/console/overview.ts";
-import { resolveInput } from "../../../gateway/console/read-input.ts";
+import { parseInput } from "../../../gateway/console/read-input.ts";
 import { briefly } from "../../../gateway/console/values.ts";
 import { sampleStatus } from "../../cluster/sample-status.ts";
 import fc from "../../properties.ts";
@@ -66,15 +66,23 @@ test("values are shown and read by their types", (t) => {
     "-1,234.5678",
     "123,456,789,012,345,678,901",
   ]);
-  const role = (key: string) => ({ $: "atLeast", 0: "1", 1: [key, { $: "role", 0: key, 1: "bank" }] });
-  t.deepEqual(resolveInput(["2016-03-01", "1", "2", "3", role("@bank"), "@bank"], shape, { shapes: [], members }), [
-    "2016-03-01T00:00:00Z",
-    "1",
-    "2",
-    "3",
-    role(principal),
-    "@bank",
-  ]);
+  const typed = ["2016-03-01 12:00:00 UTC", " 1", "2", "3", "bank ", "@bank "];
+  t.deepEqual(
+    typed.map((text, i) => parseInput(text, items[i], "")),
+    ["2016-03-01T12:00:00Z", "1", "2", "3", "@bank", "@bank "],
+  );
+});
+
+test("an organisation is shown by its name, which no text can imitate", (t) => {
+  const members = ["north-client", "north-gateway"].map((name, id) => ({
+    role: "client" as const,
+    id,
+    name,
+    principal: `key:${String(id).repeat(64)}`,
+    former: [],
+  }));
+  const keeper = { $: "atLeast", 0: "1", 1: members.map(({ principal }) => principal) };
+  t.is(briefly({ $: "Book", keeper, name: "north" }, members), 'Book(north, "north")');
 });
 
 /** Three nodes that have committed so much after so many seconds; node 0 has another process after its death. */
