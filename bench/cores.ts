@@ -205,20 +205,6 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
       { kind: "line", dots: true, points },
     ],
   };
-  const rates = (title: string, unit: string): Panel => ({
-    title,
-    width: 260,
-    x,
-    y: { title: unit },
-    marks: [
-      {
-        kind: "line",
-        dots: true,
-        points: pointsOf(ofMetric(summary, "rate").filter((one) => one.unit === unit)),
-      },
-    ],
-  });
-  const panels = [speedUp, rates("Signatures checked", "signatures/s"), rates("Whole cluster", "commands/s")];
   const threads = ofMetric(summary, "ceiling").map(({ series, median }) =>
     barPanel(
       `${series}: ceiling ${Math.round(median).toLocaleString("en")}/s`,
@@ -226,5 +212,8 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
       ({ x }) => (serialThreads.some((name) => name === x) ? String(x) : `${x} (parallel)`),
     ),
   );
-  return [picture("cores", setup, `Scaling with cores: ${workloadTitle(settings)}`, [...panels, ...threads], 3)];
+  return [
+    picture("cores", setup, `How much do more cores help? Load: ${workloadTitle(settings)}`, [speedUp]),
+    ...(threads.length === 0 ? [] : [picture("cores-threads", setup, "Which thread limits a node?", threads)]),
+  ];
 }

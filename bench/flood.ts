@@ -7,7 +7,7 @@ import { measureFlood } from "./harness/measure-flood.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { electionsIn, peakMemoryMiB, type Sample, watchNodes } from "./harness/watch-nodes.ts";
 import { settingsOf, workloadOf, workloadTitle } from "./harness/workloads.ts";
-import { type Panel, type Picture, picture, samplePoints } from "./report/charts.ts";
+import { type Panel, type Picture, type Point, picture, samplePoints } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import type { Row } from "./report/series.ts";
 
@@ -73,7 +73,7 @@ export function sampleRows(samples: readonly Sample[], run: number): Row[] {
     const { statuses } = sample;
     for (const name of Object.keys(statuses[0]?.mailboxes ?? {})) {
       const depths = statuses.map(({ mailboxes }) => mailboxes[name]?.depth ?? 0);
-      row("queue depth", name, "pieces", Math.max(...depths));
+      row("queue depth", name, "messages", Math.max(...depths));
     }
     const memory = statuses.map(({ rssBytes }) => rssBytes / 2 ** 20);
     row("memory", "largest node", "MiB", Math.max(...memory));
@@ -140,21 +140,22 @@ function pictures({ setup, settings, samples }: RunFile): Picture[] {
     y: { title: unit },
     marks: [{ kind: "line", dots: false, points: points(metric) }],
   });
-  const queues = panel("Queues (fullest node, last run)", "queue depth", "pieces");
+  const queues = panel("Queues (fullest node, last run)", "queue depth", "waiting messages");
   const fullest = fullestSeries(of("queue depth"), queuesShown);
   const shownQueues: Panel = {
     ...queues,
     marks: queues.marks.map((mark) => ({ ...mark, points: mark.points.filter(({ series }) => fullest.has(series)) })),
   };
+  const throughput = panel("Throughput, over the last second", "throughput", "commands/s");
   const kind = settings.batched === true ? "batched" : "single";
-  const title = `A flood of ${settings.commands} ${kind} commands, ${settings.nodes} nodes: ${workloadTitle(settings)}`;
+  const title = `How do ${settings.nodes} nodes handle a flood of ${settings.commands} ${kind} commands? Load: ${workloadTitle(settings)}`;
   return [
     picture(
       "flood",
       setup,
       title,
       [
-        panel("Throughput", "throughput", "commands/s"),
+        { ...throughput, marks: throughput.marks.map((mark) => ({ ...mark, points: overLastSecond(mark.points) })) },
         panel("Batch size of the leader", "batch size", "commands"),
         shownQueues,
         panel("Memory (last run)", "memory", "MiB"),
@@ -163,6 +164,16 @@ function pictures({ setup, settings, samples }: RunFile): Picture[] {
       2,
     ),
   ];
+}
+
+/** A sample often has one batch more or less than the next, which says nothing about the rate. */
+function overLastSecond(points: readonly Point[]): Point[] {
+  return points.map((point) => {
+    const near = points.filter(
+      ({ series, x }) => series === point.series && x <= point.x && Number(x) > Number(point.x) - 1000,
+    );
+    return { ...point, y: near.reduce((sum, { y }) => sum + y, 0) / near.length };
+  });
 }
 
 /** More lines are hard to distinguish; the CSV has them all. */

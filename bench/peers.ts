@@ -19,7 +19,7 @@ import { runOpenLoop } from "./harness/open-loop.ts";
 import { findPostgres, type PostgresCluster, startPostgresCluster } from "./harness/postgres-cluster.ts";
 import { type Benchmark, type CommonFlags, runBenchmark, type Session } from "./harness/session.ts";
 import { at, type Driver, demoOf, settingsOf, startDriver, type Workload, workloadOf } from "./harness/workloads.ts";
-import { barPanel, type Picture, picture } from "./report/charts.ts";
+import { colouredBarPanel, type Picture, picture } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric, type Row } from "./report/series.ts";
 
@@ -279,13 +279,13 @@ function pictures({ setup, summary }: RunFile): Picture[] {
   const steady = all.filter((x) => String(x).includes(steadyMark));
   const loads = all.filter((x) => !steady.includes(x));
   const panel = (title: string, metric: string, shown: readonly Row["x"][]) =>
-    barPanel(
+    colouredBarPanel(
       title,
       shown.flatMap((load) => ofMetric(summary, metric).filter(({ x }) => x === load)),
     );
   const floods = loads.filter((x) => !String(x).endsWith("one at a time"));
   const panels = [panel("Rate", "rate", loads), panel("Processor time of all members", "CPU of all members", floods)];
   if (steady.length > 0) panels.push(panel("Median latency at a steady rate", "latency p50", steady));
-  const title = "Juno (Byzantine faults, signed commands) next to systems that tolerate only crashes";
+  const title = "How does Juno compare with systems that tolerate only crashes?";
   return [picture("peers", setup, title, panels)];
 }

@@ -31,6 +31,8 @@ export type Point = {
   /** Ends of the error bar. */
   readonly min?: number;
   readonly max?: number;
+  /** Bars of one group have the same colour. */
+  readonly group?: string;
 };
 
 type Mark =
@@ -93,6 +95,13 @@ export function barPanel(
   return { title, width: 260, height: 22 * points.length, x: axis, y: axis, marks: [{ kind: "bar", points }] };
 }
 
+/** The same, with a colour for each series. */
+export function colouredBarPanel(title: string, summaries: readonly Summary[]): Panel {
+  const panel = barPanel(title, summaries);
+  const points = (panel.marks[0]?.points ?? []).map((point, i) => ({ ...point, group: summaries[i]?.series ?? "" }));
+  return { ...panel, marks: [{ kind: "bar", points }] };
+}
+
 /** Each row as a point. */
 export function samplePoints(rows: readonly Row[]): Point[] {
   return rows.map(({ series, x, value }) => ({ series, x, y: value }));
@@ -110,10 +119,11 @@ function layersOf(mark: Mark, x: Axis, y: Axis): object[] {
   if (mark.kind === "bar") {
     const named = { field: "series", type: "nominal", sort: null, axis: { title: null, labelLimit: 520 } };
     const spread = { y: named, x: encode("min", y), x2: { field: "max" } };
+    const grouped = mark.points[0]?.group === undefined ? {} : { color: { ...color, field: "group", legend: null } };
     // A bar starts at zero, which a logarithmic axis does not have.
     const kind = y.scale === "log" ? { type: "point", filled: true, size: 70, opacity: 1 } : { type: "bar" };
     return [
-      { data, mark: { ...kind, color: colours[0] ?? "" }, encoding: { y: named, x: encode("y", y) } },
+      { data, mark: { ...kind, color: colours[0] ?? "" }, encoding: { y: named, x: encode("y", y), ...grouped } },
       { data, mark: { type: "rule", color: "#444444" }, encoding: spread },
     ];
   }

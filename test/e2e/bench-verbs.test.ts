@@ -166,9 +166,10 @@ test.serial("cores", async (t) => {
   const folders = benchFolders(t);
   const cores = Math.min(2, availableParallelism());
   const line = `cores --quick --workload demo --nodes 1 --cores ${cores} --commands 50 --runs 1 --seconds 1`;
+  const pictures = threadsObstacle() === undefined ? ["cores", "cores-threads"] : ["cores"];
   const probe = await runBenchHere(folders, ["cores", "--cores", "1025"]);
   if (existsSync("/proc/self/status") && !probe.stderr.includes("skipped")) {
-    const { rows, settings } = await measured(t, line, { folders });
+    const { rows, settings } = await measured(t, line, { folders, pictures });
     t.like(settings, { nodes: 1, cores: [cores], commands: 50, seconds: 1, runs: 1 });
     const series = ["verifier pool", "independent processes", "1 nodes, client batching", "1 nodes, leader batching"];
     for (const one of series) {
