@@ -1,6 +1,7 @@
 /** `juno bench check`: fails if a ratio leaves its bounds, but never because the machine is slow. */
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
+import { stepsMax } from "../deals/limits.ts";
 import { type RatioGroupName, ratioGroupNames } from "./harness/flags.ts";
 import { type Bounds, boundsFile, judge, type Ratio, readBounds, renderVerdicts } from "./harness/judge.ts";
 import { quickGroups, ratioGroups } from "./harness/ratios/groups.ts";
@@ -15,8 +16,8 @@ export type CheckFlags = Pick<CommonFlags, "runs" | "engine" | "seed" | "json" |
   readonly only?: readonly RatioGroupName[];
 };
 
-const full = { runs: 5, commands: 5000, alone: 100, ms: 300, warmUps: 3 };
-const quick = { runs: 5, commands: 4000, alone: 40, ms: 100, warmUps: 3 };
+const full = { runs: 5, commands: 5000, alone: 100, dealSteps: stepsMax, ms: 300, warmUps: 3 };
+const quick = { runs: 5, commands: 4000, alone: 40, dealSteps: 500, ms: 100, warmUps: 3 };
 
 /** The ratios as a run file, for `juno bench all`. */
 export const checkBenchmark: Benchmark<CheckFlags> = { name: "check", measure, pictures: () => [] };

@@ -6,7 +6,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { freePorts } from "../../../cluster/ops/init/free-ports.ts";
 import { dealFolderOf, readGatewayConfig, renderGatewayConfig } from "../../../config/gateway-config.ts";
-import { stepsMax } from "../../../deals/limits.ts";
 import { dealOf } from "../../../sdk/deals.ts";
 import { openGateway } from "../../../sdk/http.ts";
 import { openLedger } from "../../../sdk/ledger.ts";
@@ -52,10 +51,11 @@ export const dealRatios: RatioGroup = {
       }
       return spreadOf(all).median;
     };
-    // The runs take the deal's last steps. With fewer `--commands`, the deal is shorter.
-    const length = Math.min(2 * sizes.commands, stepsMax);
+    // The runs take the deal's last steps.
+    const measured = (sizes.runs + sizes.warmUps) * sizes.alone;
+    const length = Math.max(sizes.dealSteps, measured);
     const full = await newDeal();
-    const filling = length - (sizes.runs + sizes.warmUps) * sizes.alone;
+    const filling = length - measured;
     const bar = session.bar("steps", filling);
     for (let step = 0; step < filling; bar(++step)) await full().then(() => cluster.signal.throwIfAborted());
     const sides = {

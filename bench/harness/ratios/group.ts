@@ -9,6 +9,8 @@ export type RatioSizes = {
   readonly commands: number;
   /** Commands that are sent one at a time. */
   readonly alone: number;
+  /** The length of the deal whose last steps are measured. */
+  readonly dealSteps: number;
   /** Milliseconds of processor time for each engine. */
   readonly ms: number;
   /** Unmeasured runs: while V8 compiles the nodes' code, a command costs up to twice as much. */
