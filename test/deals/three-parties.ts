@@ -110,7 +110,8 @@ export function formsOf(text: string): Buffer[] {
 }
 
 export function hasText(bytes: Buffer | string, text: string): boolean {
-  return formsOf(text).some((form) => Buffer.from(bytes).includes(form));
+  const searched = typeof bytes === "string" ? Buffer.from(bytes) : bytes;
+  return formsOf(text).some((form) => searched.includes(form));
 }
 
 /** The files below a folder that have the text in any form. */
