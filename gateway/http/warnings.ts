@@ -68,7 +68,7 @@ function namesKey(header: string): boolean {
 }
 
 /**
- * A JSON document gets the field `warnings`, and a stream a first line with it. These and all other answers also get a header. `isFile`
+ * A JSON document gets the field `warnings`, and a stream of JSON a first line with it. These and all other answers also get a header. `isFile`
  * keeps a document as it is.
  */
 export function withWarnings(answer: Answer, warnings: readonly string[], isFile: boolean): Answer {
@@ -76,6 +76,7 @@ export function withWarnings(answer: Answer, warnings: readonly string[], isFile
   const { type, content } = answer;
   const field = `"warnings":${JSON.stringify(warnings)}`;
   const headed = { ...answer, headers: { ...answer.headers, "Juno-Warnings": headerOf(warnings) } };
+  if (type.startsWith("text/csv")) return headed;
   // A comment, since readers of events take each `data` for an entry.
   if (!isWhole(content))
     return { ...headed, content: after(type === "text/event-stream" ? `: {${field}}\n\n` : `{${field}}\n`, content) };
