@@ -20,7 +20,12 @@ export type RowOptions = {
 };
 
 /** The rows as of `index`. A page may be short or empty: only a `next` of null is the end. */
-export type RowPage = { readonly index: number; readonly rows: readonly JsonRow[]; readonly next: string | null };
+export type RowPage = {
+  readonly index: number;
+  readonly rows: readonly JsonRow[];
+  readonly next: string | null;
+  readonly warnings?: readonly string[];
+};
 
 /** The query part of an address. Undefined values are left out, and all but texts are JSON. */
 export function searchOf(values: Readonly<Record<string, unknown>>): string {

@@ -120,10 +120,16 @@ export async function findBook(session: Session, name: string): Promise<Book> {
   // By names, so that a member's former keys count too.
   const isWanted = (one: Book): boolean =>
     wanted !== undefined && flagOfPrincipal(session, one.keeper) === flagOfPrincipal(session, wanted);
-  const exact = named.find((one) => isDeepStrictEqual(one.keeper, wanted));
-  const book = keeper === undefined && named.length === 1 ? named[0] : (exact ?? named.find(isWanted));
-  if (book !== undefined) return book;
-  const keepers = named.map((one) => flagOfPrincipal(session, one.keeper)).join("; ");
+  const isExact = keeper !== undefined && /^\{|key:/.test(keeper);
+  const fitting = named.filter((one) => (isExact ? isDeepStrictEqual(one.keeper, wanted) : isWanted(one)));
+  const [book, ...others] = keeper === undefined && named.length === 1 ? named : fitting;
+  if (book !== undefined && others.length === 0) return book;
+  // Only the keys tell apart two books that one member has opened before and after it replaced a key.
+  const keysOf = ({ keeper }: Book): string =>
+    keysOfAnyOne(keeper)?.join() ?? (typeof keeper === "string" ? keeper : JSON.stringify(keeper));
+  const keepers = (
+    others.length > 0 ? fitting.map(keysOf) : named.map((one) => flagOfPrincipal(session, one.keeper))
+  ).join("; ");
   if (named.length > 0)
     throw new Stop(visible(`choose among the books "${name}" with --keeper; their keepers are ${keepers}`));
   const opening = commandLine("books", "open", name, "--currency", "CODE");

@@ -31,7 +31,7 @@ export async function contractQuery(this: Context, flags: QueryFlags, module: st
   const named = resolveNames(members, typed);
   if (!named.ok) return fail(this, exitCodes.usage, named.reason);
   const expression = named.value;
-  for (const warning of warningsOfNames(members, expression)) this.process.stderr.write(`warning: ${warning}\n`);
+  for (const warning of warningsOfNames(members, typed)) this.process.stderr.write(`warning: ${warning}\n`);
   if (ledger === undefined) {
     if (at === undefined && genesis === undefined) await askCluster(this, flags, module, expression);
     else fail(this, exitCodes.usage, "--at and --genesis are for a ledger file; name the file with --ledger");

@@ -35,21 +35,23 @@ const attemptsMax = 5;
 
 /** Prints nothing before it has all rows: a slow reader must not outlast the gateway's memory of that index, nor get half a table. */
 export async function contractRows(this: Context, flags: RowsFlags, table: string): Promise<void> {
-  const { stdout } = this.process;
+  const { stdout, stderr } = this.process;
   const gateway = gatewayOf(flags);
   if (!gateway.ok) return fail(this, exitCodes.usage, gateway.reason);
   if (flags.readable && flags.output.endsWith("json"))
     return fail(this, exitCodes.usage, "--readable is for a table or CSV; leave it out for JSON");
   for (let attempt = 1; ; attempt++) {
     using spool = openSpool<string>();
+    const warnings = new Set<string>();
     try {
-      for await (const text of piecesOf(gateway.value, flags, table)) spool.add(text);
+      for await (const text of piecesOf(gateway.value, flags, table, warnings)) spool.add(text);
     } catch (error) {
       if (!(error instanceof GatewayError || error instanceof Unavailable || error instanceof NoRoom)) throw error;
       const isGone = error instanceof GatewayError && error.code === "gone";
       if (isGone && flags.at === undefined && attempt < attemptsMax) continue;
       return fail(this, error instanceof GatewayError && !isGone ? exitCodes.usage : exitCodes.failed, error.message);
     }
+    for (const warning of warnings) stderr.write(`warning: ${visible(warning)}\n`);
     for (const text of spool.values()) {
       stdout.write(text);
       if (stdout.writableNeedDrain) await once(stdout, "drain");
@@ -62,6 +64,7 @@ async function* piecesOf(
   gateway: Gateway,
   { key, where, atLeast, at, output, bom, readable }: RowsFlags,
   table: string,
+  warnings: Set<string>,
 ): AsyncGenerator<string> {
   // This refuses a wrong table or index.
   const { index: seen } = await pageOf(gateway, table, { atLeast, at, limit: 1 });
@@ -74,7 +77,8 @@ async function* piecesOf(
   // A gateway that has reached `index` refuses rows of another version than the one of these columns.
   const options = { key: key?.columns, where, atLeast: index, at: at ?? Math.max(index, seen), limit: pageSize };
   let [count, isFirst] = [0, true];
-  for await (const { rows } of pagesOf(gateway, table, options)) {
+  for await (const { rows, warnings: ofPage = [] } of pagesOf(gateway, table, options)) {
+    for (const warning of ofPage) warnings.add(warning);
     if (output === "ndjson") yield rows.map((row) => `${JSON.stringify(row)}\n`).join("");
     else if (output === "json")
       yield rows.map((row) => `${count++ === 0 ? "[" : ","}\n${JSON.stringify(row)}`).join("");

@@ -129,10 +129,32 @@ export function withMemberNames(members: readonly NamedMember[], text: string): 
   return text.replaceAll(keyTokens, (token, hash?: string) => (hash && nameOf(`key:${hash}`)) || token);
 }
 
-/** A warning for each `key("north")` that names a member: that is the hash of the name, and not the member's key. */
+/** Whether a principal has the present or former keys of a member or an organisation. */
+export function hasName(members: readonly NamedMember[], principal: JsonValue, name: string): boolean {
+  return nameOfPrincipal(members, principal)?.name === name;
+}
+
+/** A read by name misses the rows that were stored under a key that has since been replaced. */
+export function warningsOfReplacedKeys(members: readonly NamedMember[], names: readonly string[]): readonly string[] {
+  return [...new Set(names)].flatMap((name) => {
+    const present = keysNamed(members, name);
+    const holders = present.ok ? members.filter((one) => present.value.includes(one.principal)) : [];
+    if (holders.every((one) => one.former.length === 0)) return [];
+    const first = principalNotation(anyOf(holders.map((one) => one.former[0] ?? one.principal)));
+    return `@${name} has replaced a key, and the name does not find rows under former keys; its first principal was ${first}`;
+  });
+}
+
+/** Each text in a JSON value that has the form of a name. */
+export function namesInJson(json: unknown): readonly string[] {
+  return [...JSON.stringify(json).matchAll(/"@([A-Za-z\d][\w.-]*)"/g)].flatMap(([, name]) => name ?? []);
+}
+
+/** A warning for each `key("north")` that names a member: that is the hash of the name, and not the member's key. Also for replaced keys. */
 export function warningsOfNames(members: readonly NamedMember[], text: string): readonly string[] {
   const written = new Set([...text.matchAll(keyTokens)].map(([, name]) => name));
   return members
     .filter(({ name }) => name !== "consortium" && written.has(name))
-    .map(({ name }) => `key("${name}") is not the key of the member ${name}; write @${name}`);
+    .map(({ name }) => `key("${name}") is not the key of the member ${name}; write @${name}`)
+    .concat(warningsOfReplacedKeys(members, namesUsedIn(text)));
 }

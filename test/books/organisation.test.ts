@@ -113,3 +113,32 @@ test.serial("a program that signs its own calls can use names, and a cosigner re
     /^std\/books.close\(book = Book \{ keeper = @north, name = "trade" \}, day = 2016-06-30\)/,
   );
 });
+
+test.serial("a warning does not get into a statement's CSV", async (t) => {
+  const answer = await fetch(`${gateway.url}/v1/books/trade/statement?account=Bank&format=csv&utm_source=mail`);
+  t.regex(answer.headers.get("Juno-Warnings") ?? "", /utm_source/);
+  t.regex(await answer.text(), /^day,reference,/);
+});
+
+test.serial("after a key is replaced, a name finds its book, and reads that may miss rows say so", async (t) => {
+  t.timeout(120_000);
+  const [old] = (await ledger.books.list()).books;
+  await juno("keys", "rotate", "north-client");
+  await books("post", "trade", "2", "Bank=5", "Sales=-5", "--day", "2016-07-01", "--keeper", "north");
+  t.like(await ledger.books.balances("trade", { keeper: "@north" }), { book: { keeper: old?.keeper } });
+  t.regex(await books("open", "trade", "--currency", "USD"), /already open/);
+  const warning = /@north has replaced a key.* atLeast\(1, /;
+  const asked = 'balance(Book(@north, "trade"), "Bank")';
+  t.regex((await ledger.query("std/books", asked)).warnings?.join() ?? "", warning);
+  t.regex((await juno("contract", "query", "std/books", asked)).stderr, warning);
+  const rows = ["contract", "rows", "std/books.accounts", "--key", JSON.stringify([book]), "--gateway", gateway.url];
+  t.regex((await juno(...rows)).stderr, warning);
+
+  // A program opens a second book under the present keys. Neither may pass for the other.
+  t.true((await ledger.send({ module: "std/books", command: "open", args: { book, code: "USD", decimals: 2 } })).ok);
+  await t.throwsAsync(ledger.books.balances("trade", { keeper: "@north" }), { message: /has 2 books/ });
+  const refusal = await t.throwsAsync(books("balances", "trade"), { message: /choose among the books/ });
+  const keepers = refusal.message.match(/key:\w+,key:\w+/g) ?? [];
+  const shown = await Promise.all(keepers.map((one) => books("balances", "trade", "--keeper", one, "-o", "csv")));
+  t.deepEqual(shown.sort(), ["account,balance\n", "account,balance\nBank,5.00\nSales,-5.00\n"]);
+});

@@ -1,6 +1,7 @@
 /** The books of `std/books`: their list, balances, statements, and postings by reference. */
 
 import { z } from "zod";
+import { hasName } from "../../../hopper/json/member-names.ts";
 import { booksModule } from "../../../sdk/books.ts";
 import { namedMembersOf } from "../../../sdk/named-members.ts";
 import type { Book, Statement } from "../../../sdk/types.ts";
@@ -181,12 +182,18 @@ function requireModule(parts: Parts, { name }: Wanted): void {
   throw new Refusal("not-found", `there is no book ${JSON.stringify(name)}: ${why}`);
 }
 
-function bookAt({ state, newest }: Parts, at: number, { name, keeper }: Wanted): Promise<Book> {
+async function bookAt({ state, newest }: Parts, at: number, { name, keeper }: Wanted): Promise<Book> {
   if (keeper === undefined || !/^[{@]/.test(keeper)) return readBook({ state, at }, name, keeper);
   const text = keeper.startsWith("@") ? JSON.stringify(keeper) : keeper;
-  const principal = principalOfJson(namedMembersOf(newest().configuration), text);
+  const members = namedMembersOf(newest().configuration);
+  const principal = principalOfJson(members, text);
   if (!principal.ok) throw new Refusal("malformed", `keeper: ${principal.reason}`);
-  return readBook({ state, at }, name, principal.value);
+  if (!keeper.startsWith("@")) return readBook({ state, at }, name, principal.value);
+  // A book keeps the keys that it was opened with, so a name also finds it by former keys.
+  const books = (await readBooks({ state, at }, [name])).filter((one) => hasName(members, one.keeper, keeper.slice(1)));
+  if (books.length <= 1) return books[0] ?? readBook({ state, at }, name, principal.value);
+  const several = `${keeper} has ${books.length} books ${JSON.stringify(name)}, under different keys`;
+  throw new Refusal("malformed", `${several}; give the keeper as /v1/books lists it`);
 }
 
 /** Calls `read` with the state and the file as of one index, which is no earlier than the replica's at this moment. */

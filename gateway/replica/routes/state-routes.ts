@@ -241,7 +241,7 @@ async function queryAnswer(
   const named = resolveNames(members, body.expression);
   if (!named.ok) return problem("malformed", `expression: ${named.reason}`);
   const expression = named.value;
-  warnings.push(...warningsOfNames(members, expression));
+  warnings.push(...warningsOfNames(members, body.expression));
   const text = new TextEncoder().encode(`${module}\n${expression}`);
   if (text.length > questionBytesMax) return problem("malformed", `a query has at most ${questionBytesMax} bytes`);
   const fromReplica = (more: object = {}): Promise<Answer> =>

@@ -1,6 +1,7 @@
 /** Lists the rows of contracts' tables, from the gateway's replica. */
 
 import { z } from "zod";
+import { namesInJson, warningsOfReplacedKeys } from "../../../hopper/json/member-names.ts";
 import { namedMembersOf } from "../../../sdk/named-members.ts";
 import { problem } from "../../http/problems.ts";
 import { type Answer, json, type Route, route } from "../../http/route.ts";
@@ -48,7 +49,9 @@ export function tableRoutes(replica: Replica & Freshness): readonly Route[] {
         200: { about: "`rows`, as of `index`.", schema: pageSchema },
         410: problemAnswer("The state at `at` is no longer known; the earliest one is `first`."),
       },
-      handle: ({ params, query, signal }) => {
+      handle: ({ params, query, signal, warnings }) => {
+        const names = namesInJson([query.key, query.where]);
+        warnings.push(...warningsOfReplacedKeys(namedMembersOf(replica.newest().configuration), names));
         const atLeast = Math.max(query.atLeast, query.at === "now" ? 0 : Number(query.at ?? 0));
         return whenFresh(replica, { signal, atLeast }, () => pageAnswer(replica, params.table, query));
       },
