@@ -44,6 +44,10 @@ const supply = interfaceOfModule(accepted(checkSource({ file: "supply.hop", text
 const { root, cluster, east, north, west, dispose } = await foundParties({
   JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "1200",
   JUNO_LOG_KEEP_ENTRIES: "10",
+  // The nodes mostly wait, so ticks and heartbeats are most of their work.
+  JUNO_CONSENSUS_TICK_MS: "100",
+  JUNO_CONSENSUS_CANDIDATE_DELAY_MS: "100",
+  JUNO_CONSENSUS_HEARTBEAT_MS: "300",
 });
 test.after.always(dispose);
 
