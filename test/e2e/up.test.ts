@@ -1,7 +1,7 @@
 /** `juno up` under npm, as people and service managers run it: it says what is in its way, and a signal to npm ends its nodes. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import test from "ava";
@@ -18,7 +18,7 @@ test("a second `juno up` names the first and ends; SIGTERM to npm ends all nodes
   // Other tests let `up` create the cluster.
   await runJunoHere(["init", "-n", "1", "--threads", "1", "--dir", dir, "--base-port", "0"]);
   const npm = spawn("npm", ["run", "juno", "--", "up", "--dir", dir, "--no-gateway"], {
-    cwd: checkout,
+    cwd: installedCheckout(join(folder.path, "checkout")),
     stdio: ["ignore", "pipe", "pipe"],
   });
   let shown = "";
@@ -58,6 +58,16 @@ test("down stops an up in the background, and never signals the process in a sta
   t.like(await runJunoHere(["down", "--dir", dir]), { code: 0, stderr: `The cluster of ${dir} is not running.\n` });
   t.is((await runJunoHere(["down", "--dir", folder.path])).code, 2);
 });
+
+/** In the real checkout, a changed lockfile would make the script replace node_modules while other tests use it. */
+function installedCheckout(path: string): string {
+  mkdirSync(join(path, "node_modules"), { recursive: true });
+  for (const file of ["package.json", "scripts/juno.sh", "scripts/install.sh"])
+    cpSync(join(checkout, file), join(path, file));
+  for (const linked of ["cli", "node_modules/.bin"]) symlinkSync(join(checkout, linked), join(path, linked));
+  for (const file of ["package-lock.json", "node_modules/.juno-installed"]) writeFileSync(join(path, file), "{}");
+  return path;
+}
 
 function isAlive(pid: number): boolean {
   try {
