@@ -61,7 +61,7 @@ export function importPostings(this: Context, flags: ImportFlags, name: string, 
       await sendAll(session, sender, run, book, staging.postings());
       await untilGatewayHas(session, run.lastIndex);
     } finally {
-      report(this, run, book);
+      report(this, run, [book.name, refusedPath, ...flagsToRepeat(flags)]);
     }
   });
 }
@@ -145,7 +145,19 @@ function addRefused({ refused, refusedPath, checked }: Run, posting: CheckedPost
   refused.set(reason, (refused.get(reason) ?? 0) + 1);
 }
 
-function report({ process }: Context, run: Run, book: Book): void {
+/** Without these, the corrected postings could go to another keeper's book of the same name, or to another cluster. */
+function flagsToRepeat(flags: ImportFlags): string[] {
+  const { dir, gateway, tokenFile, ca, keeper, client, config, decimal, viaGateway, keepReferences } = flags;
+  const values = { dir, gateway, "token-file": tokenFile, ca, keeper, client, config, decimal };
+  return [
+    ...Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, String(value)])),
+    ...(viaGateway ? ["--via-gateway"] : []),
+    ...(keepReferences ? ["--keep-references"] : []),
+  ];
+}
+
+/** `nextImport` has the arguments that import the refused postings. */
+function report({ process }: Context, run: Run, nextImport: readonly string[]): void {
   const { posted, repeated, done, refused, refusedPath, checked } = run;
   const open = done < checked.postings ? `, ${checked.postings - done} without a result` : "";
   process.stdout.write(
@@ -153,8 +165,6 @@ function report({ process }: Context, run: Run, book: Book): void {
   );
   if (refused.size === 0) return;
   for (const [reason, count] of refused) process.stderr.write(`${counted(count)} refused with ${reason}\n`);
-  process.stderr.write(
-    `Correct them in ${refusedPath}. Then: ${commandLine("books", "import", book.name, refusedPath)}\n`,
-  );
+  process.stderr.write(`Correct them in ${refusedPath}. Then: ${commandLine("books", "import", ...nextImport)}\n`);
   process.exitCode = exitCodes.failed;
 }

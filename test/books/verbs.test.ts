@@ -153,5 +153,8 @@ test.serial("two organisations share a book, and a gateway posts in it", async (
   await must("open", "shared", "--currency", "EUR", "--client", "2");
   t.regex((await books("balances", "shared")).stderr, /--keeper; their keepers are .*client2/);
   t.regex(await must("balances", "shared", "--keeper", "client0,client1"), /South/);
+  const overdrawn = fileOf("o.csv", "s2,2026-01-01,South,North,10,");
+  const { stderr } = await books("import", "shared", overdrawn, "--keeper", "client0,client1", "--client", "2");
+  t.regex(stderr, /Then: .*o\.refused\.csv --dir .* --keeper client0,client1 --client 2\n/);
   t.regex(await must("list"), /\ntrade +client0 +USD +2026-01-31 +2 +\d+\n/);
 });
