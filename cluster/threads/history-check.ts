@@ -71,7 +71,8 @@ export function startHistoryCheck(
   };
 }
 
-function stopDamaged({ dataFolder, storeFile }: Setup, { index, reason }: Flaw): never {
+/** Records the index for the next start, and throws. To be called where an error ends the node. */
+export function stopDamaged({ dataFolder, storeFile }: Setup, { index, reason }: Flaw): never {
   try {
     writeFileSync(join(dataFolder, "damaged"), `${index}\n`);
   } catch {

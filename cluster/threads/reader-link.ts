@@ -3,6 +3,7 @@ import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
 import { keyOf, type Question } from "../../actors/reader.ts";
 import { threadMemory } from "../../pools/thread-memory.ts";
+import { stopDamaged } from "./history-check.ts";
 import type { FromReader, ReaderBoot } from "./reader-thread.ts";
 
 export type ReaderLink = {
@@ -18,7 +19,7 @@ type Config = {
   readonly warn: (text: string) => void;
 };
 
-/** How long clients get no answers after the reader has failed. The node goes on: nothing that it signs depends on readers. */
+/** How long clients get no answers after the reader has failed. Unless its log is damaged, the node goes on. */
 const restartMs = 10_000;
 
 export function createReaderLink({ setup, reply, warn }: Config): ReaderLink {
@@ -37,6 +38,7 @@ export function createReaderLink({ setup, reply, warn }: Config): ReaderLink {
       resourceLimits: threadMemory,
     });
     begun.on("message", (message: FromReader) => {
+      if (message !== "taken" && "reason" in message) return stopDamaged(setup, message);
       if (message !== "taken") return reply(message.connection, message.frame);
       isTaking = false;
       return pass();

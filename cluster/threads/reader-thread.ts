@@ -4,7 +4,8 @@ import { answerBytesMax, type Question, receive, start } from "../../actors/read
 import { junoVersion } from "../../config/version.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { readSnapshotPart } from "../../ledger/snapshots/snapshot-files.ts";
-import { openLogReader } from "../../ledger/store/log-reader.ts";
+import type { Flaw } from "../../ledger/store/check-log.ts";
+import { DamagedEntry, openLogReader } from "../../ledger/store/log-reader.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { lowerPriority } from "../../pools/lower-priority.ts";
 import { nameThread } from "../../pools/name-thread.ts";
@@ -16,8 +17,8 @@ export type ReaderBoot = Pick<
   "name" | "self" | "cluster" | "dataFolder" | "storeFile" | "secretSeed" | "servedBytesMax"
 >;
 
-/** What the thread sends: a frame for a connection, or that it has taken the last questions. */
-export type FromReader = { readonly connection: number; readonly frame: Uint8Array<ArrayBuffer> } | "taken";
+/** What the thread sends: a frame for a connection, damage in the log, or that it has taken the last questions. */
+export type FromReader = { readonly connection: number; readonly frame: Uint8Array<ArrayBuffer> } | Flaw | "taken";
 
 const { name, self, cluster, dataFolder, storeFile, secretSeed, servedBytesMax }: ReaderBoot = workerData;
 nameThread(`${name}/reader`);
@@ -34,7 +35,14 @@ const state = start(
   {
     commitIndex: log.commitIndex,
     configurations: (from) => log.changesAbove(from, answerBytesMax),
-    read: log.read,
+    read: (from, entriesMax, bytesMax) => {
+      try {
+        return log.read(from, entriesMax, bytesMax);
+      } catch (error) {
+        if (error instanceof DamagedEntry) post(error.flaw);
+        throw error;
+      }
+    },
     readSnapshot: (index, chunk) => readSnapshotPart(dataFolder, index, chunk),
     sign: (input) => engine.sign(input, secretSeed),
     reply: (connection, frame) =>

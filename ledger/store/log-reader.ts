@@ -6,9 +6,9 @@
  */
 import { digestAt } from "../../wire/entries.ts";
 import type { Certificate, ConfigurationProof, Digest, Entry, LogIndex } from "../../wire/types.ts";
-import { inTransaction, integerOf, openDatabase, restoreAdvice, type Statement } from "../sqlite.ts";
+import { inTransaction, integerOf, openDatabase, type Statement } from "../sqlite.ts";
 import { readBase } from "./base-row.ts";
-import { checkRow } from "./check-log.ts";
+import { checkRow, type Flaw } from "./check-log.ts";
 import { newestChange, nextChange, readProofs } from "./configuration-rows.ts";
 import {
   countOf,
@@ -34,7 +34,7 @@ export type LogReader = {
   /**
    * Entries from `from` on up to a kept certificate, within `entriesMax` entries and `bytesMax` bytes of commands, but at
    * least one. If the next certificate is further away: as many entries before it as fit. Undefined if `from` is not
-   * committed, or no longer in the log. Throws SQLite's error.
+   * committed, or no longer in the log. Throws `DamagedEntry`, or SQLite's error.
    */
   readonly read: (from: LogIndex, entriesMax: number, bytesMax: number) => CommittedEntries | undefined;
   /**
@@ -47,6 +47,16 @@ export type LogReader = {
   ) => { readonly newest: LogIndex; readonly proofs: readonly ConfigurationProof[] };
   readonly close: () => void;
 };
+
+/** Thrown by `read` for an entry that is wrong or missing. */
+export class DamagedEntry extends Error {
+  readonly flaw: Flaw;
+
+  constructor(flaw: Flaw) {
+    super(`the store is damaged at index ${flaw.index}: ${flaw.reason}`);
+    this.flaw = flaw;
+  }
+}
 
 type Statements = Readonly<Record<"newest" | "rowAt" | "rowsAfter" | "lastUpTo" | "firstFrom", Statement>>;
 
@@ -79,8 +89,7 @@ export function openLogReader(file: string, cluster: Digest): LogReader {
           if (row.first > oldUpTo) return;
           prev ??= row.first - 1 === base.index ? base.hash : hashBefore(statements.rowAt, row.first);
           const flaw = checkRow(row, prev);
-          if ("reason" in flaw)
-            throw new Error(`${file} is damaged at index ${flaw.index}: ${flaw.reason}; ${restoreAdvice}`);
+          if ("reason" in flaw) throw new DamagedEntry(flaw);
           prev = headOf(row);
         };
         const entries = entriesFrom(statements, { from, last, bytesMax }, check);
@@ -144,6 +153,6 @@ function hashBefore(rowAt: Statement, from: LogIndex): Digest {
 function rowOf(rowAt: Statement, index: LogIndex): SegmentRow {
   const columns = rowAt.get(index);
   const row = columns === undefined ? undefined : segmentRowOf(columns);
-  if (row === undefined || row.last < index) throw new Error(`the store is damaged at index ${index}`);
+  if (row === undefined || row.last < index) throw new DamagedEntry({ index, reason: "its row cannot be read" });
   return row;
 }
