@@ -46,7 +46,8 @@ export async function startShapedCluster(options: ShapedClusterOptions): Promise
   await using cleaning = new AsyncDisposableStack();
   const dir = mkdtempSync(join(tmpdir(), "juno-bench-"));
   cleaning.defer(() => rmSync(dir, { recursive: true, force: true }));
-  const layout = mustHave(await initCluster({ dir, nodes, clients: 1, basePort: 0, engine }));
+  // Under later rules, validators add batches of their own with reports.
+  const layout = mustHave(await initCluster({ dir, nodes, clients: 1, basePort: 0, engine, rules: 3 }));
   const linkTo = async (url: string): Promise<string> => {
     if (delayMs === undefined) return url;
     const link: SlowLink = cleaning.use(await startSlowLink({ target: tcpTarget(url), delayMs }));
@@ -79,7 +80,7 @@ function startNode(name: string, config: string, broken: AbortController): Super
   const command = {
     args: [junoEntry(), "start", "--config", config],
     // A hand-over during a measurement would mix the costs of leaders and followers.
-    env: { ...environmentWithoutSettings(), JUNO_CONSENSUS_ELECTION_TIMEOUT_MS: "[10000, 14000]" },
+    env: { ...environmentWithoutSettings(), JUNO_CONSENSUS_ELECTION_TIMEOUT_MS: "[3000, 3500]" },
     backOff: noRestart,
     stopMs,
   };

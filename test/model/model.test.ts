@@ -7,11 +7,11 @@ import { configurations } from "./configurations.ts";
 import { explore } from "./explore.ts";
 import { replay, shorten } from "./replay.ts";
 
-const order = { depthMax: 60, seed: 2, restartEvery: 300 };
+const order = { depthMax: 60, seed: 1, restartEvery: 300 };
 
 for (const { name, about, bounds, quick, goals } of configurations) {
   test(`${name}: ${quick} worlds of ${about}`, (t) => {
-    const found = explore({ bounds, statesMax: quick, ...order });
+    const found = explore({ bounds, statesMax: quick, ...order, seed: 2 });
     t.deepEqual(found.counterexample, undefined);
     t.is(found.distinct, quick);
     for (const goal of goals) t.true(found.goals.has(goal), `not reached: ${goal}`);

@@ -39,7 +39,7 @@ test("the commands of a flood that is longer than the client's window keep their
   );
 });
 
-/** Commands that closed-loop clients complete in 12 s, after the first 4. */
+/** Commands that closed-loop clients complete in 8 s, after the first 2. */
 function floodOf(clients: number, payload: Uint8Array, options: CrowdOptions) {
   const cluster = createCrowd(clients, applyMs, options);
   let done = 0;
@@ -49,7 +49,7 @@ function floodOf(clients: number, payload: Uint8Array, options: CrowdOptions) {
       cluster.after(0, () => send(client));
     });
   for (let client = 0; client < clients; client++) send(client);
-  const [before = 0, after = 0] = [4000, 16_000].map((ms) => {
+  const [before = 0, after = 0] = [2000, 10_000].map((ms) => {
     cluster.until(() => cluster.now() >= ms, ms);
     return done;
   });

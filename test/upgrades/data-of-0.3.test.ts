@@ -120,7 +120,7 @@ test.serial("its archive and backups audit, answer queries, and make a new node"
 test.serial("its receipts verify, and say what they rest on", async (t) => {
   const shown = {
     issued: /rests on the genesis: it is older than your configuration.*amount = 1234567/s,
-    bought: /signer {3}key:.*shop\.Bought/s,
+    bought: /signer {3}@client1\n.*shop\.Bought/s,
     refused: /REFUSED {2}Fault NotSigned/,
     "balance-before": /result {3}1234563 for/,
     "balance-after": /2 of 4 validators\ntrust {4}This rests on your configuration.*result {3}1234563 for/s,
