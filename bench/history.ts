@@ -127,11 +127,11 @@ export async function fillLedger(
   };
   const status = async () => at(await cluster.statuses(), 0);
   const keptIndex = (): number => keptCheckpoints(join(at(layout.nodes, 0).dir, "data"))[0] ?? 0;
-  while (keptIndex() < entries) {
+  for (let kept = keptIndex(); kept < entries; kept = keptIndex()) {
     const { commitIndex, counters } = await status();
-    const next = counters.store?.nextCheckpointIndex ?? 0;
-    await send(next - commitIndex);
-    while (next >= entries && keptIndex() < next) await sleep(lookMs, undefined, { signal });
+    await send((counters.store?.nextCheckpointIndex ?? 0) - commitIndex);
+    // While a checkpoint is being written, the node reports only a lower bound for the index of the next one.
+    while (keptIndex() === kept) await sleep(lookMs, undefined, { signal });
   }
   await send(tail);
   const query = { module: moneyPath, expression: balanceExpression(accounts, 0) };
