@@ -1,8 +1,8 @@
 /**
  * Reads committed entries of a store that a running node is writing, through a read-only connection of its own.
  *
- * Each call is one short transaction: a long one would keep the write-ahead log from shrinking. Rows from before this
- * reader's start are checked, since the node may not have checked them yet. The recipients check all entries in any case.
+ * Each call is one short transaction: a long one would keep the write-ahead log from shrinking. Each row is checked
+ * when it is read, so that the node learns of damage: the recipients would only reject the entries.
  */
 import { digestAt } from "../../wire/entries.ts";
 import type { Certificate, ConfigurationProof, Digest, Entry, LogIndex } from "../../wire/types.ts";
@@ -73,7 +73,6 @@ export function openLogReader(file: string, cluster: Digest): LogReader {
   // After a snapshot transfer, the store has no certificate yet.
   const commitIndex = (): LogIndex =>
     (integerOf(statements.newest.get()?.newest) ?? readBase(db, cluster)?.index ?? 0) as LogIndex;
-  const oldUpTo = commitIndex();
   return {
     commitIndex,
     read: (from, entriesMax, bytesMax) =>
@@ -86,7 +85,6 @@ export function openLogReader(file: string, cluster: Digest): LogReader {
         const last = Math.min(newest, from + entriesMax - 1, nextChange(db, from) ?? newest) as LogIndex;
         let prev: Digest | undefined;
         const check = (row: SegmentRow): void => {
-          if (row.first > oldUpTo) return;
           prev ??= row.first - 1 === base.index ? base.hash : hashBefore(statements.rowAt, row.first);
           const flaw = checkRow(row, prev);
           if ("reason" in flaw) throw new DamagedEntry(flaw);
