@@ -1,7 +1,7 @@
 /**
  * Consensus: runs the pure core, and turns its effects into mail.
  *
- * In    every event of consensus/protocol.ts: votes, AEs, commands from receiver; own votes, `refused` from sender; certificates
+ * In    every event of consensus/protocol.ts: votes, AEs, commands, `awaited` from receiver; own votes, `refused` from sender; certificates
  *       from the commit tracker; ticks from its clock; `replayed` from log and `restored` from applier at the start;
  *       `configured` from receiver, sender and commit tracker
  * Out   `write`, `serve`, `applyStored` to log; `send`, `leader` to sender; `apply`, `repeat` to applier; `committedUpTo` to commit tracker and
@@ -25,7 +25,15 @@ import type { Durable } from "../wire/durable.ts";
 import type { Segment } from "../wire/entries.ts";
 import type { ClientId, NodeId, Term } from "../wire/types.ts";
 import { type Configured, createRound, isComplete, type Round } from "./configured.ts";
-import { createHeldWrites, type HeldWrites, hold, releaseAll, releaseBefore, releaseLate } from "./held-writes.ts";
+import {
+  createHeldWrites,
+  type HeldWrites,
+  hold,
+  releaseAll,
+  releaseAwaited,
+  releaseBefore,
+  releaseLate,
+} from "./held-writes.ts";
 import { type Counters, type Post, tally, unreachable } from "./mailbox.ts";
 
 export type Config = { readonly core: CoreConfig; readonly durable: Durable };
@@ -43,6 +51,8 @@ export type Mail =
   | { readonly kind: "restored"; readonly clients: readonly (readonly [ClientId, RequestWindow])[] }
   /** From the receiver of a standby: the nodes that have a link to it. */
   | { readonly kind: "reachedBy"; readonly nodes: readonly NodeId[] }
+  /** From receiver: a client waits for the reader to send the entry at `index`. */
+  | { readonly kind: "awaited"; readonly index: number }
   | Configured;
 
 export type Io = {
@@ -96,6 +106,7 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     state.reachedBy = mail.nodes;
     return [];
   }
+  if (mail.kind === "awaited") return toLog(releaseAwaited(state.held, mail.index));
   if (mail.kind !== "tick") tally(state.counters, mail.kind);
   if (mail.kind === "configured") return isComplete(state.round) ? enterConfiguration(state) : [];
   // While the core is closed, votes may be of the next configuration.

@@ -1,6 +1,7 @@
 /**
  * Commit certificates that wait to share the sync of a later write: no message of this node depends on them, and other
- * nodes have them too. Of certificates that are close together, only the newest is written.
+ * nodes have them too. Of certificates that are close together, only the newest is written. The reader serves only what is on the disk, so
+ * a certificate does not wait while a client waits for it.
  */
 import type { Effect } from "../consensus/protocol.ts";
 
@@ -12,6 +13,8 @@ export type HeldWrites = {
   ticks: number;
   /** Index of the last commit certificate that was released. */
   commitIndex: number;
+  /** Whether a client of the reader waits for the next certificate. */
+  isAwaited: boolean;
 };
 
 /** The most ticks that a write waits. */
@@ -22,12 +25,14 @@ const aloneTicksMin = 2;
 const entriesApartMax = 256;
 
 export function createHeldWrites(): HeldWrites {
-  return { writes: [], ticks: 0, commitIndex: 0 };
+  return { writes: [], ticks: 0, commitIndex: 0, isAwaited: false };
 }
 
 /** Holds a write back if it may wait; returns false if it may not. */
 export function hold(held: HeldWrites, effect: LogWrite): boolean {
-  if (!isOnlyCommit(effect)) return false;
+  const { isAwaited } = held;
+  if (effect.write.commit !== undefined) held.isAwaited = false;
+  if (isAwaited || !isOnlyCommit(effect)) return false;
   if ((effect.write.commit?.index ?? 0) <= held.commitIndex + entriesApartMax) held.writes = [];
   held.writes.push(effect);
   return true;
@@ -44,6 +49,14 @@ export function releaseAll(held: HeldWrites): readonly LogWrite[] {
   held.commitIndex = writes.at(-1)?.write.commit?.index ?? held.commitIndex;
   held.writes = [];
   held.ticks = 0;
+  return writes;
+}
+
+/** A client of the reader waits for the entry at `index`: returns the writes that must not wait any longer. */
+export function releaseAwaited(held: HeldWrites, index: number): readonly LogWrite[] {
+  if (index <= held.commitIndex) return [];
+  const writes = releaseAll(held);
+  held.isAwaited ||= index > held.commitIndex;
   return writes;
 }
 

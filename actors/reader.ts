@@ -65,7 +65,7 @@ export type Io = {
   readonly later: (ms: number) => void;
 };
 
-type Waiting = Question & { readonly until: number };
+type Waiting = Question & { readonly since: number; readonly until: number };
 
 export type State = {
   readonly config: Config;
@@ -93,8 +93,8 @@ const clientBytesMax: number = 16 * 1024 * 1024;
 const pauseMs = 10;
 /** The longest wait for entries that do not exist yet. */
 const waitMsMax = 1_000;
-/** Time between two checks for new entries while requests wait for them. */
-const lookMs = 20;
+/** Time between two checks for new entries while requests wait for them. It starts short, since an awaited entry is often being written. */
+const [lookMsMin, lookMsMax] = [2, 20];
 /** Time between two checks for changes of the configuration, and the most connections that get them. */
 const changesMs = 500;
 const toldMax = 1024;
@@ -134,7 +134,8 @@ function keep({ waiting, counters, io }: State, question: Question): void {
   // The newest request goes to the end of the queue, so that nobody gains by asking often.
   else {
     waiting.delete(key);
-    waiting.set(key, { ...question, until: io.now() + Math.min(question.wait, waitMsMax) });
+    const since = io.now();
+    waiting.set(key, { ...question, since, until: since + Math.min(question.wait, waitMsMax) });
   }
 }
 
@@ -239,9 +240,10 @@ function msUntilNext(state: State): number | undefined {
   const { waiting, io } = state;
   if (waiting.size === 0) return state.told.size === 0 ? undefined : changesMs;
   const [now, commitIndex] = [io.now(), io.commitIndex()];
-  let wait = lookMs;
+  let wait = lookMsMax;
   for (const question of waiting.values()) {
     if (isDue(question, commitIndex, now)) wait = Math.min(wait, Math.max(0, freeAt(state, question) - now));
+    else wait = Math.min(wait, Math.max(lookMsMin, now - question.since));
   }
   return wait;
 }

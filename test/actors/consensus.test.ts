@@ -57,6 +57,23 @@ test("a commit certificate waits at most five ticks for another write", (t) => {
   t.deepEqual(ticks, ["", "", "", "", "commit", ""]);
 });
 
+test("a commit certificate does not wait if a client of the reader asks for its entries, before or after the commit", (t) => {
+  const awaited: Mail = { kind: "awaited", index: 1 };
+  const late = follower(1);
+  receive(late, committed(late));
+  t.deepEqual(logged(receive(late, awaited)), ["commit"]);
+
+  const early = follower(1);
+  t.deepEqual(logged(receive(early, awaited)), []);
+  t.deepEqual(logged(receive(early, committed(early))), ["commit"]);
+
+  for (const state of [late, early]) {
+    receive(state, append(state.core, 1, 1, [2]));
+    const certified = certificate(1, 2, lastHash(state.core.tail));
+    t.deepEqual(logged(receive(state, { kind: "committed", certificate: certified })), [], "nobody waits for this one");
+  }
+});
+
 test("the log gets committed entries before the request to serve them", (t) => {
   const state = follower(1);
   receive(state, committed(state));
