@@ -72,7 +72,7 @@ async function measure(flags: AgainstFlags, session: Session): Promise<Measured>
   const isAll = flags.workload === undefined;
   const rows = session.keptRows();
   const canRun = workload.name === "demo" || hasMoney(other);
-  if (!canRun && !isAll) throw new Error(`${other} has no std/money; take --workload demo`);
+  if (!canRun && !isAll) throw new Error(`${other} has no std/money; use --workload demo`);
   for (const one of [...(isAll ? [demoOf(1)] : []), ...(canRun ? [workload] : [])])
     rows.push(...(await measureClusters(checkouts, one, { ...sizes, runs }, session)));
   if (isAll && isCheckout) rows.push(...(await measureMachines(checkouts, sizes, { runs, seed: flags.seed }, session)));
@@ -154,7 +154,7 @@ async function measureMachines(
 
 function requireCheckout(checkout: string): void {
   const lacks = ["client/client.ts", "hopper/std/coin.hop"].find((path) => !existsSync(join(checkout, path)));
-  if (lacks !== undefined) throw new Error(`${checkout} is no checkout of Juno to compare with: it has no ${lacks}`);
+  if (lacks !== undefined) throw new Error(`${checkout} is not a checkout of Juno to compare with: it has no ${lacks}`);
   if (!existsSync(join(checkout, "node_modules")))
     throw new Error(`${checkout} has no packages: run npm ci there first`);
 }

@@ -52,7 +52,7 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured | 
   const counts = flags.cores ?? coreCounts(processors.length);
   const tooMany = counts.find((count) => count > processors.length);
   if (tooMany !== undefined)
-    throw new Error(`--cores ${tooMany}: only ${processors.length} may be used here; take that many at most`);
+    throw new Error(`--cores ${tooMany}: only ${processors.length} may be used here; ask for that many at most`);
   const base = flags.quick ? quick : full;
   const runs = flags.runs ?? base.runs;
   const commands = flags.commands ?? base.commands;

@@ -76,7 +76,7 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
   const workload = workloadOf(flags);
   // A query has no idempotency key.
   const via = (flags.via ?? viaNames).filter((name) => name !== "keyed" || workload.name !== "balances");
-  if (via.length === 0) throw new Error("queries have no idempotency keys; take --via gateway");
+  if (via.length === 0) throw new Error("queries have no idempotency keys; use --via gateway");
   const overHttp = via.filter((name) => name !== "library");
   await using cluster = await startLoadedCluster(
     { nodes, threads: flags.threads, gateway: overHttp.length > 0 },

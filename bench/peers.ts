@@ -70,7 +70,7 @@ async function measure(flags: PeersFlags, session: Session): Promise<Measured | 
     session.say(`peers: skipped, since ${version.reason}`);
     return undefined;
   }
-  if (flags.workload === "balances") throw new Error("etcd gets writes only; take --workload money or demo");
+  if (flags.workload === "balances") throw new Error("etcd gets writes only; use --workload money or demo");
   if (!hasH2load())
     session.say("peers: etcd is driven from Node only, without h2load (Debian: apt-get install nghttp2-client)");
   const base = flags.quick ? quick : full;

@@ -38,7 +38,7 @@ export type Recovery = {
 async function measure(flags: RecoveryFlags, session: Session): Promise<Measured> {
   const { nodes, rate } = flags;
   if (nodes < 4) {
-    throw new Error("a cluster of fewer than 4 nodes cannot continue without its leader; take --nodes 4 or more");
+    throw new Error("a cluster of fewer than 4 nodes cannot continue without its leader; use --nodes 4 or more");
   }
   const base = flags.quick ? quick : full;
   const runs = flags.runs ?? base.runs;

@@ -163,7 +163,7 @@ const allCommand: Command<Context> = buildCommand<AllFlags, [], Context>({
     },
   },
   docs: {
-    brief: "All published figures into one folder; goes on after one that fails",
+    brief: "All published figures into one folder; continues after a benchmark fails",
     customUsage: [{ input: "--out docs/benchmarks", brief: "what docs/performance.md shows; up to an hour" }],
   },
 });
@@ -192,7 +192,7 @@ const booksCommand: Command<Context> = buildCommand<BooksBenchFlags, [], Context
   },
   docs: {
     brief: "The import and the statements of juno books; exits with 1 if a ratio is outside its bound",
-    customUsage: [{ input: "-n 1 --postings 30000", brief: "the smallest size, on one node; some five minutes" }],
+    customUsage: [{ input: "-n 1 --postings 30000", brief: "the smallest size, on one node; about five minutes" }],
   },
 });
 

@@ -82,7 +82,7 @@ export const clientFlags: {
   config: {
     kind: "parsed",
     parse: pathOf,
-    brief: "A client's config.toml, in place of --dir and --client",
+    brief: "A client's config.toml, instead of --dir and --client",
     placeholder: "file",
     optional: true,
   },

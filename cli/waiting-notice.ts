@@ -17,13 +17,13 @@ export function noticeWhileWaiting(client: JunoClient, say: (line: string) => vo
 /** Why a command is not settled yet, in one line. */
 export function waitingFor({ validators, silentRounds, readOnly }: ClientStatus): string {
   if (readOnly !== "")
-    return `the cluster is read-only, and accepts commands again when an admin ends that: ${visible(readOnly)}`;
+    return `the cluster is read-only, and accepts commands again when an admin turns that off: ${visible(readOnly)}`;
   const up = validators.filter(({ connected }) => connected).length;
   const away = validators.filter(({ connected }) => !connected);
   const failure = away.find(({ lastFailure }) => lastFailure !== undefined)?.lastFailure;
   const why = failure === undefined ? "" : ` (${failure})`;
   if (up === 0 && away.every(({ lastFailure }) => lastFailure === "peerClosed"))
-    return `the validators close the connection: an admin sees by ${juno} member list whether they know this client and its key`;
+    return `the validators close the connection: an admin can check with ${juno} member list whether they know this client and its key`;
   if (up === 0) return `no validator is connected${why}: is the cluster running? Try: ${juno} status`;
   const retried = silentRounds > 0 ? "; the command was sent again to all of them" : "";
   return `waiting for answers, ${up} of ${validators.length} validators connected${away.length > 0 ? why : ""}${retried}`;

@@ -46,7 +46,7 @@ export class TooOldToTell extends StillPending {
     super([request], undefined);
     this.message =
       `request ${request} may have taken effect: its answer was lost, and other programs with this client's key have sent too ` +
-      "much since to know. Look at the ledger before you send it again, and give each program its own client";
+      "many commands since then to find out. Check the ledger before you send it again, and give each program its own client";
     this.name = "TooOldToTell";
   }
 }
@@ -78,7 +78,7 @@ export class RequestTaken extends Error {
 
   constructor(request: RequestId) {
     super(
-      `other programs with this client's key keep using its numbers, such as ${request}: give each program its own client`,
+      `other programs with this client's key keep using its request numbers, such as ${request}: give each program its own client`,
     );
     this.name = "RequestTaken";
     this.request = request;

@@ -101,5 +101,5 @@ function findConfig({ dir, client }: WhichClient): Checked<string> {
   const known = clients.map(({ id }) => id).join(", ");
   if (known === "")
     return { ok: false, reason: `${dir}: no client has a folder here; make the cluster with ${juno} init --clients 1` };
-  return { ok: false, reason: `${dir}: client ${client} has no folder here; known are ${known}` };
+  return { ok: false, reason: `${dir}: client ${client} has no folder here; the clients here are ${known}` };
 }

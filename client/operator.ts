@@ -186,7 +186,7 @@ export function connectOperator(options: OperatorOptions): Operator {
       }
       await untilConfirmed();
       if (committed.some((one) => sameBytes(one, command))) return follower.newest;
-      throw new Overtaken("another change was first");
+      throw new Overtaken("another change took effect first");
     },
     untilConfirmed,
     close: () => closeSession(session),

@@ -72,5 +72,5 @@ export function renderAdminConfig(config: AdminConfig): string {
 
 function contradictions({ node, tls }: AdminConfig): readonly Contradiction[] {
   if (node.length > 0) return contradictoryTargets("node", node, tls !== undefined);
-  return [{ section: "node", key: "url", reason: "must be there at least once; write [[node]] with id and url" }];
+  return [{ section: "node", key: "url", reason: "must appear at least once; write [[node]] with id and url" }];
 }

@@ -41,7 +41,7 @@ const sections: SectionsOf<ClientSettings> = {
       key: path("Its private key; only its owner may read the file.", { fallback: "key.pem" }),
       passphraseCommand,
       trust: {
-        ...wholeNumber("The id of a node whose answers it believes alone, such as a read replica.", {
+        ...wholeNumber("The id of a node whose answers it trusts without confirmation, such as a read replica.", {
           min: 0,
           max: idMax,
         }),
@@ -51,7 +51,8 @@ const sections: SectionsOf<ClientSettings> = {
   },
   node: {
     kind: "list",
-    about: "The validators; list all. A result counts once more of them agree on it than may be faulty.",
+    about:
+      "The validators; list all. A result is accepted when f+1 of them agree, where f is the number that may be faulty.",
     settings: {
       id: wholeNumber("its id in the genesis.", { min: 0, max: idMax }),
       url: dialUrl("where it listens for clients.", "tcp://127.0.0.1:10100"),
@@ -86,5 +87,5 @@ function contradictions({ client, node, tls }: ClientSettings): readonly Contrad
   if (client.trust !== undefined && !node.some(({ id }) => id === client.trust))
     return [{ section: "client", key: "trust", reason: "must be the id of a [[node]]; add one with its address" }];
   if (node.length > 0) return contradictoryTargets("node", node, tls !== undefined);
-  return [{ section: "node", key: "url", reason: "must be there at least once; write [[node]] with id and url" }];
+  return [{ section: "node", key: "url", reason: "must appear at least once; write [[node]] with id and url" }];
 }

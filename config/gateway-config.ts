@@ -101,31 +101,34 @@ const sections: SectionsOf<GatewayConfig> = {
         true,
       ),
       data: path("Its own folder.", { fallback: "data" }),
-      keepEntries: wholeNumber("Entries that stay in its copy of the log; older ones are deleted. 0: all stay.", {
+      keepEntries: wholeNumber("Entries to keep in its copy of the log; older ones are deleted. 0 keeps all.", {
         min: 0,
         max: 2 ** 40,
         fallback: 0,
       }),
-      keyHours: wholeNumber("How long an Idempotency-Key holds after its result.", {
+      keyHours: wholeNumber("How long an Idempotency-Key is remembered after its result.", {
         min: 1,
         max: 24 * 3660,
         fallback: keyDefaults.keyHours,
       }),
-      keyBytesMax: wholeNumber("Room for keys and their results. When it is used up, new commands are refused.", {
-        min: 2 ** 16,
-        max: 2 ** 50,
-        fallback: keyDefaults.keyBytesMax,
-      }),
+      keyBytesMax: wholeNumber(
+        "Space for idempotency keys and their results. When it is used up, new commands are refused.",
+        {
+          min: 2 ** 16,
+          max: 2 ** 50,
+          fallback: keyDefaults.keyBytesMax,
+        },
+      ),
       flood: toggle("Lets the console send thousands of transfers. Only on an address of this machine.", false),
       tokenFile: path("A token that allows everything. Named callers are safer: see juno gateway token.", {
         sample: "token",
         isOptional: true,
       }),
-      hosts: texts("More host names by which it is called, such as that of a proxy; * stands for one label."),
-      origins: texts('Web pages of other servers that may use it, as in ["https://books.example.org"].'),
+      hosts: texts("Further host names that it answers to, such as that of a proxy; * stands for one label."),
+      origins: texts('Origins of other web pages that may call it, as in ["https://books.example.org"].'),
       // Without defaults here, so that a rendered file has only keys that version 0.3 knows.
       idleSeconds: {
-        ...wholeNumber("How long an idle connection stays open; more than at the load balancer.", {
+        ...wholeNumber("How long an idle connection stays open; set it higher than the load balancer's idle timeout.", {
           min: 1,
           max: 7200,
         }),
@@ -133,7 +136,7 @@ const sections: SectionsOf<GatewayConfig> = {
         isOptional: true,
       },
       accessLog: {
-        about: "Logs each request. If it is left out: as soon as the gateway has named callers or [oidc].",
+        about: "Logs each request. By default it is on if the gateway has named callers or [oidc].",
         schema: { type: "boolean" },
         expects: "true or false",
         sample: true,
@@ -157,7 +160,7 @@ const sections: SectionsOf<GatewayConfig> = {
     kind: "optional",
     about: "The certificate for https.",
     settings: {
-      cert: path("The certificate, with those between it and its authority.", { sample: "tls/cert.pem" }),
+      cert: path("The certificate, followed by any intermediate certificates.", { sample: "tls/cert.pem" }),
       key: path("Its private key; only its owner may read the file.", { sample: "tls/key.pem" }),
     },
   },
@@ -172,7 +175,7 @@ const sections: SectionsOf<GatewayConfig> = {
         check: flawOfKeysUrl,
       },
       scopeClaim: {
-        ...text("The claim that has the scopes, as a list or with blanks between.", ""),
+        ...text("The claim that has the scopes, as a list or separated by spaces.", ""),
         fallback: "scope",
       },
       rate,
@@ -271,13 +274,13 @@ function contradictions({ gateway, node, tls, oidc, caller = [] }: GatewayConfig
   if (isOpen && flood) refuse("flood", "must be false where other machines reach the gateway");
   for (const [item, { id }] of node.entries()) {
     if (node.findIndex((other) => other.id === id) === item) continue;
-    found.push({ section: "node", item, key: "id", reason: "must have another id than the items before" });
+    found.push({ section: "node", item, key: "id", reason: "must have an id that no earlier item has" });
   }
   for (const key of ["name", "hash"] as const) {
     const seen = new Set<string | undefined>();
     for (const [item, { [key]: value }] of caller.entries()) {
       if (value !== undefined && seen.has(value))
-        found.push({ section: "caller", item, key, reason: `must have another ${key} than the items before` });
+        found.push({ section: "caller", item, key, reason: `must not repeat the ${key} of an earlier item` });
       seen.add(value);
     }
   }

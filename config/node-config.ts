@@ -101,7 +101,7 @@ function contradictoryAddresses({ node, listen, peer, tls }: NodeConfigFile): Co
     if (reason !== undefined) found.push({ section: "listen", key, reason });
   }
   if (listen.clients === listen.peers && !listen.peers.endsWith(":0")) {
-    found.push({ section: "listen", key: "clients", reason: "must be another address than that for peers" });
+    found.push({ section: "listen", key: "clients", reason: "must differ from the address for peers" });
   }
   found.push(...contradictoryTargets("peer", peer, withTls));
   for (const [item, { clients }] of peer.entries()) {
@@ -110,7 +110,7 @@ function contradictoryAddresses({ node, listen, peer, tls }: NodeConfigFile): Co
   }
   for (const [item, { id, url }] of peer.entries()) {
     if (id === node.id || url !== listen.peers) continue;
-    found.push({ section: "peer", item, key: "url", reason: "must be another address than our own for peers" });
+    found.push({ section: "peer", item, key: "url", reason: "must differ from this node's own address for peers" });
   }
   return found;
 }

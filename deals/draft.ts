@@ -70,7 +70,7 @@ function flawOfTarget(own: Surroundings, target: Target, deal: Deal | undefined,
     const stranger = parties.find((party) => party !== own.me && own.partner(party) === undefined);
     return stranger === undefined
       ? undefined
-      : refusal("refused", `the party ${stranger} is no partner of its gateway`);
+      : refusal("refused", `the party ${stranger} is not a partner of its gateway`);
   }
   if (deal?.isErased) return refusal("gone", "the deal is erased");
   if (!isAtHead(deal, view)) return refusal("behind", "the gateway lacks steps of this deal; run juno deal restore");
@@ -102,7 +102,7 @@ function flawOfProposal(
   // A step with a time in the future would stay pending for as long as its sender likes.
   if (index > view.index || time > view.now) return refusal("behind", "the gateway's copy of the ledger is behind");
   if (time < (deal?.time ?? 0)) return refusal("refused", "the step's time is before that of the last step");
-  return view.now > time + stepLifeMs ? refusal("behind", "the step's time is over") : undefined;
+  return view.now > time + stepLifeMs ? refusal("behind", "the step has expired") : undefined;
 }
 
 function runAction(
@@ -117,7 +117,10 @@ function runAction(
   if (contract === undefined)
     return refusal("malformed", deal === undefined ? "the contract is malformed" : "this deal has no contract");
   if (!own.allows(contract.hash))
-    return refusal("refused", `the contract ${contract.hash.slice(0, 16)} is not allowed; juno deal allow does that`);
+    return refusal(
+      "refused",
+      `the contract ${contract.hash.slice(0, 16)} is not allowed; allow it with juno deal allow`,
+    );
   if (deal === undefined) {
     const flaw = own.flawOfContract(action);
     return flaw === undefined ? { ok: true, value: noCall } : refusal("refused", flaw);

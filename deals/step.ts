@@ -102,7 +102,7 @@ function onProposal(own: Surroundings, from: string, proposal: Proposal, view: V
   if (!draft.ok) return [reply(draft)];
   const { step: drafted, command, outcome } = draft.value;
   if (!sameBytes(outcome, contentAt(drafted.items, positions.outcome)))
-    return [reply(refusal("refused", "its gateway computes another outcome"))];
+    return [reply(refusal("refused", "its gateway computes a different outcome"))];
   if (own.disk.deal(drafted.head)?.isErased || own.disk.held(drafted.head)?.state === "done")
     return [reply(refusal("stale", staleText))];
   const held = { ...drafted, state: "pending", key: undefined, command: undefined } as const;

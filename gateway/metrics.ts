@@ -54,10 +54,10 @@ export function metricsText(
     ),
     histogram(
       "juno_http_request_duration_seconds",
-      "From a request to the start of its answer.",
+      "Time from a request to the start of its answer.",
       all.map((route) => [route.labels, durationsOf(route.durations)]),
     ),
-    histogram("juno_command_duration_seconds", "From a command's first send to the agreement on its result.", [
+    histogram("juno_command_duration_seconds", "Time from a command's first send to the agreement on its result.", [
       [{}, durationsOf(commands)],
     ]),
     metric("process_cpu_seconds_total", "counter", "Processor time.", [[{}, cpuSeconds()]]),

@@ -380,7 +380,7 @@ function routesOf({
               samples: [[{}, https.expiresMs() / 1000]],
             },
           }),
-          juno_http_streams: { help: "Answers without end that are under way.", samples: [[{}, streams()]] },
+          juno_http_streams: { help: "Open streaming responses.", samples: [[{}, streams()]] },
         }),
     }),
   ];

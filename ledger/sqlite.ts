@@ -132,10 +132,13 @@ export const restoreAdvice: string =
 const fixes: ReadonlyMap<number, string> = new Map([
   [busy, "is in use by another process; stop that one first"],
   [6, "is in use by another thread of this process"],
-  [8, "cannot be written; give this user the right to write it and its folder, on a disk that is not read-only"],
-  [10, "could not be read or written by the disk; check the disk and the system's log before the next start"],
+  [8, "cannot be written; give this user permission to write it and its folder, on a disk that is not read-only"],
+  [
+    10,
+    "could not be read or written because of a disk error; check the disk and the system's log before the next start",
+  ],
   [11, `is damaged; ${restoreAdvice}`],
-  [13, "has no room to grow; make room on the disk (or raise the store's limit) and start again, nothing is lost"],
+  [13, "has no space to grow; free some disk space (or raise the store's limit) and start again; nothing is lost"],
   [14, "cannot be opened; check that its folder exists and that this user may use it"],
   [26, `is damaged or not a Juno store; if it was one, ${restoreAdvice}`],
 ]);

@@ -134,7 +134,7 @@ function provenRow(
   );
   const { query, value, index, trust } = checked.value;
   const asked = rowQuestion(deal);
-  must(query?.module === asked.module && query.expression === asked.expression, "the receipt is of another deal");
+  must(query?.module === asked.module && query.expression === asked.expression, "the receipt is for another deal");
   const [module, row] = Array.isArray(value) ? value : [];
   const parties = memberOf(row, "parties");
   must(Array.isArray(parties), "the ledger has no such deal");

@@ -39,7 +39,7 @@ export const queryNames: Names = {
   known: { atLeast: kinds.number, receipt: kinds.switch, signal: kinds.object },
   guarded: {
     atLeast: "",
-    at: "cannot be done: a query reads the newest state. Use atLeast, or juno contract query --ledger FILE --at INDEX",
+    at: "is not supported: a query reads the newest state. Use atLeast, or juno contract query --ledger FILE --at INDEX",
   },
 };
 

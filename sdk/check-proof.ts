@@ -85,9 +85,9 @@ export function checkProofUnder(members: Members, proof: Proof, called?: ModuleI
     // Hashes and votes would cut 40.5 to 40, and read "4" as a number.
     const numbers = [index, ...terms, certificate.index, certificate.term];
     if (!numbers.every((one) => Number.isSafeInteger(one) && one >= 0))
-      return refuse("an index or term is no whole number");
+      return refuse("an index or term is not a whole number");
     if (![proof.prevHash, ...proof.leaves].every(({ length }) => length === 64))
-      return refuse("a hash has not 64 digits");
+      return refuse("a hash does not have 64 digits");
     return check(members, proof, called);
   } catch {
     return refuse("malformed proof");
@@ -152,7 +152,7 @@ function signersOf(inForce: InForce, { term, index, hash, endorsements }: Proof[
   const signers = new Set<number>();
   for (const { node, signature } of endorsements) {
     const key = validators.get(node);
-    if (key === undefined) return refuse(`node ${node} is no validator`);
+    if (key === undefined) return refuse(`node ${node} is not a validator`);
     const value = {
       term: term as Term,
       node: node as NodeId,
@@ -168,7 +168,7 @@ function signersOf(inForce: InForce, { term, index, hash, endorsements }: Proof[
   const quorum = quorumOf(validators.size);
   return signers.size >= quorum
     ? { ok: true, value: [...signers] }
-    : refuse(`${signers.size} validators signed, and ${quorum} must`);
+    : refuse(`${signers.size} validators signed, but ${quorum} are needed`);
 }
 
 export type Sender = {

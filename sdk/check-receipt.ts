@@ -191,9 +191,9 @@ function resultOf(
   const result = decode(proto.CommandResponse, outcome)?.results[0];
   if (result === undefined) return refuse("the validators did not have the result");
   if (result.index !== entry.index || asked.client !== entry.client || asked.request !== entry.request)
-    return refuse("the proof is of another command");
+    return refuse("the proof is for another command");
   // Otherwise former validators could sign any result of a later command.
-  if (index < entry.index) return refuse(`the answers are of index ${index}, before the command`);
+  if (index < entry.index) return refuse(`the answers are from index ${index}, before the command`);
   const read = readOutcome(result.outcome);
   return { ok: true, value: { ...entry, nodes, trust, ...read, ...typedOutcome(read) } };
 }

@@ -49,7 +49,7 @@ const refuse = (reason: string): Checked<never> => ({ ok: false, reason });
 export function checkReportedEntry(members: Members, entry: ReportedEntry): Checked<Reported> {
   const { index, first } = entry;
   if (![index, first].every((one) => Number.isSafeInteger(one) && one >= 1))
-    return refuse("an index is no whole number");
+    return refuse("an index is not a whole number");
   const read = readReports(members, entry);
   if (!read.ok) return read;
   const { inForce, reports } = read.value;
@@ -95,7 +95,7 @@ function readReports(members: Members, entry: ReportedEntry): Checked<{ inForce:
       return refuse(
         `the report of node ${node} is not signed by a validator of index ${said.applied.index}${underText(members, own)}`,
       );
-    if (own !== (inForce ?? own)) return refuse("the reports are of different configurations");
+    if (own !== (inForce ?? own)) return refuse("the reports are from different configurations");
     if (reports.some((other) => other.node === node)) return refuse(`node ${node} has two reports`);
     inForce = own;
     reports.push({ node, time: said.time, ...said.applied, path });

@@ -90,7 +90,7 @@ export function openLedger(url: string, settings: LedgerOptions = {}): HttpLedge
   const ownWarnings = checkOptions(settings, ledgerNames);
   const { token, signer, genesis: own, interface: trusted } = settings;
   if (signer === undefined && (own ?? trusted) !== undefined)
-    ownWarnings.push("genesis and interface were ignored: without a signer, the gateway is believed");
+    ownWarnings.push("genesis and interface were ignored: without a signer, the gateway's answers are trusted");
   const gateway = openGateway(url, token);
   const { json } = gateway;
   const genesis = () => json<GenesisFile>("/v1/genesis");

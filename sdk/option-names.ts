@@ -28,7 +28,7 @@ const ofBatch = { signal: object, key: text, interface: object, short: kinds.swi
 export const sendNames: Names = {
   known: { ...ofBatch, receipt: kinds.switch } satisfies Known<SendOptions>,
   guarded: commandGuards,
-  elsewhere: { signer: "it is an option of openLedger", wait: "a signal ends the waiting" },
+  elsewhere: { signer: "it is an option of openLedger", wait: "use a signal to stop waiting" },
 };
 
 export const batchNames: Names = { ...sendNames, known: ofBatch, elsewhere: { ...sendNames.elsewhere, ...noReceipts } };
@@ -53,7 +53,7 @@ const filter: Known<EntryFilter> = {
 export const filterNames: Names = {
   known: filter,
   strict: ["client", "account", "module", "event", "table", "key", "from", "since", "until"],
-  guarded: { where: "cannot be done here; filter by module, event, table, key, client or account" },
+  guarded: { where: "is not supported here; filter by module, event, table, key, client or account" },
   elsewhere: { from: "it is the first argument", limit: "it is the second argument" },
 };
 

@@ -22,7 +22,7 @@ export async function payloadOf(
   context: Context,
 ): Promise<Uint8Array> {
   const [stray] = Object.keys(others);
-  if (stray !== undefined) throw new TypeError(`${stray}: a signed command has no other members`);
+  if (stray !== undefined) throw new TypeError(`${stray}: a signed command has no other fields`);
   let payload: Uint8Array = new TextEncoder().encode(command);
   if (call !== undefined) payload = await encodeCall(call, context);
   if (signed !== undefined) payload = await encodeSigned(signed, context);
@@ -68,6 +68,8 @@ async function encodeSigned(file: SignedFile, { rules }: Context): Promise<Uint8
   if (whole.inner.kind !== "call" && whole.inner.kind !== "policy")
     throw new TypeError("signed.command: only calls and policies are relayed");
   if ((await rules()) < 3)
-    throw new TypeError("signed commands are relayed only under rules 3: before, they get your authority too");
+    throw new TypeError(
+      "signed commands are relayed only under rules 3 or later: before that, they would also get your authority",
+    );
   return encodeContractCommand(whole);
 }

@@ -39,7 +39,7 @@ export async function pageOf(gateway: Gateway, table: string, options: RowOption
   const page = await gateway.json<RowPage>(`/v1/tables/${path}${searchOf(options)}`);
   const { at = "now" } = options;
   if (at === "now" || page.index === Number(at)) return page;
-  const detail = `the gateway has gone on to index ${page.index}; rows of one index need a gateway of version 0.4`;
+  const detail = `the gateway has advanced to index ${page.index}; reading all rows at one index needs a gateway of version 0.4`;
   throw new GatewayError(410, { code: "gone", detail }, undefined);
 }
 

@@ -43,7 +43,7 @@ const { object, number } = kinds;
 const signNames = {
   known: { genesis: object, interface: object, call: object, keys: object, after: number },
   guarded: commandGuards,
-  elsewhere: { until: "the end follows from after" },
+  elsewhere: { until: "the expiry is computed from after" },
 };
 
 /** Two equal payments need different bytes, so the end is drawn at random. */

@@ -80,7 +80,7 @@ export type Result = {
   readonly answers?: readonly string[];
   /** Only from /v1/signed: the envelope that took effect, if it is an earlier one with this key. */
   readonly signed?: string;
-  /** If it was asked for. With null, the answer stands all the same. */
+  /** Present if requested. If it is null, the answer is still valid. */
   readonly receipt?: Receipt | null;
   /** Why `receipt` is null. */
   readonly noReceipt?: string;
@@ -148,7 +148,7 @@ export type Call = {
 export type Expectation = {
   /** Such as std/money.purse; without a path, a table of the called module. */
   readonly table: string;
-  /** The first column of a key of two. */
+  /** The first column of a two-column key. */
   readonly unit?: unknown;
   readonly account: unknown;
   readonly least: string | number;
@@ -178,7 +178,7 @@ export type Entry = {
   readonly request: number;
   /** The command as text. */
   readonly command: string;
-  /** It was committed no later, in RFC 3339. Absent for up to a second, and before rules 4. */
+  /** The entry was committed no later than this time, in RFC 3339. Absent for up to a second, and before rules 4. */
   readonly time?: string;
   /** Absent with `repeat`. */
   readonly ok?: boolean;
@@ -186,13 +186,13 @@ export type Entry = {
   readonly changes?: readonly Change[];
   /** The entry repeats an earlier command and had no effect. */
   readonly repeat?: true;
-  /** With `typed`, like the members below. Arguments that do not fit the command are a list of their bytes. */
+  /** With `typed`, like the fields below. Arguments that do not fit the command are a list of their bytes. */
   readonly call?: {
     readonly module: string;
     readonly command: string;
     readonly args: JsonValue;
   };
-  /** The path of which the entry has put a version into force. */
+  /** The path of the module that this entry published or upgraded. */
   readonly published?: string;
   /** The keys whose authority the command had. */
   readonly signers?: readonly string[];
@@ -286,11 +286,11 @@ export type Problem = {
   readonly effect?: Effect;
   /** With `refused`. */
   readonly result?: Result;
-  /** As far as a batch, or the earlier request with this key, has come. */
+  /** The progress so far of a batch, or of the earlier request with this key. */
   readonly results?: readonly (Result | Pending)[];
-  /** The malformed command of a batch, from 0. */
+  /** The position of the malformed command in a batch, counted from 0. */
   readonly command?: number;
-  /** The mistake in a command's text, from 0. */
+  /** The position of the mistake in a command's text, counted from 0. */
   readonly position?: number;
   /** With `gone` from /v1/signed. */
   readonly mayHaveTakenEffect?: boolean;
@@ -327,7 +327,7 @@ export type QueryResult = {
   };
   /** The nodes left out a part of a very large outcome. */
   readonly cut?: true;
-  /** If it was asked for. With null, the answer stands all the same. */
+  /** Present if requested. If it is null, the answer is still valid. */
   readonly receipt?: Receipt | null;
   /** Why `receipt` is null. */
   readonly noReceipt?: string;
@@ -376,7 +376,7 @@ export type DealCard = {
   readonly name: string | null;
   readonly principal: string;
   readonly partners: readonly DealParty[];
-  /** Those that it allows. */
+  /** The contracts that it allows. */
   readonly contracts: readonly {
     readonly path: string;
     readonly hash: string;
@@ -387,7 +387,7 @@ export type DealCard = {
 
 /** A party of a deal. Contracts know it by its principal. */
 export type DealParty = {
-  /** Null if this gateway has no card of it. */
+  /** Null if this gateway has no card for it. */
   readonly name: string | null;
   readonly principal: string;
 };
@@ -395,11 +395,11 @@ export type DealParty = {
 /** The items that a disclosure shows. */
 export type DealChoice = {
   readonly step?: number;
-  /** Of the step's documents to show. */
+  /** The seals of the step's documents to show. */
   readonly seals?: readonly string[];
   /** Shows the step's call and outcome, or the contract of step 0. */
   readonly call?: boolean;
-  /** In place of the others: shows the contract, and all calls and stored documents. */
+  /** Instead of the other fields: shows the contract, and all calls and stored documents. */
   readonly all?: boolean;
 };
 
@@ -407,9 +407,9 @@ export type DealChoice = {
 export type DealErasure = {
   readonly deal: string;
   readonly seal: string;
-  /** The ledger has the declaration. Otherwise the gateway goes on trying. */
+  /** The ledger has the declaration. Otherwise the gateway keeps trying. */
   readonly declared: boolean;
-  /** Why it does not have it yet. */
+  /** Why the ledger does not have the declaration yet. */
   readonly reason?: string;
 };
 
@@ -444,13 +444,13 @@ export type DealState = {
   readonly warnings?: readonly string[];
 };
 
-/** All deals of which the ledger lists this party. */
+/** All deals in which the ledger lists this party. */
 export type DealRestoration = {
   readonly deals: readonly {
     readonly id: string;
     readonly state: "open" | "behind" | "erased" | "lost";
     readonly steps: number;
-    /** Those that no partner has sent. */
+    /** The documents that no partner has sent. */
     readonly missingDocuments: number;
   }[];
 };

@@ -31,7 +31,7 @@ export function addressAt(url: string | undefined): Address | undefined {
 function parseIpc(path: string): ParsedAddress {
   if (!path.startsWith("/")) return refuse("the path is not absolute; write ipc:///path, with three slashes");
   if (path === "/" || path.endsWith("/")) return refuse("the path names a folder; write ipc:///folder/name.sock");
-  if (path.includes("\0")) return refuse("the path holds a zero byte; take it out");
+  if (path.includes("\0")) return refuse("the path contains a zero byte; remove it");
   return { ok: true, address: { scheme: "ipc", path } };
 }
 
@@ -39,7 +39,7 @@ function parseHost(scheme: "tcp" | "tls+tcp", rest: string): ParsedAddress {
   const parts = hostAndPort.exec(rest);
   if (parts === null) return refuse(`not a host and a port; write ${scheme}://host:port, an IPv6 host in brackets`);
   const [, bracketed, plain = "", digits = ""] = parts;
-  if (bracketed !== undefined && !isIPv6(bracketed)) return refuse("what stands in brackets is no IPv6 address");
+  if (bracketed !== undefined && !isIPv6(bracketed)) return refuse("the text in brackets is not an IPv6 address");
   // A final dot marks a complete name in DNS: it is the same host.
   const host = bracketed ?? plain.replace(/(?<=[^.])\.$/, "");
   if (bracketed === undefined && !hostName.test(host)) {

@@ -12,8 +12,8 @@ const corrections: Readonly<Record<string, string>> = {
   EPERM: "not permitted; choose a port from 1024 up, or a folder that this user may write to",
   ENOTFOUND: "the host name does not resolve; correct it or write an IP address",
   EAI_AGAIN: "the host name does not resolve now; try later or write an IP address",
-  EAFNOSUPPORT: "this machine does not speak that address family; write an IPv4 address",
-  ENOTDIR: "what should be the folder of the socket is a file; choose another path",
+  EAFNOSUPPORT: "this machine does not support that address family; write an IPv4 address",
+  ENOTDIR: "a part of the socket's path is a file, not a folder; choose another path",
   EMFILE: "too many open files; raise the limit (ulimit -n)",
 };
 

@@ -37,7 +37,7 @@ export const firstCommand: Command<Context> = buildCommand<FirstFlags, [], Conte
   },
   docs: {
     brief: "First figures of the demo: floods, latency, processor time",
-    customUsage: [{ input: "--nodes 4 --commands 5000 --runs 5", brief: "the defaults; some two minutes" }],
+    customUsage: [{ input: "--nodes 4 --commands 5000 --runs 5", brief: "the defaults; about two minutes" }],
   },
 });
 
@@ -115,7 +115,7 @@ export const latencyCommand: Command<Context> = buildCommand<LatencyFlags, [], C
     flags: {
       nodes: nodesFlag,
       rates: listFlag("Offered commands per second, up to the first saturating rate (50 to 16000)", 1, 1_000_000),
-      via: namesFlag("Only these ways; keyed is the gateway with idempotency keys", viaNames),
+      via: namesFlag("Only these ways of sending; keyed is the gateway with idempotency keys", viaNames),
       seconds: secondsFlag("Seconds at each rate (5)"),
       ...workloadFlags,
       threads: threadsFlag,
@@ -159,7 +159,7 @@ export const historyCommand: Command<Context> = buildCommand<HistoryFlags, [], C
   loader: loaderOf<HistoryFlags>(async () => (await import("../history.ts")).historyBenchmark),
   parameters: {
     flags: {
-      entries: listFlag("Least lengths of the log (60000,600000)", 100, 100_000_000),
+      entries: listFlag("Minimum lengths of the log (60000,600000)", 100, 100_000_000),
       tail: countFlag("Entries after the last checkpoint (5000)", 0, 1_000_000),
       accounts: { ...workloadFlags.accounts, brief: "Accounts of std/money (10000)" },
       ...commonFlags,
@@ -238,6 +238,6 @@ export const scalingCommand: Command<Context> = buildCommand<Omit<ScalingFlags, 
   },
   docs: {
     brief: "Predictions for 4 to 64 machines, by a cost model fitted to small clusters",
-    customUsage: [{ input: "--check", brief: "with the model's errors; some four minutes" }],
+    customUsage: [{ input: "--check", brief: "with the model's errors; about four minutes" }],
   },
 });

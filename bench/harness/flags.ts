@@ -160,7 +160,7 @@ export const commonFlags: {
   readonly json: Toggle;
   readonly quick: Toggle;
 } = {
-  runs: countFlag("Measured runs of everything", 1, 100),
+  runs: countFlag("How many times each measurement runs", 1, 100),
   engine: {
     kind: "enum",
     values: engineNames,

@@ -73,7 +73,7 @@ export function runBenchmark<Flags extends CommonFlags>(
     const measured = await measure(flags, { ...session, keptRows }).catch((error: unknown): Measured => {
       const rows = kept.flat();
       if (rows.length === 0) throw error;
-      const reason = session.signal.aborted ? "stopped before its end" : reasonOf(error);
+      const reason = session.signal.aborted ? "interrupted" : reasonOf(error);
       return {
         settings: {},
         rows,

@@ -62,7 +62,7 @@ export function workloadOf(flags: WorkloadFlags & { readonly quick: boolean }): 
   }
   const base = flags.quick ? quick : standard;
   const { accounts = Math.max(base.accounts, flags.keys ?? 0), keys = Math.min(base.keys, accounts) } = flags;
-  if (accounts < keys) throw new Error(`each key needs an account; take --accounts ${keys} or more`);
+  if (accounts < keys) throw new Error(`each key needs an account; use --accounts ${keys} or more`);
   return { name, keys, accounts };
 }
 

@@ -20,7 +20,7 @@ function dayOf(text: string): string {
 function columnOf(text: string): Partial<Record<Role, string>> {
   const [, role = "", title] = /^(\w+)=(.+)$/s.exec(text) ?? [];
   if (roles.some((one) => one === role)) return { [role]: title };
-  throw new RangeError(`must be a meaning and a title, as in date=Booked; the meanings are ${roles.join(", ")}`);
+  throw new RangeError(`must be a field and a column title, as in date=Booked; the fields are ${roles.join(", ")}`);
 }
 
 function encodingOf(text: string): string {
@@ -42,16 +42,16 @@ const connection = {
   timeout: { ...timeoutFlag, brief: "Seconds to wait for each answer; 0 waits forever" },
 } as const;
 const common = {
-  keeper: optional(textOf, "name", "The book's keeper, if several have a book of this name"),
+  keeper: optional(textOf, "name", "The book's keeper, if several keepers have a book with this name"),
   ...connection,
 };
 const sending = {
   ...common,
-  viaGateway: { kind: "boolean", brief: "Let the gateway sign, in place of a client of this machine", optional: true },
+  viaGateway: { kind: "boolean", brief: "Let the gateway sign, instead of a client on this machine", optional: true },
 } as const;
 const writing = {
   cosigner: {
-    ...optional(textOf, "name,...", "Members who sign too: the command is written to --out and not sent"),
+    ...optional(textOf, "name,...", "Members who must also sign: the command is written to --out and not sent"),
     variadic: ",",
   },
   out: optional(pathOf, "file", "With --cosigner: the file to write"),
@@ -85,7 +85,7 @@ const open = buildCommand<OpenFlags, [string], Context>({
       keeper: optional(
         textOf,
         "name,...",
-        "The members of whom any one may keep the book; default: this client, or its organisation",
+        "The members who keep the book, each of whom may sign alone; default: this client, or its organisation",
       ),
     },
     positional: { kind: "tuple", parameters: [book] },
@@ -112,13 +112,13 @@ const importing = buildCommand<ImportFlags, [string, string], Context>({
       dates: {
         kind: "enum",
         values: ["dmy", "mdy", "ymd", "serial"],
-        brief: "How dates are written, if the file leaves that open",
+        brief: "How dates are written, if the file is ambiguous",
         optional: true,
       },
       decimal: {
         kind: "enum",
         values: ["point", "comma"],
-        brief: "The decimal mark, if the file leaves that open",
+        brief: "The decimal mark, if the file is ambiguous",
         optional: true,
       },
       encoding: optional(encodingOf, "name", "The file's encoding, unless it is UTF-8, UTF-16 or Windows-1252"),
@@ -144,7 +144,7 @@ const importing = buildCommand<ImportFlags, [string, string], Context>({
     ],
     fullDescription:
       "Checks the whole file before it sends anything. A reference takes effect once, so an interrupted import can simply be run again.\n" +
-      `The meanings of columns are ${roles.join(", ")}.\n` +
+      `The fields for --column are ${roles.join(", ")}.\n` +
       "Exits with 1 if the ledger refuses postings, with 2 if the file has mistakes, and with 4 if the cluster does not answer.",
   },
 });
@@ -157,7 +157,7 @@ const balances = buildCommand<BalancesFlags, [string], Context>({
       depth: optional(
         wholeNumberIn(1, 200),
         "count",
-        "Add up accounts whose names share this many parts between colons",
+        "Add up sub-accounts below this level; colons in a name separate the levels",
       ),
       search: optional(textOf, "text", "Only accounts whose names contain this text"),
       ...reporting,
@@ -233,7 +233,7 @@ const reverse = buildCommand<ReverseFlags, [string, string], Context>({
     positional: { kind: "tuple", parameters: [book, reference] },
   },
   docs: {
-    brief: "Cancel a posting by its opposite",
+    brief: "Cancel a posting by posting its opposite",
     customUsage: [{ input: "trade INV-17 --day 2016-04-01", brief: "both postings stay in the book" }],
   },
 });
@@ -242,7 +242,7 @@ const account = buildCommand<AccountFlags, [string, string], Context>({
   loader: async () => (await import("./write-books.ts")).setAccount,
   parameters: {
     flags: {
-      owner: optional(textOf, "name,...", "The members of whom any one may credit the account"),
+      owner: optional(textOf, "name,...", "The members who own the account, each of whom may credit it alone"),
       floor: optional(textOf, "amount", "The lowest balance that is allowed, or none"),
       ...writing,
     },

@@ -33,7 +33,7 @@ const signingEntries = 1_000_000;
 
 export function openBook(this: Context, flags: OpenFlags, name: string): Promise<void> {
   return withSession(this, flags, async (session) => {
-    const flaw = /^\.\.?$/.test(name) ? "cannot be part of an address; choose another one" : flawOfName(name);
+    const flaw = /^\.\.?$/.test(name) ? "cannot be part of a URL; choose another one" : flawOfName(name);
     if (flaw !== undefined) throw new Stop(`the book's name ${flaw}`);
     const { code, decimals } = currencyOf(flags);
     await using sender = await openSender(session, flags);
@@ -151,7 +151,7 @@ export function close(this: Context, flags: WriteFlags, name: string, day: strin
     // Today in the time zone that is furthest ahead.
     const today = new Date(Date.now() + 14 * 3_600_000).toISOString().slice(0, 10);
     if (day > today)
-      throw new Stop(`${day} has not begun, and a closed period never opens again; close it when it is over`);
+      throw new Stop(`${day} is in the future, and a closed period cannot be reopened; close it when it is over`);
     const book = await findBook(session, name);
     if (book.closed !== null && book.closed >= day)
       return say(session, `The book "${name}" is already closed up to ${book.closed}.`);
@@ -201,7 +201,7 @@ async function sendOne(session: Session, sender: Sender, call: Call, done: strin
 async function writeForSigning({ context, books }: Session, flags: WriteFlags, call: Call): Promise<void> {
   const { cosigner, out } = flags;
   if (cosigner === undefined || out === undefined || flags.viaGateway)
-    throw new Stop("--cosigner and --out need each other, and a client's files in place of --via-gateway");
+    throw new Stop("--cosigner and --out must be used together, and cannot be used with --via-gateway");
   const identity = readIdentity(flags, context.process.env);
   if (!identity.ok) throw new Stop(identity.reason);
   const members = readMembers(flags, context.process.env);
@@ -209,7 +209,7 @@ async function writeForSigning({ context, books }: Session, flags: WriteFlags, c
     const member = members.find((one) => one.name === name.replace(/^@/, ""));
     if (member !== undefined) return member.publicKey;
     throw new Stop(
-      `--cosigner: "${visible(name)}" is no member; the members are ${members.map((one) => one.name).join(", ")}`,
+      `--cosigner: "${visible(name)}" is not a member; the members are ${members.map((one) => one.name).join(", ")}`,
     );
   });
   const command = await resolveCall(

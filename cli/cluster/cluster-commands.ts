@@ -37,7 +37,7 @@ const foundingFlags = {
   clients: {
     kind: "parsed",
     parse: wholeNumberIn(0, 1000),
-    brief: "Number of clients; programs may share one, and are faster with their own (2)",
+    brief: "Number of clients; programs may share a client, but are faster with one each (2)",
     placeholder: "count",
     optional: true,
   },
@@ -69,7 +69,7 @@ const foundingFlags = {
   rules: {
     kind: "parsed",
     parse: wholeNumberIn(1, newestRules),
-    brief: `The rules of contracts in a new cluster; older ones have known faults (${newestRules})`,
+    brief: `The rules version of a new cluster; older versions have known bugs (${newestRules})`,
     placeholder: "number",
     optional: true,
   },
@@ -100,7 +100,7 @@ export const upCommand: Command<Context> = buildCommand<UpFlags, [], Context>({
     customUsage: [
       { input: "-n 4", brief: "four nodes in ./juno-data, created if missing; Ctrl-C stops them" },
       { input: "--detach", brief: "in the background; juno down stops them" },
-      { input: "--dir /tmp/seven -n 7 --base-port 0", brief: "seven nodes elsewhere, on free ports" },
+      { input: "--dir /tmp/seven -n 7 --base-port 0", brief: "seven nodes in another folder, on free ports" },
     ],
     fullDescription: "Starts a process for each node, shows their state, and restarts nodes that crash. Data is kept.",
   },
@@ -109,12 +109,17 @@ export const upCommand: Command<Context> = buildCommand<UpFlags, [], Context>({
 export const downCommand: Command<Context> = buildCommand<DownFlags, [], Context>({
   loader: async () => (await import("./down.ts")).down,
   parameters: {
-    flags: { dir: dirFlag, timeout: { ...timeoutFlag, brief: "Seconds to wait for the end; 0 waits forever" } },
+    flags: {
+      dir: dirFlag,
+      timeout: { ...timeoutFlag, brief: "Seconds to wait for the cluster to stop; 0 waits forever" },
+    },
   },
   docs: {
     brief: "Stop the cluster that up runs",
-    customUsage: [{ input: "", brief: "that of ./juno-data, in the background or in another terminal" }],
-    fullDescription: "Stops the nodes and the gateway in order, and returns when they have ended. Data is kept.",
+    customUsage: [
+      { input: "", brief: "the cluster in ./juno-data, whether it runs in the background or in another terminal" },
+    ],
+    fullDescription: "Stops the nodes and the gateway cleanly, and returns when they have exited. Data is kept.",
   },
 });
 
@@ -127,13 +132,13 @@ export const initCommand: Command<Context> = buildCommand<InitFlags, [], Context
       hosts: hostsFlag,
       tls: {
         kind: "boolean",
-        brief: "Encrypt all links: makes an authority, and a certificate for each member",
+        brief: "Encrypt all links: creates a certificate authority, and a certificate for each member",
         optional: true,
       },
       admins: {
         kind: "parsed",
         parse: wholeNumberIn(0, adminsMax),
-        brief: "Number of admins, who approve changes of the members; without any, the validators do (1)",
+        brief: "Number of admins, who approve membership changes; with 0, the validators approve them (1)",
         placeholder: "count",
         optional: true,
       },
@@ -170,7 +175,7 @@ export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, strin
       admins: {
         kind: "parsed",
         parse: wholeNumberIn(0, adminsMax),
-        brief: "Replace all admins by so many new ones",
+        brief: "Replace all admins with this many new ones",
         placeholder: "count",
         optional: true,
       },
@@ -183,7 +188,7 @@ export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, strin
       },
       without: { ...hostsFlag, brief: "Clients and admins to leave out", placeholder: "name,..." },
       writable: { kind: "boolean", brief: "End the old cluster's read-only mode", optional: true },
-      tls: { kind: "boolean", brief: "Encrypt all links; default: as the old cluster", optional: true },
+      tls: { kind: "boolean", brief: "Encrypt all links; default: as in the old cluster", optional: true },
       genesis: {
         ...genesisFlag,
         brief: "The old cluster's genesis; default: the one that its nodes' config.toml names",
@@ -206,8 +211,8 @@ export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, strin
       { input: "juno-data/node1 juno-data/node3 --dir successor", brief: "from the two nodes that are left" },
     ],
     fullDescription:
-      "Takes over the log's end, the state, clients and admins, and makes new validators. Changes nothing in the old folders.\n" +
-      "Says whether answered commands may be lost. Only for nodes that are lost forever: with a quorum, start the others.",
+      "Keeps the last log entry, the state, the clients and the admins, and creates new validators. Changes nothing in the old folders.\n" +
+      "Reports whether answered commands may be lost. Use it only if nodes are lost forever; if a quorum is left, start those nodes instead.",
   },
 });
 
@@ -237,8 +242,13 @@ export const rejoinCommand: Command<Context> = buildCommand<RejoinFlags, [], Con
     flags: { config: { kind: "parsed", parse: pathOf, brief: "The node's config.toml", placeholder: "file" } },
   },
   docs: {
-    brief: "Let a node take part again whose state differed twice",
-    customUsage: [{ input: "--config juno-data/node0/config.toml", brief: "once its machine or version is replaced" }],
+    brief: "Let a node rejoin after its state has diverged twice",
+    customUsage: [
+      {
+        input: "--config juno-data/node0/config.toml",
+        brief: "after you have replaced its machine or its version of Juno",
+      },
+    ],
   },
 });
 

@@ -53,6 +53,6 @@ export async function down(this: Context, { dir, timeout }: DownFlags): Promise<
   this.process.stderr.write(
     pid === undefined
       ? `The cluster of ${dir} is not running.\n`
-      : `Stopped the cluster of ${dir}. Its data is kept: ${commandLine("up", "--dir", dir)} continues.\n`,
+      : `Stopped the cluster of ${dir}. Its data is kept: ${commandLine("up", "--dir", dir)} starts it again.\n`,
   );
 }

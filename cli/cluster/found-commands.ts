@@ -11,11 +11,16 @@ const card = buildCommand<FounderOptions, [], Context>({
   parameters: {
     flags: {
       name: { kind: "parsed", parse: textOf, brief: "Your organisation's short name", placeholder: "name" },
-      host: { kind: "parsed", parse: textOf, brief: "Where the others reach this machine", placeholder: "host" },
+      host: {
+        kind: "parsed",
+        parse: textOf,
+        brief: "The address at which the other founders reach this machine",
+        placeholder: "host",
+      },
       basePort: {
         kind: "parsed",
         parse: wholeNumberIn(0, 65_535),
-        brief: "Port for nodes, by default 10000; clients use 100 more. 0: free ports",
+        brief: "Port for nodes, by default 10000; the port for clients is 100 higher. 0 uses free ports",
         placeholder: "port",
         optional: true,
       },
@@ -57,13 +62,13 @@ const join = buildCommand<JoinOptions, string[], Context>({
     positional: {
       kind: "array",
       minimum: 1,
-      parameter: { brief: "The cards of all founders, yours too", placeholder: "card", parse: pathOf },
+      parameter: { brief: "The cards of all founders, including yours", placeholder: "card", parse: pathOf },
     },
   },
   docs: {
     brief: "Write the genesis and your configurations from all cards, and print the cluster id",
     customUsage: [
-      { input: "north.card east.card south.card west.card --name trade", brief: "every founder runs the same" },
+      { input: "north.card east.card south.card west.card --name trade", brief: "every founder runs the same command" },
     ],
   },
 });

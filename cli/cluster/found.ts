@@ -17,7 +17,9 @@ export async function foundCard(this: Context, flags: FounderOptions): Promise<v
   if (!card.ok) return fail(this, exitCodes.usage, card.reason);
   this.process.stdout.write(`${card.value}\n`);
   const next = commandLine("found", "join", "--dir", flags.dir, card.value);
-  this.process.stderr.write(`Send this card to the other founders; it has no secret.\nNext: ${next} THEIR_CARDS...\n`);
+  this.process.stderr.write(
+    `Send this card to the other founders; it contains no secret.\nNext: ${next} THEIR_CARDS...\n`,
+  );
 }
 
 export async function foundJoin(this: Context, flags: JoinOptions, ...files: string[]): Promise<void> {
@@ -39,7 +41,7 @@ export async function foundJoin(this: Context, flags: JoinOptions, ...files: str
       ? "Links use TLS."
       : `warning: links are not encrypted, since these founders' cards have no certificate: ${plain.join(", ")}.`,
     `In contracts and books, @${own} is your organisation: its command line and its gateway both sign for it.`,
-    "Compare this cluster id with every founder, by another channel than the cards took.",
+    "Compare this cluster id with every founder, over a different channel from the one that carried the cards.",
     `If all are equal: ${commandLine("start", "--config", join(flags.dir, own, "config.toml"))}`,
   ];
   this.process.stderr.write(`${lines.join("\n")}\n`);

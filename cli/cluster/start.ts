@@ -19,7 +19,7 @@ export async function start(this: Context, flags: StartFlags): Promise<void> {
   const signals = listenToStopSignals();
   let node: NodeProcess | undefined;
   const giveUp = (): void => {
-    fail(this, exitCodes.failed, "the node cannot finish its stop; check the disk");
+    fail(this, exitCodes.failed, "the node cannot finish shutting down; check the disk");
     endProcess(exitCodes.failed);
   };
   const end = (): void => {

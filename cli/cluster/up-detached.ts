@@ -38,7 +38,7 @@ export async function upDetached(context: Context, cluster: Cluster): Promise<vo
         return fail(
           context,
           exitCodes.failed,
-          `the cluster has stopped again:\n${readFileSync(log, "utf8").trimEnd()}`,
+          `the cluster stopped while it was starting:\n${readFileSync(log, "utf8").trimEnd()}`,
         );
       if (performance.now() > until)
         return fail(

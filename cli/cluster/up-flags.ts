@@ -51,7 +51,7 @@ export function flawOfFlags(
   if (isIpc) return undefined;
   // 0 asks for free ports, which the cluster already has.
   if (basePort !== undefined && basePort !== 0 && basePort !== address.port) {
-    return refuse("--base-port", `has ports from ${address.port} on`);
+    return refuse("--base-port", `has ports starting at ${address.port}`);
   }
   if (host !== undefined && host !== address.host) return refuse("--host", `listens on ${address.host}`);
   return undefined;

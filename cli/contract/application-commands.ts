@@ -57,10 +57,10 @@ export const rowsCommand: Command<Context> = buildCommand<RowsFlags, [string], C
       },
       readable: {
         kind: "boolean",
-        brief: "Spread records over columns, and show dates, names and decimals",
+        brief: "Give each field of a record its own column, and show dates, names and decimals",
         default: false,
       },
-      bom: { kind: "boolean", brief: "Begin CSV with a byte-order mark, by which Excel knows UTF-8", default: false },
+      bom: { kind: "boolean", brief: "Start the CSV with a byte order mark, for Excel", default: false },
       output: {
         ...outputFlag,
         values: [...outputForms, "csv"],
@@ -79,12 +79,12 @@ export const rowsCommand: Command<Context> = buildCommand<RowsFlags, [string], C
 export const mirrorCommand: Command<Context> = buildCommand<MirrorFlags, [string], Context>({
   loader: async () => (await import("../mirror/run-mirror.ts")).mirror,
   parameters: {
-    flags: { ...gatewayFlags, once: { kind: "boolean", brief: "End when the file is up to date", default: false } },
+    flags: { ...gatewayFlags, once: { kind: "boolean", brief: "Exit when the file is up to date", default: false } },
     positional: oneArgument("An SQLite file; it is created if it is missing", "file"),
   },
   docs: {
     brief: "Keep the tables and events of all contracts in SQLite",
-    customUsage: [{ input: "books.sqlite", brief: "until Ctrl-C; the same command continues" }],
+    customUsage: [{ input: "books.sqlite", brief: "until Ctrl-C; run it again to resume" }],
   },
 });
 

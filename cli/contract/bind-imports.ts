@@ -94,7 +94,7 @@ function pinOf(binder: Binder, user: ModuleFile, path: string, notes: string[]):
   if (current !== undefined) {
     if (file === undefined)
       notes.push(
-        `${user.file}: no file of ${path} is here, so it uses the cluster's, version ${current.hash.slice(0, 16)}`,
+        `${user.file}: there is no local file for ${path}, so it uses the cluster's version ${current.hash.slice(0, 16)}`,
       );
     if (file === undefined || isImported(binder, current, file)) return { ok: true, value: current.hash };
     const reason =
@@ -105,7 +105,7 @@ function pinOf(binder: Binder, user: ModuleFile, path: string, notes: string[]):
   // The cluster may have the standard modules of an earlier release.
   if (!binder.isListed && (file === undefined || isPackaged(path, file))) {
     if (file === undefined)
-      notes.push(`${user.file}: no file of ${path} is here, so it uses any module with that path`);
+      notes.push(`${user.file}: there is no local file for ${path}, so it uses any module with that path`);
     return { ok: true, value: undefined };
   }
   const loaded = file && loadModule(createLibrary(binder.find), file);

@@ -43,7 +43,7 @@ const signingFlags = {
 const receiptFlag = {
   kind: "parsed",
   parse: pathOf,
-  brief: "Write a receipt that anyone can check offline, by juno verify",
+  brief: "Write a receipt that anyone can check offline with juno verify",
   placeholder: "file",
   optional: true,
 } as const;
@@ -51,7 +51,7 @@ const receiptFlag = {
 const keyFlag = {
   kind: "parsed",
   parse: pathOf,
-  brief: "A private key in place of a client's, such as an admin's or an end user's",
+  brief: "Sign with this private key instead of a client's, such as an admin's or an end user's",
   placeholder: "file",
   optional: true,
 } as const;
@@ -83,7 +83,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
         },
       },
       docs: {
-        brief: "Publish modules of Hopper, or their next versions",
+        brief: "Publish Hopper modules, or new versions of them",
         customUsage: [{ input: "std/money std/money/escrow", brief: "two modules, in this order" }],
       },
     }),
@@ -121,7 +121,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
             kind: "parsed",
             parse: textOf,
             brief:
-              "A condition, or the call changes nothing: TABLE[UNIT, ACCOUNT] >= LEAST; may be given more than once",
+              "A condition that must hold, or the call changes nothing: TABLE[UNIT, ACCOUNT] >= LEAST; may be given more than once",
             placeholder: "row",
             optional: true,
             variadic: true,
@@ -163,7 +163,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
           parameters: [
             { brief: "The key or role that gets a new policy", placeholder: "who", parse: textOf },
             {
-              brief: "Who signs for it from now on; the key itself ends the policy",
+              brief: "Who signs for it from now on; name the key itself to end its policy",
               placeholder: "policy",
               parse: textOf,
             },
@@ -192,7 +192,11 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
           ...clientFlags,
           key: keyFlag,
           signer: signerFlag,
-          yes: { kind: "boolean", brief: "Sign without asking, as without a terminal", default: false },
+          yes: {
+            kind: "boolean",
+            brief: "Sign without asking; this is the default without a terminal",
+            default: false,
+          },
         },
         positional: oneArgument("A command that was written for several keys to sign", "file"),
       },
@@ -238,7 +242,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
             kind: "parsed",
             parse: pathOf,
             brief:
-              "Ask a node's ledger.sqlite, a copy of it or its data folder, not the cluster; the file is audited first. Repeat it for archives",
+              "Ask a node's ledger.sqlite, a copy of it or its data folder instead of the cluster; the file is audited first. Repeat it for archives",
             variadic: true,
             placeholder: "file",
             optional: true,
@@ -258,7 +262,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
           parameters: [
             { brief: "A published module", placeholder: "module", parse: textOf },
             {
-              brief: "An expression of the language, as in the module itself",
+              brief: "A Hopper expression, evaluated in the module's scope",
               placeholder: "expression",
               parse: textOf,
             },

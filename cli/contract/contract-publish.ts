@@ -111,7 +111,7 @@ async function publishOne(
   context.process.stderr.write(openProcs(binder, path));
   const versions = added.filter((one) => one.path === path);
   if (versions.findIndex((one) => one.source === source.value) <= 0) return undefined;
-  return `${file} follows a version of ${path} that somebody else has published a moment before, and has its rows: use another path`;
+  return `${file} has upgraded a version of ${path} that someone else published a moment earlier, and has inherited its rows: use another path`;
 }
 
 function alreadyPublished(binder: Binder, module: ModuleFile): Sent | undefined {
@@ -205,10 +205,13 @@ function checkNext(context: Context, binder: Binder, module: ModuleFile): Checke
   if (!result.ok) return { ok: false, reason: showDiagnostics(file, text, result.diagnostics) };
   const { hash } = result.module;
   if (known.checked.has(hash))
-    return { ok: false, reason: `${file}: the published ${path} has the same hash, but other names of key columns` };
+    return {
+      ok: false,
+      reason: `${file}: the published ${path} has the same hash, but different names for its key columns`,
+    };
   const before = imports(path, null);
   if (before?.core.authority === null && !mayAdminsReplace(known, before, result.module))
-    return { ok: false, reason: `${file}: the published ${path} has no \`upgrade by\`, so nothing can follow it` };
+    return { ok: false, reason: `${file}: the published ${path} has no \`upgrade by\`, so it cannot be upgraded` };
   const flaws = before === undefined ? [] : checkUpgrade(before, result.module);
   if (flaws.length > 0) return { ok: false, reason: showDiagnostics(file, text, flaws) };
   const position = binder.sources.length;

@@ -61,7 +61,7 @@ async function askCluster(context: Context, flags: QueryFlags, module: string, e
     const { index, nodes, outcome, ...receipt } = answer as Answer & WithReceipt;
     const { ok, text } = showOutcome(outcome);
     const validators = nodes.toSorted((a, b) => a - b);
-    const place = `  at index ${index}, say validators ${validators.join(" and ")}`;
+    const place = `  at index ${index}, according to validators ${validators.join(" and ")}`;
     const items = [{ index, ok, text, validators, ...typedAnswer({ ok, text }) }];
     context.process.stdout.write(renderItems(flags.output, items, () => `${text}\n${place}`));
     if (flags.receipt !== undefined) saveReceipt(context, flags.receipt, receipt);

@@ -108,7 +108,7 @@ export async function contractSign(this: Context, flags: SignFlags, file: string
     `${showForSigning(proposal.command, sourceFinder(), knownMembers(this, flags))}\nvalid up to log index ${proposal.until}\n`,
   );
   if (stdin.isTTY === true && !flags.yes && !(await confirm("Sign it?", this.process))) {
-    fail(this, exitCodes.failed, "not signed, as you answered");
+    fail(this, exitCodes.failed, "not signed, because you declined");
     return;
   }
   let signed: typeof proposal;
@@ -161,7 +161,7 @@ export async function contractSubmit(this: Context, flags: SubmitFlags, file: st
   if (!listed.ok) return fail(this, listed.code, listed.reason);
   if ((listed.value?.rules ?? 1) >= 3 || (await maySubmit(this, flags, command.inner)))
     await sendPayloads(this, flags, [encodeContractCommand(command)]);
-  else fail(this, exitCodes.failed, "not sent, as you answered");
+  else fail(this, exitCodes.failed, "not sent, because you declined");
 }
 
 /** Before rules 3 the submitting client counts as a signer, so it sees the command first, and is asked on a terminal. */
@@ -169,7 +169,7 @@ async function maySubmit(context: Context, flags: SubmitFlags, command: PlainCom
   const { stdin, stderr } = context.process;
   stderr.write(`${showForSigning(command, sourceFinder(), knownMembers(context, flags))}\n`);
   stderr.write(
-    "Until rules 3 are in force, your client signs what it submits: the command can use all that it owns.\n",
+    "Until rules 3 are in force, your client signs what it submits: the command can use everything that your client owns.\n",
   );
   return stdin.isTTY !== true || flags.yes || confirm("Submit it?", context.process);
 }

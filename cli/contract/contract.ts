@@ -79,7 +79,7 @@ function readArguments(given: string | undefined): Checked<Pick<ContractCall, "a
       given.trimStart().startsWith("{") ? given : readTextFile(given === "-" ? 0 : given),
     );
     if (isTable(args)) return { ok: true, value: { args } };
-    return { ok: false, reason: "--args: expected a JSON object with a member for each parameter" };
+    return { ok: false, reason: "--args: expected a JSON object with a field for each parameter" };
   } catch (error) {
     return {
       ok: false,

@@ -25,7 +25,7 @@ function sentenceOf(members: Members, who: Data, policy: Data): string {
   if (who[0] !== principal.role) {
     if (isReset) return `End the policy of ${subject}, so that this key signs for itself again`;
     if (signers === "nobody") return `Lock ${subject}: nobody can sign for it any more, or use what it owns`;
-    return `Let only ${signers} sign for ${subject}, and use all that it owns`;
+    return `Let only ${signers} sign for ${subject}, and use everything that it owns`;
   }
   const role = equal(who[1] as Data, consortium(sha256)) ? String(who[2]) : "";
   if (role === "demo") {

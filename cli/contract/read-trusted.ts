@@ -24,7 +24,7 @@ export function readTrusted(flags: TrustFlags): Checked<Trusted> {
   // Going on without it would accept receipts that the reader expects to be refused.
   const unusable = named.find((file) => readKnownConfiguration(file, clusterId) === undefined);
   if (unusable !== undefined) {
-    const reason = `${unusable} is missing, damaged or of another cluster: copy a member's configuration.json there`;
+    const reason = `${unusable} is missing, damaged or from another cluster: copy a member's configuration.json there`;
     return { ok: false, reason };
   }
   const [newest] = [...named, ...filesOfMembers(flags.dir, clusterId)]

@@ -8,7 +8,7 @@ import type { Context } from "../context.ts";
 /** Leaves the exit code to the result: a script must not take a missing receipt for a failed payment. */
 export function saveReceipt({ process: { stderr } }: Context, file: string, { receipt, noReceipt }: WithReceipt): void {
   if (!receipt) {
-    stderr.write(`warning: the result stands, but there is no receipt: ${noReceipt}\n`);
+    stderr.write(`warning: the result is valid, but there is no receipt: ${noReceipt}\n`);
     return;
   }
   const text = `${JSON.stringify(receipt)}\n`;
@@ -16,6 +16,6 @@ export function saveReceipt({ process: { stderr } }: Context, file: string, { re
     writeFileSync(file, text);
     stderr.write(`Anyone can check the receipt: ${commandLine("verify", file, "--genesis", "genesis.json")}\n`);
   } catch (error) {
-    stderr.write(`warning: ${because(error, file)}; the result stands, and this is its receipt:\n${text}`);
+    stderr.write(`warning: ${because(error, file)}; the result is valid, and this is its receipt:\n${text}`);
   }
 }

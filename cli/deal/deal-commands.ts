@@ -21,17 +21,17 @@ function argument(placeholder: string, brief: string, parse = textOf) {
   return { placeholder, brief, parse };
 }
 
-const party = { dir: dirFlag, config: flag(pathOf, "file", "The gateway's config.toml, in place of --dir") };
+const party = { dir: dirFlag, config: flag(pathOf, "file", "The gateway's config.toml, instead of --dir") };
 const remote = {
   ...party,
   gateway: flag(textOf, "url", "The gateway's address, if its folder is on another machine"),
-  tokenFile: flag(pathOf, "file", "With --gateway: the file with a token that has the scopes of deals"),
-  ca: flag(pathOf, "file", "The certificate of the authority that signed the gateway's"),
+  tokenFile: flag(pathOf, "file", "With --gateway: the file with a token that has the deal scopes"),
+  ca: flag(pathOf, "file", "The certificate of the authority that signed the gateway's certificate"),
 };
 const reading = { ...remote, output: outputFlag };
 const stepping = {
   ...reading,
-  key: flag(textOf, "text", "Names the step: repeated with this key, it takes effect once"),
+  key: flag(textOf, "text", "An idempotency key: a step that is repeated with the same key takes effect once"),
   timeout: { ...timeoutFlag, brief: "Seconds to wait for the step; 0 waits forever" },
 };
 const attachFlag = repeated(pathOf, "file", "A document for this step");
@@ -47,13 +47,13 @@ const card = buildCommand<CardFlags, [], Context>({
   parameters: {
     flags: {
       ...party,
-      listen: flag(textOf, "host:port", "The address that partners dial; the first card needs it"),
+      listen: flag(textOf, "host:port", "The address that partners connect to; the first card needs it"),
       bind: flag(
         textOf,
         "host:port",
         "Where the gateway listens; default: that port on all interfaces, or on loopback",
       ),
-      name: flag(textOf, "name", "How partners call this party; default: its client's name"),
+      name: flag(textOf, "name", "This party's name for its partners; default: its client's name"),
       out: flag(pathOf, "file", "Default: NAME.partner"),
       renew: toggle("Make a new TLS key; the old one stays in use until --retire"),
       retire: toggle("Delete all TLS keys but the newest"),
@@ -61,7 +61,7 @@ const card = buildCommand<CardFlags, [], Context>({
   },
   docs: {
     brief: "Turn deals on, and write the card that partners need",
-    customUsage: [{ input: "--listen north.example:10400", brief: "writes north.partner, which has no secret" }],
+    customUsage: [{ input: "--listen north.example:10400", brief: "writes north.partner, which contains no secret" }],
   },
 });
 
@@ -82,7 +82,7 @@ const partner = buildCommand<PartnerFlags, string[], Context>({
   },
   docs: {
     brief: "Accept, list or remove the cards of partners",
-    customUsage: [{ input: "east.partner", brief: "compare the fingerprint that it prints by another channel" }],
+    customUsage: [{ input: "east.partner", brief: "compare the printed fingerprint over another channel" }],
   },
 });
 
@@ -91,7 +91,7 @@ const allow = buildCommand<AllowFlags, string[], Context>({
   parameters: {
     flags: {
       ...party,
-      remove: flag(textOf, "path", "Sign no more calls of the contract with this path or hash"),
+      remove: flag(textOf, "path", "Stop signing calls of the contract with this path or hash"),
       output: outputFlag,
     },
     aliases,
@@ -175,7 +175,7 @@ const list = buildCommand<ReadFlags, [], Context>({
   parameters: { flags: reading, aliases },
   docs: {
     brief: "List this party's deals",
-    customUsage: [{ input: "", brief: "the one that changed last comes last" }],
+    customUsage: [{ input: "", brief: "the most recently changed deal comes last" }],
   },
 });
 
@@ -226,7 +226,7 @@ const disclose = buildCommand<DiscloseFlags, [string], Context>({
     positional: { kind: "tuple", parameters: [id] },
   },
   docs: {
-    brief: "Write a proof of some items for a stranger",
+    brief: "Write a proof of some items for a third party",
     customUsage: [
       { input: "ID --step 1 --only terms.pdf > proof.json", brief: "juno verify checks it with the genesis alone" },
     ],
@@ -236,12 +236,12 @@ const disclose = buildCommand<DiscloseFlags, [string], Context>({
 const erase = buildCommand<EraseFlags, [string, string?], Context>({
   loader: async () => (await useDeal()).erase,
   parameters: {
-    flags: { ...remote, all: toggle("Erase the whole deal, which stops it for good") },
+    flags: { ...remote, all: toggle("Erase the whole deal, which ends it permanently") },
     positional: { kind: "tuple", parameters: [id, { ...document, optional: true }] },
   },
   docs: {
     brief: "Erase a document or a deal here, and declare that on the ledger",
-    customUsage: [{ input: "ID address.txt", brief: "each partner erases its copy by its own command" }],
+    customUsage: [{ input: "ID address.txt", brief: "each partner has to erase its own copy" }],
   },
 });
 
@@ -249,8 +249,8 @@ const restore = buildCommand<ReadFlags, [], Context>({
   loader: async () => (await useDeal()).restore,
   parameters: { flags: reading, aliases },
   docs: {
-    brief: "Fetch from partners all that this party lacks of its deals",
-    customUsage: [{ input: "", brief: "after the loss of a disk, or with a backup" }],
+    brief: "Fetch this party's missing steps and documents from its partners",
+    customUsage: [{ input: "", brief: "after losing a disk or restoring a backup" }],
   },
 });
 

@@ -74,7 +74,9 @@ function failureOf(error: unknown): Failed {
 export function partyFiles({ process }: Context, { dir, config: named }: PartyFlags): PartyFiles {
   const file = named ?? join(dir, "gateway", "config.toml");
   if (!existsSync(file))
-    throw new Failed(`${file} does not exist; name the cluster's folder by --dir, or the gateway's file by --config`);
+    throw new Failed(
+      `${file} does not exist; name the cluster's folder with --dir, or the gateway's file with --config`,
+    );
   const config = must(readGatewayConfig(file, process.env, {}));
   const warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`);
   return { config, folder: openDealFolder(dealFolderOf(config.gateway.client), warn) };

@@ -63,10 +63,10 @@ export const card: Verb<CardFlags, []> = verb(async (context, flags) => {
   const { folder } = files;
   const [newest, ...older] = folder.own();
   if (flags.renew && flags.retire)
-    throw new Failed("--retire comes later, when all partners have accepted the card of --renew");
+    throw new Failed("use --retire later, when all partners have accepted the card that --renew writes");
   const address = flags.listen ?? newest?.card.address;
   if (address === undefined)
-    throw new Failed("the first card needs --listen HOST:PORT, the address that partners dial");
+    throw new Failed("the first card needs --listen HOST:PORT, the address that partners connect to");
   const bind = flags.bind ?? (flags.listen === undefined ? newest?.bind : undefined) ?? bindOf(address);
   const wrong = [address, bind].find((one) => addressOf(one) === undefined);
   if (wrong !== undefined) throw new Failed(`${wrong}: expected HOST:PORT, such as north.example:10400`);
@@ -74,7 +74,9 @@ export const card: Verb<CardFlags, []> = verb(async (context, flags) => {
   if (!nameForm.test(name)) throw new Failed("--name: expected 1 to 63 letters, digits, dots, dashes or underscores");
   const principal = principalOfClient(members, client.id);
   if (principal === undefined)
-    throw new Failed(`${client.name} is no client of the cluster, as far as its files know; start the gateway once`);
+    throw new Failed(
+      `${client.name} is not a client of the cluster according to the local files; start the gateway once`,
+    );
   const kept = flags.renew ? undefined : newest;
   const { key, certificate } = kept === undefined ? newCertificate(name) : { ...kept, ...kept.card };
   const unsigned = { name, client: client.id, principal, address, certificate };
@@ -89,7 +91,7 @@ export const card: Verb<CardFlags, []> = verb(async (context, flags) => {
   if (flags.retire) for (const { file } of older) rmSync(file);
   stdout.write(`${out}\n`);
   stderr.write(
-    `${describe(own.card)}\nSend the file to your partners, and compare its fingerprint by another channel.\n`,
+    `${describe(own.card)}\nSend the file to your partners, and compare its fingerprint over another channel.\n`,
   );
   if (folder.own().length > 1) stderr.write(`Once all have accepted it: ${commandLine("deal", "card", "--retire")}\n`);
   await startListening(context, flags);
@@ -218,7 +220,7 @@ export const allow: Verb<AllowFlags, string[]> = verb(async (context, flags, ...
     if (found.length === 0) throw new Failed(`--remove: no allowed contract has the path or the hash ${remove}`);
     for (const { file } of found) rmSync(file);
     stderr.write(
-      `This gateway signs no more calls of ${found.map(({ path, hash }) => `${path} ${hash.slice(0, 16)}`).join(", ")}\n`,
+      `This gateway no longer signs calls of ${found.map(({ path, hash }) => `${path} ${hash.slice(0, 16)}`).join(", ")}\n`,
     );
   }
   if (sources.length > 0 || remove !== undefined) return;

@@ -232,7 +232,8 @@ async function sealOf(steps: AsyncIterable<DealStep> | readonly DealStep[], want
 
 export const get: Verb<RemoteFlags, [string, string]> = verb(async (context, flags, id, document) => {
   const { stdout } = context.process;
-  if (stdout.isTTY) throw new Failed("a partner's bytes could control the terminal; write them to a file with >");
+  if (stdout.isTTY)
+    throw new Failed("a partner's document could contain terminal control codes; redirect it to a file with >");
   const deal = await findDeal(dealGateway(context, flags), id);
   stdout.write(await deal.document(await sealOf(deal.steps(), document)));
 });
@@ -260,7 +261,7 @@ export type EraseFlags = RemoteFlags & { readonly all?: boolean };
 
 export const erase: Verb<EraseFlags, [string, string?]> = verb(async (context, flags, id, document) => {
   if ((flags.all === true) === (document !== undefined))
-    throw new Failed("name a document, or give --all to erase the whole deal for good");
+    throw new Failed("name a document, or give --all to erase the whole deal permanently");
   const deal = await findDeal(dealGateway(context, flags), id);
   const seal = document === undefined ? deal.id : await sealOf(deal.steps(), document);
   if (document !== undefined && seal === deal.id)
@@ -268,10 +269,7 @@ export const erase: Verb<EraseFlags, [string, string?]> = verb(async (context, f
   const { declared, reason } = await deal.erase(seal);
   const erased = `Erased ${document === undefined ? "the whole deal" : `the document with the seal ${seal}`} here`;
   if (!declared)
-    throw new Failed(
-      `${erased}. The gateway goes on trying to declare that on the ledger: ${reason}`,
-      exitCodes.pending,
-    );
+    throw new Failed(`${erased}. The gateway keeps trying to declare that on the ledger: ${reason}`, exitCodes.pending);
   context.process.stdout.write(`${erased}, and declared that on the ledger. Partners and backups keep their copies.\n`);
 });
 
@@ -289,8 +287,8 @@ export const restore: Verb<ReadFlags, []> = verb(async (context, flags) => {
   const lacking = deals.filter(({ state, missingDocuments }) => state === "behind" || missingDocuments > 0).length;
   if (lacking > 0)
     throw new Failed(
-      `${lacking} of ${deals.length} deals are incomplete; accept the cards of their parties, and try again when these are online`,
+      `${lacking} of ${deals.length} deals are incomplete; accept the cards of their parties, and try again when those parties are online`,
       exitCodes.failed,
     );
-  if (deals.length === 0) context.process.stderr.write("The ledger lists this party in no deal.\n");
+  if (deals.length === 0) context.process.stderr.write("The ledger lists no deal for this party.\n");
 });

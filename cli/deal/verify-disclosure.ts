@@ -40,13 +40,14 @@ function flawOrPrint(context: Context, disclosure: Disclosure, options: Options)
   const checked = checkDisclosure(genesis, disclosure);
   if (!checked.ok) return checked.reason;
   const { steps, trust, ...deal } = checked.value;
-  if (strict && !trust.hasEnoughSigners) return `signed by ${trust.signedText}, and --strict wants a quorum`;
+  if (strict && !trust.hasEnoughSigners) return `signed by ${trust.signedText}, but --strict requires a quorum`;
   const contract = steps[0]?.step === 0 ? steps[0].action : undefined;
   const opened = contract === undefined || contract.length === 0 ? undefined : openMachine(sha256, contract);
   if (opened?.ok === false) return `its contract does not compile: ${opened.reason}`;
   const isReplayed = opened !== undefined && hasAllCalls(checked.value);
   const wrong = isReplayed ? steps.slice(1).find((step) => !replays(opened.value, step)) : undefined;
-  if (wrong !== undefined) return `all parties have signed step ${wrong.step}, but its call has another result`;
+  if (wrong !== undefined)
+    return `all parties have signed step ${wrong.step}, but replaying its call gives a different result`;
   const called = opened === undefined ? options.called : interfaceOfModule(opened.value.module);
   const nameOf = namesIn(genesis, disclosure);
   const shown = steps.map((step) => showStep(step, called));

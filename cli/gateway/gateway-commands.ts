@@ -57,7 +57,7 @@ const token = buildCommand<TokenFlags, [string], Context>({
     positional: name,
   },
   docs: {
-    brief: "Name a caller, and print its new token",
+    brief: "Add a named caller, and print its new token",
     customUsage: [{ input: `shop --scope read --scope call:std/money.transfer ${sample}`, brief: "needs no restart" }],
     fullDescription: "Stores the token's hash in the file. From then on, requests need a token on this machine too.",
   },
@@ -91,7 +91,7 @@ export const gatewayRoutes: RouteMap<Context> = buildRouteMap({
   routes: { run, token, revoke, callers, downgrade },
   defaultCommand: "run",
   docs: {
-    brief: "Run the HTTP gateway, and name its callers",
-    fullDescription: `Runs the HTTP gateway, and names its callers. To run it: juno gateway ${sample} [--set section.key=value]`,
+    brief: "Run the HTTP gateway, and manage its callers",
+    fullDescription: `Runs the HTTP gateway, and manages its callers. To run it: juno gateway ${sample} [--set section.key=value]`,
   },
 });

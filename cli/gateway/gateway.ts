@@ -44,7 +44,7 @@ export async function gateway(this: Context, flags: GatewayFlags): Promise<void>
     await new Promise((resolve) => signals.stop.addEventListener("abort", resolve, { once: true }));
   }
   const late = setTimeout(() => {
-    logger.fatal("the gateway cannot finish its stop; check the disk");
+    logger.fatal("the gateway cannot finish shutting down; check the disk");
     endProcess(exitCodes.failed);
   }, gatewayDrainMs + stuckMs);
   await started.value.stop();

@@ -70,7 +70,7 @@ const testCommand: Command<Context> = buildCommand<HopperTestFlags, string[], Co
       runs: {
         kind: "parsed",
         parse: wholeNumberIn(1, 1_000_000),
-        brief: "How many random arguments each law is tested with, and how many sequences of calls each invariant",
+        brief: "The number of random arguments for each law, and of call sequences for each invariant",
         placeholder: "count",
         default: "100",
       },
@@ -191,18 +191,18 @@ const lspCommand: Command<Context> = buildCommand<LspFlags, [], Context>({
   loader: async () => (await import("./hopper-lsp.ts")).hopperLsp,
   parameters: {
     flags: {
-      stdio: { kind: "boolean", brief: "Changes nothing; some editors always pass it", default: false },
+      stdio: { kind: "boolean", brief: "Has no effect; some editors always pass it", default: false },
       clientProcessId: {
         kind: "parsed",
         parse: String,
         placeholder: "pid",
-        brief: "Written --clientProcessId, as editors do: end when that process has ended",
+        brief: "Exit when this process exits; editors write it as --clientProcessId",
         optional: true,
       },
     },
   },
   docs: {
-    brief: "Serve an editor: errors, types, definitions and formatting",
+    brief: "Run the language server for an editor: errors, types, definitions and formatting",
     customUsage: [{ input: "--stdio", brief: "the command for an editor to start" }],
     fullDescription: "Speaks the Language Server Protocol on stdin and stdout. docs/hopper/tools.md has the setup.",
   },
@@ -222,5 +222,5 @@ export const hopperRoutes: RouteMap<Context> = buildRouteMap<
     repl: replCommand,
     lsp: lspCommand,
   },
-  docs: { brief: "Write contracts: check, test and run modules of Hopper, without a cluster" },
+  docs: { brief: "Write contracts: check, test and run Hopper modules, without a cluster" },
 });

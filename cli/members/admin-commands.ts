@@ -17,8 +17,8 @@ export const adminRoutes: RouteMap<Context> = buildRouteMap<"card" | "add" | "re
     card: cardCommand(async () => (await import("./card.ts")).adminCard, "admin"),
     add: changing(
       async () => (await import("./member.ts")).adminAdd,
-      ["A card, or the name of a new admin who gets a folder here", "name"],
-      { brief: "Add an admin", example: "ben.card", does: "whose owner made the card" },
+      ["A card, or the name of a new admin whose folder is created here", "name"],
+      { brief: "Add an admin", example: "ben.card", does: "from a card that the new admin made" },
     ),
     remove: changing(async () => (await import("./member.ts")).adminRemove, ["The admin", "name"], {
       brief: "Remove an admin",
@@ -44,17 +44,21 @@ export const adminRoutes: RouteMap<Context> = buildRouteMap<"card" | "add" | "re
       },
     }),
   },
-  docs: { brief: "Add and remove those who approve changes" },
+  docs: { brief: "Add and remove the admins, who approve changes" },
 });
 
 export const readonlyRoutes: RouteMap<Context> = buildRouteMap<"on" | "off", Context>({
   routes: {
-    on: changing(async () => (await import("./readonly.ts")).readonlyOn, ["Why, for everyone to read", "reason"], {
-      brief: "Refuse all commands but changes",
-      example: '"stolen key"',
-      does: "one admin is enough",
-      description: "The cluster then accepts only queries and changes of its configuration, until juno readonly off.",
-    }),
+    on: changing(
+      async () => (await import("./readonly.ts")).readonlyOn,
+      ["The reason, which every member can read", "reason"],
+      {
+        brief: "Refuse all commands except configuration changes",
+        example: '"stolen key"',
+        does: "one admin is enough",
+        description: "The cluster then accepts only queries and changes of its configuration, until juno readonly off.",
+      },
+    ),
     off: buildCommand<ChangeFlags, [], Context>({
       loader: async () => (await import("./readonly.ts")).readonlyOff,
       parameters: { flags: changeFlags, aliases },
@@ -80,11 +84,11 @@ export const rulesCommand: Command<Context> = buildCommand<RulesFlags, [number?]
     },
   },
   docs: {
-    brief: "Show the rules that decide what commands lead to, or put newer ones into force",
+    brief: "Show the rules version, which decides the outcomes of commands, or switch to a newer one",
     customUsage: [
       { input: "", brief: "shows them" },
       { input: "4 --check", brief: "lists the modules that rules 4 refuse" },
-      { input: "3", brief: "from the next entry on; there is no way back" },
+      { input: "3", brief: "from the next entry on; this cannot be undone" },
     ],
     fullDescription: approvals,
   },
@@ -100,7 +104,7 @@ export const changeRoutes: RouteMap<Context> = buildRouteMap<"show" | "sign" | "
         positional: oneArgument("The change", "file"),
       },
       docs: {
-        brief: "Say what a change does, and who has signed it",
+        brief: "Show what a change does, and who has signed it",
         customUsage: [{ input: "change-0.json", brief: "" }],
       },
     }),
@@ -112,7 +116,7 @@ export const changeRoutes: RouteMap<Context> = buildRouteMap<"show" | "sign" | "
       },
       docs: {
         brief: "Approve a change with the keys in --dir",
-        customUsage: [{ input: "change-0.json", brief: "adds to the file" }],
+        customUsage: [{ input: "change-0.json", brief: "adds the signatures to the file" }],
       },
     }),
     submit: changing(async () => (await import("./change.ts")).changeSubmit, ["The change", "file"], {
@@ -131,13 +135,13 @@ export const rotateCommand: Command<Context> = buildCommand<RotateFlags, [string
       ...changeFlags,
       stolen: {
         kind: "boolean",
-        brief: "Others know the old key: it gives the new one no rights in contracts",
+        brief: "The old key is compromised: do not pass its rights in contracts to the new key",
         default: false,
       },
     },
     aliases,
     positional: oneArgument(
-      "The node, client or admin whose key is in --dir, or the card that this made elsewhere",
+      "The node, client or admin whose key is in --dir, or the card that this command made on another machine",
       "name",
     ),
   },
@@ -163,12 +167,15 @@ export const certifyCommand: Command<Context> = buildCommand<CertifyFlags, strin
         placeholder: "count",
         optional: true,
       },
-      hosts: { ...optionalText("Where others dial the node; default: as before", "host,..."), variadic: "," },
+      hosts: {
+        ...optionalText("The hosts at which others reach the node; default: as before", "host,..."),
+        variadic: ",",
+      },
     },
     positional: several("Members' certificates, which are replaced", "file"),
   },
   docs: {
     brief: "Sign or renew TLS certificates",
-    customUsage: [{ input: "juno-data/node0/tls/cert.pem", brief: "where an admin's folder is" }],
+    customUsage: [{ input: "juno-data/node0/tls/cert.pem", brief: "on a machine with an admin's folder" }],
   },
 });

@@ -41,7 +41,7 @@ function certify(authority: Authority, file: string, { days = certificateDays, h
   const text = readTextFile(file);
   const [old] = certificatesIn(text);
   if (old === undefined || old.ca || text.includes("PRIVATE KEY"))
-    throw new Error("is not a member's certificate alone");
+    throw new Error("must contain one member's certificate and nothing else");
   const subject = { ...subjectOf(old), ...(hosts === undefined ? {} : { hosts }) };
   writeFileSync(`${file}.next`, issueCertificate(authority, subject, days));
   renameSync(`${file}.next`, file);

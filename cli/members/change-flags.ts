@@ -18,7 +18,7 @@ import type { ChangeFlags } from "./change/run-change.ts";
 type Toggle = { readonly kind: "boolean"; readonly brief: string; readonly default: false };
 
 export const signerFlag: Flag<string> & Optional = optionalText(
-  "A command that signs in place of a key file, as with a hardware module",
+  "A command that signs instead of a key file, for example with a hardware security module",
   "program",
 );
 
@@ -40,7 +40,7 @@ export const changeFlags: {
     placeholder: "file",
     optional: true,
   },
-  timeout: { ...timeoutFlag, brief: "Seconds until the change must be in force; 0 waits forever" },
+  timeout: { ...timeoutFlag, brief: "Seconds to wait for the change to take effect; 0 waits forever" },
   output: outputFlag,
 };
 export const aliases: { readonly o: "output" } = { o: "output" };
@@ -56,7 +56,7 @@ export function optionalText(brief: string, placeholder: string): Flag<string> &
 export const basePort: Flag<number> & Optional = {
   kind: "parsed",
   parse: wholeNumberIn(0, 65_535),
-  brief: "Its port for nodes; the one for clients is 100 above it; 0 takes free ones",
+  brief: "Its port for nodes; the one for clients is 100 above it; 0 uses free ports",
   placeholder: "port",
   optional: true,
 };
@@ -67,7 +67,7 @@ export function several(brief: string, placeholder: string): Several {
   return { kind: "array", minimum: 1, parameter: { brief, placeholder, parse: textOf } };
 }
 
-export const approvals: string = "With several admins, writes a file for the next one to sign. Exits with 4 then.";
+export const approvals: string = "With several admins, writes a file for the next one to sign, and exits with 4.";
 
 /** A verb with one argument that changes the configuration. */
 export function changing(
@@ -96,7 +96,7 @@ export const cardFlags: {
   id: {
     kind: "parsed",
     parse: wholeNumberIn(0, 0xffff_ffff),
-    brief: "Its id, which nobody had before; by default the next one at an admin, and a random one elsewhere",
+    brief: "An id that was never used; default: the next one on an admin's machine, otherwise a random one",
     placeholder: "id",
     optional: true,
   },

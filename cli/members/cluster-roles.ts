@@ -194,7 +194,8 @@ export function membersNamed(members: readonly Member[], written: readonly strin
   const names = written.map((name) => name.replace(/^@/, ""));
   const known = members.map(({ name }) => name);
   const unknown = names.find((name) => !known.includes(name));
-  if (unknown !== undefined) return { ok: false, reason: `nobody is called "${unknown}"; known are ${listOf(known)}` };
+  if (unknown !== undefined)
+    return { ok: false, reason: `no member is called "${unknown}"; the members are ${listOf(known)}` };
   return { ok: true, value: members.filter(({ name }) => names.includes(name)) };
 }
 

@@ -8,7 +8,9 @@ import type { RenewFlags } from "./renew-authority.ts";
 export const encryptCommand: Command<Context> = buildCommand<KeysEncryptFlags, string[], Context>({
   loader: async () => (await import("./keys.ts")).keysEncrypt,
   parameters: {
-    flags: { passphraseCommand: optionalText("Prints the passphrase; default: the member's setting", "command") },
+    flags: {
+      passphraseCommand: optionalText("A command that prints the passphrase; default: the member's setting", "command"),
+    },
     positional: several("Private key files, which are replaced", "file"),
   },
   docs: {
@@ -22,8 +24,8 @@ export const renewAuthorityCommand: Command<Context> = buildCommand<RenewFlags, 
   parameters: {
     flags: {
       dir: changeFlags.dir,
-      newKey: { kind: "boolean", brief: "Add an authority with a new key, as after a theft", default: false },
-      dropOld: { kind: "boolean", brief: "End the trust in the one that --new-key has replaced", default: false },
+      newKey: { kind: "boolean", brief: "Add an authority with a new key, for example after a theft", default: false },
+      dropOld: { kind: "boolean", brief: "Stop trusting the authority that --new-key replaced", default: false },
     },
   },
   docs: {

@@ -31,9 +31,9 @@ const memberListCommand = buildCommand<MemberListFlags, [], Context>({
     aliases,
   },
   docs: {
-    brief: "Show all members, and how far each node is",
+    brief: "Show all members, and each node's progress",
     customUsage: [
-      { input: "", brief: "asks the nodes at their addresses for clients" },
+      { input: "", brief: "asks each node at its client address" },
       { input: "--wait", brief: "after member add or replace" },
     ],
   },
@@ -65,8 +65,8 @@ export const restoreCommand: Command<Context> = buildCommand<NodeCardFlags, [str
       { input: "monday.sqlite --host e.example", brief: "writes juno-data/node4 and juno-data/node4.card" },
     ],
     fullDescription:
-      "As juno member card, but the node has the log and state of the backup and gets only what came later from the others. The\n" +
-      "folder needs a config.toml of an admin, which says where they listen.",
+      "Like juno member card, but the node starts with the backup's log and state, and fetches only later entries. The\n" +
+      "folder needs a config.toml of an admin, which says where the other nodes listen.",
   },
 });
 
@@ -75,7 +75,11 @@ const memberAddCommand = buildCommand<AddFlags, string[], Context>({
   parameters: {
     flags: {
       ...changeFlags,
-      standby: { kind: "boolean", brief: "It only follows the log, until it is promoted", default: false },
+      standby: {
+        kind: "boolean",
+        brief: "Add it as a standby, which only follows the log until it is promoted",
+        default: false,
+      },
     },
     aliases,
     positional: several("Cards of new nodes; they become validators together", "card"),
@@ -109,7 +113,7 @@ const memberReplaceCommand = buildCommand<ReplaceFlags, [string, string?], Conte
     },
   },
   docs: {
-    brief: "Replace a node by a new one, which gets a key of its own",
+    brief: "Replace a node with a new one, which gets a key of its own",
     customUsage: [{ input: "node2 --host e.example", brief: "makes a folder for the new machine" }],
     fullDescription: approvals,
   },
@@ -129,7 +133,10 @@ const memberUpdateCommand = buildCommand<UpdateFlags, [string], Context>({
   docs: {
     brief: "Change a node's addresses",
     customUsage: [
-      { input: "node2 --peers tcp://e.example:10000", brief: "the others find it there if its old address is silent" },
+      {
+        input: "node2 --peers tcp://e.example:10000",
+        brief: "the other nodes try this address if the old one does not answer",
+      },
     ],
   },
 });
@@ -150,7 +157,7 @@ const memberRemoveCommand = buildCommand<ChangeFlags, string[], Context>({
   docs: {
     brief: "Remove nodes now",
     customUsage: [
-      { input: "node2", brief: "its key signs nothing any more" },
+      { input: "node2", brief: "its key is no longer accepted" },
       { input: "node1 node2 node3 --force", brief: "from four validators to one in one step" },
     ],
     fullDescription: approvals,
@@ -178,13 +185,13 @@ export const clientRoutes: RouteMap<Context> = buildRouteMap<"card" | "add" | "r
     card: cardCommand(async () => (await import("./card.ts")).clientCard, "client"),
     add: changing(
       async () => (await import("./member.ts")).clientAdd,
-      ["A card, or the name of a new client that gets its folder here", "name"],
+      ["A card, or the name of a new client whose folder is created here", "name"],
       { brief: "Add a client", example: "shop", does: "writes juno-data/shop, with its key" },
     ),
     remove: changing(async () => (await import("./member.ts")).clientRemove, ["The client", "name"], {
       brief: "Remove a client",
       example: "shop",
-      does: "its key signs nothing any more",
+      does: "its key is no longer accepted",
     }),
   },
   docs: { brief: "Add and remove clients of a running cluster" },

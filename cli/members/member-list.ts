@@ -103,8 +103,8 @@ function whyWaiting({ id, name, peers, clients }: Node, ready: readonly number[]
   const update = commandLine("member", "update", name);
   if (behind === undefined)
     return `it cannot be reached at ${clients}; start it, or correct its addresses with ${update}`;
-  if (behind > caughtUpEntries) return "it is getting the log";
-  return `too few validators have reached it at ${peers}; if that lasts, open the port, or correct it with ${update}`;
+  if (behind > caughtUpEntries) return "it is fetching the log";
+  return `too few validators have reached it at ${peers}; if this persists, open the port, or correct it with ${update}`;
 }
 
 function waitingLines(rows: readonly Row[]): string[] {

@@ -115,7 +115,7 @@ export async function memberUpdate(this: Context, flags: UpdateFlags, name: stri
   const wrong = [peers, clients].find((url) => url !== undefined && !parseAddress(url).ok);
   if (peers === undefined && clients === undefined)
     fail(this, exitCodes.usage, "nothing to change: add --peers URL or --clients URL");
-  else if (wrong !== undefined) fail(this, exitCodes.usage, `${wrong}: is no address; write tcp://host:port`);
+  else if (wrong !== undefined) fail(this, exitCodes.usage, `${wrong}: is not an address; write tcp://host:port`);
   else {
     const changed = { ...(peers === undefined ? {} : { peers }), ...(clients === undefined ? {} : { clients }) };
     await runChange(this, flags, ({ survey: { inForce }, addresses }) => {

@@ -40,7 +40,7 @@ export async function quota(this: Context, flags: RoleFlags, ...words: readonly 
     return fail(
       this,
       exitCodes.usage,
-      `${visible(size)} is no size: write bytes, a number with a unit, or default, as in ${example}`,
+      `${visible(size)} is not a size: write bytes, a number with a unit, or default, as in ${example}`,
     );
   }
   return setPolicies(this, flags, (configuration) => {

@@ -28,7 +28,7 @@ type Site = {
 
 export async function keysRenewAuthority(this: Context, { dir, newKey, dropOld }: RenewFlags): Promise<void> {
   if (newKey && dropOld)
-    return fail(this, exitCodes.usage, "give --new-key first, and --drop-old once all have new certificates");
+    return fail(this, exitCodes.usage, "give --new-key first, and --drop-old once all members have new certificates");
   const folders = readMemberFolders(dir, this.process.env);
   if (!folders.ok) return fail(this, exitCodes.usage, folders.reason);
   const members = tlsPathsIn(folders.value).filter(({ ca }) => existsSync(ca));
@@ -50,7 +50,7 @@ export async function keysRenewAuthority(this: Context, { dir, newKey, dropOld }
 function renew(site: Site): string {
   const renewed = renewAuthority(site.authority);
   if (renewed === undefined)
-    throw new Error(`${site.keeper}: Juno has not made this authority; renew it where it was made`);
+    throw new Error(`${site.keeper}: Juno did not create this authority; renew it with the tool that did`);
   trust(site, without(site.ca, site.authority.cert) + renewed.cert);
   return "Certificates stay valid, and running programs need no restart";
 }
@@ -61,7 +61,7 @@ function addAuthority(site: Site): string {
   writeFileSync(formerFile(site), site.authority.cert, { flag: "a" });
   trust(site, `${site.ca.trimEnd()}\n${cert}`);
   for (const { ca } of site.members) if (existsSync(authorityKeyFile(ca))) replaceKey(authorityKeyFile(ca), key);
-  return `Only then renew every certificate by ${juno} keys certify, and last run this with --drop-old`;
+  return `After that, renew every certificate with ${juno} keys certify. Finally, run this with --drop-old`;
 }
 
 function dropFormer(site: Site): string {
@@ -71,10 +71,10 @@ function dropFormer(site: Site): string {
   const isSigned = (file: string): boolean =>
     certificatesIn(readTextFile(file)).some((one) => certificatesIn(ca).some(({ publicKey }) => one.verify(publicKey)));
   const old = site.members.map(({ cert }) => cert).filter((file) => existsSync(file) && !isSigned(file));
-  if (old.length > 0) throw new Error(`members would be shut out. First: ${juno} keys certify ${old.join(" ")}`);
+  if (old.length > 0) throw new Error(`members would be locked out. First: ${juno} keys certify ${old.join(" ")}`);
   trust(site, ca);
   rmSync(formerFile(site));
-  return "Certificates of the old authority then open no new connection";
+  return "After that, new connections with certificates of the old authority are refused";
 }
 
 function formerFile({ keeper }: Site): string {

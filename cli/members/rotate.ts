@@ -63,7 +63,8 @@ async function rotateHere(
   context.process.stderr.write(`${found.key} has the new key; the old one is gone\n`);
   if (flags.stolen && found.role !== "node") sayReclaim(context, found.name);
   warnOfChain(context, next.configuration, found.role, found.id, found.name);
-  if (found.role === "node") context.process.stderr.write(`${found.name} starts again with it by itself, if it runs\n`);
+  if (found.role === "node")
+    context.process.stderr.write(`If ${found.name} is running, it restarts with the new key automatically\n`);
   return undefined;
 }
 
@@ -80,7 +81,7 @@ function passOn(context: Context, { dir }: RotateFlags, { clusterId }: MemberFol
   const next = commandLine("keys", "rotate", `${name}-key.card`);
   const isNode = card.role === "validator" || card.role === "standby";
   const last = isNode
-    ? `${name} then goes on with its new key by itself`
+    ? `${name} then continues with its new key automatically`
     : `After that, run this here again: ${commandLine("keys", "rotate", name, "--dir", dir)}`;
   fail(context, exitCodes.pending, `no admin's key is here: copy the card to an admin. Next, there: ${next}\n${last}`);
 }
@@ -96,7 +97,7 @@ async function rotateByCard(context: Context, flags: RotateFlags, file: string):
   });
   if (next === undefined || put?.member === undefined) return;
   const { role, member, consent } = put;
-  context.process.stderr.write(`On the machine of ${member.name}, its key.next.pem now takes the place of key.pem\n`);
+  context.process.stderr.write(`On the machine of ${member.name}, its key.next.pem now replaces key.pem\n`);
   if (consent.length === 0 && (role === "client" || role === "admin")) sayReclaim(context, member.name);
   warnOfChain(context, next.configuration, role, member.id, member.name);
 }
@@ -128,7 +129,7 @@ function sayReclaim({ process: { stderr } }: Context, name: string): void {
 function whyUnknown(folders: MemberFolders, name: string): string {
   const known = new Set(keysIn(folders).map((one) => one.name));
   return (
-    `${folders.dir}: no key of "${name}" is here; known are ${[...known].join(", ")}. ` +
+    `${folders.dir}: no key of "${name}" is here; this folder has the keys of ${[...known].join(", ")}. ` +
     `Run this on the machine of ${name}: it makes a card for you`
   );
 }

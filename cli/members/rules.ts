@@ -59,7 +59,7 @@ function describeStopped({ sources, versions, checked, stopped, outdated, rules 
       return `${path} does not check under rules ${number}, and stops until it is upgraded; its rows stay. ${reason}`;
     if (imported !== undefined) return `${path} imports a stopped version of ${imported}: calls of that code fail`;
     const flaw = outdated.get(hash);
-    return flaw === undefined ? [] : `${path} goes on running, but its next version has to fix this. ${flaw}`;
+    return flaw === undefined ? [] : `${path} keeps running, but its next version has to fix this. ${flaw}`;
   });
 }
 
@@ -72,7 +72,7 @@ export function stepsToRaise({ inForce, nodes }: Survey, wanted: number, force: 
     return refuse(`${listOf(old)} would stop: install a version of Juno there that knows rules ${wanted}`);
   const silent = members.filter(({ known }) => known === undefined).map(({ name }) => name);
   if (silent.length > 0 && !force)
-    return refuse(`${listOf(silent)} cannot say which rules they know: start them, or add --force`);
+    return refuse(`${listOf(silent)} did not report which rules they support: start them, or add --force`);
   return { ok: true, value: [{ $case: "rules", value: wanted }] };
 }
 

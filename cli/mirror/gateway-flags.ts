@@ -32,7 +32,7 @@ export function gatewayOf({ dir, gateway, tokenFile, ca }: GatewayFlags, stop?: 
   if (!existsSync(file))
     return {
       ok: false,
-      reason: `${file} does not exist; name a gateway by --gateway, or its cluster's folder by --dir`,
+      reason: `${file} does not exist; name a gateway with --gateway, or its cluster's folder with --dir`,
     };
   const config = readGatewayConfig(file, {}, {});
   return config.ok ? openAt(config.value.gateway.listen, tokenFile ?? config.value.gateway.tokenFile, stop) : config;
@@ -62,12 +62,12 @@ function openAt(url: string, tokenFile: string | undefined, stop: AbortSignal | 
     const json = <T>(path: string): Promise<T> => {
       const signal = AbortSignal.any([AbortSignal.timeout(answerMs), ...(stop === undefined ? [] : [stop])]);
       return gateway.json<T>(path, { signal }).catch((error: Error) => {
-        if (error instanceof GatewayError && error.status === 401) error.message += "; name its file by --token-file";
+        if (error instanceof GatewayError && error.status === 401) error.message += "; name its file with --token-file";
         if (error instanceof GatewayError && error.status >= 400 && error.status < 500 && error.status !== 429)
           throw error;
         const cause = because(error.cause ?? error);
         const hint = /self.signed|unable to (verify|get)/.test(cause)
-          ? "; name its authority's certificate by --ca"
+          ? "; name its authority's certificate with --ca"
           : "";
         throw new Unavailable(`${url} is not available: ${hint === "" ? cause : cause.split(";")[0]}${hint}`, {
           cause: error,

@@ -25,7 +25,9 @@ export function openSpool<T>(): Spool<T> {
       try {
         insert.run(tag, serialize(value));
       } catch (error) {
-        throw new NoRoom(`a temporary file cannot be written (${because(error)}); set TMPDIR to a folder with room`);
+        throw new NoRoom(
+          `a temporary file cannot be written (${because(error)}); set TMPDIR to a folder with free space`,
+        );
       }
     },
     drop: (tag) => void remove.run(tag),

@@ -70,7 +70,7 @@ function hasTable(db: Database, pattern: string): boolean {
 export function readStanding({ db }: SqlFile): Standing | undefined {
   const isOld = !hasTable(db, "juno_format");
   if (!isOld && db.prepare("SELECT version FROM juno_format").get()?.version !== formatVersion)
-    throw new Error("a later version of Juno keeps this file; use that version, or choose a new file");
+    throw new Error("a later version of Juno wrote this file; use that version, or choose a new file");
   const row = db.prepare("SELECT cluster, position FROM juno_mirror").get();
   return row && { cluster: String(row.cluster), position: Number(row.position), isOld };
 }

@@ -63,7 +63,7 @@ async function auditOrigin(
   const flaw = await flawOfOrigin({ ...old.value, successor, verify, onProgress: progress.update, onWarning });
   progress.finish();
   if (flaw !== undefined) fail(context, exitCodes.verification, `bad origin: ${flaw}`);
-  else stderr.write(`origin: the log and state of the cluster before, up to index ${successor.origin?.index}\n`);
+  else stderr.write(`origin: the log and state of the previous cluster, up to index ${successor.origin?.index}\n`);
 }
 
 export type TrustedGenesis = { readonly genesis?: string; readonly dir: string };

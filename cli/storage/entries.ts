@@ -57,7 +57,7 @@ export async function listEntries(this: Context, flags: EntriesFlags): Promise<v
     if (!(error instanceof GatewayError || error instanceof Unavailable || error instanceof NoRoom)) throw error;
     const isGone = error instanceof GatewayError && error.code === "gone";
     const code = error instanceof GatewayError && !isGone ? exitCodes.usage : exitCodes.failed;
-    return fail(this, code, `${error.message}${isGone ? "; begin there by --from, or ask another gateway" : ""}`);
+    return fail(this, code, `${error.message}${isGone ? "; start there with --from, or ask another gateway" : ""}`);
   }
   for (const warning of warned) stderr.write(`warning: ${visible(warning)}\n`);
   for (const text of spool.values()) {

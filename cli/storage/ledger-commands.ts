@@ -72,7 +72,7 @@ export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[],
         kind: "parsed",
         parse: pathOf,
         brief:
-          "For a recovered cluster: a stopped node's folder of the one before, to check that this one continues it",
+          "For a recovered cluster: a stopped node's folder from the previous cluster, to check that this one continues it",
         placeholder: "folder",
         optional: true,
         variadic: true,
@@ -80,7 +80,7 @@ export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[],
       engine: {
         kind: "enum",
         values: engineNames,
-        brief: "How signatures are checked: simd checks them in batches; noble, the reference, checks each singly",
+        brief: "How signatures are checked: simd checks them in batches; noble, the reference, checks them one by one",
         default: "simd",
       },
       threads: {
@@ -110,11 +110,11 @@ export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[],
       { input: "juno-data/node0/data", brief: "a node's ledger, running or not" },
       { input: "copy.sqlite --genesis genesis.json", brief: "a copy, anywhere" },
       { input: "juno-data/node0/data/*.sqlite", brief: "a ledger with its archives, as one history" },
-      { input: "copy.sqlite --engine noble", brief: "each signature singly, by the reference engine" },
+      { input: "copy.sqlite --engine noble", brief: "checks signatures one by one, with the reference engine" },
     ],
     fullDescription:
       "Checks every hash, every client's signature and every certificate. Prints the last hash of the log, or the first bad\n" +
-      "index and the reason; it exits with 5 then.",
+      "index and the reason, in which case it exits with 5.",
   },
 });
 
@@ -133,11 +133,11 @@ export const entriesCommand: Command<Context> = buildCommand<EntriesFlags, [], C
         placeholder: "index",
         optional: true,
       },
-      since: optionalText("Only entries from this day in UTC on, or from a time with its zone", "time"),
+      since: optionalText("Only entries since this day in UTC, or since this time with its time zone", "time"),
       until: optionalText("Only entries up to the end of this day, or up to this time", "time"),
       module: optionalText("Only entries with a call, publication, event or row of this module", "path"),
       event: optionalText("Only entries with this event, such as std/money.Moved", "name"),
-      bom: { kind: "boolean", brief: "Begin CSV with a byte-order mark, by which Excel knows UTF-8", default: false },
+      bom: { kind: "boolean", brief: "Start the CSV with a byte order mark, for Excel", default: false },
       output: {
         ...outputFlag,
         values: [...outputForms, "csv"],
@@ -184,7 +184,7 @@ export const verifyCommand: Command<Context> = buildCommand<VerifyFlags, [string
       },
       strict: {
         kind: "boolean",
-        brief: "Refuse a receipt without a result, or one of Juno 0.3 that one of 2 or 3 validators signed",
+        brief: "Refuse a receipt without a result, or a Juno 0.3 receipt signed by only one of 2 or 3 validators",
         optional: true,
       },
       with: {
@@ -209,6 +209,6 @@ export const verifyCommand: Command<Context> = buildCommand<VerifyFlags, [string
   docs: {
     brief: "Check a receipt against the genesis and your configuration, without a network",
     customUsage: [{ input: "paid.json --genesis genesis.json", brief: "prints the command or query, and its result" }],
-    fullDescription: "Exits with 0 if the receipt is valid, also if it shows a refusal, and with 5 if it is not.",
+    fullDescription: "Exits with 0 if the receipt is valid, even if it shows a refusal, and with 5 if it is not.",
   },
 });

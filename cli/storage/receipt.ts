@@ -27,7 +27,7 @@ export async function printReceipt(context: Context, gateway: Gateway, index: nu
   } catch (error) {
     if (!(error instanceof GatewayError || error instanceof Unavailable)) throw error;
     const isGone = error instanceof GatewayError && error.code === "gone";
-    const advice = isGone ? "; ask a gateway that has kept the earlier entries, by --gateway" : "";
+    const advice = isGone ? "; ask a gateway that has kept the earlier entries, with --gateway" : "";
     fail(context, exitCodes.failed, `no receipt for entry ${index}: ${error.message}${advice}`);
   }
 }

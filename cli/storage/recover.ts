@@ -58,7 +58,7 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
 
 function summary({ layout, index, commitIndex, validators, needed }: Recovered): string[] {
   const locked = index - commitIndex;
-  const more = locked === 0 ? "" : `; of the last ${locked} nobody here knows whether they were committed`;
+  const more = locked === 0 ? "" : `; it is unknown whether the last ${locked} were committed`;
   return [
     `${layout.genesis}: continues after index ${index}${more}`,
     validators >= needed

@@ -17,7 +17,7 @@ export async function rejoin(this: Context, { config }: RejoinFlags): Promise<vo
   // The node's process ends by itself, so that the next one runs the present version of the program.
   const isRunning = (await readStatus(data, answerMs, "brief")).ok;
   if (!forgetDifferences(data))
-    return fail(this, exitCodes.failed, `${name} has not left the others: there is nothing to do`);
+    return fail(this, exitCodes.failed, `${name} has not left the cluster: there is nothing to do`);
   const start = commandLine("start", "--config", config);
   const next = isRunning ? `Its process ends now. Unless a supervisor starts it again: ${start}` : `Next: ${start}`;
   this.process.stderr.write(`${name} rebuilds its state at its next start. ${next}\n`);

@@ -44,7 +44,7 @@ function placeMembers(dir: string, backup: Backup, verify: VerifySignature): Che
   const founding = readGenesisFile(file);
   if (!founding.ok) return founding;
   if (!sameBytes(founding.value.clusterId, owner.cluster))
-    return { ok: false, reason: `${file}: is of another cluster than the backup; choose another --dir` };
+    return { ok: false, reason: `${file}: belongs to a different cluster than the backup; choose another --dir` };
   const inForce = configurationOfBackup(backup, verify);
   if (!inForce.ok) return inForce;
   const known = readKnownConfiguration(configurationIn(dir), owner.cluster);

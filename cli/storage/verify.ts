@@ -45,7 +45,7 @@ export async function verify(this: Context, flags: VerifyFlags, file: string): P
     const { verifyDisclosure } = await import("../deal/verify-disclosure.ts");
     return verifyDisclosure(this, receipt, { ...flags, file, genesis, called: called?.value });
   }
-  if (flags.save !== undefined) return fail(this, exitCodes.usage, `--save: ${file} is no disclosure of a deal`);
+  if (flags.save !== undefined) return fail(this, exitCodes.usage, `--save: ${file} is not a disclosure of a deal`);
   const checked = checkReceipt(genesis, receipt);
   if (!checked.ok) {
     fail(this, exitCodes.verification, `${file}: NOT VALID: ${checked.reason}`);
@@ -53,11 +53,11 @@ export async function verify(this: Context, flags: VerifyFlags, file: string): P
   }
   const { hasEnoughSigners, signedText } = checked.value.trust;
   if (flags.strict === true && !hasEnoughSigners) {
-    fail(this, exitCodes.verification, `${file}: NOT VALID: signed by ${signedText}, and --strict wants a quorum`);
+    fail(this, exitCodes.verification, `${file}: NOT VALID: signed by ${signedText}, but --strict requires a quorum`);
     return;
   }
   if (flags.strict === true && checked.value.isResultProved === false) {
-    fail(this, exitCodes.verification, `${file}: NOT VALID: it does not prove the result, which --strict wants`);
+    fail(this, exitCodes.verification, `${file}: NOT VALID: it does not prove the result, which --strict requires`);
     return;
   }
   const called = interfaceFor(flags.with, checked.value.call?.module);
@@ -130,7 +130,7 @@ function describe(
     `Valid: cluster ${name} (${clusterId.slice(0, 16)}) at index ${index}, signed by ${trust.signedText}`,
     `${trust.hasEnoughSigners ? "trust  " : "WARNING"}  ${trust.restsOnText}`,
     configurationFile === undefined
-      ? "         A member's configuration.json shows later validators: put it next to the genesis, or name it by --configuration."
+      ? "         A member's configuration.json shows later validators: put it next to the genesis, or name it with --configuration."
       : `         Your configuration is ${configurationFile}.`,
     ...(time === undefined ? [] : [`time     committed by ${time}`]),
     query === undefined

@@ -21,7 +21,7 @@ export function nextNumber(last: number, used: number | undefined, clockMicros: 
   const next = last >= (used ?? 0) ? last + 1 : (used ?? 0) + underWayMax;
   const number = used === undefined ? Math.max(next, clockMicros) : next + leadOf(next, clockMicros);
   if (Number.isSafeInteger(number)) return number;
-  throw new Error("this client has used the highest number there is: it needs another id in a new genesis");
+  throw new Error("this client has used the highest possible request number: it needs another id in a new genesis");
 }
 
 function leadOf(next: number, clockMicros: number): number {

@@ -46,7 +46,7 @@ export function readFirstWrite(keyFile: string, founding: Founding): Checked<Wri
     const proof = decode(proto.ConfigurationProof, Uint8Array.from(Buffer.from(entry, "base64")));
     const write = proof && writeOfProof(proof as ConfigurationProof, founding);
     if (write !== undefined) return { ok: true, value: write };
-    return { ok: false, reason: `${permit}: is damaged, or of another cluster; copy the node's folder again` };
+    return { ok: false, reason: `${permit}: is damaged, or from another cluster; copy the node's folder again` };
   } catch (error) {
     return { ok: false, reason: because(error, permit) };
   }
@@ -85,7 +85,7 @@ export function endFirstStart(keyFile: string, data: string): Checked<void> {
   } catch (error) {
     return {
       ok: false,
-      reason: `${because(error, permit)}; the node must delete this file before it signs: give this user the right to`,
+      reason: `${because(error, permit)}; the node must delete this file before it signs: give this user permission to delete it`,
     };
   }
 }

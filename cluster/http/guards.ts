@@ -43,6 +43,6 @@ export function readTokenFile(file: string): Checked<string> {
 export function flawOfToken(token: string): string | undefined {
   if (token === "") return "is empty";
   if (/[\r\n]/.test(token)) return "has several lines, but a token is one";
-  if (/[^\t -~]/.test(token)) return "has characters outside ASCII, which HTTP clients do not send alike";
+  if (/[^\t -~]/.test(token)) return "has characters outside ASCII, which HTTP clients encode in different ways";
   return token.length > tokenCharactersMax ? `has more than ${tokenCharactersMax} characters` : undefined;
 }

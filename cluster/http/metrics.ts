@@ -30,7 +30,7 @@ export function metricsText(status: NodeStatus, facts: NodeFacts): string {
     metric("juno_validators", "gauge", "Validators of the cluster.", one(validators)),
     metric("juno_quorum", "gauge", "Validators that must agree.", one(quorum)),
     metric("juno_ready", "gauge", "1 once the log is replayed.", one(starting === undefined ? 1 : 0)),
-    metric("juno_left", "gauge", "1 once this node has left the others, since its state differed twice.", [
+    metric("juno_left", "gauge", "1 once this node has left the cluster because its state diverged twice.", [
       left === undefined ? [{}, 0] : [labelsOf(left), 1],
     ]),
     metric("juno_term", "gauge", "The term that this node is in.", one(status.term)),
@@ -51,10 +51,10 @@ export function metricsText(status: NodeStatus, facts: NodeFacts): string {
     metric("juno_checkpoint_index", "gauge", "The last checkpoint agreed on.", one(status.checkpointIndex)),
     ...catchUpMetrics(status),
     tlsMetric(status),
-    metric("juno_evidence", "gauge", "Proofs of validators' lies that are kept.", one(store.evidence ?? 0)),
+    metric("juno_evidence", "gauge", "Stored proofs that a validator lied.", one(store.evidence ?? 0)),
     metric("juno_store_bytes", "gauge", "Size of the ledger's files.", one(store.bytes ?? 0)),
-    metric("juno_mailbox_depth", "gauge", "Pieces that wait in a queue.", queues(mailboxes, "depth")),
-    metric("juno_mailbox_capacity", "gauge", "Pieces that a queue holds at most.", queues(mailboxes, "max")),
+    metric("juno_mailbox_depth", "gauge", "Items waiting in a queue.", queues(mailboxes, "depth")),
+    metric("juno_mailbox_capacity", "gauge", "The capacity of a queue, in items.", queues(mailboxes, "max")),
     metric(
       "juno_peer_connected",
       "gauge",
@@ -70,7 +70,7 @@ export function metricsText(status: NodeStatus, facts: NodeFacts): string {
     metric(
       "juno_peer_dropped_total",
       "counter",
-      "Frames that a peer's queue had no room for.",
+      "Frames dropped because a peer's queue was full.",
       peers.map(({ id, dropped }) => [{ peer: id }, dropped]),
     ),
     ...named.map(([name, help, actor, event]) => metric(name, "counter", help, one(counters[actor]?.[event] ?? 0))),
@@ -89,7 +89,7 @@ export function metricsText(status: NodeStatus, facts: NodeFacts): string {
     metric(
       "juno_thread_busy_seconds_total",
       "counter",
-      "Time in which a thread of actors worked.",
+      "Busy time of an actor thread.",
       Object.entries(status.threads ?? {}).map(([thread, seconds]) => [{ thread }, seconds]),
     ),
     metric("juno_debug_events_total", "counter", "All other counters; their names may change.", events(counters)),
@@ -132,7 +132,7 @@ function tlsMetric({ tlsExpiresMs }: NodeStatus): string {
   return metric(
     "juno_tls_expiry_timestamp_seconds",
     "gauge",
-    "When its certificate or the authority's expires.",
+    "When its certificate or the authority's certificate expires.",
     samples,
   );
 }
@@ -144,7 +144,7 @@ function quorumMetrics(status: NodeStatus): string[] {
   const connected = status.starting === undefined && status.left === undefined ? linked : 0;
   const hasQuorum = connected >= quorum;
   return [
-    gauge("juno_is_validator", "1 unless this node is a standby, or no member.", Number(isValidator(status))),
+    gauge("juno_is_validator", "1 unless this node is a standby or not a member.", Number(isValidator(status))),
     gauge("juno_validators_connected", "Validators that this node reaches, itself included.", connected),
     gauge("juno_has_quorum", "1 while this node reaches a quorum.", Number(hasQuorum)),
     gauge(
@@ -160,11 +160,15 @@ function diskMetrics({ counters: { store = {} }, stuck }: NodeStatus): string[] 
     gauge("juno_sick", sickHelp, Number(stuck !== undefined)),
     gauge(
       "juno_kept_results_bytes",
-      "Room of the results kept for repeats, in memory and on the disk.",
+      "Size of the results kept for repeated requests, in memory and on disk.",
       store.keptResultsBytes ?? 0,
     ),
     gauge("juno_checkpoint_bytes", "Size of the last agreed checkpoint.", store.checkpointBytes ?? 0),
-    gauge("juno_next_checkpoint_index", "The latest entry of the next checkpoint.", store.nextCheckpointIndex ?? 0),
+    gauge(
+      "juno_next_checkpoint_index",
+      "The log index by which the next checkpoint is due.",
+      store.nextCheckpointIndex ?? 0,
+    ),
   ];
 }
 

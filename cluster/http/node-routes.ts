@@ -65,7 +65,7 @@ async function respond(
 ): Promise<Answer> {
   if (method !== "GET" && method !== "HEAD")
     return { ...plainText("only GET is answered\n", 405), headers: { Allow: "GET, HEAD" } };
-  if (!isOwnPage(address, headers)) return plainText("asked for by a web page of another origin\n", 403);
+  if (!isOwnPage(address, headers)) return plainText("requests from a web page of another origin are refused\n", 403);
   switch (path) {
     case "/livez":
       return plainText("alive\n", 200);
@@ -85,7 +85,7 @@ async function respond(
       }
       return { status: 200, type: "application/json", content: `${JSON.stringify(await status())}\n` };
     default:
-      return plainText("known are /livez, /readyz, /readyz?verbose, /metrics and /v1/status\n", 404);
+      return plainText("the routes are /livez, /readyz, /readyz?verbose, /metrics and /v1/status\n", 404);
   }
 }
 

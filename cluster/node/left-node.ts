@@ -42,7 +42,7 @@ function whyLeft({ index, dump }: Difference, keyFile: string): string {
   const kept = dump === "" ? "" : ` (kept in ${dump})`;
   const next = commandLine("rejoin", "--config", join(dirname(keyFile), "config.toml"));
   return (
-    `this node has left the others: twice its state differed from the agreed one, last at index ${index}${kept}. ` +
+    `this node has left the cluster: its state differed from the agreed one twice, most recently at index ${index}${kept}. ` +
     `Replace this machine or its version of Juno. Next: ${next}`
   );
 }

@@ -104,7 +104,7 @@ async function startParts(
   }
   if (state === undefined) {
     throw new Error(
-      `the log begins after index ${base}, and the checkpoint from which to go on is missing or damaged: restore the ` +
+      `the log begins after index ${base}, and the checkpoint to resume from is missing or damaged: restore the ` +
         "data folder from a copy of its latest state, or replace this validator",
     );
   }

@@ -36,7 +36,7 @@ export type OpenApplier = {
 };
 
 const repairedText =
-  "has some rows twice, by a fault of Juno 0.2 and 0.3; each is read once, and the state is right. " +
+  "has some rows twice, because of a bug in Juno 0.2 and 0.3; each is read once, and the state is right. " +
   "Before you add a node or a gateway, see docs/operating/upgrading.md, Wrong checkpoints";
 
 /** Undefined if the log lacks its first entries, and no certified state takes their place. */

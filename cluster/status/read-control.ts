@@ -39,7 +39,7 @@ function readAll(path: string, timeoutMs: number, wanted: Wanted): Promise<strin
       reject(error);
     };
     const late = () =>
-      fail(new Late(`no answer within ${timeoutMs} ms; the node is busy or hangs: wait longer, or restart it`));
+      fail(new Late(`no answer within ${timeoutMs} ms; the node is busy or stuck: wait longer, or restart it`));
     const timer = timeoutMs > 0 ? setTimeout(late, Math.min(timeoutMs, timerMsMax)) : undefined;
     socket.write(requests[wanted]);
     socket.setEncoding("utf8");

@@ -221,7 +221,7 @@ function keptResults(rows: readonly StatusRow[]): string[] {
   const bytes = most("keptResultsBytes");
   if (bytes < resultsMemoryMax) return [];
   return [
-    `results kept for repeats take ${Math.round(bytes / 2 ** 20)} MiB; the next checkpoint is at index ${most("nextCheckpointIndex")}`,
+    `results kept for repeated requests take ${Math.round(bytes / 2 ** 20)} MiB; the next checkpoint is at index ${most("nextCheckpointIndex")}`,
   ];
 }
 
@@ -255,7 +255,7 @@ function departures(rows: readonly StatusRow[]): string[] {
     const { index, ownHash, agreedHash, dump } = status.left;
     const hashes = ownHash === "" ? "" : ` (${ownHash.slice(0, 8)}, agreed on: ${agreedHash.slice(0, 8)})`;
     const kept = dump === "" ? "" : `, kept in ${dump}`;
-    const text = `${status.name} HAS LEFT: another state at index ${index}${hashes}${kept}. Next: replace its machine or Juno's version, then juno rejoin`;
+    const text = `${status.name} HAS LEFT: its state diverged at index ${index}${hashes}${kept}. Next: replace its machine or Juno's version, then juno rejoin`;
     return [printable(text)];
   });
 }

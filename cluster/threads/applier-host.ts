@@ -221,8 +221,8 @@ function stopDiverged(
   const kept = isNewest ? files.setAside(index) : undefined;
   const difference = { index, ownHash: hexOf(own), agreedHash: hexOf(agreed), dump: kept?.ok ? kept.value : "" };
   const next = noteDifference(setup.dataFolder, difference)
-    ? "It is the second time, so the node leaves the others"
-    : "The next start rebuilds the state from the log; if it differs again, the node leaves the others";
+    ? "This is the second time, so the node leaves the cluster"
+    : "The next start rebuilds the state from the log; if it differs again, the node leaves the cluster";
   const where = kept === undefined ? "" : kept.ok ? `, and is kept in ${kept.value}` : `, and is lost (${kept.reason})`;
   throw new Error(`this node's state at index ${index} differs from the one that validators agree on${where}. ${next}`);
 }

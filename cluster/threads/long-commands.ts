@@ -27,7 +27,7 @@ export function watchLongCommands(
   return (commands, ms) => {
     if (ms < longMs || ms < commands * longEachMs || ++cases !== casesMax) return;
     warn(
-      "commands take long, and votes wait for them: from its next start on, the layout auto runs them on a thread of their own",
+      "slow commands are delaying votes: from the next start on, the layout auto runs commands on a thread of their own",
     );
     try {
       writeFileSync(

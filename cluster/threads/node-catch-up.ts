@@ -49,7 +49,8 @@ export async function startCatchUp(
   const host = openCatchUpHost(options, (event) => catchUpNode(node, event, performance.now()).forEach(handle));
 
   function handle(effect: NodeEffect): void {
-    if (effect.kind === "halt") throw new Error(`${effect.reason}. This node cannot go on: put a new one in its place`);
+    if (effect.kind === "halt")
+      throw new Error(`${effect.reason}. This node cannot continue: replace it with a new one`);
     if (effect.kind === "learned") shell.deliver(effect);
     else if (effect.kind === "command") {
       const write = commandWriter(setup.cluster, effect.client, options.sign);

@@ -61,7 +61,7 @@ export function followConfiguration(links: PeerLinks, configuration: Configurati
     const url = setup.peers.get(node) ?? peers;
     if (peers !== "" && peers !== url && peers !== before.get(node))
       links.warn(
-        `node ${node} is at ${peers} by the configuration; [[peer]] names ${url}, which is tried first: remove or correct it`,
+        `node ${node} is at ${peers} according to the configuration; [[peer]] names ${url}, which is tried first: remove or correct it`,
       );
     const known = byNode.get(node);
     if (known?.url === url) continue;

@@ -53,7 +53,7 @@ export function startPruning(
       while (!stopping.signal.aborted && pruneSome(store, last) < last) await setTimeout(pauseMs);
       onNote({
         level: "info",
-        text: "old entries are in an archive, no longer in the log",
+        text: "old entries were moved from the log to an archive",
         facts: { file, upTo: last },
       });
     }

@@ -17,10 +17,10 @@ export function expiryOf(options: TlsOptions): Checked<number> {
   const refuse = (reason: string): Checked<never> => ({ ok: false, reason: `[tls] cert: ${reason}` });
   try {
     const chain = certificatesIn(cert);
-    if (chain[0]?.checkPrivateKey(createPrivateKey(key)) !== true) return refuse("is no certificate for this key");
+    if (chain[0]?.checkPrivateKey(createPrivateKey(key)) !== true) return refuse("is not a certificate for this key");
     const issuers = certificatesIn(ca).filter(({ publicKey }) => chain.some((one) => one.verify(publicKey)));
     if (issuers.length === 0)
-      return refuse(`the authority has not signed it. Next, at an admin: ${juno} keys certify cert.pem`);
+      return refuse(`the authority has not signed it. Next, on an admin's machine: ${juno} keys certify cert.pem`);
     const endOf = ({ validToDate }: X509Certificate): number => validToDate.getTime();
     return { ok: true, value: Math.min(...chain.map(endOf), Math.max(...issuers.map(endOf))) };
   } catch (error) {
@@ -33,7 +33,7 @@ export function expiryWarning(expiresMs: number): string | undefined {
   const leftMs = expiresMs - Date.now();
   if (!(leftMs <= warningDays * dayMs)) return undefined;
   const when = `${leftMs > 0 ? "expires" : "expired"} on ${new Date(expiresMs).toISOString().slice(0, 10)}`;
-  return `the TLS certificate or its authority ${when}. Next, at an admin: ${juno} keys certify cert.pem`;
+  return `the TLS certificate or its authority ${when}. Next, on an admin's machine: ${juno} keys certify cert.pem`;
 }
 
 /** Warns now and once a day. Returns a function that stops it. */

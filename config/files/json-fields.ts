@@ -22,5 +22,7 @@ export function flawOfFields(where: string, fields: Fields, value: unknown): str
     if (!matchesSchema(schema, value[key])) return `${at(key)} must be ${expects}; is ${JSON.stringify(value[key])}`;
   }
   const unknown = Object.keys(value).find((key) => !Object.hasOwn(fields, key));
-  return unknown === undefined ? undefined : `${at(unknown)} is unknown; known are ${Object.keys(fields).join(", ")}`;
+  return unknown === undefined
+    ? undefined
+    : `${at(unknown)} is unknown; the fields are ${Object.keys(fields).join(", ")}`;
 }

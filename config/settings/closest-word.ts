@@ -8,5 +8,5 @@ export function didYouMean(word: string, words: readonly string[]): string {
     .sort((a, b) => a.distance - b.distance);
   const [best] = ranked;
   if (best !== undefined && best.distance <= Math.max(2, word.length / 3)) return `did you mean "${best.candidate}"?`;
-  return `known are ${words.join(", ")}`;
+  return `the choices are ${words.join(", ")}`;
 }

@@ -106,7 +106,7 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         fallback: httpOff,
         check: flawOfHttp,
       },
-      httpTokenFile: path("The token that /v1/status asks for where http is open to other machines.", {
+      httpTokenFile: path("The token that /v1/status requires if other machines can reach the http address.", {
         fallback: "http-token",
       }),
     },
@@ -165,7 +165,7 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         fallback: 50,
       }),
       fairnessTimeoutMs: wholeNumber(
-        "The most time in which commands may be late before a follower asks for another leader.",
+        "The longest that commands may be late before a follower asks for another leader.",
         {
           min: 1,
           max: hour,
@@ -218,7 +218,7 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
   },
   limits: {
     kind: "table",
-    about: "How much may wait inside a node. Beyond that senders must wait: a flood costs latency, not memory.",
+    about: "Queue limits inside a node. When a queue is full, senders wait: a flood costs latency, not memory.",
     settings: {
       // All three are guesses; a flood test that watches memory and latency would settle them.
       mailboxMax: wholeNumber("Messages in an actor's mailbox from one other actor.", {
@@ -237,7 +237,7 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         fallback: 32 * 1024 * 1024,
       }),
       servedBytesMax: wholeNumber(
-        "Bytes a second of log and state for all standbys, gateways and new nodes together; votes must not wait for them on a slow line.",
+        "Bytes per second of log and state sent to all standbys, gateways and new nodes together; keeps them from delaying votes on a slow link.",
         { min: 65_536, max: 2 ** 40, fallback: 32 * 1024 * 1024 },
       ),
     },
@@ -252,12 +252,12 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
         "info",
       ),
       pretty: choice("Readable lines instead of JSON; auto: only on a terminal.", ["auto", "always", "never"], "auto"),
-      keepEntries: wholeNumber("Ledger entries that stay in the store; older ones go to archives. 0: all stay.", {
+      keepEntries: wholeNumber("Ledger entries to keep in the store; older ones go to archives. 0 keeps all.", {
         min: 0,
         max: 2 ** 40,
         fallback: 0,
       }),
-      archiveFolder: path("The folder for archives, best on another disk; without it, the data folder.", {
+      archiveFolder: path("The folder for archives, preferably on another disk; by default the data folder.", {
         sample: "/mnt/archives",
         isOptional: true,
       }),

@@ -51,7 +51,7 @@ export function readSettings<T>(
   const owner = ownerOf(root.value);
   const wanted = Object.keys(sections)[0] ?? "";
   if (owner !== undefined && owners.has(wanted) && owner !== wanted) {
-    const reason = `${sources.file}: this is the configuration of a ${owner}; give the one of a ${wanted}`;
+    const reason = `${sources.file}: this is the configuration of a ${owner}; give that of a ${wanted}`;
     return { ok: false, reason };
   }
   const reading: Reading = { sources, flaws: [], origins: new Map() };

@@ -26,9 +26,9 @@ const everyAddress: readonly string[] = ["0.0.0.0", "::"];
 function flawOfTarget(url: string): string | undefined {
   const parsed = parseAddress(url);
   if (!parsed.ok || parsed.address.scheme === "ipc") return undefined;
-  if (parsed.address.port === 0) return "nobody can dial port 0; write the port it listens on";
+  if (parsed.address.port === 0) return "cannot connect to port 0; write the port it listens on";
   const { host } = parsed.address;
-  return everyAddress.includes(host) ? `nobody can dial ${host}; write the address of that machine` : undefined;
+  return everyAddress.includes(host) ? `cannot connect to ${host}; write the address of that machine` : undefined;
 }
 
 /** Why a URL does not fit a file with or without `[tls]`; undefined if it does. */
@@ -55,7 +55,7 @@ export function contradictoryTargets(
       ["id", before.some((other) => other.id === id)],
       ["url", before.some((other) => other.url === url)],
     ] as const) {
-      if (taken) found.push({ section, item, key, reason: `must have another ${key} than the items before` });
+      if (taken) found.push({ section, item, key, reason: `must not repeat the ${key} of an earlier item` });
     }
   }
   return found;

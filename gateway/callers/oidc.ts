@@ -38,7 +38,7 @@ export function tokenVerifier(config: OidcConfig, warn: (text: string) => void):
       const { sub: subject, exp = 0, [scopeClaim]: claim } = (await jwtVerify(token, keyOf, options)).payload;
       // The tolerance is for tokens from a clock that runs ahead; it does not make any last longer.
       if (exp * 1000 <= Date.now()) return refuse("it has expired");
-      if (typeof subject !== "string" || subject === "") return refuse('its "sub" claim is no name');
+      if (typeof subject !== "string" || subject === "") return refuse('its "sub" claim is not a valid name');
       const listed: unknown[] = typeof claim === "string" ? claim.split(" ") : [claim].flat();
       return { subject, scopes: listed.filter((one) => typeof one === "string"), expiresMs: Math.ceil(exp * 1000) };
     } catch (error) {

@@ -512,5 +512,5 @@ function numberOf(value: Columns[string] | undefined): number {
 }
 
 function damaged(): Error {
-  return new Error("keys.sqlite is damaged: restore its backup, or remove it if no request is to be repeated");
+  return new Error("keys.sqlite is damaged: restore its backup, or remove it if no caller will repeat a request");
 }

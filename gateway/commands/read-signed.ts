@@ -62,6 +62,7 @@ export function readSigned(
     if (members.validators.has(node)) frames.set(node, frame);
   }
   const needed = faultyMax(members.validators.size) + 1;
-  if (frames.size < needed) return refuse(`greetings to ${needed} present validators are needed, better to all`);
+  if (frames.size < needed)
+    return refuse(`greetings to at least ${needed} current validators are needed, preferably to all`);
   return { ok: true, value: { ...command, greetings: frames } };
 }

@@ -16,7 +16,7 @@ export function MemberView({ api, address }: ViewProps): ComponentChild {
   const [, name] = address.path;
   if (name === undefined) return panel("Members", null, memberTable(members));
   const found = members.filter((one) => one.name === name || organisationOf(members, one.name) === name);
-  if (found.length === 0) return panel("Member", null, failure(`No present member is called ${JSON.stringify(name)}.`));
+  if (found.length === 0) return panel("Member", null, failure(`No current member is called ${JSON.stringify(name)}.`));
   return found.map((member) => h(OneMember, { api, member }));
 }
 

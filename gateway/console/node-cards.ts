@@ -118,7 +118,7 @@ function indexOf({ role, commitIndex, replayed }: NodeView): string {
 }
 
 function noteOf({ role, left, behind, uptimeMs, pid }: NodeView, hasScar: boolean): ComponentChild {
-  if (role === "down") return "ended, or out of reach";
+  if (role === "down") return "stopped or unreachable";
   if (role === "busy") return "slow to answer; older figures";
   if (role === "starting") return "reads its log";
   if (left !== undefined) return leftText(left);
@@ -130,7 +130,7 @@ function noteOf({ role, left, behind, uptimeMs, pid }: NodeView, hasScar: boolea
 function leftText({ index, ownHash, agreedHash, dump }: NonNullable<NodeView["left"]>): string {
   const hashes = ownHash === "" ? "" : `: ${ownHash.slice(0, 8)}, not ${agreedHash.slice(0, 8)}`;
   const kept = dump === "" ? "" : `, kept in ${dump}`;
-  return `another state at index ${count(index)}${hashes}${kept}. Next: juno rejoin`;
+  return `state diverged at index ${count(index)}${hashes}${kept}. Next: juno rejoin`;
 }
 
 function queuesText(queues: NodeView["queues"]): string {

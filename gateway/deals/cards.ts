@@ -88,7 +88,7 @@ export function flawOfCard(card: Card, configuration: Configuration): string | u
   const key = configuration.clients.find(({ id }) => id === card.client)?.publicKey;
   if (key === undefined) return `the cluster has no client ${card.client}`;
   if (!nobleEngine.verify(Buffer.from(card.signature, "hex"), signedBytesOf(card), key))
-    return `it is not signed by the present key of client ${card.client}`;
+    return `it is not signed by the current key of client ${card.client}`;
   return principalOfClient(configuration, card.client) === card.principal
     ? undefined
     : `its principal is not that of client ${card.client}`;

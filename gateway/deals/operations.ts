@@ -108,7 +108,7 @@ export async function eraseItem(host: Host, id: string, seal: string, waitMs: nu
   if (view !== undefined && seal !== id && !isHere())
     return flawOfStanding(host, id, view.value) ?? refusal("not-found", "the deal has no such document");
   if (seal === id && store.pending(id).some(({ key }) => key !== undefined))
-    return refusal("busy", "a step of this party is under way; erase the deal when that has its end");
+    return refusal("busy", "a step of this party is under way; erase the deal when that step has finished");
   eraseHere(host, { id, parties }, seal, false);
   if (!purge(store))
     return refusal("busy", "another program reads deals.sqlite, so the erased bytes are still in its files; ask again");

@@ -28,7 +28,7 @@ export async function askPartner<T extends Topic>(
   const cards = dialer.folder.partners().filter(({ card }) => card.principal === party);
   const [newest] = cards;
   if (newest === undefined)
-    return refusal("no-partner", "this gateway has no card of it; accept one with juno deal partner");
+    return refusal("no-partner", "this gateway has no card for it; accept one with juno deal partner");
   const body = encodeMessage(question);
   // While a party rotates its certificate, some partners know only the old one. Begin with the one that was used last.
   const last = dialer.lines.get(party)?.own;

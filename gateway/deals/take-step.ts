@@ -154,7 +154,7 @@ function partiesNamed({ folder, own }: Host, names: readonly string[]): Decided<
     if (found === undefined)
       return refusal(
         "malformed",
-        `with: ${JSON.stringify(name)} is no partner; accept its card with juno deal partner`,
+        `with: ${JSON.stringify(name)} is not a partner; accept its card with juno deal partner`,
       );
     parties.push(found.card.principal);
   }
@@ -169,8 +169,11 @@ async function keysOf({ folder, ledger }: Host, parties: readonly string[]): Pro
   if (lacking < 0) return { ok: true, value: keys.filter((key) => key !== undefined) };
   const name = cards[lacking]?.name;
   return name === undefined
-    ? refusal("refused", `this gateway has no card of the party ${parties[lacking]}; accept one with juno deal partner`)
-    : refusal("refused", `the client of ${name} is no member of the cluster any more`);
+    ? refusal(
+        "refused",
+        `this gateway has no card for the party ${parties[lacking]}; accept one with juno deal partner`,
+      )
+    : refusal("refused", `the client of ${name} is no longer a member of the cluster`);
 }
 
 function contentsOf(host: Host, asked: Asked): Decided<Pick<Request, "action" | "documents" | "limits">> {
@@ -190,7 +193,7 @@ function contractOf({ folder }: Host, name: string | undefined): Decided<Uint8Ar
   if (name === undefined) return { ok: true, value: new Uint8Array(0) };
   const [found, other] = folder.contracts().filter(({ path, hash }) => path === name || hash === name);
   if (found === undefined)
-    return refusal("refused", "this gateway does not allow that contract; juno deal allow does that");
+    return refusal("refused", "this gateway does not allow that contract; allow it with juno deal allow");
   if (other !== undefined)
     return refusal("malformed", "contract: several versions of it are allowed; give the hash of one");
   return { ok: true, value: encodeContract(found) };

@@ -67,8 +67,7 @@ type Parameter = readonly [name: string, text: string];
 
 /** The texts of the known parameters, with warnings about the others. */
 function sortParameters(given: readonly Parameter[], names: Names): Read<ReadonlyMap<string, string>> {
-  if (given.length > strayNamesMax)
-    return { ok: false, reason: `the address has more than ${strayNamesMax} parameters` };
+  if (given.length > strayNamesMax) return { ok: false, reason: `the URL has more than ${strayNamesMax} parameters` };
   const texts = new Map<string, string>();
   const warnings = new Set<string>();
   for (const [name, text] of given) {
@@ -145,9 +144,9 @@ function flawOfStructure(text: string): string | undefined {
     else if (letter === "," && ++items >= bodyItemsMax) return `the body has more than ${bodyItemsMax} items; split it`;
     else if (letter === "]" || letter === "}") members = outer.pop() ?? 0;
     else if ((letter === ":" || letter === "[" || letter === "{") && ++parts > bodyPartsMax)
-      return `the body has more than ${bodyPartsMax} objects, arrays and members; split it`;
+      return `the body has more than ${bodyPartsMax} objects, arrays and fields; split it`;
     else if (letter === ":" && ++members > objectMembersMax)
-      return `an object has more than ${objectMembersMax} members`;
+      return `an object has more than ${objectMembersMax} fields`;
     else if (letter === "[" || letter === "{") {
       if (outer.push(members) > bodyDepthMax) return `the JSON nests more than ${bodyDepthMax} deep`;
       members = 0;

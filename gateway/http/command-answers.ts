@@ -36,7 +36,7 @@ export const tooLong: Failure = notSent("too-large", `a command has at most ${pa
 
 export const noRoom: Failure = notSent(
   "full",
-  "the gateway has no room for more keys until older ones expire; raise keyBytesMax in [gateway], or free its disk",
+  "the gateway has no space for more idempotency keys until older ones expire; raise keyBytesMax in [gateway], or free its disk",
 );
 
 /** For a command that validators have: one of them may relay it later. */
@@ -55,7 +55,7 @@ export function detailOf({ code, detail, effect }: Failure): string {
   if (effect === "done")
     return `${detail}; the command of the earlier request is in the log, so do not send it as a new one`;
   if (effect === "never") return detail;
-  const advice = code === "gone" ? "look at the ledger before you send it as a new one" : "ask again with the same key";
+  const advice = code === "gone" ? "check the ledger before you send it as a new one" : "ask again with the same key";
   return `${detail}; the command may have taken effect, or still may: ${advice}`;
 }
 

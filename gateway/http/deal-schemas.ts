@@ -9,7 +9,7 @@ const warnings = z.array(z.string()).exactOptional();
 const contract = z.object({ path: z.string(), hash: z.string() });
 
 const party = z
-  .object({ name: z.string().nullable().describe("Null if this gateway has no card of it."), principal: z.string() })
+  .object({ name: z.string().nullable().describe("Null if this gateway has no card for it."), principal: z.string() })
   .meta({ id: "DealParty", description: "A party of a deal. Contracts know it by its principal." });
 
 export const dealCardSchema: z.ZodType<Api.DealCard> = z
@@ -17,7 +17,7 @@ export const dealCardSchema: z.ZodType<Api.DealCard> = z
     name: z.string().nullable(),
     principal: z.string(),
     partners: z.array(party),
-    contracts: z.array(contract).describe("Those that it allows."),
+    contracts: z.array(contract).describe("The contracts that it allows."),
     failure: z.string().exactOptional().describe("Why partners cannot reach it."),
   })
   .meta({ id: "DealCard", description: "The party that this gateway is." });
@@ -89,12 +89,12 @@ export const dealStepPageSchema: z.ZodType<Api.DealStepPage> = z
 export const dealChoiceSchema: z.ZodType<Api.DealChoice> = z
   .strictObject({
     step: z.int().min(0).exactOptional(),
-    seals: z.array(hashSchema).exactOptional().describe("Of the step's documents to show."),
+    seals: z.array(hashSchema).exactOptional().describe("The seals of the step's documents to show."),
     call: z.boolean().exactOptional().describe("Shows the step's call and outcome, or the contract of step 0."),
     all: z
       .boolean()
       .exactOptional()
-      .describe("In place of the others: shows the contract, and all calls and stored documents."),
+      .describe("Instead of the other fields: shows the contract, and all calls and stored documents."),
   })
   .meta({ id: "DealChoice", description: "The items that a disclosure shows." });
 
@@ -102,8 +102,8 @@ export const dealErasureSchema: z.ZodType<Api.DealErasure> = z
   .object({
     deal: z.string(),
     seal: z.string(),
-    declared: z.boolean().describe("The ledger has the declaration. Otherwise the gateway goes on trying."),
-    reason: z.string().exactOptional().describe("Why it does not have it yet."),
+    declared: z.boolean().describe("The ledger has the declaration. Otherwise the gateway keeps trying."),
+    reason: z.string().exactOptional().describe("Why the ledger does not have the declaration yet."),
   })
   .meta({ id: "DealErasure", description: "An item that this gateway has erased." });
 
@@ -114,8 +114,8 @@ export const dealRestorationSchema: z.ZodType<Api.DealRestoration> = z
         id: z.string(),
         state: z.enum(["open", "behind", "erased", "lost"]),
         steps: z.int(),
-        missingDocuments: z.int().describe("Those that no partner has sent."),
+        missingDocuments: z.int().describe("The documents that no partner has sent."),
       }),
     ),
   })
-  .meta({ id: "DealRestoration", description: "All deals of which the ledger lists this party." });
+  .meta({ id: "DealRestoration", description: "All deals in which the ledger lists this party." });

@@ -15,7 +15,10 @@ export function httpsExpiryOf({ cert, key }: Paths): Checked<number> {
   try {
     const chain = certificatesIn(readTextFile(cert));
     if (chain[0]?.checkPrivateKey(createPrivateKey(readTextFile(key))) !== true)
-      return { ok: false, reason: `[tls] cert: ${cert} is no certificate for the key in ${key}; replace one of them` };
+      return {
+        ok: false,
+        reason: `[tls] cert: ${cert} is not a certificate for the key in ${key}; replace one of them`,
+      };
     return { ok: true, value: Math.min(...chain.map(({ validToDate }) => validToDate.getTime())) };
   } catch (error) {
     return { ok: false, reason: `[tls]: cannot read ${cert} and ${key} as PEM: ${because(error)}` };

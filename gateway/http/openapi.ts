@@ -45,7 +45,7 @@ function openapi(others: ApiPart, own: ApiPart, version: string): object {
     type: "http",
     scheme: "bearer",
     description:
-      "Needed if the gateway has named callers, OIDC or a tokenFile. Each operation lists the scopes that admit to it.",
+      "Needed if the gateway has named callers, OIDC or a tokenFile. Each operation lists the scopes that allow it.",
   };
   return {
     openapi: "3.1.0",

@@ -23,7 +23,7 @@ export const base64: z.ZodString = z.string().meta({ contentEncoding: "base64" }
 
 export const jsonValueSchema: z.ZodType<JsonValue> = z.custom<JsonValue>().meta({
   id: "JsonValue",
-  description: "A value of Hopper: a string, a boolean, an array or an object. See docs/clients/values.md.",
+  description: "A Hopper value: a string, a boolean, an array or an object. See docs/clients/values.md.",
 });
 
 export const interfaceSchema: z.ZodType<ModuleInterface> = z.custom<ModuleInterface>(isTable).meta({
@@ -36,7 +36,7 @@ export const interfaceSchema: z.ZodType<ModuleInterface> = z.custom<ModuleInterf
 const expectation = z
   .strictObject({
     table: z.string().describe("Such as std/money.purse; without a path, a table of the called module."),
-    unit: z.unknown().exactOptional().describe("The first column of a key of two."),
+    unit: z.unknown().exactOptional().describe("The first column of a two-column key."),
     account: z.unknown(),
     least: z.union([z.string(), z.int()]),
   })
@@ -94,7 +94,7 @@ const withReceipt = {
   receipt: receipt
     .nullable()
     .exactOptional()
-    .describe("If it was asked for. With null, the answer stands all the same."),
+    .describe("Present if requested. If it is null, the answer is still valid."),
   noReceipt: z.string().exactOptional().describe("Why `receipt` is null."),
 };
 
@@ -189,7 +189,9 @@ export const entrySchema: z.ZodType<Api.Entry> = z
     time: z
       .string()
       .exactOptional()
-      .describe("It was committed no later, in RFC 3339. Absent for up to a second, and before rules 4."),
+      .describe(
+        "The entry was committed no later than this time, in RFC 3339. Absent for up to a second, and before rules 4.",
+      ),
     ok: z.boolean().exactOptional().describe("Absent with `repeat`."),
     text: z.string().exactOptional(),
     changes: z.array(change).exactOptional(),
@@ -198,9 +200,9 @@ export const entrySchema: z.ZodType<Api.Entry> = z
       .object({ module: z.string(), command: z.string(), args: jsonValueSchema })
       .exactOptional()
       .describe(
-        "With `typed`, like the members below. Arguments that do not fit the command are a list of their bytes.",
+        "With `typed`, like the fields below. Arguments that do not fit the command are a list of their bytes.",
       ),
-    published: z.string().exactOptional().describe("The path of which the entry has put a version into force."),
+    published: z.string().exactOptional().describe("The path of the module that this entry published or upgraded."),
     signers: z.array(z.string()).exactOptional().describe("The keys whose authority the command had."),
     ...typedOutcome,
   })
@@ -330,9 +332,9 @@ export const problemSchema: z.ZodType<Api.Problem> = z
     results: z
       .array(z.union([resultSchema, pendingSchema]))
       .exactOptional()
-      .describe("As far as a batch, or the earlier request with this key, has come."),
-    command: z.int().exactOptional().describe("The malformed command of a batch, from 0."),
-    position: z.int().exactOptional().describe("The mistake in a command's text, from 0."),
+      .describe("The progress so far of a batch, or of the earlier request with this key."),
+    command: z.int().exactOptional().describe("The position of the malformed command in a batch, counted from 0."),
+    position: z.int().exactOptional().describe("The position of the mistake in a command's text, counted from 0."),
     mayHaveTakenEffect: z.boolean().exactOptional().describe("With `gone` from /v1/signed."),
     answers: z.array(base64).exactOptional().describe("From /v1/signed: the refusals that validators signed."),
     configuration: z.int().exactOptional().describe("From /v1/signed: the index of the configuration in force."),

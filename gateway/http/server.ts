@@ -102,7 +102,7 @@ async function answerOf(
   visit.caller = caller;
   const seconds = caller.spend(1);
   if (seconds > 0)
-    return problem("too-fast", `${caller.name} is over its rate; wait ${seconds} s`, unread, {
+    return problem("too-fast", `${caller.name} has exceeded its rate limit; wait ${seconds} s`, unread, {
       "Retry-After": `${seconds}`,
     });
   if (matched.kind === "none") return problem("not-found", "no route has this path; /openapi.json lists all");

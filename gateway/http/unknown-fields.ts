@@ -84,7 +84,7 @@ function judge(
   const isNew = !earlier.has(name);
   const decide = earlier.get(name) ?? judgeOf(name, { ...advice, known: knownIn(schema) });
   judges.set(schema, earlier.set(name, decide));
-  if (earlier.size > strayNamesMax) return { path, flaw: `is one of more than ${strayNamesMax} unknown members` };
+  if (earlier.size > strayNamesMax) return { path, flaw: `is one of more than ${strayNamesMax} unknown fields` };
   const { isRefused, text: flaw } = decide(value[name], (other) => Object.hasOwn(value, other));
   if (isRefused) return { path, flaw };
   // The warning about an unknown object covers its members.

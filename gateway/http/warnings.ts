@@ -22,13 +22,13 @@ export function adviceOf(route: Described): Advice {
     ...(body === undefined ? [] : placesIn(body.schema).reverse()).map(
       ([name, path]) => [name, `write it in the body as ${path}`] as const,
     ),
-    ...Object.keys(query).map((name) => [name, `write it in the address, as ?${name}=`] as const),
+    ...Object.keys(query).map((name) => [name, `write it in the URL, as ?${name}=`] as const),
   ]);
   if (keyHeader in headers) places.set("key", `send the header ${keyHeader}`);
   const guarded: { -readonly [Wish in keyof NonNullable<Names["guarded"]>]: string } = {};
   const guard = (wish: keyof typeof guarded, otherwise?: string): void => {
     if (places.has(wish)) guarded[wish] = `is in the wrong place; ${places.get(wish)}`;
-    else if (otherwise !== undefined) guarded[wish] = `cannot be done here; ${otherwise}`;
+    else if (otherwise !== undefined) guarded[wish] = `is not supported here; ${otherwise}`;
   };
   if (sendsCommands(route)) {
     guard("key", `/v1/commands takes the header ${keyHeader}`);
@@ -49,7 +49,7 @@ export function checkHeaders(route: Described, given: IncomingHttpHeaders, body:
   const { method, headers = {} } = route;
   const warnings: string[] = [];
   if (method === "GET" && (Number(given["content-length"]) > 0 || given["transfer-encoding"] !== undefined))
-    warnings.push("the body was ignored; this route takes parameters in its address");
+    warnings.push("the body was ignored; this route takes parameters in its URL");
   if (given["last-event-id"] !== undefined && !("Last-Event-ID" in headers))
     warnings.push("the header Last-Event-ID was ignored");
   const hasKey = keyHeader in headers ? given["idempotency-key"] !== undefined : Object(body).key !== undefined;
@@ -59,7 +59,7 @@ export function checkHeaders(route: Described, given: IncomingHttpHeaders, body:
   // The SDK of version 0.2 sends the header with signed commands, whose bytes take effect once in any case.
   if (hasOwnKey)
     return { ok: true, value: undefined, warnings: [`the header ${stray} was ignored; write key in the body`] };
-  const advice = keyHeader in headers ? `is unknown; write ${keyHeader}` : "cannot be done here";
+  const advice = keyHeader in headers ? `is unknown; write ${keyHeader}` : "is not supported here";
   return { ok: false, reason: `the header ${stray} ${advice}` };
 }
 

@@ -251,7 +251,7 @@ function fail(own: Own, error: unknown): void {
   } else if (isDiskFailure(error)) {
     own.options.onNote("warn", `the ledger cannot be read here: ${own.failure}. The gateway waits for its disk`);
     void untilDiskWorks(own.options.folder, () => own.isClosed).then(
-      (works) => works && own.restart.resolve("a disk that takes writes again"),
+      (works) => works && own.restart.resolve("a disk that accepts writes again"),
     );
   } else own.options.onNote("warn", `the ledger cannot be read here: ${own.failure}. Start the gateway again`);
   ring(own);

@@ -114,7 +114,8 @@ export function clusterRoutes(parts: Parts, own: Own): readonly Route[] {
       summary: "Every node's status, the leader, and how many more nodes may crash",
       answers: {
         200: {
-          about: "`leader`, `term` and `commitIndex` are confirmed by more nodes than may lie; null without so many.",
+          about:
+            "`leader`, `term` and `commitIndex` are confirmed by more nodes than may lie; they are null if too few nodes confirm them.",
           schema: clusterSchema,
         },
       },

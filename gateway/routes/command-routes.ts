@@ -60,7 +60,7 @@ export function commandRoutes(parts: Parts): readonly Route[] {
       about: "The result is what f+1 validators agree on.",
       query: { wait: waitParameter(waitDefault), receipt: receiptParameter(), short: shortParameter() },
       body: {
-        about: "The command. One of the demo may also be sent as plain text.",
+        about: "The command. A demo command may also be sent as plain text.",
         schema: commandSchema,
         asJson: (text) => (text.trimStart().startsWith("{") ? text : JSON.stringify({ command: text.trim() })),
       },

@@ -75,7 +75,7 @@ function partyRoutes(link: DealsLink): readonly Route[] {
       scope: ["deal-write"],
       onlyReads: true,
       summary: "Fetches from partners all steps and documents that this gateway lacks",
-      about: "It goes on if the caller stops waiting, and a further request joins it.",
+      about: "It continues if the caller stops waiting, and a further request joins it.",
       query: { wait: waitParameter(waitDefault) },
       answers: {
         200: { about: "It has ended.", schema: schemas.dealRestorationSchema },
@@ -304,7 +304,7 @@ function itemRoutes(link: DealsLink): readonly Route[] {
       scope: ["deal-disclose"],
       onlyReads: true,
       isFile: true,
-      summary: "Proves to a stranger that all parties have signed some items",
+      summary: "Proves to a third party that all parties have signed some items",
       params,
       body: { about: "The items.", schema: schemas.dealChoiceSchema },
       answers: { 200: { about: "A file for `juno verify` and `checkDisclosure`.", schema: anyObject } },

@@ -27,7 +27,7 @@ export function floodRoutes({ client, refusal }: Parts): readonly Route[] {
       scope: ["demo"],
       summary: `Sends many commands, each ${floodCommand}, and reports the rate`,
       about:
-        "Both accounts must exist, and Acct1 must hold enough. The flood ends when the caller goes. For measurements and demonstrations only: it needs flood = true in [gateway].",
+        "Both accounts must exist, and Acct1 must hold enough. The flood ends when the caller disconnects. For measurements and demonstrations only: it needs flood = true in [gateway].",
       body: {
         about: "`batched` sends them in few messages, otherwise each has its own.",
         schema: z.object({ count: z.int().min(1).max(floodCountMax), batched: z.boolean().default(true) }),
@@ -35,7 +35,7 @@ export function floodRoutes({ client, refusal }: Parts): readonly Route[] {
       answers: {
         200: {
           about:
-            "Server-sent events: `progress` with `done` and `count`, some ten a second; in the end `report` with `count`, `seconds`, `p50Ms`, `p99Ms`, `failed` and `firstFailure`, or `failure` with `reason`.",
+            "Server-sent events: `progress` with `done` and `count`, about ten a second; finally `report` with `count`, `seconds`, `p50Ms`, `p99Ms`, `failed` and `firstFailure`, or `failure` with `reason`.",
           type: "text/event-stream",
         },
       },

@@ -8,7 +8,7 @@ const memberSchema = z.object({
   role: z.enum(memberRoles),
   id: z.int(),
   name: z.string(),
-  principal: z.string().describe('Its present key, as "key:HASH".'),
+  principal: z.string().describe('Its current key, as "key:HASH".'),
   former: z.array(z.string()).describe("Its keys that were replaced."),
 });
 

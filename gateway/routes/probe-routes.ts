@@ -17,7 +17,7 @@ export function probeRoutes({ checks, metrics }: Parts): readonly Route[] {
       method: "GET",
       path: "/livez",
       summary: "Whether the process works",
-      about: "Restart the gateway by this probe alone: /readyz also fails when the cluster is down.",
+      about: "Use only this probe to decide on a restart: /readyz also fails when the cluster is down.",
       scope: "open",
       answers: { 200: text("It does.") },
       handle: async () => plainText("alive\n"),

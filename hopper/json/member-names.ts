@@ -55,7 +55,7 @@ export function keysNamed(members: readonly NamedMember[], name: string): Encode
   if (members.length === 0) return { ok: false, reason: `the members are not known here; give the key of ${shown}` };
   const listed = members.slice(0, listedMax).map((one) => one.name);
   const more = members.length > listedMax ? ", …" : "";
-  return { ok: false, reason: `${shown} is no member; the members are ${listed.join(", ")}${more}` };
+  return { ok: false, reason: `${shown} is not a member; the members are ${listed.join(", ")}${more}` };
 }
 
 export function principalNamed(members: readonly NamedMember[], name: string): Encoded<JsonValue> {

@@ -155,7 +155,7 @@ function* auditDatabase(db: Database, file: string, options: AuditOptions): Step
       const { configuration, origin } = inForce;
       const proof = { kind: "commit", certificate } as const;
       const flaw = flawOfCertificate(configuration.validators, origin.hash, proof, verify);
-      if (flaw !== undefined) return `its commit certificate does not hold: ${flaw}`;
+      if (flaw !== undefined) return `its commit certificate is invalid: ${flaw}`;
       reportCommitted(index);
       return undefined;
     },
@@ -187,7 +187,7 @@ function* auditDatabase(db: Database, file: string, options: AuditOptions): Step
 }
 
 const otherHistory =
-  "it is another entry than in the file before: one of the two is not of this cluster, or validators lied";
+  "it differs from the entry in the previous file: one of the two is from another cluster, or validators lied";
 
 /** Keys by client id, computed once for each configuration. */
 const keysOf = new WeakMap<Configuration, ReadonlyMap<ClientId, Uint8Array>>();

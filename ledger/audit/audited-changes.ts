@@ -64,7 +64,7 @@ export function differentChange(
     if (hash === other.hash) continue;
     const reason =
       `validators signed two different changes of one configuration: entry ${origin.index} with hash ${hash} here, and entry ` +
-      `${other.index} with hash ${other.hash} in the file before. More than f of them lied, or their old keys were stolen`;
+      `${other.index} with hash ${other.hash} in the previous file. More than f of them lied, or their old keys were stolen`;
     return { index: origin.index, reason };
   }
   return undefined;

@@ -42,7 +42,7 @@ export function archiveLog(
   const end = endOfPiece(db, { base, upTo }, { bytesMax, roomBytes: roomForArchives(folder, store) });
   if (end === "no room")
     throw new Error(
-      `${folder} has no room for another archive; move archives away, or set [log] archiveFolder to another disk`,
+      `${folder} has no space for another archive; move archives away, or set [log] archiveFolder to another disk`,
     );
   const targetOf = (range: Range): string => join(folder, nameOf(store, range));
   return end === undefined ? undefined : copyLog({ source: store, cluster, kind: "archive", upTo: end, targetOf });

@@ -172,5 +172,5 @@ function flawOfProof(
   const flaw = flawOfCertificate(configuration.validators, origin.hash, { kind, certificate }, verify);
   return flaw === undefined
     ? undefined
-    : { index: certificate.index, reason: `its ${kind} certificate does not hold: ${flaw}` };
+    : { index: certificate.index, reason: `its ${kind} certificate is invalid: ${flaw}` };
 }

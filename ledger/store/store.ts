@@ -112,7 +112,7 @@ export function openStore(options: StoreOptions): Checked<Store> {
   const refuse = (reason: string): Checked<never> => ({ ok: false, reason });
   const missing =
     `${file}: this node's store is missing; restore it from a copy of its latest state or replace this validator ` +
-    "(only a key that never signed may start with an empty store: a file beside it, its name with .unused, says so)";
+    "(only a key that never signed may start with an empty store: such a key has a first-start marker next to it, named like the key file plus .unused)";
   let lock: Lock | undefined;
   let db: Database | undefined;
   let opened = false;

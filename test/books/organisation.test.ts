@@ -89,7 +89,7 @@ test.serial("every way to ask accepts names, refuses unknown ones, and warns of 
   for (const one of [client, ledger]) {
     t.like(await one.query("std/books", asked("@north")), { value: "USD" });
     t.regex((await one.query("std/books", asked('key("north")'))).warnings?.join() ?? "", /write @north$/);
-    await t.throwsAsync(one.query("std/books", asked("@south")), { message: /"south" is no member/ });
+    await t.throwsAsync(one.query("std/books", asked("@south")), { message: /"south" is not a member/ });
   }
   t.regex((await juno("contract", "query", "std/books", asked("@north"))).stdout, /^"USD"/);
   t.regex((await juno("contract", "query", "std/books", asked('key("north")'))).stderr, /^warning: .*write @north/);
@@ -98,7 +98,7 @@ test.serial("every way to ask accepts names, refuses unknown ones, and warns of 
   t.regex((await juno("contract", "policy", 'role(@north, "teller")', "@north-admin")).stdout, /^Policy set/);
   const stranger = { book: { ...book, keeper: "@south" }, day: "2016-05-31" };
   await t.throwsAsync(ledger.send({ module: "std/books", command: "close", args: stranger }), {
-    message: /args.book.keeper: "south" is no member/,
+    message: /args.book.keeper: "south" is not a member/,
   });
 });
 

@@ -120,7 +120,7 @@ test.serial("refused postings go to a file, which is imported after its correcti
   t.is(JSON.parse(await must("statement", "trade", "Cash", "-o", "json")).lines[0].memo, memo);
   t.true((await must("statement", "trade", "Cash")).includes("=1+1\\u{1b}[2J"));
   t.regex(await must("import", "trade", example), /0 new, 7 already in the book/, "also in a closed period");
-  t.regex((await books("close", "trade", "2199-01-01")).stderr, /has not begun/);
+  t.regex((await books("close", "trade", "2199-01-01")).stderr, /is in the future/);
 });
 
 test.serial("a posting is entered and reversed once", async (t) => {

@@ -105,7 +105,7 @@ test("flags of a cluster that is there: what is so anyway is fine, anything else
   t.is(flaw({ basePort: 0, engine: "noble", threads: 1 }), undefined);
   t.regex(flaw({ clients: 2 }) ?? "", /has 0 clients; leave --clients out/);
   t.regex(flaw({ nodes: 3 }) ?? "", /has 2 nodes; leave --nodes out, or choose another --dir$/);
-  t.regex(flaw({ basePort: 13_000 }) ?? "", /has ports from 12000 on; leave --base-port out/);
+  t.regex(flaw({ basePort: 13_000 }) ?? "", /has ports starting at 12000; leave --base-port out/);
   t.regex(flaw({ host: "10.0.0.1" }) ?? "", /listens on 127\.0\.0\.1; leave --host out/);
   t.regex(flaw({ transport: "ipc" }) ?? "", /connects by tcp; leave --transport out/);
   t.regex(flaw({ name: "others" }) ?? "", /is called "books"; leave --name out/);

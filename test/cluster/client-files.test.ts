@@ -46,26 +46,26 @@ test("paths are of the file's folder, and variables of a node do not matter to a
 });
 
 const flaws: readonly (readonly [string, string, string])[] = [
-  ["no nodes", head, "[node] url: must be there at least once; write [[node]] with id and url"],
+  ["no nodes", head, "[node] url: must appear at least once; write [[node]] with id and url"],
   [
     "two nodes with one id",
     head + node(0, "tcp://h:1") + node(0, "tcp://h:2"),
-    "[[node]] number 2: id: must have another id than the items before; is 0",
+    "[[node]] number 2: id: must have an id that no earlier item has; is 0",
   ],
   [
     "two nodes with one address",
     head + node(0, "tcp://h:1") + node(1, "tcp://h:1"),
-    "[[node]] number 2: url: must have another url than the items before; is",
+    "[[node]] number 2: url: must not repeat the url of an earlier item; is",
   ],
   [
     "an address nobody can dial",
     head + node(0, "tcp://0.0.0.0:1"),
-    "[[node]] number 1: url: nobody can dial 0.0.0.0; write the address of that machine; is",
+    "[[node]] number 1: url: cannot connect to 0.0.0.0; write the address of that machine; is",
   ],
   [
     "a port nobody can dial",
     head + node(0, "tcp://h:0"),
-    "[[node]] number 1: url: nobody can dial port 0; write the port it listens on; is",
+    "[[node]] number 1: url: cannot connect to port 0; write the port it listens on; is",
   ],
   [
     "encrypted links without [tls]",
@@ -77,8 +77,8 @@ const flaws: readonly (readonly [string, string, string])[] = [
     head.replace("id = 0", "id = 4294967296") + node(0, "tcp://h:1"),
     "[client] id: must be a whole number from 0 to 4294967295; is 4294967296",
   ],
-  ["a node's file", "[node]\nid = 0\n", "this is the configuration of a node; give the one of a client"],
-  ["a section of a node", `${head}[consensus]\n`, "[consensus]: unknown section; known are client, node, tls"],
+  ["a node's file", "[node]\nid = 0\n", "this is the configuration of a node; give that of a client"],
+  ["a section of a node", `${head}[consensus]\n`, "[consensus]: unknown section; the choices are client, node, tls"],
 ];
 
 for (const [what, text, expected] of flaws) {

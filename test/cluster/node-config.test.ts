@@ -99,8 +99,11 @@ const contradictions: readonly (readonly [string, string])[] = [
     "[consensus] fairnessTimeoutMs: must be more than electionTimeoutMs[1], 2000; is 2000",
   ],
   ["limits.commandsWaitingMax=1", "[limits] commandsWaitingMax: must be at least [consensus] batchCommandsMax, "],
-  ["listen.clients=tcp://127.0.0.1:10000", "[listen] clients: must be another address than that for peers; is"],
-  ["listen.peers=tcp://127.0.0.1:10001", "[[peer]] number 1: url: must be another address than our own for peers; is"],
+  ["listen.clients=tcp://127.0.0.1:10000", "[listen] clients: must differ from the address for peers; is"],
+  [
+    "listen.peers=tcp://127.0.0.1:10001",
+    "[[peer]] number 1: url: must differ from this node's own address for peers; is",
+  ],
   [
     "listen.peers=tls+tcp://127.0.0.1:1",
     "[listen] peers: needs a certificate; add the section [tls] with cert, key and ca",

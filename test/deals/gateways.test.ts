@@ -105,7 +105,7 @@ test.serial("running gateways become partners, and refuse a card that is not its
   await east.must("contract", "publish", "std/money", "std/deal");
   const card = JSON.parse(readFileSync(west.cardFile, "utf8"));
   const forged = inRoot("forged.partner", JSON.stringify({ ...card, principal: principalOf(north) }));
-  t.regex((await east.juno("deal", "partner", forged)).stderr, /not signed by the present key/);
+  t.regex((await east.juno("deal", "partner", forged)).stderr, /not signed by the current key/);
   t.regex((await east.juno("deal", "partner", east.cardFile)).stderr, /own card/);
   await north.must("deal", "partner", east.cardFile, west.cardFile);
   t.regex(

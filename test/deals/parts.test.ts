@@ -122,7 +122,7 @@ test("a tried call leaves the state as it was, and then has the same outcome whe
   const property = fc.property(calls, fc.boolean(), (payload, isKept) => {
     const call = { payload, by: ann, time: 1 };
     const tried = tryCall(machine, call);
-    t.false(applyCall(machine, call, bytes("another outcome")));
+    t.false(applyCall(machine, call, bytes("a different outcome")));
     if (tried.ok && isKept) for (const one of [machine, untried]) t.true(applyCall(one, call, tried.value.outcome));
     t.deepEqual(exportContracts(machine.contracts), exportContracts(untried.contracts));
   });

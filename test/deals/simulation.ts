@@ -322,7 +322,7 @@ function propose(world: World, from: Member, { to: id, head, proposal }: Extract
     const view = viewOf(world, to, "deal" in proposal.target ? proposal.target.deal : undefined);
     let hasReplied = false;
     handle(world, to, { kind: "proposal", from: from.id, proposal, view }, ({ answer }) => {
-      if (!answer.ok && answer.reason.includes("another outcome")) world.seen.add("a false outcome is refused");
+      if (!answer.ok && answer.reason.includes("a different outcome")) world.seen.add("a false outcome is refused");
       const isForged = to.manner === "liar" && world.random.chance(0.15);
       send(world, () => answerWith(isForged ? { ok: true, value: new Uint8Array(64) } : answer), timeOut);
       hasReplied = true;

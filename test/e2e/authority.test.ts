@@ -151,7 +151,7 @@ test.serial("admins set a quota, and the verb and the status show its use", asyn
   const me = await who(t, 1);
   const grow = (code: number, name: string) =>
     juno(t, code, "contract", "policy", "--client", "1", `role(${me}, "${name.repeat(60_000)}")`, me);
-  t.regex(await juno(t, 2, "quota", "client1"), /is no size/);
+  t.regex(await juno(t, 2, "quota", "client1"), /is not a size/);
   await juno(t, 0, "quota", "70kB", "client1");
   await grow(0, "a");
   t.regex(await grow(1, "b"), /^Fault QuotaExceeded.*\nNothing has changed/);

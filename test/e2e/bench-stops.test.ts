@@ -54,7 +54,7 @@ onLinux("Ctrl-C keeps what was measured, and prints it first (needs Linux)", asy
     text.includes("run 1 of"),
   );
   t.is(code, 1);
-  t.regex(stdout, /^ +median +min +max\n.*p50.* ms\n[\s\S]*ERROR: stopped before its end/);
+  t.regex(stdout, /^ +median +min +max\n.*p50.* ms\n[\s\S]*ERROR: interrupted/);
   const { rows, errors } = JSON.parse(readFileSync(join(folders.out, "latency.json"), "utf8"));
   t.true(rows.length > 0 && errors.length === 1);
   t.deepEqual([processesOf(folders), readdirSync(folders.temporary)], [[], []]);
@@ -70,14 +70,14 @@ const wrong: readonly (readonly [args: readonly string[], code: number, advice: 
   [["first", "--nodes", "33"], 2, /nodes: must be a whole number from 1 to 32/],
   [["first", "--engine", "fast"], 2, /one of \(simd\|sodium\|openssl\|noble\)/],
   [["throughput", "--nodes", "4,4"], 2, /must name each value once/],
-  [["cores", "--cores", "1024"], 1, /--cores 1024: only \d+ may be used here; take that many at most/],
+  [["cores", "--cores", "1024"], 1, /--cores 1024: only \d+ may be used here; ask for that many at most/],
   [["flood", "--keys", "9", "--accounts", "8"], 1, /take --accounts 9 or more/],
   [["flood", "--workload", "demo", "--accounts", "8"], 1, /leave out --accounts/],
   [["check", "--only", "keys,kees"], 2, /must name some of engines, keys, /],
   [["cluster", "/nowhere/config.toml"], 2, /\/nowhere\/config\.toml/],
   [["flood", "--every", "1"], 2, /every: must be a whole number from 10 /],
   [["latency", "--rates", "0"], 2, /rates: must be a whole number from 1 /],
-  [["recovery", "--nodes", "3"], 1, /take --nodes 4 or more/],
+  [["recovery", "--nodes", "3"], 1, /use --nodes 4 or more/],
   [["micro", "--sizes", "9000"], 2, /8192/],
   [["scaling", "--cheque"], 2, /did you mean --check/],
   [["hopper", "--accounts", "1"], 2, /accounts: must be a whole number from 2 /],

@@ -119,7 +119,7 @@ test.serial("against another checkout, here the same one", async (t) => {
   }
   const none = await runBenchHere(folders, ["against", folders.out, "--quick"]);
   t.is(none.code, 1);
-  t.regex(none.stderr, /is no checkout of Juno to compare with: it has no client\/client\.ts/);
+  t.regex(none.stderr, /is not a checkout of Juno to compare with: it has no client\/client\.ts/);
 });
 
 const inEtcd = findEtcd().ok ? test.serial : test.serial.skip;

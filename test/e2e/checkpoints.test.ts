@@ -123,7 +123,7 @@ test("a node starts from the last checkpoint; a node with a different state stop
     t.regex(`${left?.ownHash} ${left?.agreedHash}`, /^([0-9a-f]{64}) (?!\1)[0-9a-f]{64}$/);
     t.true(existsSync(left?.dump ?? ""));
     t.false(peers.some(({ connected }) => connected));
-    t.regex(away.output, /this node has left the others.*juno rejoin --config/);
+    t.regex(away.output, /this node has left the cluster.*juno rejoin --config/);
     const metrics = await fetch(`${settings.ok && settings.value.listen.http}/metrics`);
     t.regex(await metrics.text(), /^juno_left\{index="200",own_hash="[^"]+",agreed_hash="[^"]+",dump="[^"]+"\} 1$/m);
     if (signal !== undefined) t.is(await cluster.end(3, signal), 0);

@@ -19,7 +19,7 @@ test.serial("a query is answered by f+1 validators, and wrong ones are refused w
   issuedAt = index;
   const asked = await query("std/coin", balance, "--at-least", String(index));
   t.is(asked.code, 0, asked.stderr);
-  t.regex(asked.stdout, /^100 for \d+ gas\n {2}at index \d+, say validators \d and \d/);
+  t.regex(asked.stdout, /^100 for \d+ gas\n {2}at index \d+, according to validators \d and \d/);
   const [answer] = JSON.parse((await query("std/coin", balance, "-o", "json", "--client", "1")).stdout);
   t.true(answer.ok && answer.index >= index && answer.validators.length >= 2);
   t.regex(answer.text, /^100 for \d+ gas$/);

@@ -107,7 +107,7 @@ async function comesBack(t: ExecutionContext, node: number, more = {}): Promise<
 }
 
 const remedyOfDisk =
-  "could not be read or written by the disk; check the disk and the system's log before the next start";
+  "could not be read or written because of a disk error; check the disk and the system's log before the next start";
 
 for (const [row, call, pick] of [
   ["D05 a follower's sync fails once and then works", "sync", async () => ((await cluster.leader()) + 1) % 4],
@@ -266,15 +266,15 @@ onSmallDisk(
     t.is(await end, 1, small.output);
     t.deepEqual(wordsOf(small).length, 1);
     const [said = ""] = wordsOf(small);
-    t.true(stoppedBy(said).startsWith(`${storeOf(node)} has no room to grow; make room on the disk`), said);
+    t.true(stoppedBy(said).startsWith(`${storeOf(node)} has no space to grow; free some disk space`), said);
     const stillFull = await refuses(t, node, 1);
-    t.true(stoppedBy(stillFull).startsWith(`${storeOf(node)} has no room to grow; make room on the disk`), stillFull);
+    t.true(stoppedBy(stillFull).startsWith(`${storeOf(node)} has no space to grow; free some disk space`), stillFull);
     t.true(mount(data, "remount,size=64m"));
     await comesBack(t, node, oneThread);
     t.is(await cluster.end(node, "SIGTERM"), 0);
     t.true(mount(data, "remount,ro"));
     const readOnly = await refuses(t, node, 1);
-    t.true(readOnly.startsWith(`${data} cannot be written; give this user the right to write it`), readOnly);
+    t.true(readOnly.startsWith(`${data} cannot be written; give this user permission to write it`), readOnly);
     t.true(mount(data, "remount,rw"));
     await comesBack(t, node, oneThread);
   },

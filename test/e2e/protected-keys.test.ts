@@ -106,7 +106,7 @@ test.serial("the authority is renewed, and then replaced, while the node runs", 
   await connects();
   t.regex(await inCluster(t, 1, "keys", "renew-authority", "--drop-old"), /--new-key first/);
   await inCluster(t, 0, "keys", "renew-authority", "--new-key");
-  t.regex(await inCluster(t, 1, "keys", "renew-authority", "--drop-old"), /would be shut out/);
+  t.regex(await inCluster(t, 1, "keys", "renew-authority", "--drop-old"), /would be locked out/);
   await inCluster(t, 0, "keys", "certify", at("admin0/tls/cert.pem"));
   await connects();
   await inCluster(t, 0, "keys", "certify", ...globSync(at("*/tls/cert.pem")));
@@ -132,7 +132,7 @@ withModule("an admin and an end user sign in SoftHSM, by the program of the page
   chmodSync(at("hsm"), 0o700);
   const signer = ["--signer", `${variables} ${at("hsm")} 2>/dev/null`];
 
-  t.regex(await inCluster(t, 1, "readonly", "on", "why", ...signer), /its key is no admin's/);
+  t.regex(await inCluster(t, 1, "readonly", "on", "why", ...signer), /its key does not belong to an admin/);
   await inCluster(t, 0, "admin", "card", "--name", "ann", ...signer);
   t.false(existsSync(at("ann/key.pem")));
   await inCluster(t, 0, "admin", "add", at("ann.card"));

@@ -137,6 +137,6 @@ test.serial(
     await juno(t, 0, "verify", at("early.json"));
     await juno(t, 0, "verify", at("late.json"));
     writeFileSync(join(stranger, "configuration.json"), "{}");
-    t.regex(await verify(2), /configuration.json is missing, damaged or of another cluster/);
+    t.regex(await verify(2), /configuration.json is missing, damaged or from another cluster/);
   },
 );

@@ -115,7 +115,7 @@ test.serial("end users' calls are relayed, and refusals and concurrent commands 
   const signed = await addSignature(genesis, half, bob);
   const { result } = await t.throwsAsync(ledger.send({ signed }, { receipt: true }), { instanceOf: Refused });
   t.like(accepted(check(result.receipt)), { ok: false, fault: { name: "NotSigned" }, signedBy: users });
-  t.regex(reasonOf(check({ ...readJson("first-call.json"), proof: result.receipt?.proof })), /of another command/);
+  t.regex(reasonOf(check({ ...readJson("first-call.json"), proof: result.receipt?.proof })), /for another command/);
 
   const proven = ["A", "B", "C"].map((name) => ledger.send(`CreateAccount ${name}`, { receipt: true }));
   for (let i = 0; i < 10; i++) await ledger.send("ObserveAccounts");

@@ -33,7 +33,7 @@ test("a certificate that expires soon or does not fit is reported, and --ca trus
     "https",
   );
   certify(generateTlsKey(), 10);
-  await t.throwsAsync(startConfigured(file), { message: /is no certificate for the key/ });
+  await t.throwsAsync(startConfigured(file), { message: /is not a certificate for the key/ });
   certify(key, 10);
   const { url, stop, notes } = await startConfigured(file);
   t.teardown(stop);
@@ -41,7 +41,7 @@ test("a certificate that expires soon or does not fit is reported, and --ca trus
 
   const mirror = (...flags: string[]) =>
     runJunoHere(["mirror", at("mirror.sqlite"), "--once", "--gateway", url, ...flags]);
-  t.regex((await mirror()).stderr, /by --ca$/m);
+  t.regex((await mirror()).stderr, /with --ca$/m);
   t.regex((await mirror("--ca", at("key.pem"))).stderr, /has no certificate/);
   await eventually("the mirror", async () => (await mirror("--ca", at("ca.pem"))).code === 0 || undefined);
   tls.setDefaultCACertificates(tls.rootCertificates);
@@ -60,7 +60,7 @@ test("a certificate that expires soon or does not fit is reported, and --ca trus
   certify(generateKeyPairSync("ed25519").privateKey, 90);
   await eventually(
     "the warning",
-    async () => said(/keeps its old certificate.*no certificate for the key/) || undefined,
+    async () => said(/keeps its old certificate.*not a certificate for the key/) || undefined,
   );
   t.is(await servedDays(), 10);
   certify(key, 90);

@@ -207,7 +207,7 @@ test.serial(
   async (t) => {
     const rounded = JSON.stringify({ call }).replace('"n":1', '"n":4503599627370497.5');
     t.regex((await ask("POST", "/v1/commands", rounded)).json.detail, /^call\.args\.n would be rounded/);
-    t.regex((await ask("POST", "/v1/query", { ...bodies.query, at: 3 })).json.detail, /^at cannot be done/);
+    t.regex((await ask("POST", "/v1/query", { ...bodies.query, at: 3 })).json.detail, /^at is not supported/);
     for (const path of [
       '/v1/tables/std/money.purse?where={"amount":1,"amount":2}',
       '/v1/tables/std/money.purse?where={"amount":1.00000000000000001}',

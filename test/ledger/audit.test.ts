@@ -227,16 +227,16 @@ test("a missing or forged certificate is found", (t) => {
   bad(4, /certificate is missing/)(t, auditOf(file));
 
   const short = storeWith(t, [a], certificate("commit", 1, 4, headOf(a), [0, 1]));
-  bad(4, /does not hold: 2 of 3 signatures/)(t, auditOf(short));
+  bad(4, /is invalid: 2 of 3 signatures/)(t, auditOf(short));
   const replication = storeWith(t, [a], certificate("replication", 1, 4, headOf(a)));
-  bad(4, /does not hold: validator 0's signature is not valid/)(t, auditOf(replication));
+  bad(4, /is invalid: validator 0's signature is not valid/)(t, auditOf(replication));
   const genuine = certificate("commit", 1, 4, headOf(a));
   const [first, second] = genuine.endorsements;
   if (first === undefined || second === undefined) return t.fail("no endorsements");
   const twice = storeWith(t, [a], { ...genuine, endorsements: [first, second, second] });
-  bad(4, /does not hold: signatures not by ascending node/)(t, auditOf(twice));
+  bad(4, /is invalid: signatures not by ascending node/)(t, auditOf(twice));
   const stranger = storeWith(t, [a], { ...genuine, endorsements: [first, second, { ...second, node: 7 as NodeId }] });
-  bad(4, /does not hold: a signature by 7, which is no validator/)(t, auditOf(stranger));
+  bad(4, /is invalid: a signature by 7, which is no validator/)(t, auditOf(stranger));
   const refused = openStore(optionsFor(stranger));
   if (!refused.ok) return t.fail(refused.reason);
   t.false(refused.value.load().ok);

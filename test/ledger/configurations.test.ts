@@ -156,7 +156,7 @@ const damages: readonly [what: string, more: (store: Store) => void, sql: string
       store.write([{ append, commit: certificate("commit", 4, 13, headOf(append)) }]);
     },
     undefined,
-    /commit certificate does not hold: validator 0's signature is not valid/,
+    /commit certificate is invalid: validator 0's signature is not valid/,
   ],
   ["a missing proof", () => undefined, "DELETE FROM configuration", /its proof is missing$/],
   [

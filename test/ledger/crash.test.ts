@@ -40,7 +40,7 @@ limited(
     t.is(child.status, 1);
     t.regex(
       child.stderr,
-      /Error: .*store (could not be read or written by the disk; check|has no room to grow; make room)/,
+      /Error: .*store (could not be read or written because of a disk error; check|has no space to grow; free some)/,
     );
     const reported = Number(child.stdout.trim().split("\n").at(-1));
     t.true(reported > 37);

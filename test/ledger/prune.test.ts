@@ -99,7 +99,7 @@ test("files of different histories are not mixed", (t) => {
   other.close();
   const report = auditOf(join(folder, "other"), archive?.file ?? "");
   t.like(report, { ok: false, index: Number(archive?.last), file: join(folder, "other") });
-  t.regex(auditText(report), /it is another entry than in the file before/);
+  t.regex(auditText(report), /it differs from the entry in the previous file/);
 });
 
 test("an archive is audited like a store, but no node starts from it", (t) => {

@@ -302,7 +302,7 @@ test("a store without room reports it and keeps its data", (t) => {
     }
   });
   t.true(written >= 500);
-  t.regex(error.message, /store has no room to grow; make room on the disk.*start again, nothing is lost \(.*full\)/);
+  t.regex(error.message, /store has no space to grow; free some disk space.*start again; nothing is lost \(.*full\)/);
   t.is(store.lastIndex, at(written));
   store.close();
   const again = opened(file);

@@ -99,7 +99,7 @@ test.serial("cards from two machines fit together, and a node that no validator 
   t.regex(await list(), /node1 waits: too few validators have reached it at tls/);
 
   const plain = ["member", "update", name, "--clients", readSetting(machines, name, "clients").replace("tls+", "")];
-  t.regex((await juno(dirOf(machines, "admin0"), plain, 2)).stderr, /cannot be dialed, since this cluster uses TLS/);
+  t.regex((await juno(dirOf(machines, "admin0"), plain, 2)).stderr, /cannot be reached, since this cluster uses TLS/);
   await at("admin0", ...plain, "--force");
   const warned = once(process, "warning");
   await at("admin0", "send", "ObserveAccount a");
@@ -163,7 +163,7 @@ test.serial("a successor from an old backup keeps settings, revocations and idem
   const [old, dir] = [gather(machines, ["node0", "client0", gatewayClient, "gateway"]), newFolder(machines)];
   rmSync(join(old, "admin0/key.pem"));
   const recover = ["recover", backup, "--genesis", join(old, "genesis.json"), "-n", "1", "--base-port", "0"];
-  t.regex((await juno(dir, recover, 1)).stderr, /only an admin's key can keep it so/);
+  t.regex((await juno(dir, recover, 1)).stderr, /keeping it read-only needs an admin's key/);
   t.regex((await juno(dir, [...recover, "--without", "shp"], 1)).stderr, /no client or admin is called "shp"/);
   const { stdout, stderr } = await juno(dir, [...recover, "--admins", "1", "--without", "shop"]);
   t.deepEqual(stdout.match(/(?<=[0-9a-f]{64} {2}).*/g), ["admin admin1", "client client1", "client till"]);

@@ -56,10 +56,10 @@ test("a changed proof says what is wrong", (t) => {
     [{ prevHash: hex(cluster) }, /do not lead to the certificate/],
     [{ terms: [1, 1, 2] }, /do not lead to the certificate/],
     [{ index: 1 }, /do not reach the certificate/],
-    [signed([first, second]), /2 validators signed, and 3 must/],
-    [signed([first, second, second]), /2 validators signed, and 3 must/],
+    [signed([first, second]), /2 validators signed, but 3 are needed/],
+    [signed([first, second, second]), /2 validators signed, but 3 are needed/],
     [signed([first, second, { ...third, signature: first.signature }]), /signature of node 3 is wrong/],
-    [signed([first, second, { ...third, node: 9 }]), /node 9 is no validator/],
+    [signed([first, second, { ...third, node: 9 }]), /node 9 is not a validator/],
   ];
   for (const [change, reason] of changes) {
     const checked = checkProof(file, { ...proof, ...change });

@@ -42,7 +42,7 @@ export async function checkFile(
   } catch (error) {
     if (resultCodeOf(error) !== undefined)
       throw new Stop(
-        `a temporary file cannot be written (${because(error)}); set TMPDIR to a folder with room`,
+        `a temporary file cannot be written (${because(error)}); set TMPDIR to a folder with free space`,
         exitCodes.failed,
       );
     if (!(error instanceof Unreadable)) throw error;

@@ -101,7 +101,10 @@ export function columnsOf(cells: readonly string[], line: number, choice: Column
     return { line, column: candidates[other ?? "amount"][0], text };
   }
   if (isNumbered && !shape.includes("from"))
-    return { line, text: "--number-rows needs a row for each payment; rows of legs need references that group them" };
+    return {
+      line,
+      text: "--number-rows needs a row for each payment; a file with a row for each leg needs references to group the rows",
+    };
   if (has("side") && (shape.includes("from") || shape.includes("debit")))
     return {
       line,

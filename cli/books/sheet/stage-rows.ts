@@ -55,7 +55,7 @@ export async function stageRows(sheet: Sheet, text: Text, options: RowOptions): 
     staging.addRow({ line, ref: above, isContinued, stretch, cells });
   });
   if (count === 0)
-    addMistake(mistakes, { line: titles.line, text: "no row follows the titles; export the table again" });
+    addMistake(mistakes, { line: titles.line, text: "the file has column titles but no rows; export the table again" });
   const [order, mark] = [chooseNotation(orders), chooseNotation(marks)];
   for (const one of [order, mark]) if (typeof one !== "string") addMistake(mistakes, one);
   return typeof order === "string" && typeof mark === "string" ? { order, mark } : undefined;

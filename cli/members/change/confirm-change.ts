@@ -39,7 +39,7 @@ export async function confirmChange(
   while (!found.ok && !signal.aborted && performance.now() < end) found = await pause(retryMs).then(ask);
   if (!found.ok) throw new Error(found.reason);
   if (!isDeepStrictEqual(keysOf(found.value.configuration), keys))
-    throw new Error("other keys are in force than expected");
+    throw new Error("the keys in force are not the expected ones");
   return found.value;
 }
 

@@ -29,7 +29,7 @@ function describeStep(current: Configuration, nodes: ReadonlyMap<number, string>
     case "remove": {
       const { role, id } = step.value;
       const name = membersOf(current, kindOf(role)).find(({ member }) => member.id === id)?.member.name;
-      return `removes ${role} ${name ?? id}: its key signs nothing any more`;
+      return `removes ${role} ${name ?? id}: its key is no longer accepted`;
     }
     case "join": {
       const { join, leave } = step.value;
@@ -40,7 +40,9 @@ function describeStep(current: Configuration, nodes: ReadonlyMap<number, string>
     case "threshold":
       return `${step.value} admins must approve each change; now it is ${thresholdOf(current)} of ${approversOf(current).length}`;
     case "readOnly":
-      return step.value === "" ? "ends read-only mode" : `refuses all commands but changes: ${step.value}`;
+      return step.value === ""
+        ? "ends read-only mode"
+        : `refuses all commands except configuration changes: ${step.value}`;
     case "rules":
       return `rules ${step.value} decide the outcome of commands; now it is ${current.rules}`;
   }

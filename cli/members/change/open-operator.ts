@@ -130,7 +130,9 @@ function checkApprovers(context: Context, current: Configuration, folders: Keyri
   }
   const { outside } = folders;
   if (outside !== undefined && !approversOf(current).some(({ publicKey }) => sameBytes(publicKey, outside.publicKey)))
-    throw new Error(`--signer: its key is no admin's. First: ${commandLine("admin", "card", "--signer", "PROGRAM")}`);
+    throw new Error(
+      `--signer: its key does not belong to an admin. First: ${commandLine("admin", "card", "--signer", "PROGRAM")}`,
+    );
 }
 
 function connectAs(
@@ -157,7 +159,7 @@ function whyNoAnswer({ nodes }: Survey, dir: string, tls: TlsOptions | undefined
   if (expiry !== undefined && expiry.value < Date.now()) return `no node answers: ${expiryWarning(expiry.value)}`;
   const isReached = [...nodes.values()].some(({ reached }) => reached);
   return isReached
-    ? "nodes are reached but do not answer: they run an older version of Juno, or know no key in this folder, or hang"
+    ? "nodes are reachable but do not answer: they run an older version of Juno, do not know any key in this folder, or are stuck"
     : `no node answers. Next: ${commandLine("status", "--dir", dir)}`;
 }
 

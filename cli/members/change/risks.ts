@@ -51,5 +51,5 @@ export function unusableAddresses(current: Configuration, next: Configuration, w
   const known = new Set(urlsOf(current));
   return urlsOf(next)
     .filter((url) => url.startsWith(wrong) && !known.has(url))
-    .map((url) => `${url} cannot be dialed, since this cluster uses ${uses}: write ${right}//`);
+    .map((url) => `${url} cannot be reached, since this cluster uses ${uses}: write ${right}//`);
 }

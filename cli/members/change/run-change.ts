@@ -72,7 +72,9 @@ export function isSafe(
   const old = nodes.filter(([, { isOld }]) => isOld).map(([id]) => nameOf(id));
   const answering = new Set(nodes.flatMap(([id, { report }]) => (report === undefined ? [] : [id])));
   const risks = [
-    ...(old.length === 0 ? [] : [`${listOf(old)} cannot follow changes: install this version of Juno there first`]),
+    ...(old.length === 0
+      ? []
+      : [`${listOf(old)} does not support configuration changes: install this version of Juno there first`]),
     ...unusableAddresses(configuration, next, tlsPathsIn(folders).length > 0),
     ...risksOf(configuration, next, answering),
   ];

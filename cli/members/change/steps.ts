@@ -30,7 +30,7 @@ export function findMember(
   const found = members.find(({ member }) => member.name === name);
   if (found !== undefined) return { ok: true, value: found };
   const known = members.map(({ member }) => member.name).join(", ");
-  return refuse(`no ${kind} is called "${name}"; ${known === "" ? "there is none" : `known are ${known}`}`);
+  return refuse(`no ${kind} is called "${name}"; ${known === "" ? "there is none" : `the names are ${known}`}`);
 }
 
 export function membersOf(current: Configuration, kind: Kind): { readonly role: Role; readonly member: Node }[] {
@@ -106,13 +106,13 @@ export function stepsToRotate(current: Configuration, card: Put): Checked<Step[]
   const kind = role === "client" || role === "admin" ? role : "node";
   const found = membersOf(current, kind).find((one) => one.member.id === member?.id);
   if (found === undefined || member === undefined)
-    return refuse(`its ${kind} is no member; to add it: ${commandLine("member", "add")} CARD`);
+    return refuse(`its ${kind} is not a member; to add it: ${commandLine("member", "add")} CARD`);
   const fields = ["name", "peers", "clients"] as const;
   if (found.role === role && fields.every((field) => found.member[field] === member[field]))
     return { ok: true, value: [{ $case: "put", value: card }] };
   const { name } = found.member;
   const again = commandLine("keys", "rotate", name);
-  return refuse(`${name} has another role, name or address by now. For a new card, on its machine: ${again}`);
+  return refuse(`${name} now has a different role, name or address. For a new card, on its machine: ${again}`);
 }
 
 /** A new node takes the place of `name`, which may be dead, as soon as it has the log. */

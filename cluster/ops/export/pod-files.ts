@@ -171,7 +171,7 @@ function keyInForce(own: KeyPlace & { readonly id: number }, members: readonly M
 function refuseTls(file: string): Checked<never> {
   return {
     ok: false,
-    reason: `${file}: has a section [tls], whose certificate names the member's present host; export a cluster without it, as init makes by default and found card with --no-tls`,
+    reason: `${file}: has a section [tls], whose certificate names the member's current host; export a cluster without it, as init makes by default and found card with --no-tls`,
   };
 }
 

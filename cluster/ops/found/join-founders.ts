@@ -37,7 +37,7 @@ export async function joinFounders(options: JoinOptions, given: readonly Founder
   if (own === undefined)
     return {
       ok: false,
-      reason: `${dir}: has the keys of none of these cards; add your own card, and use the --dir of ${juno} found card`,
+      reason: `${dir}: does not have the keys of any of these cards; add your own card, and use the --dir of ${juno} found card`,
     };
   if (other !== undefined)
     return {

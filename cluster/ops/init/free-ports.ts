@@ -41,7 +41,7 @@ function isFree(port: number, host: string): Promise<boolean> {
     server.once("error", (error: NodeJS.ErrnoException) => {
       // EACCES: some systems reserve ports.
       if (error.code === "EADDRINUSE" || error.code === "EACCES") return resolve(false);
-      const words = `nobody can listen there (${error.code ?? error.message}); give an address of this machine`;
+      const words = `cannot listen there (${error.code ?? error.message}); give an address of this machine`;
       reject(new Error(words));
     });
     server.listen({ host, port }, () => server.close(() => resolve(true)));

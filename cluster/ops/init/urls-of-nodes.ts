@@ -121,7 +121,8 @@ function readHost(text: string): Checked<string> {
   const parsed = parseAddress(formatAddress({ scheme: "tcp", host: bare, port: 0 }));
   if (!parsed.ok || parsed.address.scheme === "ipc") return refuse("is neither a host name nor an IP address");
   const { host } = parsed.address;
-  if (host === "0.0.0.0" || host === "::") return refuse("nobody can dial it; give the address of this machine");
+  if (host === "0.0.0.0" || host === "::")
+    return refuse("other machines cannot connect to it; give the address of this machine");
   return { ok: true, value: host };
 }
 

@@ -112,7 +112,7 @@ function superviseProcess(options: UpOptions, view: View, index: number, { name,
     onGone: ({ code, how }) => {
       const next =
         code === 0 ? "another program or person stopped it" : `correct ${config}, then start the cluster again`;
-      view.log(undefined, `${name} is down for good (${how}): ${next}`);
+      view.log(undefined, `${name} is down and will not be restarted (${how}): ${next}`);
     },
   });
   void supervisor.down.then(log.close);

@@ -27,8 +27,9 @@ type Options = {
 export async function flawOfOrigin(options: Options): Promise<string | undefined> {
   const { successor, genesis, ledgers, verify } = options;
   const { origin } = successor;
-  if (origin === undefined) return "this cluster continues no other one";
-  if (!sameBytes(origin.cluster, clusterIdOf(sha256, genesis))) return "the cluster continues another one than this";
+  if (origin === undefined) return "this cluster was not recovered from another one";
+  if (!sameBytes(origin.cluster, clusterIdOf(sha256, genesis)))
+    return "the cluster was recovered from a different cluster than this one";
   const survivors: Survivor[] = [];
   const scratch = mkdtempSync(join(tmpdir(), "juno-origin-"));
   try {
@@ -44,7 +45,9 @@ export async function flawOfOrigin(options: Options): Promise<string | undefined
     const state = continueState({ ...options, history, survivors, scratch });
     try {
       const root = await state.write(join(scratch, "checkpoint"), configurationOf(successor));
-      return sameBytes(root, origin.root) ? undefined : `another state follows from the log up to index ${end.index}`;
+      return sameBytes(root, origin.root)
+        ? undefined
+        : `replaying the log up to index ${end.index} gives a different state`;
     } finally {
       state.close();
     }

@@ -147,7 +147,10 @@ async function writeSuccessor(options: RecoverOptions, plan: Plan): Promise<Chec
   );
   if (readOnly !== "" && !canSign) {
     const ways = "copy an admin's folder next to genesis.json, or add --admins 1 or --writable";
-    return { ok: false, reason: `the old cluster is read-only, and only an admin's key can keep it so: ${ways}` };
+    return {
+      ok: false,
+      reason: `the old cluster is read-only, and keeping it read-only needs an admin's key: ${ways}`,
+    };
   }
   for (const flaw of options.flaws) onWarning(flaw);
   if (nodeConfigs.length === 0)

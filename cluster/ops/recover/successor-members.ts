@@ -29,7 +29,7 @@ export function successorMembers(old: Configuration, index: LogIndex, choices: M
   const names = [...old.clients, ...old.admins].map(({ name }) => name);
   const unknown = without.find((name) => !names.includes(name));
   if (unknown !== undefined)
-    throw new Error(`--without: no client or admin is called "${unknown}"; known are ${names.join(", ")}`);
+    throw new Error(`--without: no client or admin is called "${unknown}"; the names are ${names.join(", ")}`);
   const stays = ({ name }: Member): boolean => !without.includes(name);
   const keys: KeyPair[] = [];
   const create = (id: number, name: string): Member => {

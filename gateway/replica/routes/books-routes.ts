@@ -58,7 +58,7 @@ const ofBook = {
   atLeast: atLeastParameter(),
 };
 const formats = {
-  format: z.enum(["json", "csv"]).default("json").describe("csv: a file for spreadsheets, in place of JSON."),
+  format: z.enum(["json", "csv"]).default("json").describe("csv: a file for spreadsheets, instead of JSON."),
   bom: z.int().min(0).max(1).default(0).describe("1: the CSV starts with a byte order mark, for Excel."),
 };
 const balancesQuery = {
@@ -69,7 +69,7 @@ const balancesQuery = {
     .min(1)
     .max(200)
     .optional()
-    .describe("Adds up accounts whose names share this many parts between colons."),
+    .describe("Adds up sub-accounts below this level; colons in a name separate the levels."),
   search: z.string().default("").describe("Only accounts whose names contain this text, in any case."),
   ...formats,
 };
@@ -80,7 +80,7 @@ const statementQuery = {
     .string()
     .regex(/^[1-9]\d{3}-(0[1-9]|1[0-2])$/, "expected a month such as 2016-03")
     .optional()
-    .describe("In place of `from` and `to`."),
+    .describe("Instead of `from` and `to`."),
   from: dayParameter("The first day."),
   to: dayParameter("The last day."),
   limit: z
@@ -93,7 +93,7 @@ const statementQuery = {
     .string()
     .regex(cursorForm, "expected the `next` of a page")
     .optional()
-    .describe("The `next` of the page before."),
+    .describe("The `next` of the previous page."),
   timed: z
     .int()
     .min(0)

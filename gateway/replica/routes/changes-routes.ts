@@ -20,7 +20,7 @@ export function changesRoutes(replica: Freshness & { readonly changes: Changes }
       method: "GET",
       path: "/v1/changes",
       scope: signerScopes,
-      summary: "What nodes have signed about changes of the cluster's members",
+      summary: "Signed proofs of the cluster's membership changes",
       about:
         "Proofs of all changes since the genesis. docs/clients/other-languages.md, Following the members, says how to check them.",
       query: { atLeast: atLeastParameter() },

@@ -82,18 +82,18 @@ export const proofSchema: z.ZodType<Proof> = z.object({
 });
 
 export function logRoutes(parts: Parts): readonly Route[] {
-  const goneAnswer = problemAnswer("The entry is gone; the first one that is there is `first`.");
+  const goneAnswer = problemAnswer("The entry is gone; the first available one is `first`.");
   return [
     route({
       id: "followEntries",
       method: "GET",
       path: "/v1/events",
       scope: ["read"],
-      summary: "Committed entries with their results, without end",
+      summary: "Committed entries with their results, as an endless stream",
       about:
         "Server-sent events, or JSON lines if you accept application/x-ndjson. Continue after the last `id` or `index` that you have, or from the `next` of a later line without an entry.",
       query: selection,
-      headers: { "Last-Event-ID": "The last index that you have; it counts more than `from`." },
+      headers: { "Last-Event-ID": "The last index that you have; it takes precedence over `from`." },
       answers: { 200: { about: "The events.", schema: entrySchema, type: "text/event-stream" }, 410: goneAnswer },
       handle: async (call) => eventsAnswer(parts, call),
     }),

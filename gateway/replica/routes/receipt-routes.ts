@@ -40,7 +40,7 @@ export function receiptRoutes(replica: StartedReplica): readonly Route[] {
       answers: {
         200: { about: "A file for `juno verify` or `checkReceipt`.", schema: receiptSchema },
         404: problemAnswer("The entry is not committed yet."),
-        410: problemAnswer("The entry is gone; the first one that is there is `first`."),
+        410: problemAnswer("The entry is gone; the first available one is `first`."),
       },
       handle: ({ params, signal }) => receiptAnswer(replica, params.index, signal),
     }),

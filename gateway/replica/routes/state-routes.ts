@@ -256,7 +256,7 @@ async function queryAnswer(
   const options = { atLeast: Math.max(atLeast, replica.written.index), signal: AbortSignal.timeout(atLeastMs) };
   return queryWithReceipt(prover, `${module}\n${expression}`, options).then(
     ({ index, outcome, receipt, noReceipt }) => answerWith(index, showOutcome(outcome), { receipt, noReceipt }),
-    (error: unknown) => fromReplica({ receipt: null, noReceipt: `no answer of the validators: ${error}` }),
+    (error: unknown) => fromReplica({ receipt: null, noReceipt: `no answer from the validators: ${error}` }),
   );
 }
 

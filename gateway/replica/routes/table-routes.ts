@@ -37,7 +37,7 @@ export function tableRoutes(replica: Replica & Freshness): readonly Route[] {
           .string()
           .regex(/^[\w.-]*$/, "expected the `next` of a page")
           .optional()
-          .describe("The `next` of the page before."),
+          .describe("The `next` of the previous page."),
         atLeast: z.int().min(0).default(0).describe("Waits until this entry has taken effect."),
         at: z
           .string()

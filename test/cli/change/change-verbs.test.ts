@@ -74,7 +74,7 @@ test("what endangers the cluster needs --force, and mistakes change nothing", as
   t.is(remove.code, 2);
   t.regex(remove.stderr, /3 validators would remain: none of them may lie, now 1, or add --force/);
   const typo = await run("client", "remove", "teste");
-  t.deepEqual([typo.code, typo.stderr], [2, 'no client is called "teste"; known are tester\n']);
+  t.deepEqual([typo.code, typo.stderr], [2, 'no client is called "teste"; the names are tester\n']);
   const taken = await run("client", "add", "tester");
   t.is(taken.code, 2);
   t.is(cluster.changes.newest().origin.index as number, 0);
@@ -109,7 +109,10 @@ test("a client's key and the admin's are on two machines", async (t) => {
   t.regex(made.stderr, /no admin's key is here.* Next, there: juno keys rotate tester-key\.card\nAfter that, run this/);
   t.is(readFileSync(join(tester, "client/key.pem"), "utf8"), before);
   const unknown = await at(ada, "keys", "rotate", "tester");
-  t.regex(unknown.stderr, /no key of "tester" is here; known are ada\. Run this on the machine of tester/);
+  t.regex(
+    unknown.stderr,
+    /no key of "tester" is here; this folder has the keys of ada\. Run this on the machine of tester/,
+  );
   const rotated = await at(ada, "keys", "rotate", join(tester, "tester-key.card"));
   t.is(rotated.code, 0, rotated.stderr);
   t.regex(rotated.stderr, /client tester gets the key [0-9a-f]{64} \(the old key agreed\)/);

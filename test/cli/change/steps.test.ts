@@ -79,7 +79,7 @@ test("a node replaces a dead one", (t) => {
 
 test("a removal names its risks", (t) => {
   const remove = steps.stepsToRemove(first, "node", "node0");
-  t.deepEqual(said(first, remove), ["removes validator node0: its key signs nothing any more"]);
+  t.deepEqual(said(first, remove), ["removes validator node0: its key is no longer accepted"]);
   const three = after(first, remove);
   t.deepEqual(risksOf(first, three, new Set([0, 2])), [
     "3 validators would remain: none of them may lie, now 1",
@@ -127,11 +127,11 @@ test("a card with a new key does not undo a later change of its member", (t) => 
     steps.stepsToRotate(first, put("standby", "node1")),
     steps.stepsToRotate(first, put("validator", "node0")),
   ])
-    t.regex(made.ok ? "" : made.reason, /by now\. For a new card, on its machine: juno keys rotate node1$/);
+    t.regex(made.ok ? "" : made.reason, /name or address\. For a new card, on its machine: juno keys rotate node1$/);
 });
 
 for (const [what, made, reason] of [
-  ["a name with a typo", steps.stepsToRemove(first, "node", "nod2"), /known are node0, node1, node2, node3/],
+  ["a name with a typo", steps.stepsToRemove(first, "node", "nod2"), /the names are node0, node1, node2, node3/],
   ["a name that is taken", steps.stepsToAdd(first, [card("client", "shop", 4)], true), /another --name/],
   ["a name that no folder can have", steps.stepsToAdd(first, [card("client", "../x", 4)], true), /must be 1 to 63/],
   ["the promotion of a validator", steps.stepsToPromote(first, ["node1"]), /node1 is a validator already/],

@@ -44,7 +44,7 @@ test("a permit that cannot be removed is named, with the remedy", (t) => {
   mkdirSync(permitOf(key));
   t.regex(
     reasonOf(endFirstStart(key, folder)),
-    /key\.pem\.unused.*the node must delete this file before it signs: give this user the right to$/,
+    /key\.pem\.unused.*the node must delete this file before it signs: give this user permission to delete it$/,
   );
 });
 

@@ -114,14 +114,14 @@ const flaws: readonly (readonly [string, string, RegExp])[] = [
     changed((it) => {
       it.validator = [];
     }),
-    /^validator is unknown; known are version, name/,
+    /^validator is unknown; the fields are version, name/,
   ],
   [
     "a typo in a member",
     changed((it) => {
       Object.assign(first(it), { pubkey: "" });
     }),
-    /^validators\[0\]\.pubkey is unknown; known are id, name, publicKey$/,
+    /^validators\[0\]\.pubkey is unknown; the fields are id, name, publicKey$/,
   ],
   [
     "validators that are no list",

@@ -42,7 +42,7 @@ test("a refused value of a lower layer does not matter, one of the winning layer
 });
 
 for (const given of ["", " ", "1e1", "0x10", "3.0", "1_0", "+5", "12345678901234567890"]) {
-  test(`"${given}" of a variable is no whole number`, (t) => {
+  test(`"${given}" of a variable is not a whole number`, (t) => {
     t.is(
       reasonOf(read({ JUNO_SHIP_CREW_MAX: given }, {})),
       `/etc/juno/config.toml: [ship] crewMax (set by JUNO_SHIP_CREW_MAX): must be a whole number from 1 to 100; is "${given}"`,

@@ -36,9 +36,13 @@ test("defaults fill what is left out; a list keeps its order", (t) => {
 
 const flaws: readonly (readonly [string, string, string])[] = [
   ["an unknown section", `${good}[shop]\n`, '[shop]: unknown section; did you mean "ship"?'],
-  ["an unknown section far from all", `${good}[weather]\n`, "[weather]: unknown section; known are ship, radio, port"],
-  ["a word that JavaScript knows", `${good}[constructor]\n`, "[constructor]: unknown section; known are"],
-  ["a prototype", `__proto__ = 1\n${good}`, "[__proto__]: unknown section; known are"],
+  [
+    "an unknown section far from all",
+    `${good}[weather]\n`,
+    "[weather]: unknown section; the choices are ship, radio, port",
+  ],
+  ["a word that JavaScript knows", `${good}[constructor]\n`, "[constructor]: unknown section; the choices are"],
+  ["a prototype", `__proto__ = 1\n${good}`, "[__proto__]: unknown section; the choices are"],
   ["a typo in a key", good.replace("crewMax", "crewMaxx"), '[ship] crewMaxx: unknown key; did you mean "crewMax"?'],
   ["a typo in a list", good.replace("id = 2", "ids = 2"), '[[port]] number 2: ids: unknown key; did you mean "id"?'],
   ["a key left out", good.replace('name = "Juno"', ""), "[ship] name: is missing; must be 1 to 63 letters, digits,"],

@@ -50,13 +50,13 @@ for (const [what, word, closest] of meant) {
 }
 
 test("where none is close, all are named", (t) => {
-  t.is(didYouMean("colour", keys), "known are tickMs, heartbeatMs, electionTimeoutMs, key, ca");
-  t.is(didYouMean("", ["tickMs"]), "known are tickMs");
+  t.is(didYouMean("colour", keys), "the choices are tickMs, heartbeatMs, electionTimeoutMs, key, ca");
+  t.is(didYouMean("", ["tickMs"]), "the choices are tickMs");
 });
 
 test("two changes are close for a word of any length, three only for one of nine letters", (t) => {
   t.is(didYouMean("abcd", ["abxy"]), 'did you mean "abxy"?');
-  t.is(didYouMean("abcde", ["abxyz"]), "known are abxyz");
+  t.is(didYouMean("abcde", ["abxyz"]), "the choices are abxyz");
   t.is(didYouMean("abcdefghi", ["abcdefxyz"]), 'did you mean "abcdefxyz"?');
 });
 
@@ -106,9 +106,9 @@ test("a listener takes every address and port 0; whom to dial must be somebody",
     t.is(listen(url), undefined, url);
   for (const url of ["tcp://host:1", "tcp://[::1]:65535", "tls+tcp://10.0.0.1:1", "ipc:///a/b.sock"])
     t.is(dial(url), undefined, url);
-  t.is(dial("tcp://host:0"), "nobody can dial port 0; write the port it listens on");
-  t.is(dial("tcp://0.0.0.0:1"), "nobody can dial 0.0.0.0; write the address of that machine");
-  t.is(dial("tls+tcp://[::]:1"), "nobody can dial ::; write the address of that machine");
+  t.is(dial("tcp://host:0"), "cannot connect to port 0; write the port it listens on");
+  t.is(dial("tcp://0.0.0.0:1"), "cannot connect to 0.0.0.0; write the address of that machine");
+  t.is(dial("tls+tcp://[::]:1"), "cannot connect to ::; write the address of that machine");
 });
 
 for (const url of [

@@ -140,7 +140,7 @@ test("a node that hangs: the reader gives up in time and says so", async (t) => 
   const began = performance.now();
   t.is(
     reasonOf(await readStatus(folder, 200)),
-    `${path}: no answer within 200 ms; the node is busy or hangs: wait longer, or restart it`,
+    `${path}: no answer within 200 ms; the node is busy or stuck: wait longer, or restart it`,
   );
   const took = performance.now() - began;
   t.true(took >= 195, `${took}`);

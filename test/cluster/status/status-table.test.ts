@@ -55,7 +55,7 @@ test("a node that has left says why", (t) => {
   t.regex(lines[2] ?? "", /^node0 {2}left /);
   t.regex(
     lines[3] ?? "",
-    /^node0 HAS LEFT: another state at index 400 \(12345678, agreed on: abcdef12\), kept in \/data\/diverged-400\. Next: /,
+    /^node0 HAS LEFT: its state diverged at index 400 \(12345678, agreed on: abcdef12\), kept in \/data\/diverged-400\. Next: /,
   );
 });
 

@@ -58,8 +58,8 @@ test("names and days give the bytes of keys and times, in both notations, and te
   t.deepEqual(accepted(encode("note", { by: "@north", at: "2016-03-01", memo })), right);
   t.deepEqual(accepted(encode(`note(@north, 2016-03-01, ${JSON.stringify(memo)})`)), right);
   t.deepEqual(encode("count(2016-12-10)"), encode("count(1994)"));
-  t.regex(reasonOf(encode("note", { by: "@south", at: "0", memo })), /^args.by: "south" is no member/);
-  t.regex(reasonOf(encode('note(@south, 2016-03-01, "")')), /^"south" is no member/);
+  t.regex(reasonOf(encode("note", { by: "@south", at: "0", memo })), /^args.by: "south" is not a member/);
+  t.regex(reasonOf(encode('note(@south, 2016-03-01, "")')), /^"south" is not a member/);
   fc.assert(
     fc.property(fc.array(fc.constantFrom('"', "\\", "@north", "--", `key("${hash(2)}")`)), (parts) => {
       const quoted = JSON.stringify(parts.join(""));
@@ -107,7 +107,11 @@ test("a policy is explained in plain words", (t) => {
     [demo, demo, "Turn the demo on for everyone."],
     [publisher, quorum(1, 3, 2), "Let only @north-client or @north-gateway publish new modules."],
     [quotaRole(sha256, 1), quotaPolicy(2000), "Let north-gateway keep up to 2,000 bytes in the state."],
-    [keyOf(4), keyOf(3), "Let only @north-client sign for a former key of @north-client, and use all that it owns."],
+    [
+      keyOf(4),
+      keyOf(3),
+      "Let only @north-client sign for a former key of @north-client, and use everything that it owns.",
+    ],
     [teller, quorum(1), 'Take the role "demo" of @north-gateway away from everyone who has it.'],
   ];
   for (const [who, policy, words] of cases) t.is(explainPolicy(members, who, policy), words);

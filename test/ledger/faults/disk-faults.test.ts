@@ -72,7 +72,7 @@ for (const [row, call, afters] of [
         const file = join(folderFor(t), "store");
         const { status, stderr, safe } = writeWith(library, file, { call, path: `${file}*`, first: after });
         t.is(status, 1, stderr);
-        t.regex(stderr, /store could not be read or written by the disk; check the disk/);
+        t.regex(stderr, /store could not be read or written because of a disk error; check the disk/);
         if (safe === 0) return;
         const store = opened(file);
         t.true(store.lastIndex >= safe, `${store.lastIndex} of ${safe}`);
@@ -91,7 +91,7 @@ for (const [row, call, after] of [
     const file = join(folderFor(t), "store");
     const { status, stderr, safe } = writeWith(library, file, { call, path: file, first: after }, 400);
     t.is(status, 1, stderr);
-    t.regex(stderr, /store could not be read or written by the disk; check the disk/);
+    t.regex(stderr, /store could not be read or written because of a disk error; check the disk/);
     const store = opened(file);
     t.true(store.lastIndex >= safe && safe > 0, `${store.lastIndex} of ${safe}`);
     t.is(loaded(store).acknowledged?.index, store.lastIndex);
@@ -105,7 +105,7 @@ withShim(
     const { file } = filled(t);
     const { status, stderr } = writeWith(library, file, { call: "sync", path: dirname(file), count: 1 });
     t.is(status, 1, stderr);
-    t.regex(stderr, /store could not be read or written by the disk; check the disk/);
+    t.regex(stderr, /store could not be read or written because of a disk error; check the disk/);
     const store = opened(file);
     t.is(store.lastIndex, 46 as LogIndex);
     store.close();
@@ -116,7 +116,7 @@ withShim("D07 a read fails: the store is not opened, and says what to look at", 
   const { file } = filled(t);
   const { status, stderr } = writeWith(library, file, { call: "read", path: `${file}*`, first: 3 }, 1);
   t.is(status, 1);
-  t.regex(stderr, /store could not be read or written by the disk; check the disk/);
+  t.regex(stderr, /store could not be read or written because of a disk error; check the disk/);
   const store = opened(file);
   t.is(store.lastIndex, 46 as LogIndex);
   store.close();
@@ -192,7 +192,7 @@ test("D16 the file is missing, empty, cut, or has another name: no empty store i
   const away = `${file}.away`;
   renameSync(file, away);
   t.like(found(file), {
-    refused: `${file}: this node's store is missing; restore it from a copy of its latest state or replace this validator (only a key that never signed may start with an empty store: a file beside it, its name with .unused, says so)`,
+    refused: `${file}: this node's store is missing; restore it from a copy of its latest state or replace this validator (only a key that never signed may start with an empty store: such a key has a first-start marker next to it, named like the key file plus .unused)`,
   });
   t.false(existsSync(file), "nothing was made in its place");
   writeFileSync(file, "");
@@ -243,7 +243,7 @@ onTmpfs(
     const file = join(folder, "store");
     const child = spawnSync(process.execPath, [writer, file, "500"], { encoding: "utf8" });
     t.is(child.status, 1);
-    t.regex(child.stderr, /has no room to grow; make room on the disk/);
+    t.regex(child.stderr, /has no space to grow; free some disk space/);
     const safe = Number(child.stdout.trim().split("\n").at(-1));
     t.true(safe > 37);
     const roomy = join(folderFor(t), "store");
@@ -267,6 +267,6 @@ onTmpfs("archives do not fill a disk that is 60 % full (skipped where no tmpfs c
   store.close();
   copyFileSync(roomy, file);
   writeFileSync(join(folder, "other"), new Uint8Array(630_000 - statSync(file).size));
-  t.throws(() => archiveLog(file, cluster, commitIndex), { message: /no room for another archive.*archiveFolder/ });
+  t.throws(() => archiveLog(file, cluster, commitIndex), { message: /no space for another archive.*archiveFolder/ });
   t.is(archiveLog(file, cluster, commitIndex, { folder: folderFor(t) })?.last, commitIndex);
 });

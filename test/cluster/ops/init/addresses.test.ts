@@ -41,7 +41,7 @@ test("none are none", async (t) => t.deepEqual(await freePorts(0, "no host at al
 
 test("an address of another machine is refused in one line", async (t) => {
   await t.throwsAsync(freePorts(2, "192.0.2.1"), {
-    message: "nobody can listen there (EADDRNOTAVAIL); give an address of this machine",
+    message: "cannot listen there (EADDRNOTAVAIL); give an address of this machine",
   });
 });
 
@@ -77,15 +77,15 @@ test("the highest base that fits is taken, the next one not", async (t) => {
 test("hosts nobody can dial, or that are none, are refused", async (t) => {
   const reason = async (host: string, basePort = 10_000) =>
     reasonOf(await urlsOfNodes({ nodes: 1, dir, host, basePort }));
-  t.is(await reason("0.0.0.0"), "host: 0.0.0.0: nobody can dial it; give the address of this machine");
-  t.is(await reason("[::]"), "host: [::]: nobody can dial it; give the address of this machine");
+  t.is(await reason("0.0.0.0"), "host: 0.0.0.0: other machines cannot connect to it; give the address of this machine");
+  t.is(await reason("[::]"), "host: [::]: other machines cannot connect to it; give the address of this machine");
   t.is(await reason("h:1"), "host: h:1: has a port; give the host alone, and the ports with --base-port");
   t.regex(await reason("http://h"), /is a URL; give the host alone/);
   for (const host of ["", "a b"]) t.regex(await reason(host), /^host: .*: \S/, host);
   // TEST-NET-1: documentation only, so this machine cannot have it.
   t.regex(
     await reason("192.0.2.1", 0),
-    /^host: 192\.0\.2\.1: nobody can listen there \(EADDRNOTAVAIL\); give an address of this machine$/,
+    /^host: 192\.0\.2\.1: cannot listen there \(EADDRNOTAVAIL\); give an address of this machine$/,
   );
 });
 

@@ -107,7 +107,7 @@ test("a node that crashes is reported and started again; the other one runs on",
 
 test("a configuration that a node refuses is reported with its file, and ends with 2", async (t) => {
   const { layout, stderr, stop, running } = await launched(t, { task: "misconfigured" });
-  const report = `juno  | node1 is down for good (exit code 2): correct ${layout.nodes[1]?.config}, then start the cluster again\n`;
+  const report = `juno  | node1 is down and will not be restarted (exit code 2): correct ${layout.nodes[1]?.config}, then start the cluster again\n`;
   await waitUntil("the report", () => stderr.text().includes(report));
   stop.abort();
   t.is((await running).exitCode, 2);
@@ -120,7 +120,7 @@ test("a gateway that ends is reported; the nodes run on, and the exit code is th
     gateway: join(folder, "gateway", "config.toml"),
   });
   const report =
-    /juno {4}\| gateway is down for good \(exit code 2\): correct .*config\.toml, then start the cluster again\n/;
+    /juno {4}\| gateway is down and will not be restarted \(exit code 2\): correct .*config\.toml, then start the cluster again\n/;
   await waitUntil("the report", () => report.test(stderr.text()));
   await waitUntil("both nodes answer", () => /2 of 2 nodes answer/.test(stderr.text()));
   stop.abort();
@@ -131,7 +131,11 @@ test("when every node has left by itself, the launcher ends too", async (t) => {
   const { stderr, running } = await launched(t, { task: "leave" });
   t.is((await running).exitCode, 0);
   t.true(
-    stderr.text().includes("juno  | node0 is down for good (exit code 0): another program or person stopped it\n"),
+    stderr
+      .text()
+      .includes(
+        "juno  | node0 is down and will not be restarted (exit code 0): another program or person stopped it\n",
+      ),
   );
 });
 
