@@ -31,7 +31,7 @@ import type { OutsideKey } from "../pools/signing-key.ts";
 import { checkOptions, commandGuards, kinds, queryNames, type Warned, warned } from "../sdk/check-options.ts";
 import type { Receipt as ProvingReceipt } from "../sdk/check-receipt.ts";
 import { type ListedMember, namedMembersOf } from "../sdk/named-members.ts";
-import type { Fits, Names } from "../sdk/stray-names.ts";
+import type { Fits, Names } from "../sdk/unknown-names.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
 import { helloIdOf } from "../wire/answer-tree.ts";
 import { type InForce, inForceAtFirst } from "../wire/configuration.ts";

@@ -25,7 +25,7 @@ import {
 } from "../sdk/check-options.ts";
 import { toJson } from "../sdk/native-values.ts";
 import { principalOf } from "../sdk/sign-call.ts";
-import type { Fits, Names } from "../sdk/stray-names.ts";
+import type { Fits, Names } from "../sdk/unknown-names.ts";
 import { encodeContractCommand, type SignedCommand } from "../state-machine/contract-command.ts";
 import { demoPath } from "../state-machine/demo/front.ts";
 import type { Change } from "../state-machine/outcome.ts";

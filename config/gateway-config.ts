@@ -274,7 +274,7 @@ function contradictions({ gateway, node, tls, oidc, caller = [] }: GatewayConfig
   if (isOpen && flood) refuse("flood", "must be false where other machines reach the gateway");
   for (const [item, { id }] of node.entries()) {
     if (node.findIndex((other) => other.id === id) === item) continue;
-    found.push({ section: "node", item, key: "id", reason: "must have an id that no earlier item has" });
+    found.push({ section: "node", item, key: "id", reason: "must not repeat the id of an earlier item" });
   }
   for (const key of ["name", "hash"] as const) {
     const seen = new Set<string | undefined>();

@@ -5,13 +5,13 @@ export const bodyBytesMax: number = 1024 * 1024;
 export const bodyValuesMax = 30_000;
 /** Far more than valid arguments have. */
 export const bodyDepthMax = 1_000;
-export const objectMembersMax = 10_000;
-/** Objects, arrays and members in one body. A full batch may have 60 for each command. */
+export const objectFieldsMax = 10_000;
+/** Objects, arrays and fields in one body. A full batch may have 60 for each command. */
 export const bodyPartsMax = 60_000;
 /** Items of all arrays and objects in one body: more than the arguments of one command can have. */
 export const bodyItemsMax = 120_000;
-/** Different unknown members in the objects of one kind, and parameters of one request. */
-export const strayNamesMax = 256;
+/** Different unknown fields in the objects of one kind, and parameters of one request. */
+export const unknownNamesMax = 256;
 /** Of the header `Juno-Warnings`: nginx refuses an answer whose headers have more than 4 KiB. */
 export const warningsHeaderBytesMax = 2_000;
 export const headerBytesMax: number = 16 * 1024;
@@ -90,11 +90,11 @@ export const turnGasMax = 100_000;
 export const checkerIdleMs = 60_000;
 
 /** Clients that have their commands passed on, each with a connection to every validator. */
-export const guestsMax = 64;
+export const relayedClientsMax = 64;
 /** Commands of one of them under way. */
-export const guestRequestsMax = 256;
-/** A command is given up this long after its caller last asked, and a guest without commands is disconnected. */
-export const guestIdleMs: number = 2 * waitMax * 1000;
+export const relayedRequestsMax = 256;
+/** A command is given up this long after its caller last asked, and a relayed client without commands is disconnected. */
+export const relayIdleMs: number = 2 * waitMax * 1000;
 
 /** Entries that are stored together, and chunks of them that stay in memory for readers. */
 export const chunkEntriesMax = 256;

@@ -32,10 +32,15 @@ import { quorumOf } from "../wire/quorum.ts";
 import type { Checked, ClientId, Configuration } from "../wire/types.ts";
 import { type Callers, type ConfigSource, closeCallers, hasNames, identify, openCallers } from "./callers/callers.ts";
 import { type Commands, createCommands } from "./commands/commands.ts";
-import { closeGuests, createGuests, type Guests, guestsConfig } from "./commands/guests.ts";
 import { recoverCommands } from "./commands/keyed-commands.ts";
 import { closeKeys, forgetOwners, type Keys, openKeys } from "./commands/keys.ts";
 import { resultProver } from "./commands/receipts.ts";
+import {
+  closeRelayedClients,
+  createRelayedClients,
+  type RelayedClients,
+  relayConfig,
+} from "./commands/relayed-clients.ts";
 import { type DealsLink, linkDeals } from "./deals-link.ts";
 import type { Access } from "./http/access-log.ts";
 import { watchHttpsCertificate } from "./http/https-certificate.ts";
@@ -174,9 +179,9 @@ async function startOnce(
   opened.defer(replica.value.close);
   await settleOldCommands(keys.value, replica.value, files.value.identity, client.value.client.id as ClientId);
   const restart = whenToRestart(files.value, replica.value, opened);
-  const guests = createGuests(await guestsConfig(files.value, replica.value.newest));
+  const relayedClients = createRelayedClients(await relayConfig(files.value, replica.value.newest));
   opened.defer(watchCertificate(files.value, onNote));
-  opened.defer(() => closeGuests(guests));
+  opened.defer(() => closeRelayedClients(relayedClients));
   const metrics = createMetrics();
   const stopping = new AbortController();
   opened.defer(() => stopping.abort());
@@ -206,7 +211,7 @@ async function startOnce(
     config,
     files: files.value,
     commands,
-    guests,
+    relayedClients,
     deals,
     replica: replica.value,
     metrics,
@@ -301,7 +306,7 @@ type Parts = {
   readonly config: GatewayConfig;
   readonly files: Files;
   readonly commands: Commands;
-  readonly guests: Guests;
+  readonly relayedClients: RelayedClients;
   readonly deals: DealsLink;
   readonly replica: ReplicaLink;
   readonly metrics: Metrics;
@@ -315,7 +320,7 @@ function routesOf({
   config: { gateway },
   files,
   commands,
-  guests,
+  relayedClients,
   deals,
   replica,
   metrics,
@@ -339,7 +344,7 @@ function routesOf({
   return [
     ...commandRoutes({ commands, replica, refusal, prove }),
     ...oldRoutes({ commands, replica, refusal }),
-    ...signedRoutes({ guests, replica, keys, searchLog, cluster, prove }),
+    ...signedRoutes({ relayedClients, replica, keys, searchLog, cluster, prove }),
     ...floodRoutes({
       client,
       refusal: refusal ?? (gateway.flood ? undefined : "floods are turned off; set flood = true in [gateway]"),

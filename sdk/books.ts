@@ -10,8 +10,8 @@ import { checkOptions, kinds, knownPart, warned } from "./check-options.ts";
 import { readAmount } from "./decimals.ts";
 import type { Gateway } from "./http.ts";
 import { searchOf } from "./rows.ts";
-import type { Fits, Names } from "./stray-names.ts";
 import type { Balances, Book, BookList, Call, FoundPosting, Leg, Statement } from "./types.ts";
+import type { Fits, Names } from "./unknown-names.ts";
 
 export const booksModule = "std/books";
 

@@ -1,10 +1,10 @@
 /**
- * Checks the objects that programs give to `juno-bft` and `juno-bft/http`, by the rules of stray-names.ts.
+ * Checks the objects that programs give to `juno-bft` and `juno-bft/http`, by the rules of unknown-names.ts.
  *
  *     const warnings = checkOptions(options, queryNames);       // throws a TypeError for `atleast`
  *     return warned(await ask(options), warnings);              // { …, warnings: ["note was ignored"] }
  */
-import { type Fits, judgeOf, type Names, shownName } from "./stray-names.ts";
+import { type Fits, judgeOf, type Names, shownName } from "./unknown-names.ts";
 
 export type Warned = {
   /** Each names something that the program gave, and that had no effect. Absent if there is none. */
@@ -66,10 +66,10 @@ export function spreadable<T extends object>(given: T): T {
 /** Returns the warnings. Throws a `TypeError` for a name that must not be ignored. `place` stands before each name. */
 export function checkOptions(given: object | null | undefined, names: Names, place = ""): string[] {
   if (given === undefined || given === null) return [];
-  const strays = Object.entries(spreadable(given)).filter(
+  const unknownFields = Object.entries(spreadable(given)).filter(
     ([name, value]) => value !== undefined && value !== null && !Object.hasOwn(names.known, name),
   );
-  return strays.map(([name, value]) => {
+  return unknownFields.map(([name, value]) => {
     const { isRefused, text } = judgeOf(name, names)(value, (other) => Object(given)[other] !== undefined);
     const message = `${place}${shownName(name)} ${text}`;
     if (isRefused) throw new TypeError(message);

@@ -14,8 +14,8 @@ import type { Gateway } from "./http.ts";
 import type { Call } from "./ledger.ts";
 import { fromJson, toJson } from "./native-values.ts";
 import { beginSending, type SendOptions, sendOnce } from "./send.ts";
-import type { Fits, Names } from "./stray-names.ts";
 import type * as Api from "./types.ts";
+import type { Fits, Names } from "./unknown-names.ts";
 
 /** A text is attached as UTF-8. Default type: `application/octet-stream`, or `text/plain` for a text. */
 export type Attachment = { readonly name: string; readonly type?: string; readonly content: Uint8Array | string };

@@ -4,7 +4,7 @@ import type { EntryFilter, EventOptions } from "./events.ts";
 import type { LedgerOptions, ResultOptions } from "./ledger.ts";
 import type { RowOptions } from "./rows.ts";
 import type { SendOptions } from "./send.ts";
-import type { Fits, Names } from "./stray-names.ts";
+import type { Fits, Names } from "./unknown-names.ts";
 
 type Known<Options> = Readonly<Record<keyof Options, Fits>>;
 

@@ -21,8 +21,8 @@ export async function payloadOf(
   { command = "", call, signed, ...others }: CommandBody,
   context: Context,
 ): Promise<Uint8Array> {
-  const [stray] = Object.keys(others);
-  if (stray !== undefined) throw new TypeError(`${stray}: a signed command has no other fields`);
+  const [unknownField] = Object.keys(others);
+  if (unknownField !== undefined) throw new TypeError(`${unknownField}: a signed command has no other fields`);
   let payload: Uint8Array = new TextEncoder().encode(command);
   if (call !== undefined) payload = await encodeCall(call, context);
   if (signed !== undefined) payload = await encodeSigned(signed, context);

@@ -5,8 +5,16 @@
 import type { IrCommand, IrEvent, IrTable } from "../hopper/ir/ir.ts";
 import type { Emitted } from "../hopper/run/execution.ts";
 import type { Machine } from "../hopper/run/machine.ts";
-import { compareRanges, full, putInteger, putWords, sheet, type Words, wordsOf } from "../hopper/run/print/sheet.ts";
-import { keyPutterOf, type Put, putByteString, putterOf } from "../hopper/run/print/show-on-sheet.ts";
+import {
+  compareRanges,
+  full,
+  outputBuffer,
+  putInteger,
+  putWords,
+  type Words,
+  wordsOf,
+} from "../hopper/run/print/output-buffer.ts";
+import { keyWriterOf, putByteString, type Writer, writerOf } from "../hopper/run/print/value-writers.ts";
 import type { Change } from "../hopper/run/tables/journal.ts";
 import type { Value } from "../hopper/run/value.ts";
 import {
@@ -22,7 +30,7 @@ import {
 const rowsMax = 32;
 /** The layout of an event is built at once and kept, for no gas. */
 const eventFieldsMax = 32;
-/** The flag for success, and a count of up to two bytes: all texts on the sheet are shorter than 2^14. */
+/** The flag for success, and a count of up to two bytes: all texts in the output buffer are shorter than 2^14. */
 const headBytes = 3;
 
 const [forWord, gasWord] = [wordsOf(" for "), wordsOf(" gas")];
@@ -32,14 +40,14 @@ const [markOpen, keyClose] = [wordsOf("spent["), wordsOf("]")];
 export function writeSuccess(machine: Machine, success: Success): Uint8Array | undefined {
   const { value, gasUsed, events, changes, mark } = success;
   if (changes.length > rowsMax) return undefined;
-  let at = resultPutterOf(success)(value, headBytes);
+  let at = resultWriterOf(success)(value, headBytes);
   at = putWords(gasWord, putInteger(gasUsed, putWords(forWord, at)));
   for (const event of events) at = putEvent(event, at);
   if (at >= full) return undefined;
   const start = putCountBefore(headBytes, at - headBytes) - 1;
-  sheet[start] = 1;
+  outputBuffer[start] = 1;
   const rows = changes.length + (mark === undefined ? 0 : 1);
-  sheet[at++] = rows;
+  outputBuffer[at++] = rows;
   const most = sideLettersMax(changes.length);
   for (let row = 0; row < changes.length; row++) {
     starts[row] = at;
@@ -50,17 +58,17 @@ export function writeSuccess(machine: Machine, success: Success): Uint8Array | u
   if (at >= full) return undefined;
   starts[rows] = at;
   sortRows(rows);
-  return sheet.subarray(start, at);
+  return outputBuffer.subarray(start, at);
 }
 
 /** Writes a count that ends at `end`, and returns where it starts. */
 function putCountBefore(end: number, count: number): number {
   if (count < 0x80) {
-    sheet[end - 1] = count;
+    outputBuffer[end - 1] = count;
     return end - 1;
   }
-  sheet[end - 2] = (count & 0x7f) | 0x80;
-  sheet[end - 1] = Math.floor(count / 0x80);
+  outputBuffer[end - 2] = (count & 0x7f) | 0x80;
+  outputBuffer[end - 1] = Math.floor(count / 0x80);
   return end - 2;
 }
 
@@ -69,25 +77,25 @@ function counted(at: number, end: number): number {
   if (end + 1 >= full) return full;
   const length = end - at - 1;
   if (length < 0x80) {
-    sheet[at] = length;
+    outputBuffer[at] = length;
     return end;
   }
-  sheet.copyWithin(at + 2, at + 1, end);
+  outputBuffer.copyWithin(at + 2, at + 1, end);
   putCountBefore(at + 2, length);
   return end + 1;
 }
 
-const resultPutters = new WeakMap<IrCommand, Put>();
+const resultWriters = new WeakMap<IrCommand, Writer>();
 
-function resultPutterOf({ command, shapes }: Success): Put {
-  const known = resultPutters.get(command);
+function resultWriterOf({ command, shapes }: Success): Writer {
+  const known = resultWriters.get(command);
   if (known !== undefined) return known;
-  const put = putterOf(command.result, shapes);
-  resultPutters.set(command, put);
+  const put = writerOf(command.result, shapes);
+  resultWriters.set(command, put);
   return put;
 }
 
-type Field = { readonly lead: Words; readonly put: Put };
+type Field = { readonly lead: Words; readonly put: Writer };
 type EventLayout = { readonly open: Words; readonly fields: readonly Field[]; readonly close: Words };
 
 const eventLayouts = new WeakMap<IrEvent, EventLayout>();
@@ -100,7 +108,7 @@ function layoutOfEvent({ module: { ir }, event }: Emitted): EventLayout {
   const { open, leads, close } = wordingOfEvent(ir.path, shape);
   const fields = shape.fields.map((field, i) => ({
     lead: wordsOf(leads[i] ?? ""),
-    put: putterOf(field.shape, ir.shapes),
+    put: writerOf(field.shape, ir.shapes),
   }));
   const layout = { open: wordsOf(`\n${open}`), fields, close: wordsOf(close) };
   eventLayouts.set(shape, layout);
@@ -122,7 +130,7 @@ function putEvent(event: Emitted, at: number): number {
   return putWords(close, end);
 }
 
-type RowLayout = { readonly open: Words; readonly putKey: Put; readonly put: Put };
+type RowLayout = { readonly open: Words; readonly putKey: Writer; readonly put: Writer };
 
 const rowLayouts = new WeakMap<IrTable, RowLayout>();
 
@@ -131,7 +139,7 @@ function layoutOfRows(machine: Machine, table: Change["table"]): RowLayout {
   const known = rowLayouts.get(shape);
   if (known !== undefined) return known;
   const open = wordsOf(`${nameOfTable(machine, table)}[`);
-  const layout = { open, putKey: keyPutterOf(shape.key, shapes), put: putterOf(shape.value, shapes) };
+  const layout = { open, putKey: keyWriterOf(shape.key, shapes), put: writerOf(shape.value, shapes) };
   rowLayouts.set(shape, layout);
   return layout;
 }
@@ -150,9 +158,9 @@ function putChange(machine: Machine, { table, key, before, after }: Change, most
   return compareRanges(beforeStart, afterStart, afterStart, end) === 0 ? full : end;
 }
 
-function putSide(put: Put, value: Value | undefined, most: number, at: number): number {
+function putSide(put: Writer, value: Value | undefined, most: number, at: number): number {
   if (at + 2 >= full) return full;
-  sheet[at] = value === undefined ? 0 : 1;
+  outputBuffer[at] = value === undefined ? 0 : 1;
   if (value === undefined) return at + 1;
   const end = put(value, at + 2);
   return end - (at + 2) > most ? full : counted(at + 1, end);
@@ -161,8 +169,8 @@ function putSide(put: Put, value: Value | undefined, most: number, at: number): 
 function putMark({ key, value }: SpentMark, at: number): number {
   const end = counted(at, putWords(keyClose, putByteString(key, putWords(markOpen, at + 1))));
   if (end + 2 >= full) return full;
-  sheet[end] = 0;
-  sheet[end + 1] = 1;
+  outputBuffer[end] = 0;
+  outputBuffer[end + 1] = 1;
   return counted(end + 2, putInteger(value, end + 3));
 }
 
@@ -181,12 +189,12 @@ function sortRows(rows: number): void {
   }
   if (isSorted) return;
   let at = starts[0] ?? 0;
-  sheet.copyWithin(full + at, at, starts[rows]);
+  outputBuffer.copyWithin(full + at, at, starts[rows]);
   for (let place = 0; place < rows; place++) {
     const row = order[place] ?? 0;
     const start = starts[row] ?? 0;
     const end = starts[row + 1] ?? 0;
-    sheet.copyWithin(at, full + start, full + end);
+    outputBuffer.copyWithin(at, full + start, full + end);
     at += end - start;
   }
 }
@@ -198,10 +206,10 @@ function compareKeys(row: number, other: number): number {
 }
 
 function textStart(at: number): number {
-  return at + ((sheet[at] ?? 0) < 0x80 ? 1 : 2);
+  return at + ((outputBuffer[at] ?? 0) < 0x80 ? 1 : 2);
 }
 
 function countAt(at: number): number {
-  const low = sheet[at] ?? 0;
-  return low < 0x80 ? low : (low & 0x7f) + 0x80 * (sheet[at + 1] ?? 0);
+  const low = outputBuffer[at] ?? 0;
+  return low < 0x80 ? low : (low & 0x7f) + 0x80 * (outputBuffer[at + 1] ?? 0);
 }

@@ -29,7 +29,7 @@ export const unwrittenBytesMax: number = 16 * frameBytesMax;
 /** The thread reports answers once it has queued this many bytes. */
 export const writtenBytesMin: number = frameBytesMax;
 
-/** While this many connections have sent frames within `crowdMs`, messages to the receiver are at least `gatherMs` apart. */
-export const crowdMin = 32;
-export const crowdMs = 100;
+/** While this many connections have sent frames within `senderWindowMs`, messages to the receiver are at least `gatherMs` apart. */
+export const manySendersMin = 32;
+export const senderWindowMs = 100;
 export const gatherMs = 3;

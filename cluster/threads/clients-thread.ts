@@ -17,12 +17,12 @@ import type { NodeSetup } from "./boot.ts";
 import {
   aheadMax,
   connectionAheadMax,
-  crowdMin,
-  crowdMs,
   events,
   frameWeight,
   gatherMs,
+  manySendersMin,
   orders,
+  senderWindowMs,
   writtenBytesMin,
 } from "./clients-protocol.ts";
 import { createConnections, type Incoming, openListener, putLast, socketsOf } from "./receiver-connections.ts";
@@ -46,8 +46,8 @@ let gathered = createParcel();
 let sent: Parcel | undefined;
 let isCongested = false;
 let writtenBytes = 0;
-/** The connections that have sent frames since `since`, and whether the period before had a crowd. */
-const crowd = { senders: new Set<number>(), since: 0, wasLarge: false };
+/** The connections that have sent frames since `since`, and whether the period before had many senders. */
+const activity = { senders: new Set<number>(), since: 0, hadMany: false };
 let sentAt = 0;
 let timer: NodeJS.Timeout | undefined;
 
@@ -69,26 +69,27 @@ function send(): void {
   if (sent !== undefined || gathered.isEmpty || timer !== undefined) return;
   const now = performance.now();
   // A message for a few frames costs the receiver and the verifier more than its frames do.
-  if (isCrowded(now) && now - sentAt < gatherMs && ahead.size === 0 && gathered.weight < aheadMax) {
+  if (hasManySenders(now) && now - sentAt < gatherMs && ahead.size === 0 && gathered.weight < aheadMax) {
     timer = setTimeout(sendGathered, gatherMs - (now - sentAt));
     return;
   }
   sendGathered();
 }
 
-function isCrowded(now: number): boolean {
-  if (now - crowd.since >= crowdMs) {
-    crowd.wasLarge = crowd.senders.size >= crowdMin && now - crowd.since < 2 * crowdMs;
-    crowd.senders.clear();
-    crowd.since = now;
+function hasManySenders(now: number): boolean {
+  if (now - activity.since >= senderWindowMs) {
+    activity.hadMany = activity.senders.size >= manySendersMin && now - activity.since < 2 * senderWindowMs;
+    activity.senders.clear();
+    activity.since = now;
   }
-  return crowd.wasLarge;
+  return activity.hadMany;
 }
 
 function sendGathered(): void {
   timer = undefined;
   sentAt = performance.now();
-  for (const connection of gathered.weights.keys()) if (crowd.senders.size < crowdMin) crowd.senders.add(connection);
+  for (const connection of gathered.weights.keys())
+    if (activity.senders.size < manySendersMin) activity.senders.add(connection);
   if (connections.congested) for (const connection of gathered.weights.keys()) putLast(connections, connection);
   sent = gathered;
   gathered = createParcel();

@@ -43,7 +43,7 @@ export type KeyLimits = { readonly keyHours: number; readonly keyBytesMax: numbe
 
 const unlimited: KeyLimits = { keyHours: Number.POSITIVE_INFINITY, keyBytesMax: Number.POSITIVE_INFINITY };
 
-/** Texts that are kept with a key: a guest's first envelope and its result, a receipt, and with an envelope's hash its first key. */
+/** Texts kept with a key: a relayed client's first envelope and its result, a receipt, and with an envelope's hash its first key. */
 type NoteName = "signed" | "result" | "receipt" | "key";
 
 export type Keys = KeyLimits & {

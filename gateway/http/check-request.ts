@@ -3,17 +3,17 @@
 import { z } from "zod";
 import { because } from "../../config/files/because.ts";
 import { findLoss } from "../../hopper/json/exact-json.ts";
-import { judgeOf, type Names, shownName } from "../../sdk/stray-names.ts";
+import { judgeOf, type Names, shownName } from "../../sdk/unknown-names.ts";
 import type { Checked } from "../../wire/types.ts";
-import { bodyDepthMax, bodyItemsMax, bodyPartsMax, objectMembersMax, strayNamesMax } from "../limits.ts";
-import { type Advice, isRead, tidyMembers } from "./unknown-fields.ts";
+import { bodyDepthMax, bodyItemsMax, bodyPartsMax, objectFieldsMax, unknownNamesMax } from "../limits.ts";
+import { type Advice, isRead, tidyFields } from "./unknown-fields.ts";
 
 export type Shape = Readonly<Record<string, z.ZodType>>;
 
 export type Flaw = {
   readonly ok: false;
   readonly reason: string;
-  /** The way to the wrong member of a body. */
+  /** The way to the wrong field of a body. */
   readonly path?: readonly PropertyKey[];
   readonly warnings?: readonly string[];
 };
@@ -67,7 +67,8 @@ type Parameter = readonly [name: string, text: string];
 
 /** The texts of the known parameters, with warnings about the others. */
 function sortParameters(given: readonly Parameter[], names: Names): Read<ReadonlyMap<string, string>> {
-  if (given.length > strayNamesMax) return { ok: false, reason: `the URL has more than ${strayNamesMax} parameters` };
+  if (given.length > unknownNamesMax)
+    return { ok: false, reason: `the URL has more than ${unknownNamesMax} parameters` };
   const texts = new Map<string, string>();
   const warnings = new Set<string>();
   for (const [name, text] of given) {
@@ -111,9 +112,10 @@ export function checkText<Body>({ schema, asJson }: BodyForm<Body>, advice: Advi
   const read = readJson(text, asJson);
   if (!read.ok) return read;
   const { document, json } = read.value;
-  const { refused, ignored } = tidyMembers(schema, document, advice);
-  const stray = refused ?? findLoss(json, (path) => isRead(schema, path));
-  if (stray !== undefined) return { ok: false, reason: `${placeOf(stray.path)} ${stray.flaw}`, path: stray.path };
+  const { refused, ignored } = tidyFields(schema, document, advice);
+  const mistake = refused ?? findLoss(json, (path) => isRead(schema, path));
+  if (mistake !== undefined)
+    return { ok: false, reason: `${placeOf(mistake.path)} ${mistake.flaw}`, path: mistake.path };
   return { ...checkSchema(schema, document), warnings: ignored.map(({ path, flaw }) => `${placeOf(path)} ${flaw}`) };
 }
 
@@ -133,7 +135,7 @@ function readJson(
 /** Looks before the text is parsed: a megabyte of nested arrays, or in one object, would keep the parser busy for a tenth of a second. */
 function flawOfStructure(text: string): string | undefined {
   const outer: number[] = [];
-  let members = 0;
+  let fields = 0;
   let parts = 0;
   let items = 0;
   let isInText = false;
@@ -142,14 +144,13 @@ function flawOfStructure(text: string): string | undefined {
     if (letter === '"') isInText = !isInText;
     else if (isInText) at += letter === "\\" ? 1 : 0;
     else if (letter === "," && ++items >= bodyItemsMax) return `the body has more than ${bodyItemsMax} items; split it`;
-    else if (letter === "]" || letter === "}") members = outer.pop() ?? 0;
+    else if (letter === "]" || letter === "}") fields = outer.pop() ?? 0;
     else if ((letter === ":" || letter === "[" || letter === "{") && ++parts > bodyPartsMax)
       return `the body has more than ${bodyPartsMax} objects, arrays and fields; split it`;
-    else if (letter === ":" && ++members > objectMembersMax)
-      return `an object has more than ${objectMembersMax} fields`;
+    else if (letter === ":" && ++fields > objectFieldsMax) return `an object has more than ${objectFieldsMax} fields`;
     else if (letter === "[" || letter === "{") {
-      if (outer.push(members) > bodyDepthMax) return `the JSON nests more than ${bodyDepthMax} deep`;
-      members = 0;
+      if (outer.push(fields) > bodyDepthMax) return `the JSON nests more than ${bodyDepthMax} deep`;
+      fields = 0;
     }
   }
   return undefined;

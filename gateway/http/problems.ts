@@ -51,7 +51,7 @@ const problems: Readonly<Record<ProblemCode, readonly [number, string]>> = {
   "no-partner": [503, "A party of the deal does not answer"],
 };
 
-/** `more` are further members of the document. */
+/** `more` are further fields of the document. */
 export function problem(
   code: ProblemCode,
   detail: string,

@@ -14,7 +14,7 @@ import { waitMax } from "../limits.ts";
 import { problemCodes } from "./problems.ts";
 import type { Content } from "./route.ts";
 
-/** Unlike `z.record`, it keeps a member named `__proto__`. */
+/** Unlike `z.record`, it keeps a field named `__proto__`. */
 export const anyObject: z.ZodType<Readonly<Record<string, unknown>>> = z
   .custom<Record<string, unknown>>(isTable, "expected an object")
   .meta({ type: "object", additionalProperties: true });
@@ -127,7 +127,7 @@ export const changedRowSchema: z.ZodType<Api.ChangedRow> = z
     description: "One row of a contract that a command changed; null where there was or is none.",
   });
 
-/** The members of `typedAnswer` and `typedOutcome`. The demo's commands have none of them. */
+/** The fields of `typedAnswer` and `typedOutcome`. The demo's commands have none of them. */
 const typedAnswer = {
   gas: z.int().exactOptional(),
   value: jsonValueSchema.exactOptional().describe("The result of a call or a query."),

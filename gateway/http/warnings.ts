@@ -1,7 +1,7 @@
 /** Says what a route does with wishes that it cannot grant: which ones it refuses, and how its answer names the others. */
 import type { IncomingHttpHeaders } from "node:http";
 import { isWhole } from "../../cluster/http/server.ts";
-import { judgeOf, type Names } from "../../sdk/stray-names.ts";
+import { judgeOf, type Names } from "../../sdk/unknown-names.ts";
 import { warningsHeaderBytesMax } from "../limits.ts";
 import type { Read } from "./check-request.ts";
 import type { Answer, Route } from "./route.ts";
@@ -53,14 +53,14 @@ export function checkHeaders(route: Described, given: IncomingHttpHeaders, body:
   if (given["last-event-id"] !== undefined && !("Last-Event-ID" in headers))
     warnings.push("the header Last-Event-ID was ignored");
   const hasKey = keyHeader in headers ? given["idempotency-key"] !== undefined : Object(body).key !== undefined;
-  const stray = sendsCommands(route) && !hasKey ? Object.keys(given).find(namesKey) : undefined;
-  if (stray === undefined) return { ok: true, value: undefined, warnings };
+  const unknownHeader = sendsCommands(route) && !hasKey ? Object.keys(given).find(namesKey) : undefined;
+  if (unknownHeader === undefined) return { ok: true, value: undefined, warnings };
   const hasOwnKey = route.body !== undefined && placesIn(route.body.schema).some(([name]) => name === "key");
   // The SDK of version 0.2 sends the header with signed commands, whose bytes take effect once in any case.
   if (hasOwnKey)
-    return { ok: true, value: undefined, warnings: [`the header ${stray} was ignored; write key in the body`] };
+    return { ok: true, value: undefined, warnings: [`the header ${unknownHeader} was ignored; write key in the body`] };
   const advice = keyHeader in headers ? `is unknown; write ${keyHeader}` : "is not supported here";
-  return { ok: false, reason: `the header ${stray} ${advice}` };
+  return { ok: false, reason: `the header ${unknownHeader} ${advice}` };
 }
 
 function namesKey(header: string): boolean {

@@ -5,7 +5,7 @@ import type { Answer } from "./route.ts";
 /** Shorter texts are joined, so that a list of small items needs few writes. */
 const pieceLetters = 64 * 1024;
 
-/** Adds a member to the JSON object in `answer`. `textOf` gives an item's JSON. */
+/** Adds a field to the JSON object in `answer`. `textOf` gives an item's JSON. */
 export async function withList<T>(
   answer: Answer,
   name: string,

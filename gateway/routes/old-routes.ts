@@ -12,7 +12,7 @@ import { type Answer, type Call, json, plainText, type Route, route } from "../h
 import { adviceOf } from "../http/warnings.ts";
 import { withList } from "../http/with-list.ts";
 import { inSlices } from "../in-slices.ts";
-import { bodyBytesMax, pollBytesMax, strayNamesMax, underWayMax, waitMax } from "../limits.ts";
+import { bodyBytesMax, pollBytesMax, underWayMax, unknownNamesMax, waitMax } from "../limits.ts";
 import { beforeShowing } from "../replica/fresh-reads.ts";
 import { maySee, submitByKey } from "./command-routes.ts";
 
@@ -152,7 +152,8 @@ async function sendBatch(sender: Sender, texts: readonly string[], call: Call): 
     const unused =
       code !== undefined && (name ?? sum) !== undefined ? ["account and amount were ignored next to code"] : [];
     for (const warning of [...(payload.warnings ?? []), ...unused]) {
-      if (warned.size < strayNamesMax && !warned.has(warning)) call.warnings.push(`cmds[${given.length}]: ${warning}`);
+      if (warned.size < unknownNamesMax && !warned.has(warning))
+        call.warnings.push(`cmds[${given.length}]: ${warning}`);
       warned.add(warning);
     }
     given.push(commandOf(payload.value));

@@ -15,10 +15,10 @@ import { sameBytes } from "../../wire/types.ts";
 import type { Caller } from "../callers/callers.ts";
 import { flawOfScopes, relayingScopes } from "../callers/scopes.ts";
 import type { Commands } from "../commands/commands.ts";
-import { type Guests, sendForGuest } from "../commands/guests.ts";
 import { hasRoom, readNote, syncKeys, writeNote } from "../commands/keys.ts";
 import { readEnvelope, readSigned, type SignedCommand } from "../commands/read-signed.ts";
 import type { ProveResult } from "../commands/receipts.ts";
+import { type RelayedClients, relayCommand } from "../commands/relayed-clients.ts";
 import {
   commandAnswers,
   type Failure,
@@ -41,7 +41,7 @@ import { waitFor } from "../wait-for.ts";
 
 type Parts = Pick<Commands, "keys" | "searchLog" | "cluster"> & {
   readonly replica: ReplicaLink;
-  readonly guests: Guests;
+  readonly relayedClients: RelayedClients;
   readonly prove: ProveResult;
 };
 
@@ -85,7 +85,7 @@ async function answerOf(
   parts: Parts,
   { body, query, signal, caller, onIndexes }: Call<{ wait: number; receipt: number }, z.output<typeof bodySchema>>,
 ): Promise<Answer> {
-  const { members, inForce } = parts.guests.config();
+  const { members, inForce } = parts.relayedClients.config();
   const configuration = inForce.origin.index;
   const command = readSigned(members, body);
   // The sender may know only earlier members, under which these bytes were valid.
@@ -170,9 +170,9 @@ async function passOnce(parts: Parts, key: string, given: Given): Promise<Result
 }
 
 async function pass(parts: Parts, key: string, command: SignedCommand): Promise<Result | Failure | undefined> {
-  const { keys, guests, replica } = parts;
+  const { keys, relayedClients, replica } = parts;
   await syncKeys(keys);
-  const agreed = await sendForGuest(guests, command);
+  const agreed = await relayCommand(relayedClients, command);
   if (agreed === undefined) return undefined;
   if (agreed === "busy") return undecided("busy", "too many signed commands are under way");
   const answers = agreed.answers.map(base64Of);

@@ -50,7 +50,7 @@ const flaws: readonly (readonly [string, string, string])[] = [
   [
     "two nodes with one id",
     head + node(0, "tcp://h:1") + node(0, "tcp://h:2"),
-    "[[node]] number 2: id: must have an id that no earlier item has; is 0",
+    "[[node]] number 2: id: must not repeat the id of an earlier item; is 0",
   ],
   [
     "two nodes with one address",

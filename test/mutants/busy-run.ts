@@ -1,14 +1,14 @@
 /** A simulated cluster whose clients each wait for one answer after the other, while one follower misleads them and then falls silent. */
 import { encodeTrailer } from "../../wire/answer-trailer.ts";
 import type { Body, NodeId } from "../../wire/types.ts";
-import { type Crowd, createCrowd } from "../sim/crowd.ts";
+import { type ClosedLoopCluster, createClosedLoopCluster } from "../sim/closed-loop-cluster.ts";
 
 const clients = Array.from({ length: 24 }, (_, client) => client);
 const payload = new TextEncoder().encode("ObserveAccount a");
 
 /** What breaks; undefined if nothing does. */
 export function runBusy(): { readonly invariant: string; readonly message: string } | undefined {
-  const cluster = createCrowd(clients.length, () => 0.012);
+  const cluster = createClosedLoopCluster(clients.length, () => 0.012);
   const usual = answersWithin(cluster, 200);
   const [leader, liar] = [cluster.leader(), keptFollower(cluster)];
 
@@ -35,7 +35,7 @@ export function runBusy(): { readonly invariant: string; readonly message: strin
 }
 
 /** The follower that most clients depend on, since they call other validators spare. */
-function keptFollower(cluster: Crowd): number {
+function keptFollower(cluster: ClosedLoopCluster): number {
   const spares = clients.map(cluster.spareOf).filter((spare) => spare.length > 0);
   if (spares.length < clients.length / 2) throw new Error("the cluster is not busy enough for spare validators");
   const sparedBy = (node: number): number => spares.filter((spare) => spare.includes(node)).length;
@@ -52,7 +52,7 @@ function claimToLead(node: NodeId, body: Body): Body {
   return { ...body, value: { ...body.value, results, leading: true } };
 }
 
-function answersWithin(cluster: Crowd, ms: number, look?: () => void): number {
+function answersWithin(cluster: ClosedLoopCluster, ms: number, look?: () => void): number {
   const end = cluster.now() + ms;
   let answers = 0;
   cluster.until(() => {

@@ -1,7 +1,7 @@
 /** A single command waits for a few batches of another client's flood, not for all of it. Whole nodes in virtual time. */
 import test from "ava";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
-import { type Crowd, createCrowd } from "./crowd.ts";
+import { type ClosedLoopCluster, createClosedLoopCluster } from "./closed-loop-cluster.ts";
 
 const [flooding, single] = [0, 1];
 const text = (command: string): Uint8Array => new TextEncoder().encode(command);
@@ -22,10 +22,10 @@ const costs = new Map([
   [observation.length, 2],
   [heavyCall.length, 43],
 ]);
-const crowd = (): Crowd => createCrowd(2, ({ length }) => costs.get(length) ?? 0.012);
+const newCluster = (): ClosedLoopCluster => createClosedLoopCluster(2, ({ length }) => costs.get(length) ?? 0.012);
 
 /** Sends `count` single commands to the leader, one after the other; returns the latency of each. */
-function waitsOf(cluster: Crowd, count: number): number[] {
+function waitsOf(cluster: ClosedLoopCluster, count: number): number[] {
   return Array.from({ length: count }, () => {
     const sentAt = cluster.now();
     cluster.send(single, cluster.leader(), [transfer], false);
@@ -40,7 +40,7 @@ for (const [name, payload, count, mostMs] of [
   ["8,000 transfers", transfer, 8000, 200],
 ] as const) {
   test(`${name} in few messages hold up nobody else`, (t) => {
-    const cluster = crowd();
+    const cluster = newCluster();
     const term = cluster.term();
     for (let sent = 0; sent < count; sent += 1000) {
       cluster.send(flooding, cluster.leader(), Array(Math.min(1000, count - sent)).fill(payload), true);
@@ -52,7 +52,7 @@ for (const [name, payload, count, mostMs] of [
 }
 
 /** The longest of 1,000 waits of 64 clients. After each answer, a client pauses for as many milliseconds as its number. */
-function longestWaitInCrowd(cluster: Crowd): number {
+function longestWaitInClosedLoopCluster(cluster: ClosedLoopCluster): number {
   const dueAt = Array.from({ length: 64 }, (_, client) => cluster.now() + client);
   const sentAt = dueAt.map((): number | undefined => undefined);
   let [answers, longestMs] = [0, 0];
@@ -74,9 +74,9 @@ function longestWaitInCrowd(cluster: Crowd): number {
 }
 
 test("a command of one among many clients waits for three batch delays at most", (t) => {
-  const cluster = createCrowd(64, () => 0.012);
+  const cluster = createClosedLoopCluster(64, () => 0.012);
   const term = cluster.term();
-  const longestMs = longestWaitInCrowd(cluster);
+  const longestMs = longestWaitInClosedLoopCluster(cluster);
   t.true(longestMs < 60, `${longestMs}`);
   t.is(cluster.term(), term);
 });

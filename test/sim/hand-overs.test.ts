@@ -1,12 +1,12 @@
 /** An overloaded cluster changes its honest leader now and then. That must be cheap and harmless. Whole nodes in virtual time. */
 import test from "ava";
-import { type CrowdOptions, createCrowd } from "./crowd.ts";
+import { type ClosedLoopClusterOptions, createClosedLoopCluster } from "./closed-loop-cluster.ts";
 import { applyMs, heavyCall } from "./worst-leader.ts";
 
 const transfer = new TextEncoder().encode("transfer(Acct1->Acct2, 1%1)");
 
 test("slow commands at the leader, and one more at the followers, cause hand-overs and no failure", (t) => {
-  const cluster = createCrowd(1, applyMs);
+  const cluster = createClosedLoopCluster(1, applyMs);
   const [leader, startMs] = [cluster.leader(), cluster.now()];
   const indices: number[] = [];
   cluster.send(0, leader, Array(700).fill(heavyCall), true, (position, index) => {
@@ -26,7 +26,7 @@ test("slow commands at the leader, and one more at the followers, cause hand-ove
 });
 
 test("the commands of a flood that is longer than the client's window keep their order", (t) => {
-  const cluster = createCrowd(1, () => 1);
+  const cluster = createClosedLoopCluster(1, () => 1);
   const indices: number[] = [];
   cluster.send(0, undefined, Array(10_000).fill(transfer), true, (position, index) => {
     indices[position] = index;
@@ -40,8 +40,8 @@ test("the commands of a flood that is longer than the client's window keep their
 });
 
 /** Commands that closed-loop clients complete in 8 s, after the first 2. */
-function floodOf(clients: number, payload: Uint8Array, options: CrowdOptions) {
-  const cluster = createCrowd(clients, applyMs, options);
+function floodOf(clients: number, payload: Uint8Array, options: ClosedLoopClusterOptions) {
+  const cluster = createClosedLoopCluster(clients, applyMs, options);
   let done = 0;
   const send = (client: number): void =>
     cluster.send(client, undefined, [payload], false, () => {
@@ -56,7 +56,7 @@ function floodOf(clients: number, payload: Uint8Array, options: CrowdOptions) {
   return { commands: after - before, ...cluster.ended() };
 }
 
-const floods: readonly (readonly [string, number, Uint8Array, CrowdOptions, number])[] = [
+const floods: readonly (readonly [string, number, Uint8Array, ClosedLoopClusterOptions, number])[] = [
   ["with 4 nodes", 48, heavyCall, {}, 2],
   ["with 16 nodes", 32, heavyCall, { nodes: 16 }, 2],
   ["at 5 Mbit/s from 256 keys", 256, new Uint8Array(200).fill(32), { uplinkBitsPerSecond: 5e6 }, 0],

@@ -6,7 +6,7 @@
  */
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { seeded } from "../chaos/seeded.ts";
-import { type Crowd, createCrowd, type Hold, type Passage } from "./crowd.ts";
+import { type ClosedLoopCluster, createClosedLoopCluster, type Hold, type Passage } from "./closed-loop-cluster.ts";
 import type { Random } from "./random.ts";
 
 const never = Number.POSITIVE_INFINITY;
@@ -55,7 +55,7 @@ const workloads = [
 const accomplice = workloads.length;
 
 export function play(strategy: Strategy, forMs: number): Verdict {
-  const cluster = createCrowd(workloads.length + 1, applyMs);
+  const cluster = createClosedLoopCluster(workloads.length + 1, applyMs);
   const [leader, term, startMs] = [cluster.leader(), cluster.term(), cluster.now()];
   cluster.corrupt(leader, holdOf(strategy, cluster, leader));
   const clients = workloads.map(({ count, pauseMs }, client) => keepSending(cluster, client, count, pauseMs));
@@ -77,7 +77,7 @@ export function play(strategy: Strategy, forMs: number): Verdict {
 }
 
 /** Returns a function that lists the waits so far, that of open commands too. */
-function keepSending(cluster: Crowd, client: number, count: number, pauseMs: number): () => number[] {
+function keepSending(cluster: ClosedLoopCluster, client: number, count: number, pauseMs: number): () => number[] {
   const waits: number[] = [];
   let sentAt = 0;
   const send = (): void => {
@@ -91,7 +91,7 @@ function keepSending(cluster: Crowd, client: number, count: number, pauseMs: num
   return () => (cluster.open(client) > 0 ? [...waits, cluster.now() - sentAt] : waits);
 }
 
-function holdOf(strategy: Strategy, cluster: Crowd, leader: number): Hold {
+function holdOf(strategy: Strategy, cluster: ClosedLoopCluster, leader: number): Hold {
   const { dripMs = 0, faultyMs = never, honestMs = 0 } = strategy;
   const nextDripAt = new Map<number, number>();
   return (passage) => {

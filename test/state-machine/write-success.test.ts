@@ -3,8 +3,8 @@
 import test from "ava";
 import { rulesOf } from "../../hopper/ir/rules.ts";
 import { createMachine } from "../../hopper/run/machine.ts";
-import { full } from "../../hopper/run/print/sheet.ts";
-import { putterOf } from "../../hopper/run/print/show-on-sheet.ts";
+import { full } from "../../hopper/run/print/output-buffer.ts";
+import { writerOf } from "../../hopper/run/print/value-writers.ts";
 import { Table } from "../../hopper/run/tables/table.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeOutcome } from "../../state-machine/outcome-bytes.ts";
@@ -118,6 +118,6 @@ test("a text like the mark of a cut, and a row with equal texts, are left to the
 });
 
 test("all uses of a type share one function, so a wide event costs no more memory than its types", (t) => {
-  const [one, other] = [1, 2].map(() => putterOf({ of: "named", index: 0 }, namedShapes));
+  const [one, other] = [1, 2].map(() => writerOf({ of: "named", index: 0 }, namedShapes));
   t.is(one, other);
 });

@@ -36,7 +36,7 @@ export const leaderRatios: RatioGroup = {
 };
 
 /** Clients that wait long send their commands to all validators, and their answers are large. */
-const crowd: Workload = { name: "money", keys: 256, accounts: 2000 };
+const manyClients: Workload = { name: "money", keys: 256, accounts: 2000 };
 
 export const linkRatios: RatioGroup = {
   names: ["elections in a flood over links of 10 Mbit/s"],
@@ -47,6 +47,6 @@ export const linkRatios: RatioGroup = {
       const job = { nodes: 4, network: { mbit: 10, delayMs: 0 }, workloads: [workload], sizes };
       return (await measureOnHosts(job, session)).elections;
     };
-    return [[(await electionsIn(demoOf(1), 2 * commands)) + (await electionsIn(crowd, commands))]];
+    return [[(await electionsIn(demoOf(1), 2 * commands)) + (await electionsIn(manyClients, commands))]];
   },
 };

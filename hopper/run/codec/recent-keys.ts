@@ -10,7 +10,7 @@ export type RecentKey = {
   readonly bytes: string;
   readonly who: Data;
   readonly place: number;
-  /** Set by sheet.ts. */
+  /** Set by output-buffer.ts. */
   hasDigits: boolean;
   /** Set by policies.ts: the `rowsStamp` of a table of policies without this key. */
   noPolicyAt: number;

@@ -7,7 +7,7 @@ import { type ClientsLink, startClientsThread } from "../../../cluster/threads/c
 import {
   aheadMax,
   connectionAheadMax,
-  crowdMin,
+  manySendersMin,
   unwrittenBytesMax,
   viewedBytesMax,
   viewsMax,
@@ -57,9 +57,9 @@ async function start(t: ExecutionContext, onFrame: OnFrame = () => undefined, wa
   return { link, address, frames, closed, dial };
 }
 
-test("each of a crowd gets its own answers in order", async (t) => {
+test("each of many clients gets its own answers in order", async (t) => {
   const { closed, dial } = await start(t, (link, { connection, frame }) => link.reply(connection, frame));
-  const clients = await Promise.all(Array.from({ length: 2 * crowdMin }, dial));
+  const clients = await Promise.all(Array.from({ length: 2 * manySendersMin }, dial));
   const sent = numbered(40 * clients.length, 100);
   for (const [i, frame] of sent.entries()) {
     clients[i % clients.length]?.send([frame]);

@@ -4,8 +4,8 @@
  *
  * In    signed commands, and the signed greetings with which validators accept a client's connections
  * Out   f+1 equal answers, with their frames
- * Owns  the guests' connections
- * Rule  a guest that sends nothing for a while is disconnected
+ * Owns  the relayed clients' connections
+ * Rule  a relayed client that sends nothing for a while is disconnected
  */
 
 import { urlsOf } from "../../client/addresses.ts";
@@ -21,13 +21,13 @@ import type { InForce } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import { type ClientId, type Genesis, type NodeId, textOfBytes } from "../../wire/types.ts";
-import { guestIdleMs, guestRequestsMax, guestsMax } from "../limits.ts";
+import { relayedClientsMax, relayedRequestsMax, relayIdleMs } from "../limits.ts";
 import type { Members, SignedCommand } from "./read-signed.ts";
 
-type GuestsSource = { readonly client: Pick<ClientConfig, "nodes" | "tls">; readonly genesis: Genesis };
+type RelaySource = { readonly client: Pick<ClientConfig, "nodes" | "tls">; readonly genesis: Genesis };
 
 /** Of the configuration in force. */
-export type GuestsConfig = {
+export type RelayConfig = {
   readonly inForce: InForce;
   readonly members: Members;
   /** Where each validator listens for clients. */
@@ -35,13 +35,13 @@ export type GuestsConfig = {
   readonly tls: TlsOptions | undefined;
 };
 
-export type Guests = { readonly config: () => GuestsConfig; readonly connected: Map<ClientId, Guest> };
+export type RelayedClients = { readonly config: () => RelayConfig; readonly connected: Map<ClientId, RelayedClient> };
 
 /** A command under way. `expiry` gives it up when no caller has asked for it for a while. */
 type Waiting = { readonly agreed: Promise<Agreement | undefined>; readonly expiry: NodeJS.Timeout };
 
-type Guest = {
-  readonly config: GuestsConfig;
+type RelayedClient = {
+  readonly config: RelayConfig;
   readonly session: Session;
   /** How many validators it can greet. */
   readonly greetings: number;
@@ -51,16 +51,13 @@ type Guest = {
 };
 
 /** The addresses and keys of the present validators. */
-export async function guestsConfig(
-  { client, genesis }: GuestsSource,
-  newest: () => InForce,
-): Promise<() => GuestsConfig> {
+export async function relayConfig({ client, genesis }: RelaySource, newest: () => InForce): Promise<() => RelayConfig> {
   const tls = client.tls === undefined ? undefined : readTls(client.tls);
   if (tls?.ok === false) throw new Error(tls.reason);
   const { verify } = await loadEngine("simd");
   const cluster = clusterIdOf(sha256, genesis);
   const given = new Map(client.nodes.map(({ id, url }) => [id as NodeId, url]));
-  let last: GuestsConfig | undefined;
+  let last: RelayConfig | undefined;
   return () => {
     const inForce = newest();
     if (last?.inForce.origin.index === inForce.origin.index) return last;
@@ -74,18 +71,21 @@ export async function guestsConfig(
   };
 }
 
-export function createGuests(config: () => GuestsConfig): Guests {
+export function createRelayedClients(config: () => RelayConfig): RelayedClients {
   return { config, connected: new Map() };
 }
 
 /**
- * The agreement has the validators' signed answers. Undefined if the command is given up without one; "busy" if there are too many guests
- * or commands.
+ * The agreement has the validators' signed answers. Undefined if the command is given up without one; "busy" if there are too many
+ * relayed clients or commands.
  */
-export async function sendForGuest(guests: Guests, command: SignedCommand): Promise<Agreement | "busy" | undefined> {
-  const { connected } = guests;
+export async function relayCommand(
+  relayedClients: RelayedClients,
+  command: SignedCommand,
+): Promise<Agreement | "busy" | undefined> {
+  const { connected } = relayedClients;
   const { client, envelope } = command;
-  const config = guests.config();
+  const config = relayedClients.config();
   const greetings = greetingsIn(config, command);
   // The validators have changed since the command was read. Its repeat is refused with the new configuration.
   if (greetings <= faultyMax(config.members.validators.size)) return undefined;
@@ -93,26 +93,30 @@ export async function sendForGuest(guests: Guests, command: SignedCommand): Prom
   // Its callers get no result, and send their commands again.
   if (known !== undefined && (known.config !== config || known.greetings < greetings))
     void disconnect(connected, client, known);
-  const guest = connected.get(client) ?? connect(connected, config, command);
-  if (guest === undefined) return "busy";
+  const relayed = connected.get(client) ?? connect(connected, config, command);
+  if (relayed === undefined) return "busy";
   const name = textOfBytes(envelope.subarray(-64));
-  const waiting = guest.waiting.get(name) ?? carry(guest, name, command);
+  const waiting = relayed.waiting.get(name) ?? carry(relayed, name, command);
   if (waiting === undefined) return "busy";
-  guest.expiry.refresh();
+  relayed.expiry.refresh();
   waiting.expiry.refresh();
   return waiting.agreed;
 }
 
-export async function closeGuests({ connected }: Guests): Promise<void> {
-  await Promise.all([...connected].map(([client, guest]) => disconnect(connected, client, guest)));
+export async function closeRelayedClients({ connected }: RelayedClients): Promise<void> {
+  await Promise.all([...connected].map(([client, relayed]) => disconnect(connected, client, relayed)));
 }
 
-function greetingsIn({ members }: GuestsConfig, { greetings }: SignedCommand): number {
+function greetingsIn({ members }: RelayConfig, { greetings }: SignedCommand): number {
   return [...greetings.keys()].filter((node) => members.validators.has(node)).length;
 }
 
-function connect(connected: Guests["connected"], config: GuestsConfig, command: SignedCommand): Guest | undefined {
-  if (connected.size >= guestsMax) return undefined;
+function connect(
+  connected: RelayedClients["connected"],
+  config: RelayConfig,
+  command: SignedCommand,
+): RelayedClient | undefined {
+  if (connected.size >= relayedClientsMax) return undefined;
   const { client, greetings } = command;
   const { members, inForce, urls, tls } = config;
   const greeting = (node: NodeId): Uint8Array => greetings.get(node) ?? new Uint8Array(0);
@@ -123,16 +127,26 @@ function connect(connected: Guests["connected"], config: GuestsConfig, command: 
     tls,
     hello: greeting,
   });
-  const expiry = setTimeout(() => void disconnect(connected, client, guest), guestIdleMs);
-  const guest: Guest = { config, session, greetings: greetingsIn(config, command), waiting: new Map(), expiry };
-  connected.set(client, guest);
-  return guest;
+  const expiry = setTimeout(() => void disconnect(connected, client, relayed), relayIdleMs);
+  const relayed: RelayedClient = {
+    config,
+    session,
+    greetings: greetingsIn(config, command),
+    waiting: new Map(),
+    expiry,
+  };
+  connected.set(client, relayed);
+  return relayed;
 }
 
-function carry({ session, waiting }: Guest, name: string, { request, envelope }: SignedCommand): Waiting | undefined {
-  if (waiting.size >= guestRequestsMax) return undefined;
+function carry(
+  { session, waiting }: RelayedClient,
+  name: string,
+  { request, envelope }: SignedCommand,
+): Waiting | undefined {
+  if (waiting.size >= relayedRequestsMax) return undefined;
   const givenUp = new AbortController();
-  const expiry = setTimeout(() => givenUp.abort(), guestIdleMs);
+  const expiry = setTimeout(() => givenUp.abort(), relayIdleMs);
   let end: Agreement | undefined;
   const onResult = (agreement: Agreement): void => {
     end = agreement;
@@ -151,7 +165,11 @@ function carry({ session, waiting }: Guest, name: string, { request, envelope }:
   return { agreed, expiry };
 }
 
-function disconnect(connected: Guests["connected"], client: ClientId, { expiry, session }: Guest): Promise<void> {
+function disconnect(
+  connected: RelayedClients["connected"],
+  client: ClientId,
+  { expiry, session }: RelayedClient,
+): Promise<void> {
   clearTimeout(expiry);
   connected.delete(client);
   return closeSession(session);

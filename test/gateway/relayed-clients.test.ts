@@ -1,7 +1,12 @@
-/** A guest's connections follow the present validators, whatever greetings its first command had. */
+/** A relayed client's connections follow the present validators, whatever greetings its first command had. */
 import test from "ava";
-import { closeGuests, createGuests, guestsConfig, sendForGuest } from "../../gateway/commands/guests.ts";
 import { readEnvelope } from "../../gateway/commands/read-signed.ts";
+import {
+  closeRelayedClients,
+  createRelayedClients,
+  relayCommand,
+  relayConfig,
+} from "../../gateway/commands/relayed-clients.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { signCommand, signGreeting } from "../../sdk/sign.ts";
@@ -18,8 +23,10 @@ test("greetings to former or silent validators do not hold up a client's later c
   const { genesis, clientKey, urls } = cluster;
   const id = clusterIdOf(sha256, genesis);
   const client = { nodes: urls.map((url, i) => (typeof url === "string" ? { id: i + 1, url } : url)) };
-  const guests = createGuests(await guestsConfig({ client, genesis }, () => inForceAtFirst(genesis, id)));
-  t.teardown(() => closeGuests(guests));
+  const relayedClients = createRelayedClients(
+    await relayConfig({ client, genesis }, () => inForceAtFirst(genesis, id)),
+  );
+  t.teardown(() => closeRelayedClients(relayedClients));
   const signer = {
     client: testClient,
     sign: async (message: Uint8Array) => engine.sign(message, clientKey.secretSeed),
@@ -33,8 +40,8 @@ test("greetings to former or silent validators do not hold up a client's later c
     greetings: new Map(await Promise.all(nodes.map(greeting))),
   });
 
-  t.is(await sendForGuest(guests, await greeted([4, 8, 9])), undefined);
-  const unanswered = sendForGuest(guests, await greeted([1, 2]));
-  t.like(await sendForGuest(guests, await greeted([1, 2, 3, 4])), { index: 1 });
+  t.is(await relayCommand(relayedClients, await greeted([4, 8, 9])), undefined);
+  const unanswered = relayCommand(relayedClients, await greeted([1, 2]));
+  t.like(await relayCommand(relayedClients, await greeted([1, 2, 3, 4])), { index: 1 });
   t.is(await unanswered, undefined);
 });

@@ -8,12 +8,12 @@ import { encodeUtf8, writeUtf8 } from "../codec/utf8.ts";
 import { putDigits } from "./put-digits.ts";
 import { isPlainLetter } from "./show.ts";
 
-/** Work on a text that turns out longer is wasted, so the sheet is small. */
+/** Work on a text that turns out longer is wasted, so the output buffer is small. */
 export const full: number = 16 * 1024;
 
 /** Valid until it is written again. The bytes from `full` on are room for moving others. */
-export const sheet: Uint8Array = new Uint8Array(2 * full);
-const view = viewOf(sheet);
+export const outputBuffer: Uint8Array = new Uint8Array(2 * full);
+const view = viewOf(outputBuffer);
 
 /** A constant text, eight bytes to a double. No eight bytes of UTF-8 are a NaN, whose bits a platform may change. */
 export type Words = { readonly length: number; readonly words: readonly number[] };
@@ -42,7 +42,7 @@ export function putWords({ length, words }: Words, at: number): number {
 export function putString(text: string, at: number): number {
   if (at + text.length >= full || text.includes(cutMark)) return full;
   // A text that does not fit ends beyond `full`.
-  return Math.min(full, at + writeUtf8(text, sheet.subarray(at)));
+  return Math.min(full, at + writeUtf8(text, outputBuffer.subarray(at)));
 }
 
 /** Writes printable ASCII in quotes; returns -1 if the text has another character, or one that needs an escape. */
@@ -52,10 +52,10 @@ export function putPlainQuoted(text: string, at: number): number {
   for (let i = 0; i < length; i++) {
     const unit = text.charCodeAt(i);
     if (!isPlainLetter(unit)) return -1;
-    sheet[at + 1 + i] = unit;
+    outputBuffer[at + 1 + i] = unit;
   }
-  sheet[at] = 0x22;
-  sheet[at + 1 + length] = 0x22;
+  outputBuffer[at] = 0x22;
+  outputBuffer[at + 1 + length] = 0x22;
   return at + length + 2;
 }
 
@@ -101,9 +101,9 @@ const integerBytesMax = 17;
 /** Writes a safe integer in decimal. */
 export function putInteger(value: number, at: number): number {
   if (at + integerBytesMax >= full) return full;
-  if (value >= 0) return putDigits(sheet, at, value);
-  sheet[at] = 0x2d;
-  return putDigits(sheet, at + 1, -value);
+  if (value >= 0) return putDigits(outputBuffer, at, value);
+  outputBuffer[at] = 0x2d;
+  return putDigits(outputBuffer, at + 1, -value);
 }
 
 /** Compares the bytes of two ranges; a range that begins the other one is smaller. */
@@ -111,7 +111,7 @@ export function compareRanges(start: number, end: number, otherStart: number, ot
   const shared = Math.min(end - start, otherEnd - otherStart);
   let same = 0;
   while (same + 4 <= shared && view.getInt32(start + same) === view.getInt32(otherStart + same)) same += 4;
-  while (same < shared && sheet[start + same] === sheet[otherStart + same]) same++;
+  while (same < shared && outputBuffer[start + same] === outputBuffer[otherStart + same]) same++;
   if (same === shared) return end - start - (otherEnd - otherStart);
-  return (sheet[start + same] ?? 0) - (sheet[otherStart + same] ?? 0);
+  return (outputBuffer[start + same] ?? 0) - (outputBuffer[otherStart + same] ?? 0);
 }

@@ -1,5 +1,5 @@
 /**
- * Prints values straight into the bytes of the sheet, with the same text as show.ts. Small records, which most values are, need no
+ * Prints values straight into the output buffer, with the same text as show.ts. Small records, which most values are, need no
  * string; show.ts prints all other values and unusual parts.
  */
 import type { NamedShape, Shape } from "../../ir/ir.ts";
@@ -16,24 +16,24 @@ import {
   putWords,
   type Words,
   wordsOf,
-} from "./sheet.ts";
+} from "./output-buffer.ts";
 import { type Frame, frameOf, leadOf, showKeyUpTo, showUpTo, tupleFrame } from "./show.ts";
 
-/** Writes the whole text of a value at an offset of the sheet, and returns its end or `full`. */
-export type Put = (value: Value, at: number) => number;
+/** Writes the whole text of a value at an offset of the output buffer, and returns its end or `full`. */
+export type Writer = (value: Value, at: number) => number;
 
-export function putterOf(shape: Shape, shapes: readonly NamedShape[]): Put {
-  return hasFewParts(shape, shapes) ? smallPutter(shape, shapes) : generalPutter(shape, shapes, showUpTo);
+export function writerOf(shape: Shape, shapes: readonly NamedShape[]): Writer {
+  return hasFewParts(shape, shapes) ? smallWriter(shape, shapes) : generalWriter(shape, shapes, showUpTo);
 }
 
 /** The same for a table's key, as in `showKeyUpTo`. */
-export function keyPutterOf(shape: Shape, shapes: readonly NamedShape[]): Put {
-  if (!hasFewParts(shape, shapes)) return generalPutter(shape, shapes, showKeyUpTo);
-  if (shape.of !== "tuple") return smallPutter(shape, shapes);
-  return fieldsPutter({ open: "", labels: [], close: "" }, shape.items, shapes);
+export function keyWriterOf(shape: Shape, shapes: readonly NamedShape[]): Writer {
+  if (!hasFewParts(shape, shapes)) return generalWriter(shape, shapes, showKeyUpTo);
+  if (shape.of !== "tuple") return smallWriter(shape, shapes);
+  return fieldsWriter({ open: "", labels: [], close: "" }, shape.items, shapes);
 }
 
-function generalPutter(shape: Shape, shapes: readonly NamedShape[], show: typeof showUpTo): Put {
+function generalWriter(shape: Shape, shapes: readonly NamedShape[], show: typeof showUpTo): Writer {
   return (value, at) => {
     if (at >= full) return full;
     const { text, whole } = show(full - at, value, shape, shapes);
@@ -50,8 +50,8 @@ export function putByteString(value: Value, at: number): number {
 
 const [putLongNumber, putEscaped, putComposed] = [generalOf("Int"), generalOf("Text"), generalOf("Principal")];
 
-function generalOf(of: "Int" | "Text" | "Principal"): Put {
-  return generalPutter({ of }, [], showUpTo);
+function generalOf(of: "Int" | "Text" | "Principal"): Writer {
+  return generalWriter({ of }, [], showUpTo);
 }
 
 function putNumber(value: Value, at: number): number {
@@ -73,9 +73,9 @@ function putPrincipal(value: Value, at: number): number {
   return putWords(keyClose, putKeyHex((who[1] as Bytes).bytes, putWords(keyOpen, at)));
 }
 
-const smallPutter: OfShape<Put> = perShape(newSmallPutter);
+const smallWriter: OfShape<Writer> = perShape(newSmallWriter);
 
-function newSmallPutter(shape: Shape, shapes: readonly NamedShape[]): Put {
+function newSmallWriter(shape: Shape, shapes: readonly NamedShape[]): Writer {
   switch (shape.of) {
     case "Int":
     case "Nat":
@@ -92,34 +92,34 @@ function newSmallPutter(shape: Shape, shapes: readonly NamedShape[]): Put {
     case "Principal":
       return putPrincipal;
     case "tuple":
-      return fieldsPutter(tupleFrame, shape.items, shapes);
+      return fieldsWriter(tupleFrame, shape.items, shapes);
     case "named":
-      return namedPutter(shapes[shape.index], shapes);
+      return namedWriter(shapes[shape.index], shapes);
     default:
-      return generalPutter(shape, shapes, showUpTo);
+      return generalWriter(shape, shapes, showUpTo);
   }
 }
 
 /** Each constructor's function is built for its first value: a type may have thousands of them. */
-function namedPutter(named: NamedShape | undefined, shapes: readonly NamedShape[]): Put {
-  const putterAt = (tag: number): Put => {
+function namedWriter(named: NamedShape | undefined, shapes: readonly NamedShape[]): Writer {
+  const writerAt = (tag: number): Writer => {
     const made = named?.constructors[tag];
     if (made === undefined) throw new Error("assert: a value has the constructors of its shape");
-    return fieldsPutter(frameOf(made), made.fields, shapes);
+    return fieldsWriter(frameOf(made), made.fields, shapes);
   };
-  if (named?.constructors.length === 1) return putterAt(0);
-  const byTag: Put[] = [];
+  if (named?.constructors.length === 1) return writerAt(0);
+  const byTag: Writer[] = [];
   return (value, at) => {
     const tag = (value as Data)[0];
-    byTag[tag] ??= putterAt(tag);
+    byTag[tag] ??= writerAt(tag);
     return byTag[tag](value, at);
   };
 }
 
-type Part = { readonly lead: Words; readonly put: Put };
+type Part = { readonly lead: Words; readonly put: Writer };
 
-function fieldsPutter(frame: Frame, fields: readonly Shape[], shapes: readonly NamedShape[]): Put {
-  const parts = fields.map((field, i): Part => ({ lead: wordsOf(leadOf(frame, i)), put: smallPutter(field, shapes) }));
+function fieldsWriter(frame: Frame, fields: readonly Shape[], shapes: readonly NamedShape[]): Writer {
+  const parts = fields.map((field, i): Part => ({ lead: wordsOf(leadOf(frame, i)), put: smallWriter(field, shapes) }));
   const close = wordsOf(fields.length === 0 ? frame.open + frame.close : frame.close);
   return (value, at) => {
     let end = at;

@@ -29,7 +29,7 @@ export type Passage = {
 /** Returns how many milliseconds the faulty node holds a frame back; infinity drops it. */
 export type Hold = (passage: Passage) => number;
 
-export type CrowdOptions = {
+export type ClosedLoopClusterOptions = {
   readonly nodes?: number;
   /** What each node can send, to all peers and clients together. */
   readonly uplinkBitsPerSecond?: number;
@@ -37,7 +37,7 @@ export type CrowdOptions = {
   readonly isForgiving?: boolean;
 };
 
-export type Crowd = {
+export type ClosedLoopCluster = {
   /** Virtual milliseconds. */
   readonly now: () => number;
   /** A client sends commands, in one message or one for each: to this node, or to the one that it chooses. */
@@ -96,17 +96,17 @@ type State = {
   readonly entrances: Map<number, number | undefined>;
   readonly liars: Map<number, Falsify | undefined>;
   readonly holds: Map<number, Hold>;
-  readonly options: CrowdOptions;
+  readonly options: ClosedLoopClusterOptions;
   /** By node: when its uplink is free again. */
   readonly freeAt: number[];
 };
 
 /** `apply` says how many milliseconds a command takes the state machine. Returns once there is a leader. */
-export function createCrowd(
+export function createClosedLoopCluster(
   clientCount: number,
   apply: (payload: Uint8Array) => number,
-  options: CrowdOptions = {},
-): Crowd {
+  options: ClosedLoopClusterOptions = {},
+): ClosedLoopCluster {
   const crypto = idealCrypto();
   const members = simMembers(crypto, options.nodes ?? 4, clientCount);
   const schedule = createSchedule();
@@ -114,7 +114,7 @@ export function createCrowd(
     Object.assign(createNode(id, members), { disk: createDisk(members, "journal", wireBounds) }),
   );
   const clients: Client[] = [];
-  const crowd: State = {
+  const state: State = {
     crypto,
     members,
     schedule,
@@ -128,16 +128,16 @@ export function createCrowd(
     freeAt: [],
   };
 
-  const around = surroundingsOf(crowd, apply);
+  const around = surroundingsOf(state, apply);
   for (const node of nodes) boot(node, around, seedFor(nodeName(node.id)));
-  for (let id = 0; id < clientCount; id++) addClient(crowd, id as ClientId);
-  until(crowd, () => leaderOf(crowd) >= 0, 10_000);
+  for (let id = 0; id < clientCount; id++) addClient(state, id as ClientId);
+  until(state, () => leaderOf(state) >= 0, 10_000);
 
   return {
     now: schedule.now,
-    send: (...parameters) => send(crowd, ...parameters),
+    send: (...parameters) => send(state, ...parameters),
     after: schedule.after,
-    corrupt: (node, hold) => void crowd.holds.set(node, hold),
+    corrupt: (node, hold) => void state.holds.set(node, hold),
     ended: () => {
       const most = (kind: "planned" | "failed") =>
         Math.max(...nodes.map(({ actors }) => actors?.consensus.core.endedTerms[kind] ?? 0));
@@ -146,26 +146,26 @@ export function createCrowd(
     open: (client) => clients[client]?.open.size ?? 0,
     spareOf: (client) => clients[client]?.core.spare.nodes ?? [],
     chosenBy: (client) => clients[client]?.core.preference.chosen,
-    falsify: (node, change) => void crowd.liars.set(node, change),
-    until: (condition, withinMs) => until(crowd, condition, withinMs),
-    leader: () => leaderOf(crowd),
+    falsify: (node, change) => void state.liars.set(node, change),
+    until: (condition, withinMs) => until(state, condition, withinMs),
+    leader: () => leaderOf(state),
     term: () => Math.max(...nodes.map(({ actors }) => actors?.consensus.core.term ?? 0)),
   };
 }
 
-function addClient(crowd: State, id: ClientId): void {
-  const { crypto, members, schedule, nodes, clients, entrances } = crowd;
+function addClient(state: State, id: ClientId): void {
+  const { crypto, members, schedule, nodes, clients, entrances } = state;
   const client = createClient({
     ...{ id, crypto, members, schedule, limits: limitsDefault },
     ...{ nodes: nodes.map((node) => node.id), readsPaths: true, followsMembers: false, recordMs: undefined },
-    transmit: (chosen, frame, isNew) => fromClient(crowd, id, isNew ? (entrances.get(id) ?? chosen) : chosen, frame),
+    transmit: (chosen, frame, isNew) => fromClient(state, id, isNew ? (entrances.get(id) ?? chosen) : chosen, frame),
   });
   clients.push(client);
   for (const node of nodes) connect(client, node.id);
 }
 
-function surroundingsOf(crowd: State, apply: (payload: Uint8Array) => number): Surroundings {
-  const { crypto, members, schedule } = crowd;
+function surroundingsOf(state: State, apply: (payload: Uint8Array) => number): Surroundings {
+  const { crypto, members, schedule } = state;
   return {
     paceOf: () => inOrder(schedule),
     random: randomBy(() => 2 ** 31),
@@ -185,21 +185,21 @@ function surroundingsOf(crowd: State, apply: (payload: Uint8Array) => number): S
     transmit: (from, to, frame) => {
       const copy = frame.slice();
       const arrive = () =>
-        hold(crowd, to, "in", { node: from }, copy, () =>
-          deliverFrame(crowd.nodes[to] as SimNode, "peer", from + 1, copy),
+        hold(state, to, "in", { node: from }, copy, () =>
+          deliverFrame(state.nodes[to] as SimNode, "peer", from + 1, copy),
         );
-      hold(crowd, from, "out", { node: to }, copy, () =>
-        crowd.wires(`${from} to ${to}`, sendingMs(crowd, from, copy), arrive),
+      hold(state, from, "out", { node: to }, copy, () =>
+        state.wires(`${from} to ${to}`, sendingMs(state, from, copy), arrive),
       );
     },
     reply: (from, connection, frame) => {
-      const copy = shownBy(crowd, from, frame.slice());
+      const copy = shownBy(state, from, frame.slice());
       if (copy === undefined) return;
-      const client = crowd.clients[connection - firstConnection];
-      hold(crowd, from, "out", { client: connection - firstConnection }, copy, () =>
-        crowd.wires(
+      const client = state.clients[connection - firstConnection];
+      hold(state, from, "out", { client: connection - firstConnection }, copy, () =>
+        state.wires(
           `${from} to ${connection}`,
-          sendingMs(crowd, from, copy),
+          sendingMs(state, from, copy),
           () => client && receive(client, from, copy),
         ),
       );
@@ -207,7 +207,7 @@ function surroundingsOf(crowd: State, apply: (payload: Uint8Array) => number): S
     onSign: () => undefined,
     onStep: ({ actors }) => {
       const role = actors?.consensus.core.role;
-      if (crowd.options.isForgiving && role?.kind === "follower") role.suspicion.lateTicks = 0;
+      if (state.options.isForgiving && role?.kind === "follower") role.suspicion.lateTicks = 0;
     },
     onApply: () => undefined,
     onNote: () => undefined,
@@ -249,22 +249,22 @@ function hold(
   else if (Number.isFinite(ms)) schedule.after(ms, pass);
 }
 
-function fromClient(crowd: State, client: number, node: number, frame: Uint8Array): void {
-  const deliver = () => deliverFrame(crowd.nodes[node] as SimNode, "client", firstConnection + client, frame);
-  crowd.wires(`client ${client} to ${node}`, frameMs, () => hold(crowd, node, "in", { client }, frame, deliver));
+function fromClient(state: State, client: number, node: number, frame: Uint8Array): void {
+  const deliver = () => deliverFrame(state.nodes[node] as SimNode, "client", firstConnection + client, frame);
+  state.wires(`client ${client} to ${node}`, frameMs, () => hold(state, node, "in", { client }, frame, deliver));
 }
 
 function send(
-  crowd: State,
+  state: State,
   id: number,
   node: number | undefined,
   payloads: readonly Uint8Array[],
   batched: boolean,
   onEnd?: (position: number, index: number) => void,
 ): void {
-  const client = crowd.clients[id];
+  const client = state.clients[id];
   if (client === undefined) throw new Error(`there is no client ${id}`);
-  crowd.entrances.set(id, node);
+  state.entrances.set(id, node);
   const wishes = payloads.map((payload, at): Wish => ({ payload, onEnd: ({ index }) => onEnd?.(at, index) }));
   sendWishes(client, wishes, batched);
 }
