@@ -10,8 +10,12 @@ import { searchSeed } from "../test/search-size.ts";
 const root = new URL("..", import.meta.url);
 // The folder of ava.config.js.
 enableCompileCache(process.env.NODE_COMPILE_CACHE ?? "node_modules/.cache/compiled");
+await writeBundles();
 const files = globSync(
-  "{actors,bench,cli,client,cluster,config,consensus,gateway,hopper,ledger,pools,sdk,state-machine,test,transport,wire}/**/*.ts",
+  [
+    "{actors,bench,cli,client,cluster,config,consensus,deals,gateway,hopper,ledger,pools,sdk,state-machine,test,transport,wire}/**/*.ts",
+    "node_modules/.cache/bundled/*.mjs",
+  ],
   {
     cwd: root,
     exclude: ["pools/wasm/**", "gateway/console/**", "**/*.d.ts"],
@@ -24,4 +28,3 @@ await import(`data:text/javascript,${encodeURIComponent(source)}`).catch((error:
   if (!error.message.includes("'missing'")) throw error;
 });
 console.log(`Seed of all searches: ${searchSeed}. JUNO_SEED draws other cases.`);
-await writeBundles();

@@ -1,7 +1,7 @@
 /** Repeated commands, in a cluster whose leaders append them again: they take effect once, and chaos notices if they do not. */
 import { rmSync } from "node:fs";
 import test from "ava";
-import { oneThread, requiring } from "../e2e/cluster-processes.ts";
+import { importing, oneThread } from "../e2e/cluster-processes.ts";
 import { writeMutatedActors } from "../loading/bundle.ts";
 import { runKillCycles } from "./kill-cycles.ts";
 import { repeatRules } from "./repeat-rules.ts";
@@ -9,7 +9,7 @@ import { repeatRules } from "./repeat-rules.ts";
 /** Nodes inherit the environment; each test file has a process of its own. */
 async function breakRules(...names: readonly string[]): Promise<void> {
   const rules = repeatRules.filter(({ name }) => names.includes(name));
-  Object.assign(process.env, requiring(await writeMutatedActors(rules)), oneThread);
+  Object.assign(process.env, importing(await writeMutatedActors(rules)), oneThread);
 }
 
 test.serial("leaders that append repeated commands: the log has them twice, but they take effect once", async (t) => {

@@ -2,7 +2,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
-import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -21,30 +20,9 @@ export const junoEntry: string = fileURLToPath(new URL("../../cli/juno.ts", impo
 
 const ownOptions = process.env.NODE_OPTIONS ?? "";
 
-/**
- * The environment in which each thread of a process loads `module` first. It is compiled here: under the tests' flags of V8, a thread
- * finds nothing in the compile cache and would load the type stripper.
- */
+/** The environment in which each thread of a process loads `module` first. */
 export function importing(module: URL): { readonly NODE_OPTIONS: string } {
-  const file = compiled.get(module.href) ?? compile(module);
-  compiled.set(module.href, file);
-  return requiring(file);
-}
-
-/** The same for a file of CommonJS. */
-export function requiring(file: string): { readonly NODE_OPTIONS: string } {
-  return { NODE_OPTIONS: `${ownOptions} --require=${JSON.stringify(file)}` };
-}
-
-const compiled = new Map<string, string>();
-
-function compile(module: URL): string {
-  const folder = mkdtempSync(join(tmpdir(), "juno-preload-"));
-  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
-  const outfile = join(folder, "preload.cjs");
-  const { buildSync }: typeof import("esbuild") = createRequire(import.meta.url)("esbuild");
-  buildSync({ entryPoints: [fileURLToPath(module)], outfile, bundle: true, platform: "node" });
-  return outfile;
+  return { NODE_OPTIONS: `${ownOptions} --require=${JSON.stringify(fileURLToPath(module))}` };
 }
 
 /** These nodes mostly wait, and most of that time goes into their ticks. Timeouts stay as long as they are. */

@@ -1,4 +1,4 @@
-/** The modules with which processes and threads begin, and where bundle.ts writes each with all that it imports. */
+/** The modules with which processes and threads begin, and where bundle.ts writes each of them. */
 const { basename, join } = require("node:path");
 
 const root = join(__dirname, "../..");
@@ -8,6 +8,8 @@ const entries = [
   "cluster/threads/actor-thread.ts",
   "cluster/threads/archive-thread.ts",
   "cluster/threads/clients-thread.ts",
+  "cluster/threads/hasher-thread.ts",
+  "cluster/threads/history-thread.ts",
   "cluster/threads/reader-thread.ts",
   "cluster/threads/signed-thread.ts",
   "gateway/deals/deals-thread.ts",
@@ -18,19 +20,7 @@ const entries = [
 ];
 
 exports.folder = folder;
-exports.bundles = entries.map((entry) => {
-  const name = basename(entry).slice(0, -3);
-  return { entry: join(root, entry), script: join(folder, `${name}.js`), starter: join(folder, `${name}.cjs`) };
-});
-
-/** Nodes and gateways of tests live for seconds: too short for most optimized code and collections of garbage to pay off. */
-exports.serverFlags = [
-  "--invocation-count-for-maglev=4000",
-  "--invocation-count-for-turbofan=50000",
-  "--initial-old-space-size=40",
-  "--single-threaded-gc",
-  "--no-memory-reducer",
-].join(" ");
-
-/** V8 accepts compiled code only under the flags that it was made with. */
-exports.codeFileOf = (script, hasServerFlags) => `${script}.${hasServerFlags ? "server" : "plain"}.code`;
+exports.bundles = entries.map((entry) => ({
+  entry: join(root, entry),
+  file: join(folder, `${basename(entry).slice(0, -3)}.mjs`),
+}));

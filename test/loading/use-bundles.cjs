@@ -2,20 +2,23 @@
  * Loaded into each process and thread in `npm run check` (ava.config.js): Juno's processes and threads start from the files of bundle.ts.
  * A module that changes Juno's source while it loads sets TEST_UNBUNDLED.
  */
+const { registerHooks, setSourceMapsSupport } = require("node:module");
 const { pathToFileURL } = require("node:url");
 const { bundles } = require("./bundled.cjs");
 
 // Piscina names its threads' modules by their paths.
 const urls = new Map(
-  bundles.flatMap(({ entry, starter }) =>
-    [entry, pathToFileURL(entry).href].map((name) => [name, pathToFileURL(starter).href]),
+  bundles.flatMap(({ entry, file }) =>
+    [entry, pathToFileURL(entry).href].map((name) => [name, pathToFileURL(file).href]),
   ),
 );
 
 // Some tests run older versions of Node, which have no hooks.
-require("node:module").registerHooks?.({
+registerHooks?.({
   resolve: (specifier, context, next) => {
     const url = process.env.TEST_UNBUNDLED === undefined ? urls.get(specifier) : undefined;
-    return url === undefined ? next(specifier, context) : { url, format: "commonjs", shortCircuit: true };
+    if (url === undefined) return next(specifier, context);
+    setSourceMapsSupport(true, { nodeModules: true });
+    return { url, format: "module", shortCircuit: true };
   },
 });

@@ -37,7 +37,6 @@ const env = {
   TMPDIR,
   NODE_COMPILE_CACHE,
   HOME: folder,
-  HOOKS: process.env.NODE_OPTIONS,
   GATEWAY: "",
   PORT: String(shopPort),
 };
@@ -302,11 +301,8 @@ test.serial("runs the commands of getting started, and the README's program", as
     folder,
     adapt: (command) =>
       command
-        // The shop has run the package's `up`. The checkout's starts from bundles, in half the time.
-        .replace(
-          /^npm run (--silent )?juno -- up -n 4$/,
-          `env NODE_OPTIONS="$HOOKS" node "${junoEntry}" up -n 4 --base-port 0`,
-        )
+        // The shop has run the package's `up`. This is the checkout's, from its source.
+        .replace(/^npm run (--silent )?juno -- up -n 4$/, `node "${junoEntry}" up -n 4 --base-port 0`)
         .replace(/npm run (--silent )?juno --/, `node "${own}/dist/cli/juno.js"`)
         .replace("npx node", "node")
         .replace(" examples/", ` ${own}/examples/`)
