@@ -12,6 +12,15 @@ export function processorMs(run: () => void): number {
   return (user + system) / 1000;
 }
 
+/** The median of an odd number of measurements. All of them are taken, whatever the first ones show. */
+export function medianOf(count: number, measure: () => number): number {
+  return median(Array.from({ length: count }, measure));
+}
+
+export function median(values: readonly number[]): number {
+  return values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN;
+}
+
 /** Asserts that `run` takes less than `msMax` of processor time. The bound grows by as much as this machine is slower right now. */
 export function takesLessThan(t: ExecutionContext, msMax: number, run: () => void): void {
   const ms = processorMs(run);

@@ -1,5 +1,6 @@
 /** Runs a target on one input and checks for exceptions, long processor time and large allocations. */
 import { getHeapStatistics } from "node:v8";
+import { median } from "../processor-time.ts";
 import type { Target, Verdict } from "./target.ts";
 
 export type Watched =
@@ -11,28 +12,31 @@ const stallMs = 50;
 const spareBytes = 4 * 1024 * 1024;
 /** Bytes that a decoder may allocate for each byte of input. */
 const bytesPerByte = 64;
-/** Garbage collection disturbs single measurements, so a flaw has to repeat. */
-const attempts = 4;
+/** Garbage collection and compiling disturb single runs, so the medians of this many runs count. */
+const runs = 3;
 
 export function watched(target: Target, input: Uint8Array): Watched {
-  const allowed = target.allocatedBytesMax ?? spareBytes + input.length * bytesPerByte;
-  let flaw = "";
-  for (let attempt = 0; attempt < attempts; attempt++) {
-    const before = allocated();
-    const startedAt = process.threadCpuUsage();
-    let verdict: Verdict;
-    try {
-      verdict = target.take(input);
-    } catch (error) {
-      return { ok: false, flaw: error instanceof Error ? `threw ${error.stack ?? error.message}` : `threw ${error}` };
-    }
-    const { user, system } = process.threadCpuUsage(startedAt);
-    const ms = (user + system) / 1000;
-    const bytes = allocated() - before;
-    if (ms <= stallMs && bytes <= allowed) return { ok: true, verdict, ms };
-    flaw = ms > stallMs ? `took ${ms.toFixed(0)} ms` : `allocated ${bytes} bytes for ${input.length}`;
+  let all: readonly [Run, ...Run[]];
+  try {
+    all = [measured(target, input), ...Array.from({ length: runs - 1 }, () => measured(target, input))];
+  } catch (error) {
+    return { ok: false, flaw: error instanceof Error ? `threw ${error.stack ?? error.message}` : `threw ${error}` };
   }
-  return { ok: false, flaw };
+  const [ms, bytes] = [median(all.map((run) => run.ms)), median(all.map((run) => run.bytes))];
+  if (ms > stallMs) return { ok: false, flaw: `took ${ms.toFixed(0)} ms` };
+  if (bytes > (target.allocatedBytesMax ?? spareBytes + input.length * bytesPerByte))
+    return { ok: false, flaw: `allocated ${bytes} bytes for ${input.length}` };
+  return { ok: true, verdict: all[0].verdict, ms };
+}
+
+type Run = { readonly verdict: Verdict; readonly ms: number; readonly bytes: number };
+
+function measured(target: Target, input: Uint8Array): Run {
+  const before = allocated();
+  const startedAt = process.threadCpuUsage();
+  const verdict = target.take(input);
+  const { user, system } = process.threadCpuUsage(startedAt);
+  return { verdict, ms: (user + system) / 1000, bytes: allocated() - before };
 }
 
 function allocated(): number {

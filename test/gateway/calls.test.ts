@@ -393,63 +393,51 @@ test.serial("no request keeps the gateway from others for 100 ms", async (t) => 
   const heavy = (command: string, args: object) => ({ call: { module: "heavy", command, args, gas: 5e6 } });
   const echoes = { commands: Array(100).fill(heavy("echo", { xs: [] })) };
   const echo = await post("/v1/commands", echoes.commands[0]);
-  const cases = (round: number) =>
+  const cases = [
+    ["rows", "/v1/commands?wait=60", heavy("fill", { n: 0 }), 200],
+    ["check", "/v1/query", { module: "std/money", expression: doubling }, 400],
+    ["long calls", "/v1/batch?wait=60", { commands: Array(16).fill(heavy("spin", {})) }, 200],
+    ["large results", "/v1/batch?wait=60", echoes, 200],
+    ["large results", "/v1/commands", "ObserveAccounts", 409],
+    ["poll", "/api/juno/v1/poll", { payload: { cmdids: Array(20_000).fill(`1-${echo.request}`) } }, 200],
+    ["list", "/v1/commands", heavy("echo", { xs: Array(100_000).fill(1) }), 400],
+    ["longer list", "/v1/commands", heavy("echo", { xs: Array(500_000).fill(1) }), 400],
+    ["batch", "/v1/batch?wait=60", { commands }, 200],
+    ["batch", "/v1/batch?wait=60", { commands }, 200],
+    ["argument", "/v1/commands", { call: written(endless) }, 400],
+    ["query", "/v1/query", { module: "std/money", expression: endless }, 200],
+    ["members", "/v1/commands", { call: { ...pay("", ""), args: members } }, 400],
+    ["objects", "/v1/commands", { call: { ...pay("", ""), args: { n: Array(330_000).fill({}) } } }, 400],
+    ["numbers", "/v1/commands", { call: { ...pay("", ""), args: { n: Array(100_000).fill(1) } } }, 400],
+    ["items", "/v1/batch", { commands: Array(29_000).fill(0) }, 400],
+    ["mistakes", "/v1/commands", { call: { ...pay("", ""), expect: Array(29_000).fill({}) } }, 400],
     [
-      ["rows", "/v1/commands?wait=60", heavy("fill", { n: round }), 200],
-      ["check", "/v1/query", { module: "std/money", expression: doubling }, 400],
-      ["long calls", "/v1/batch?wait=60", { commands: Array(16).fill(heavy("spin", {})) }, 200],
-      ["large results", "/v1/batch?wait=60", echoes, 200],
-      ["large results", "/v1/commands", "ObserveAccounts", 409],
-      ["poll", "/api/juno/v1/poll", { payload: { cmdids: Array(20_000).fill(`1-${echo.request}`) } }, 200],
-      ["list", "/v1/commands", heavy("echo", { xs: Array(100_000).fill(1) }), 400],
-      ["longer list", "/v1/commands", heavy("echo", { xs: Array(500_000).fill(1) }), 400],
-      ["batch", "/v1/batch?wait=60", { commands }, 200],
-      ["batch", "/v1/batch?wait=60", { commands }, 200],
-      ["argument", "/v1/commands", { call: written(endless) }, 400],
-      ["query", "/v1/query", { module: "std/money", expression: endless }, 200],
-      ["members", "/v1/commands", { call: { ...pay("", ""), args: members } }, 400],
-      ["objects", "/v1/commands", { call: { ...pay("", ""), args: { n: Array(330_000).fill({}) } } }, 400],
-      ["numbers", "/v1/commands", { call: { ...pay("", ""), args: { n: Array(100_000).fill(1) } } }, 400],
-      ["items", "/v1/batch", { commands: Array(29_000).fill(0) }, 400],
-      ["mistakes", "/v1/commands", { call: { ...pay("", ""), expect: Array(29_000).fill({}) } }, 400],
-      [
-        "depth",
-        "/v1/commands",
-        `{"call":{"module":"till","command":"double","args":{"n":${"[".repeat(4e5)}${"]".repeat(4e5)}}}}`,
-        400,
-      ],
-    ] as const;
-  // Processor time also depends on the load of other processes, so a request that takes too long is measured again.
-  const slow = new Set(cases(0).keys());
-  for (let round = 0; round < 4 && slow.size > 0; round++) {
-    const all = cases(round);
-    // Cases of one name share a key, so they run together.
-    const names = new Set([...slow].map((i) => all[i]?.[0]));
-    for (const [i, [name, path, body, status]] of all.entries()) {
-      if (!names.has(name)) continue;
-      const request = {
-        method: "POST",
-        headers: { "Idempotency-Key": `${name} ${round}` },
-        body: typeof body === "string" ? body : JSON.stringify(body),
-      };
-      const before = slowness();
-      const ms = await longestTurnMs(async () => {
-        const answer = await fetch(url + path, request);
-        // In pieces: this thread is the gateway's too.
-        let text = "";
-        for await (const piece of answer.body ?? []) text ||= Buffer.from(piece).toString();
-        t.is(answer.status, status, name);
-        await balanceOf("main");
-        if (request.body.includes(endless)) t.regex(text, /Gas/);
-      });
-      t.log(`${name}: ${ms.toFixed(0)} ms`);
-      if (ms < 100 * Math.max(before, slowness())) slow.delete(i);
-    }
+      "depth",
+      "/v1/commands",
+      `{"call":{"module":"till","command":"double","args":{"n":${"[".repeat(4e5)}${"]".repeat(4e5)}}}}`,
+      400,
+    ],
+  ] as const;
+  // Cases of one name share a key.
+  for (const [name, path, body, status] of cases) {
+    const request = {
+      method: "POST",
+      headers: { "Idempotency-Key": `turns of ${name}` },
+      body: typeof body === "string" ? body : JSON.stringify(body),
+    };
+    const before = slowness();
+    const ms = await longestTurnMs(async () => {
+      const answer = await fetch(url + path, request);
+      // In pieces: this thread is the gateway's too.
+      let text = "";
+      for await (const piece of answer.body ?? []) text ||= Buffer.from(piece).toString();
+      t.is(answer.status, status, name);
+      await balanceOf("main");
+      if (request.body.includes(endless)) t.regex(text, /Gas/);
+    });
+    t.log(`${name}: ${ms.toFixed(0)} ms`);
+    t.true(ms < 100 * Math.max(before, slowness()), `${name}: ${ms.toFixed(0)} ms`);
   }
-  t.deepEqual(
-    [...slow].map((i) => cases(0)[i]?.[0]),
-    [],
-  );
 });
 
 test.serial("a client that is generated from /openapi.json compiles and runs", async (t) => {

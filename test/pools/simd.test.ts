@@ -10,6 +10,7 @@ import { generateKeyPair } from "../../pools/public-key.ts";
 import { numbersPerCheck } from "../../pools/signature-batch.ts";
 import { createSimdEngine } from "../../pools/simd.ts";
 import { sodiumEngine } from "../../pools/sodium.ts";
+import { medianOf } from "../processor-time.ts";
 import { cases } from "../search-size.ts";
 import { batchOf, type OneCheck, oneByOne, together } from "./batch-of.ts";
 import { drawnHints } from "./drawn-hints.ts";
@@ -282,7 +283,7 @@ test("garbage costs at most three times what honest signatures do, each: the fir
     const { user, system } = process.threadCpuUsage(start);
     return user + system;
   };
-  const ratios = Array.from({ length: 5 }, () => {
+  const ratio = medianOf(5, () => {
     const sums = { honest: 0, first: 0, next: 0 };
     for (let round = 0; round < 20; round++) {
       // The first honest one only makes blocks long again.
@@ -294,8 +295,7 @@ test("garbage costs at most three times what honest signatures do, each: the fir
     }
     return Math.max(sums.first, sums.next) / sums.honest;
   });
-  // Other processes disturb some of the five; an engine that is too slow is so in all.
-  t.true(Math.min(...ratios) <= 3, `${ratios}`);
+  t.true(ratio <= 3, `${ratio}`);
 });
 
 function raise(): never {

@@ -75,20 +75,17 @@ test("each node's ledger audits and replays to the hashes that version 0.1 gave 
   }
 });
 
-/** Runs a client program as that version's page printed it, with today's modules; again where a busy machine is slower than it waits. */
-async function runProgram(layout: ClusterLayout, name: string): Promise<string> {
-  let output = "";
-  for (let tries = 0; tries < 5; tries++) {
-    output = await runOnce(layout, name);
-    if (!output.includes("StillPending")) break;
-  }
-  return output;
-}
+/** The programs wait for 10 s, which a loaded machine may need for one command. This leaves the limit to the test. */
+const withoutTimeouts = "data:text/javascript,AbortSignal.timeout = () => new AbortController().signal";
 
-async function runOnce(layout: ClusterLayout, name: string): Promise<string> {
+/** Runs a client program as that version's page printed it, with today's modules. */
+async function runProgram(layout: ClusterLayout, name: string): Promise<string> {
   const folder = dirname(layout.dir);
   copyFileSync(new URL(`${name}.ts.txt`, written), join(folder, `${name}.ts`));
-  const child = spawn(process.execPath, [`${name}.ts`], { cwd: folder, stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(process.execPath, ["--import", withoutTimeouts, `${name}.ts`], {
+    cwd: folder,
+    stdio: ["ignore", "pipe", "pipe"],
+  });
   let output = "";
   for (const stream of [child.stdout, child.stderr]) {
     stream.on("data", (data: Buffer) => {

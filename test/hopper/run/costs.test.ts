@@ -9,6 +9,7 @@ import { createMachine, execute } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { createContracts, exportContracts, importContracts } from "../../../state-machine/contracts.ts";
+import { medianOf } from "../../processor-time.ts";
 import { signatures } from "../../state-machine/step-contracts.ts";
 
 // The cost table has a hash, which is part of every state.
@@ -74,57 +75,50 @@ test("twice the digits cost four times the gas", (t) => {
   t.is((twice ?? 0) - (small ?? 0), 500 ** 2 - 1);
 });
 
-// No gas buys much more processor time than that of a plain loop does: so 10,000,000 of it, whatever they are spent on, stay below
-// half a second on a machine whose loop takes 2 ns per gas. A ratio inside one process; what disturbs a try is gone in another.
+// No gas buys much more processor time than the gas of a plain loop does. Both are measured in turns, so load cancels out.
 
-/** A hot loop is the fastest way to use gas; most others take two to ten times as long. */
-const timesMost = 24;
-const tries = 6;
+/** A hot loop is the fastest way to use gas. Most others take two to ten times as long, and the slowest 20 to 25 times. */
+const timesMost = 40;
+const measurements = 3;
 /** The gas of each run, which takes some milliseconds. */
 const gas = 600_000;
 
-const loop = gasCases.find(({ name }) => name === "empty loop");
-const others = gasCases.filter((one) => one !== loop);
+type Sized = { readonly run: RunCase; readonly rounds: number };
 
-type Measured = { readonly run: RunCase; readonly rounds: number };
+const sized = (run: RunCase): Sized => ({ run, rounds: roundsFor(run, gas) });
 
-function warmed(run: RunCase): Measured {
-  const rounds = roundsFor(run, gas);
-  run(rounds);
-  return { run, rounds };
+function runnerNamed(wanted: string): RunCase {
+  const found = gasCases.find(({ name }) => name === wanted);
+  if (found === undefined) throw new Error(`no case ${wanted}`);
+  return runnerOf(found);
 }
 
-/** The least ratio of some tries; no more of them than it takes to come below `enough`. */
-function leastRatio(one: Measured, plain: Measured, enough: number): number {
-  let least = Number.POSITIVE_INFINITY;
-  for (let i = 0; i < tries && least >= enough; i++) {
-    const before = nsPerGas(plain.run, plain.rounds);
-    const ns = nsPerGas(one.run, one.rounds);
-    const after = nsPerGas(plain.run, plain.rounds);
-    // Use the slower of the two loops: interference with one run must not count against the measured code.
-    least = Math.min(least, ns / Math.max(0.5, before, after));
-  }
-  return least;
+/** For each run, its median time for a gas divided by the loop's. A single run of the loop varies fivefold, so the mean of all counts. */
+function timesLoop(runs: readonly Sized[]): number[] {
+  const loop = runnerNamed("empty loop");
+  const loopRounds = roundsFor(loop, gas);
+  let loopSum = 0;
+  const medians = runs.map(({ run, rounds }) =>
+    medianOf(measurements, () => {
+      loopSum += nsPerGas(loop, loopRounds);
+      return nsPerGas(run, rounds);
+    }),
+  );
+  const loopNs = loopSum / (runs.length * measurements);
+  return medians.map((ns) => ns / loopNs);
 }
 
-test("for the same gas, nothing takes 24 times as long as a loop", (t) => {
-  if (loop === undefined) return t.fail("no loop to compare with");
-  const plain = warmed(runnerOf(loop));
-  for (const one of others) {
-    const least = leastRatio(warmed(runnerOf(one)), plain, timesMost);
-    t.true(least < timesMost, `${one.entry}: ${one.name} takes ${least.toFixed(1)} times as long as a loop`);
-  }
+test(`for the same gas, nothing takes ${timesMost} times as long as a loop`, (t) => {
+  for (const [i, times] of timesLoop(gasCases.map(runnerOf).map(sized)).entries())
+    t.true(times < timesMost, `${gasCases[i]?.name} takes ${times.toFixed(1)} times as long as a loop`);
 });
 
 test("the measurement finds a price that is a hundred times too low", (t) => {
-  if (loop === undefined) return t.fail("no loop to compare with");
-  const plain = warmed(runnerOf(loop));
-  const dear = gasCases.find(({ name }) => name === "utf8 of €");
-  if (dear === undefined) return t.fail("no long text");
-  const { run, rounds } = warmed(runnerOf(dear));
+  const run = runnerNamed("utf8 of €");
   const cheap: RunCase = (times) => {
     const { gas: paid, ns } = run(times);
     return { gas: paid / 100, ns };
   };
-  t.true(leastRatio({ run: cheap, rounds }, plain, timesMost) >= timesMost);
+  const [times = 0] = timesLoop([{ ...sized(run), run: cheap }]);
+  t.true(times >= timesMost, `${times}`);
 });

@@ -11,6 +11,7 @@ import { pageRowsMax } from "../../../hopper/run/tables/page.ts";
 import { type FrozenTable, Table } from "../../../hopper/run/tables/table.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { seeded } from "../../chaos/seeded.ts";
+import { medianOf, processorMs } from "../../processor-time.ts";
 
 // Rows are found by their keys in about the same time however many there are, and however long the keys.
 
@@ -22,19 +23,18 @@ function keysOf(letters: number): readonly string[] {
   return Array.from({ length: rows }, (_, i) => `${"x".repeat(letters - 5)}${10_000 + i}`);
 }
 
-/** Processor time to put each row and to look it up again, in microseconds. */
+/** Processor time to put each row and to look it up again, in milliseconds. */
 function timeOf(letters: number): number {
   const table = new Table("a/t", textToNat, [], homeOf(sha256));
-  const before = process.cpuUsage();
-  for (const [i, key] of keysOf(letters).entries()) table.set(key, i);
-  for (const key of keysOf(letters)) table.row(key);
-  const { user, system } = process.cpuUsage(before);
-  return user + system;
+  return processorMs(() => {
+    for (const [i, key] of keysOf(letters).entries()) table.set(key, i);
+    for (const key of keysOf(letters)) table.row(key);
+  });
 }
 
 test("rows with keys of 17,000 letters take less than 10 times as long as with 16,000", (t) => {
-  const ratios = Array.from({ length: 3 }, () => timeOf(17_000) / timeOf(16_000));
-  t.true(Math.min(...ratios) < 10, ratios.map((one) => one.toFixed(1)).join(", "));
+  const ratio = medianOf(3, () => timeOf(17_000) / timeOf(16_000));
+  t.true(ratio < 10, ratio.toFixed(1));
 });
 
 test("rows with long keys are found, removed and reported by their bytes", (t) => {
