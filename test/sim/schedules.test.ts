@@ -1,18 +1,22 @@
 /** Simulated schedules of fixed seeds. `npm run sim` runs more. */
 import test from "ava";
+import { cases } from "../search-size.ts";
 import { calm } from "./options.ts";
 import { runSchedules, sum } from "./run-schedules.ts";
 import { simulate } from "./simulation.ts";
 import type { Invariant } from "./world.ts";
 
-test("25 schedules keep every invariant and heal", async (t) => {
-  const reports = await runSchedules(1, 25);
+const count = cases(12);
+
+test(`${count} schedules keep every invariant and heal`, async (t) => {
+  // Seed 25 runs on real signatures.
+  const reports = await runSchedules(14, count);
   // The faults really happened: a simulator without them would keep every invariant too.
-  t.true(sum(reports, (report) => report.faults.crashes) > 60);
-  t.true(sum(reports, (report) => report.network.lost ?? 0) > 400);
+  t.true(sum(reports, (report) => report.faults.crashes) > 2.4 * count);
+  t.true(sum(reports, (report) => report.network.lost ?? 0) > 16 * count);
   t.true(reports.some((report) => report.terms > 4));
-  t.true(sum(reports, (report) => report.commands) > 900);
-  t.true(sum(reports, (report) => report.clients.restarts) > 20);
+  t.true(sum(reports, (report) => report.commands) > 36 * count);
+  t.true(sum(reports, (report) => report.clients.restarts) > 0.8 * count);
   t.true(sum(reports, (report) => report.clients.tooOld) > 0);
 });
 

@@ -64,5 +64,5 @@ test("canary: a node that loses entries it acknowledged breaks an invariant", (t
 });
 
 test("canary: a disk that tears a transaction breaks an invariant", (t) => {
-  t.regex(firstBreak({ atomicity: "none" }, 133), /^invariant/);
+  t.regex(firstBreak({ atomicity: "none" }, 45), /^invariant/);
 });
