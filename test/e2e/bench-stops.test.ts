@@ -71,7 +71,7 @@ const wrong: readonly (readonly [args: readonly string[], code: number, advice: 
   [["first", "--engine", "fast"], 2, /one of \(simd\|sodium\|openssl\|noble\)/],
   [["throughput", "--nodes", "4,4"], 2, /must name each value once/],
   [["cores", "--cores", "1024"], 1, /--cores 1024: only \d+ may be used here; ask for that many at most/],
-  [["flood", "--keys", "9", "--accounts", "8"], 1, /take --accounts 9 or more/],
+  [["flood", "--keys", "9", "--accounts", "8"], 1, /use --accounts 9 or more/],
   [["flood", "--workload", "demo", "--accounts", "8"], 1, /leave out --accounts/],
   [["check", "--only", "keys,kees"], 2, /must name some of engines, keys, /],
   [["cluster", "/nowhere/config.toml"], 2, /\/nowhere\/config\.toml/],
