@@ -27,8 +27,8 @@ export default {
   extensions: ["ts"],
   environmentVariables,
   workerThreads: false,
-  // Some files mostly wait for processes: one more than there are processors keeps these busy.
-  concurrency: availableParallelism() + 1,
+  // Files with clusters wait for half of their time: two more files than there are processors keep these busy.
+  concurrency: availableParallelism() + 2,
   sortTestFiles: (a, b) => Number(longest.test(b)) - Number(longest.test(a)) || a.localeCompare(b),
   timeout: "4m",
 };
