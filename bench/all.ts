@@ -21,11 +21,15 @@ import { throughputBenchmark } from "./throughput.ts";
 
 export type AllFlags = CommonFlags & { readonly against?: string; readonly only?: readonly PartName[] };
 
-export async function all(context: Context, { against, only = publishedParts, ...flags }: AllFlags): Promise<void> {
+export async function all(context: Context, { against, only, ...flags }: AllFlags): Promise<void> {
+  const chosen: readonly PartName[] = only ?? [
+    ...publishedParts,
+    ...(against === undefined ? [] : ["against" as const]),
+  ];
   const parts = partsOf(context, { ...flags, out: outFolder(flags.out, "all", new Date().toISOString()) }, against);
   const signals = listenToStopSignals();
   const failed: PartName[] = [];
-  for (const name of only) {
+  for (const name of chosen) {
     if (signals.stop.aborted) break;
     const startedAt = performance.now();
     if (!(await parts[name]())) failed.push(name);

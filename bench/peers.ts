@@ -278,10 +278,12 @@ function pictures({ setup, summary }: RunFile): Picture[] {
   const all = [...new Set(summary.map(({ x }) => x))];
   const steady = all.filter((x) => String(x).includes(steadyMark));
   const loads = all.filter((x) => !steady.includes(x));
+  // Colours follow the order of the bars, so the system that only one panel has comes last.
+  const ordered = summary.toSorted((a, b) => Number(a.series.endsWith("h2load")) - Number(b.series.endsWith("h2load")));
   const panel = (title: string, metric: string, shown: readonly Row["x"][]) =>
     colouredBarPanel(
       title,
-      shown.flatMap((load) => ofMetric(summary, metric).filter(({ x }) => x === load)),
+      shown.flatMap((load) => ofMetric(ordered, metric).filter(({ x }) => x === load)),
     );
   const floods = loads.filter((x) => !String(x).endsWith("one at a time"));
   const panels = [panel("Rate", "rate", loads), panel("Processor time of all members", "CPU of all members", floods)];

@@ -122,8 +122,8 @@ export const partNames = [
   "scaling",
 ] as const;
 export type PartName = (typeof partNames)[number];
-/** The predictions of `scaling` are too uncertain for the pages. */
-export const publishedParts: readonly PartName[] = partNames.filter((name) => name !== "scaling");
+/** The pages describe only this version, and the predictions of `scaling` are too uncertain for them. */
+export const publishedParts: readonly PartName[] = partNames.filter((name) => name !== "scaling" && name !== "against");
 
 /** A list of some of these names, such as `a,c`. */
 export function namesFlag<Name extends string>(

@@ -66,7 +66,7 @@ async function buy({ item, memo, address }) {
   if (!checked.ok || !checked.value.ok || checked.value.call?.args.order !== args.order)
     return "The shop has sent a false receipt.";
   Object.assign(find("#receipt"), { href: URL.createObjectURL(new Blob([JSON.stringify(receipt)])), hidden: false });
-  return `Paid at index ${checked.value.index}, say validators ${checked.value.nodes.join(" and ")}.`;
+  return `Paid at index ${checked.value.index}, according to validators ${checked.value.nodes.join(" and ")}.`;
 }
 
 find("form").addEventListener("submit", async (event) => {

@@ -175,7 +175,7 @@ withBrowser("sells to a browser's own key, with a receipt that is checked offlin
   await page.getByLabel("Memo").fill(memo);
   await page.getByRole("button", { name: "Buy" }).click();
   t.is(await page.getByRole("listitem").innerText(), `Tea, Paid. ${memo}`);
-  t.regex(await page.getByRole("status").innerText(), /^Paid at index \d+, say validators/);
+  t.regex(await page.getByRole("status").innerText(), /^Paid at index \d+, according to validators/);
   const [saved] = await Promise.all([page.waitForEvent("download"), page.getByText("Save the receipt").click()]);
   await saved.saveAs(join(reader.folder, "receipt.json"));
   await follow(t, reader, [...section("The receipt"), ...section("Other languages, spreadsheets and SQL")]);
