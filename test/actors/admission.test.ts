@@ -227,7 +227,7 @@ test("each verified message becomes the right mail", (t) => {
     "requestVoteResponse: consensus requestVoteResponse",
     "syncRequest: consensus syncRequest",
     "syncResponse: consensus syncResponse",
-    "logRequest",
+    "logRequest: consensus awaited",
     "logResponse",
     "configurationRequest",
     "configurationResponse",
