@@ -45,6 +45,7 @@ export async function check(context: Context, flags: CheckFlags): Promise<void> 
 /** Measures groups that are out of bounds a second time: a regression repeats, a burst of load from other processes does not. */
 async function measureAndConfirm(flags: CheckFlags, bounds: Bounds, session: Session): Promise<Measured> {
   const first = await measure(flags, session);
+  if (session.signal.aborted) return first;
   const broken = judge(ratiosOf(first.rows, flags), bounds).flatMap(({ ratio, kept }) => (kept ? [] : [ratio.name]));
   const only = ratioGroupNames.filter((group) => ratioGroups[group].names.some((name) => broken.includes(name)));
   for (const group of only) session.say(`${group} is out of bounds: measuring it again`);
@@ -71,6 +72,10 @@ async function measure(flags: CheckFlags, session: Session): Promise<Measured> {
         rows.push(...(values[i] ?? []).map((value, run) => ({ ...same, run: run + 1, value })));
       }
     } catch (error) {
+      if (session.signal.aborted && rows.length > 0) {
+        errors.push(`interrupted in ${name}; the other figures were measured until then`);
+        break;
+      }
       session.signal.throwIfAborted();
       errors.push(`${name}: ${error instanceof Error ? error.message : String(error)}`);
     }
@@ -89,7 +94,7 @@ function ratiosOf(rows: readonly Row[], flags: CheckFlags): Ratio[] {
   return (flags.only ?? ratioGroupNames).flatMap((group) =>
     ratioGroups[group].names.map((name): Ratio => {
       const found = summary.find(({ metric }) => metric === name);
-      if (found === undefined) return { name, skipped: reasonToSkip(group, flags) ?? "its measurement failed" };
+      if (found === undefined) return { name, skipped: reasonToSkip(group, flags) ?? "not measured" };
       return { name, median: found.median, min: found.min, max: found.max };
     }),
   );

@@ -212,8 +212,9 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
       ({ x }) => (serialThreads.some((name) => name === x) ? String(x) : `${x} (parallel)`),
     ),
   );
+  const load = `${workloadTitle(settings)}; nodes and clients share the cores`;
   return [
-    picture("cores", setup, `How much do more cores help? Load: ${workloadTitle(settings)}`, [speedUp]),
-    ...(threads.length === 0 ? [] : [picture("cores-threads", setup, "Which thread limits a node?", threads)]),
+    picture("cores", setup, ["How much do more cores help?", load], [speedUp]),
+    ...(threads.length === 0 ? [] : [picture("cores-threads", setup, ["Which thread limits a node?", load], threads)]),
   ];
 }

@@ -148,12 +148,12 @@ function pictures({ setup, settings, samples }: RunFile): Picture[] {
   };
   const throughput = panel("Throughput, over the last second", "throughput", "commands/s");
   const kind = settings.batched === true ? "batched" : "single";
-  const title = `How do ${settings.nodes} nodes handle a flood of ${settings.commands} ${kind} commands? Load: ${workloadTitle(settings)}`;
+  const title = `How do ${settings.nodes} nodes handle a flood of ${Number(settings.commands).toLocaleString("en")} ${kind} commands?`;
   return [
     picture(
       "flood",
       setup,
-      title,
+      [title, workloadTitle(settings), setup.placed],
       [
         { ...throughput, marks: throughput.marks.map((mark) => ({ ...mark, points: overLastSecond(mark.points) })) },
         panel("Batch size of the leader", "batch size", "commands"),

@@ -93,5 +93,12 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
     ),
     panelOf(`Above ${outlierTimes} times the median: underpriced`, [...marked]),
   ].filter(({ marks }) => marks.some(({ points }) => points.length > 0));
-  return [picture("gas", setup, `Processor time for a gas (median of ${settings.runs} runs)`, panels)];
+  return [
+    picture(
+      "gas",
+      setup,
+      ["How much processor time does one unit of gas buy?", `on one thread; median of ${settings.runs} runs`],
+      panels,
+    ),
+  ];
 }

@@ -170,5 +170,5 @@ function pictures({ setup, summary }: RunFile): Picture[] {
       ({ x }) => `${Number(x).toLocaleString("en")} entries`,
     ),
   );
-  return [picture("history", setup, "What a longer log costs", panels)];
+  return [picture("history", setup, ["What takes longer as the log grows?", "a cluster of one node"], panels)];
 }

@@ -69,6 +69,11 @@ async function rateOf(prepare: Prepare, blocks: number, signal: AbortSignal): Pr
 function pictures({ setup, settings, summary }: RunFile): Picture[] {
   const panel = barPanel("From a command's bytes to its outcome's", summary, ({ x }) => String(x));
   return [
-    picture("hopper", setup, `Transfers in the state machine, on one core (median of ${settings.runs} runs)`, [panel]),
+    picture(
+      "hopper",
+      setup,
+      ["How fast does the state machine run transfers?", `on one thread; median of ${settings.runs} runs`],
+      [panel],
+    ),
   ];
 }

@@ -245,40 +245,38 @@ function notesOf(rows: readonly Row[], via: readonly Via[]): string[] {
 
 function pictures({ setup, settings, summary, samples }: RunFile): Picture[] {
   const latencies = ofMetric(summary, "latency");
-  const answered = new Map(ofMetric(summary, "answered").map(({ x, median }) => [x, median]));
-  const curve: Point[] = latencies
-    .filter(({ series }) => series !== "max")
-    .map(({ series, x, median, min, max }) => ({ series, x: answered.get(x) ?? 0, y: median, min, max }));
   const offered: Panel = {
     title: "Latency at each offered rate",
     x: { title: "offered, commands/s", scale: "log" },
     y: { title: "ms from when due", scale: "log" },
     marks: [{ kind: "line", dots: true, points: pointsOf(latencies) }],
   };
-  const hockey: Panel = {
-    title: "Throughput and latency, up to saturation",
-    x: { title: "answered, commands/s" },
-    y: { title: "ms from when due", scale: "log" },
-    marks: [{ kind: "line", dots: true, points: curve }],
-  };
   const percentiles: Panel = {
     title: "Percentiles by offered rate (first run)",
     width: 620,
-    x: { title: "one in N commands waits longer; N", scale: "log", values: [1, 2, 10, 100, 1000, 10_000, 100_000] },
+    x: {
+      title: "N, where one in N commands waits longer",
+      scale: "log",
+      values: [1, 2, 10, 100, 1000, 10_000, 100_000],
+    },
     y: { title: "ms from when due", scale: "log" },
     marks: [{ kind: "line", dots: false, points: inverse(samplePoints(samples.filter(({ run }) => run === 1))) }],
   };
-  const title = `Latency by load, ${settings.nodes} nodes: ${workloadTitle(settings)}`;
+  const draw = (name: string, question: string, panel: Panel): Picture =>
+    picture(name, setup, [question, `${settings.nodes} nodes, ${workloadTitle(settings)}`, setup.placed], [panel]);
   const byWay = ofMetric(summary, "latency by way").filter(({ series }) => series.endsWith("p50"));
   const ways: Panel = {
     ...offered,
     title: "Median latency, by library and gateway",
     marks: [{ kind: "line", dots: true, points: pointsOf(byWay) }],
   };
-  if (latencies.length === 0) return [picture("latency", setup, title, [ways])];
+  const question = "How does latency grow with the load?";
+  if (latencies.length === 0) return [draw("latency", question, ways)];
+  const hasGateway = ofMetric(summary, "answered by the gateway").length > 0;
   return [
-    picture("latency", setup, title, [hockey, offered, ...(byWay.length > 0 ? [ways] : [])]),
-    picture("latency-percentiles", setup, title, [percentiles]),
+    draw("latency", question, offered),
+    draw("latency-percentiles", "How long do the slowest commands wait?", percentiles),
+    ...(hasGateway ? [draw("latency-gateway", "How much latency does the gateway add?", ways)] : []),
   ];
 }
 

@@ -84,10 +84,14 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
   };
   const others = summary.filter(({ unit }) => unit === "µs").map((one) => ({ ...one, series: one.metric }));
   const parts: Panel = {
-    title: "Other parts",
+    title: "Time of each step",
     x: { title: "µs", scale: "log" },
     y: { title: "µs", scale: "log" },
     marks: [{ kind: "bar", points: pointsOf(others) }],
   };
-  return [picture("micro", setup, `Single parts (median of ${settings.runs} runs)`, [engines, parts])];
+  const runs = `median of ${settings.runs} runs`;
+  return [
+    picture("micro", setup, ["How fast does each engine check signatures?", runs], [engines]),
+    picture("micro-parts", setup, ["How long do the other steps of a command take?", runs], [parts]),
+  ];
 }

@@ -134,7 +134,7 @@ async function loadsOf(
   // 128 puts are the most that etcd takes in a transaction by default.
   return [
     ...loads,
-    { ...one, name: "demo, one client, 256 open", open: 256, perMessage: 1 },
+    { ...one, name: "demo, one client, 256 requests in flight", open: 256, perMessage: 1 },
     { ...one, name: "demo, one client, batches of 128", open: 32, perMessage: 128 },
     { ...one, name: "demo, one at a time", open: 1, perMessage: 1 },
   ];
@@ -286,8 +286,20 @@ function pictures({ setup, summary }: RunFile): Picture[] {
       shown.flatMap((load) => ofMetric(ordered, metric).filter(({ x }) => x === load)),
     );
   const floods = loads.filter((x) => !String(x).endsWith("one at a time"));
-  const panels = [panel("Rate", "rate", loads), panel("Processor time of all members", "CPU of all members", floods)];
+  const rates = panel("Throughput, on a logarithmic axis", "rate", loads);
+  const panels = [
+    { ...rates, y: { ...rates.y, scale: "log" as const } },
+    panel("Processor time of all members", "CPU of all members", floods),
+  ];
   if (steady.length > 0) panels.push(panel("Median latency at a steady rate", "latency p50", steady));
   const title = "How does Juno compare with systems that tolerate only crashes?";
-  return [picture("peers", setup, title, panels)];
+  return [
+    picture(
+      "peers",
+      setup,
+      title,
+      panels.map((one) => ({ ...one, width: 420 })),
+      1,
+    ),
+  ];
 }

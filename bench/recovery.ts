@@ -162,8 +162,8 @@ function pictures({ setup, settings, summary, samples }: RunFile): Picture[] {
       ],
     };
   });
-  const gapText =
-    gap === undefined ? "" : `: gap ${Math.round(gap.median)} ms (${Math.round(gap.min)} to ${Math.round(gap.max)})`;
-  const title = `Leader killed under ${settings.rate} commands/s, ${settings.nodes} nodes${gapText}`;
-  return [picture("recovery", setup, title, panels, 1)];
+  const gapText = gap === undefined ? "" : `: median gap ${Math.round(gap.median)} ms`;
+  const title = "How long does the cluster pause when its leader is killed?";
+  const load = `${settings.nodes} nodes at ${settings.rate} commands/s${gapText}`;
+  return [picture("recovery", setup, [title, load, setup.placed], panels, 1)];
 }

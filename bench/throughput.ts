@@ -18,7 +18,7 @@ export type ThroughputFlags = CommonFlags &
 
 /** `warmUp` commands of each kind run before the first measured one, so that V8 has compiled most hot paths. */
 const full = { nodes: [4, 7, 10, 13, 16, 20], commands: 5000, runs: 5, warmUp: 10_000 };
-const quick = { nodes: [1, 4, 7], commands: 1000, runs: 2, warmUp: 1000 };
+const quick = { nodes: [1, 4, 7], commands: 1000, runs: 1, warmUp: 1000 };
 
 const seriesNames = { batched: "client batching (batch test)", single: "leader batching (many test)" } as const;
 
@@ -82,7 +82,7 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
     y: { title: unit },
     marks: [{ kind: "line", dots: true, points: pointsOf(ofMetric(summary, metric)) }],
   });
-  const title = `Throughput by cluster size: ${workloadTitle(settings)}`;
+  const title = ["How does throughput change with cluster size?", workloadTitle(settings), setup.placed] as const;
   return [
     picture("throughput", setup, title, [
       panel("Throughput", "throughput", "commands/s"),

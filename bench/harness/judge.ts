@@ -1,4 +1,4 @@
-/** Compares ratios with their bounds. Both sides of a ratio come from one run, so the bounds hold on every machine. */
+/** Compares ratios with their bounds. Both sides of a ratio come from one run, so it depends little on the machine. */
 import { readFileSync } from "node:fs";
 import { matchesSchema } from "../../config/settings/matches-schema.ts";
 import type { Checked } from "../../wire/types.ts";

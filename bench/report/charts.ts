@@ -49,17 +49,21 @@ const panelHeight = 260;
 /** Okabe and Ito's colours, which colour-blind readers can distinguish. */
 const colours = ["#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#000000", "#8C6D31"];
 
-/** Panels side by side, or in rows of `columns`; the setup is the subtitle. */
+/** A question, and the lines below it that say what was measured. A title alone gets the line that says where nodes and client ran. */
+type Heading = string | readonly [question: string, ...details: string[]];
+
+/** Panels side by side, or in rows of `columns`; the machine and the commit end the subtitle. */
 export function picture(
   name: string,
   setup: Setup,
-  title: string,
+  heading: Heading,
   panels: readonly Panel[],
   columns: number = panels.length,
 ): Picture {
+  const [text, ...details] = typeof heading === "string" ? [heading, setup.placed] : heading;
   const spec = {
     $schema: "https://vega.github.io/schema/vega-lite/v6.json",
-    title: { text: title, subtitle: [setupLine(setup), setup.placed], anchor: "start", fontSize: 16, offset: 14 },
+    title: { text, subtitle: [...details, setupLine(setup)], anchor: "start", fontSize: 16, offset: 14 },
     background: "white",
     padding: 12,
     columns,

@@ -8,9 +8,10 @@
 
 import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { partNames, steadyMark } from "../harness/flags.ts";
+import { partNames, publishedParts, steadyMark } from "../harness/flags.ts";
 import { ownRoot } from "../harness/installation.ts";
 import { boundsFile, boundText, judge, readBounds } from "../harness/judge.ts";
+import type { Setup } from "../harness/setup.ts";
 import { workloadTitle } from "../harness/workloads.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
 import { shown, titleOf } from "./result-table.ts";
@@ -27,6 +28,8 @@ type Writers = Readonly<Record<string, (file: RunFile) => string>>;
 const ownBlocks: Readonly<Record<string, Writers>> = {
   check: { ratios: boundedRatios },
   against: { ratios: versionRatios },
+  hosts: { elections },
+  latency: { ways: latencyByWay },
   peers: { rates: peerRates, steady: peerLatencies },
 };
 
@@ -46,44 +49,64 @@ export function writePages(folder: string): string[] {
 }
 
 /**
- * Blocks of a run file, joined by ` + `: `setup`, `medians` (all of them), `pictures`, the name of one metric, or one of `ownBlocks`. A part
- * of `juno bench all` that has no run file yet gives a line that says so.
+ * Blocks of a run file, joined by ` + `: `setup`, `remarks`, `medians` (all of them), `pictures`, the name of one metric, or one of
+ * `ownBlocks`. A part of `juno bench all` that has no run file yet gives a line that says so.
  */
 export function writeBlock(run: string, blocks: string, folder: string = publishedFolder): string {
-  const path = join(folder, `${run}.json`);
-  if (!existsSync(path)) {
+  const file = readRun(run, folder);
+  if (file === undefined) {
     if (partNames.some((name) => name === run)) return `No run of \`juno bench ${run}\` is published.`;
-    throw new RangeError(`no run file ${path} for the block ${blocks}`);
+    throw new RangeError(`no run file ${join(folder, `${run}.json`)} for the block ${blocks}`);
   }
-  // Written by run-file.ts.
-  const file = JSON.parse(readFileSync(path, "utf8")) as RunFile;
   if (file.errors.length > 0 && file.summary.length === 0) return setup(file);
   return blocks
     .split(" + ")
-    .map((block) => (block === "pictures" ? pictures(run, folder) : blockOf(file, block)))
+    .map((block) => blockOf(file, block, folder))
     .filter((text) => text !== "")
     .join("\n\n");
 }
 
-function blockOf(file: RunFile, block: string): string {
+function readRun(run: string, folder: string): RunFile | undefined {
+  const path = join(folder, `${run}.json`);
+  // Written by run-file.ts.
+  return existsSync(path) ? (JSON.parse(readFileSync(path, "utf8")) as RunFile) : undefined;
+}
+
+function blockOf(file: RunFile, block: string, folder: string): string {
+  if (block === "pictures") return pictures(file.benchmark, folder);
   if (block === "setup") return setup(file);
+  if (block === "remarks") return remarks(file, readRun(publishedParts[0] ?? "", folder));
   if (block === "medians") return medians(file);
   const writer = ownBlocks[file.benchmark]?.[block];
   if (writer !== undefined) return writer(file);
   const summaries = ofMetric(file.summary, block);
-  if (summaries.length === 0) throw new RangeError(`no block ${block} of ${file.benchmark}`);
-  return metricTable(summaries);
+  if (summaries.length > 0) return metricTable(summaries);
+  // An interrupted run may not have reached this metric.
+  if (file.errors.length > 0) return "";
+  throw new RangeError(`no block ${block} of ${file.benchmark}`);
 }
 
-function setup({ benchmark, setup: own, settings, errors }: RunFile): string {
-  const { cpu, cores, commit, dirty } = own;
+function setup(file: RunFile): string {
+  return [origin(file.setup), ...notesOn(file)].join(" ");
+}
+
+/** Like `setup`, but names machine and commit only if they differ from those of `named`, the run whose setup the page gives at its top. */
+function remarks(file: RunFile, named: RunFile | undefined): string {
+  const isSame = (["cpu", "cores", "commit", "dirty"] as const).every((key) => file.setup[key] === named?.setup[key]);
+  return isSame ? notesOn(file).join(" ") : setup(file);
+}
+
+function origin({ startedAt, cpu, cores, commit, dirty }: Setup): string {
+  return `Measured ${startedAt.slice(0, 10)}: ${cpu}, ${cores} cores, commit ${commit}${dirty ? " with changes" : ""}.`;
+}
+
+function notesOn({ benchmark, settings, errors }: RunFile): string[] {
   return [
-    `Measured ${own.startedAt.slice(0, 10)}: ${cpu.replace(/ \(family .*/, "")}, ${cores} cores, commit ${commit}${dirty ? " with changes" : ""}.`,
     // Each row of `peers` names its own load.
     ...(settings.workload === undefined || benchmark === "peers" ? [] : [`Load: ${workloadTitle(settings)}.`]),
     ...(settings.quick === true ? ["**A quick run: not a result.**"] : []),
     ...errors.slice(0, 1).map((error) => `**Incomplete: ${error}**`),
-  ].join(" ");
+  ];
 }
 
 /** Links for a page in docs/. */
@@ -102,7 +125,7 @@ function boundedRatios({ summary }: RunFile): string {
   const lines = judge(ratios, bounds.value).map(({ ratio, bound, kept }, i) => {
     const median = ratios[i]?.median ?? Number.NaN;
     const isMet = kept && median <= (bound.goal ?? median);
-    return [ratio.name, shown(median), `${boundText(bound)}${isMet ? "" : ": **not met**"}`];
+    return [ratio.name, figure(median), `${boundText(bound)}${isMet ? "" : ": **not met**"}`];
   });
   return markdownTable([["ratio", "median", "bound"], ...lines]);
 }
@@ -150,13 +173,32 @@ function peerLatencies({ summary }: RunFile): string {
   ]);
 }
 
+function elections({ summary }: RunFile): string {
+  const counts = ofMetric(summary, "elections");
+  if (counts.some(({ max }) => max > 0)) return `These floods caused elections:\n\n${metricTable(counts)}`;
+  return counts.length === 0 ? "" : "None of the floods in this table caused an election.";
+}
+
+/** Empty unless the run has measured the gateway. */
+function latencyByWay({ summary }: RunFile): string {
+  if (ofMetric(summary, "answered by the gateway").length === 0) return "";
+  const intro = "The same load through the gateway, without and with idempotency keys, next to the client library:";
+  return `${intro}\n\n${metricTable(ofMetric(summary, "latency by way"))}`;
+}
+
+/** A single run has no range. */
 function medians({ summary }: RunFile): string {
+  const hasRanges = summary.some(({ runs }) => runs > 1);
   const lines = summary.map((one) => [
     titleOf(one),
-    `${shown(one.median)} ${one.unit}`,
-    `${shown(one.min)} to ${shown(one.max)}`,
+    one.median === 0 ? "0" : `${shown(one.median)} ${one.unit}`,
+    ...(hasRanges ? [`${figure(one.min)} to ${figure(one.max)}`] : []),
   ]);
-  return markdownTable([["what", "median", "min to max"], ...lines]);
+  return markdownTable([hasRanges ? ["figure", "median", "min to max"] : ["figure", "value"], ...lines]);
+}
+
+function figure(value: number): string {
+  return value === 0 ? "0" : shown(value);
 }
 
 /** Medians of one metric: a line for each x, a column for each series. */
@@ -165,7 +207,7 @@ function metricTable(summaries: readonly Summary[]): string {
   const xs = [...new Set(summaries.map(({ x }) => x))];
   const medianAt = (x: Summary["x"], name: string): string => {
     const found = summaries.find((one) => one.x === x && one.series === name);
-    return found === undefined ? "-" : shown(found.median);
+    return found === undefined ? "-" : figure(found.median);
   };
   return markdownTable([
     [`${summaries[0]?.unit} by ${summaries[0]?.xName}`, ...series.map((name) => name || (summaries[0]?.metric ?? ""))],

@@ -32,10 +32,11 @@ test("the pages show every published picture and every part of bench all", (t) =
     return "";
   });
   t.deepEqual(
-    publishedParts.filter((part) => !named.includes(`${part} setup`)),
+    publishedParts.filter((part) => !named.includes(`${part} remarks`)),
     [],
-    "each has its date",
+    "each says if it is from another machine or commit",
   );
+  t.regex(readFileSync(pages[1] ?? "", "utf8"), new RegExp(`<!-- figures: ${publishedParts[0]} setup -->`));
 });
 
 test("a ratio beyond its bound, a quick run and a failed group are marked; a part without a run says so", (t) => {
@@ -54,6 +55,37 @@ test("a ratio beyond its bound, a quick run and a failed group are marked; a par
   t.regex(text, /^\| elections in a flood of 200,000 \| 1\.00 \| <= 0: \*\*not met\*\* \|$/m);
   t.regex(text, /accounts \/ demo \| 2\.10 \| <= 2\.3, goal 2: \*\*not met/);
   t.regex(text, /A quick run: not a result.*Incomplete: links: no leader/);
+});
+
+test("a block names machine and commit only if they differ from those at the top of the page", (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  const run = sampleRun("gas", { settings: {} });
+  const remarksOf = (changes: object): string => {
+    writeRunFile(folder, { ...run, setup: { ...run.setup, ...changes } });
+    return writeBlock("gas", "remarks", folder);
+  };
+  t.regex(remarksOf({}), /^Measured /, "no run is named at the top");
+  writeRunFile(folder, { ...run, benchmark: publishedParts[0] ?? "" });
+  t.is(remarksOf({ startedAt: "2030-01-01T00:00:00.000Z" }), "");
+  t.regex(remarksOf({ commit: "0123456789" }), /commit 0123456789/);
+  t.regex(remarksOf({ cpu: "Other (family 1, model 2)" }), /: Other \(family 1, model 2\), /);
+  t.regex(remarksOf({ cores: 99 }), / 99 cores/);
+  t.regex(remarksOf({ dirty: !run.setup.dirty }), /^Measured /);
+});
+
+test("pages show no table of zeros and no range of one run, and leave out what an interrupted run lacks", (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  const row = { series: "", xName: "links", x: "slow", run: 1, metric: "elections", unit: "terms", value: 0 };
+  writeRunFile(folder, sampleRun("hosts", { rows: [row] }));
+  t.is(writeBlock("hosts", "elections", folder), "None of the floods in this table caused an election.");
+  t.is(writeBlock("hosts", "medians", folder), "| figure | value |\n|---|---|\n| elections, links slow | 0 |");
+  const rows = [row, { ...row, run: 2, value: 2 }];
+  writeRunFile(folder, sampleRun("hosts", { rows, errors: ["interrupted"] }));
+  t.regex(writeBlock("hosts", "elections", folder), /^\| slow \| 1\.00 \|$/m);
+  t.regex(writeBlock("hosts", "medians", folder), /\| 0 to 2\.00 \|$/);
+  t.regex(writeBlock("hosts", "rate + setup", folder), /^Measured .*Incomplete: interrupted/);
 });
 
 test("blocks are written again, the text around them stays, and a second time changes nothing", (t) => {
@@ -91,7 +123,8 @@ test("blocks are written again, the text around them stays, and a second time ch
 
 test("blocks of any run: its setup, its medians, and one metric by x and series", (t) => {
   t.regex(writeBlock("flood", "setup"), /^Measured \d{4}-\d\d-\d\d: .* commit [0-9a-f]{10}/);
-  t.regex(writeBlock("flood", "medians"), /^\| throughput \| [\d,]+ commands\/s \| [\d,]+ to [\d,]+ \|$/m);
+  t.regex(writeBlock("flood", "medians"), /^\| throughput \| [\d,]+ commands\/s \|/m);
+  t.regex(writeBlock("recovery", "medians"), /^\| longest silence \| [\d,.]+ ms \| [\d,.]+ to [\d,.]+ \|$/m);
   const table = writeBlock("throughput", "throughput").split("\n");
   t.is(table[0], "| commands/s by nodes | client batching (batch test) | leader batching (many test) |");
   const { summary } = published("throughput");

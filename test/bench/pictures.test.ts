@@ -17,7 +17,7 @@ test("a picture has its labels, a mark for each median, a bar for each spread, a
   const [drawn] = throughputBenchmark.pictures(file);
   if (drawn === undefined) throw new Error("no picture");
   const svg = await renderSvg(drawn.spec);
-  for (const text of ["Throughput by cluster size", "commands/s", "nodes", "leader batching (many test)"]) {
+  for (const text of ["change with cluster size?", "commands/s", "nodes", "leader batching (many test)"]) {
     t.true(svg.includes(text), text);
   }
   t.true(svg.includes(`commit ${file.setup.commit}`));
@@ -72,7 +72,7 @@ test("dots on a logarithmic axis, guides, and panels without points are drawn", 
   const part = { series: "", xName: "", x: "", run: 1, metric: "open a command", unit: "µs", value: 2.5 };
   const check = { ...part, series: "noble", x: 64, metric: "signatures checked", unit: "1/s", value: 900 };
   const micro = sampleRun("micro", { rows: [part, check], settings: { sizes: [1, 64], runs: 1 } });
-  const [parts] = microBenchmark.pictures(micro);
+  const [, parts] = microBenchmark.pictures(micro);
   const bin = { ...part, series: "run 1", x: 50, metric: "throughput", unit: "commands/s", value: 200 };
   const settings = { nodes: 4, rate: 200, runs: 2, secondsAfter: 5 };
   const [gap] = recoveryBenchmark.pictures(sampleRun("recovery", { rows: [], samples: [bin], settings }));

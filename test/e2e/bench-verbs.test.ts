@@ -274,7 +274,9 @@ test("recovery, as a process", async (t) => {
 });
 
 test.serial("micro", async (t) => {
-  const { rows, settings } = await measured(t, "micro --engine sodium --sizes 1,8 --ms 5 --runs 1");
+  const { rows, settings } = await measured(t, "micro --engine sodium --sizes 1,8 --ms 5 --runs 1", {
+    pictures: ["micro", "micro-parts"],
+  });
   t.deepEqual(settings.engines, ["sodium"]);
   t.deepEqual(
     valuesOf(rows, "signatures checked", "sodium").map(([x]) => x),

@@ -56,7 +56,7 @@ export const sizeRatios: RatioGroup = {
 };
 
 export const clientRatios: RatioGroup = {
-  names: ["nodes' time, 500 keys / one key with 500 open"],
+  names: ["nodes' time, 500 keys / one key with 500 requests in flight"],
   measure: async (session, sizes) => {
     await using many = await startLoadedCluster({ nodes }, demoOf(manyKeys), session);
     const one: Target = { ...many, driver: { ...many.driver, send: (_, count) => many.driver.send(0, count) } };
