@@ -15,6 +15,11 @@ import type { Fits, Names } from "./unknown-names.ts";
 
 export const booksModule = "std/books";
 
+/** Whether a command's arguments contain amounts of a book, which are whole numbers of its smallest unit. */
+export function callHasAmounts(module: string, command: string): boolean {
+  return module === booksModule && (command === "post" || command === "account");
+}
+
 export type BookOptions = {
   /** Needed only if several keepers have a book of this name. */
   readonly keeper?: JsonValue | undefined;

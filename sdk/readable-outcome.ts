@@ -4,7 +4,7 @@ import { type NamedMember, namesFor, withMemberNames } from "../hopper/json/memb
 import { readableEvent, readableItems, readableText, type Style } from "../hopper/json/readable.ts";
 import type { Change } from "../state-machine/outcome.ts";
 import type { TypedOutcome } from "../state-machine/typed-outcome.ts";
-import { booksModule } from "./books.ts";
+import { booksModule, callHasAmounts } from "./books.ts";
 import { showAmount } from "./decimals.ts";
 
 export type Reader = {
@@ -35,12 +35,16 @@ export function currencyIn({ events = [], cut }: Pick<TypedOutcome, "events" | "
 
 /** For a call as a gateway lists it: `shop.buy("Tea", 4)`. */
 export function readableCall(reader: Reader, text: string): string {
-  const [, path = "", name, args = "", rest] = /^([\w/]+)\.(\w+)\((.*)\)(, signed by \d+ keys)?$/s.exec(text) ?? [];
+  const [, path = "", name = "", args = "", rest] =
+    /^([\w/]+)\.(\w+)\((.*)\)(, signed by \d+ keys)?$/s.exec(text) ?? [];
   const module = reader.find(path);
   const shapes = module?.commands.find((one) => one.name === name)?.params.map(({ shape }) => shape);
   if (module === undefined || shapes === undefined) return withMemberNames(reader.members, text);
   const shown = readableItems(args, shapes, module.shapes, styleFor(reader, path));
-  return withMemberNames(reader.members, `${path}.${name}(${shown})${rest ?? ""}`);
+  // A refused call has no event that names the currency.
+  const isInUnits = reader.currency === undefined && callHasAmounts(path, name);
+  const note = isInUnits ? ", amounts in the smallest unit" : "";
+  return withMemberNames(reader.members, `${path}.${name}(${shown})${rest ?? ""}${note}`);
 }
 
 /** For the text of a successful call: its value and gas, then a line for each event. */

@@ -15,7 +15,7 @@ import { partsOfKey } from "../../hopper/run/tables/table.ts";
 import { type Data, principal as tags } from "../../hopper/run/value.ts";
 import { createLibrary, type FindSource, loadModule } from "../../hopper/tools/load-modules.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { booksModule } from "../../sdk/books.ts";
+import { callHasAmounts } from "../../sdk/books.ts";
 import type { ListedMember } from "../../sdk/named-members.ts";
 import type { ContractExpectation, PlainCommand } from "../../state-machine/contract-command.ts";
 import { visible, visibleLines, visibleNotation } from "../print-data.ts";
@@ -29,8 +29,7 @@ const principal = { of: "Principal" } as const;
 export function showForSigning(command: PlainCommand, find: FindSource, members: readonly ListedMember[]): string {
   const shown = showCommand(command, find, { nameOf: namesFor(members), hasDays: true });
   if (command.kind === "policy") return `${explainPolicy(members, command.who, command.policy)}\n${shown}`;
-  const hasAmounts =
-    command.kind === "call" && command.module === booksModule && /^(post|account)$/.test(command.command);
+  const hasAmounts = command.kind === "call" && callHasAmounts(command.module, command.command);
   return hasAmounts ? `${shown}\nAmounts are in the smallest unit of the book's currency, such as cents.` : shown;
 }
 

@@ -79,7 +79,10 @@ test.serial("the command line reverses what the gateway has posted, and an audit
   t.like(JSON.parse((await juno("verify", at("receipt.json"), "-o", "json")).stdout), [
     { call: { args: { day: "1456790400000", legs } } },
   ]);
-  t.regex(await viaGateway("entries", "-o", "csv"), /post\(Book \{ keeper = @north, .* 2016-03-01, .*amount = 12.50/);
+  await t.throwsAsync(ledger.send({ module: "std/books", command: "post", args }), { message: /AlreadyPosted/ });
+  const listed = await viaGateway("entries", "-o", "csv");
+  t.regex(listed, /post\(Book \{ keeper = @north, .* 2016-03-01, .*amount = -12.50 \}\]\)",true,/);
+  t.regex(listed, /amount = -1250 \}\]\), amounts in the smallest unit",false,/);
   t.like(await ledger.books.balances("trade", { keeper: "@north" }), { balances: [{ balance: "0.00" }] });
 });
 
