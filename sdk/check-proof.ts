@@ -15,6 +15,7 @@ import { bytesOfText } from "../hopper/run/codec/canonical.ts";
 import { decodeContractCommand, signingBytes } from "../state-machine/contract-command.ts";
 import { type ShownCall, showTypedCall } from "../state-machine/typed-call.ts";
 import { chainer, leafHash } from "../wire/chain.ts";
+import { changeText } from "../wire/change-text.ts";
 import { createCommandReader } from "../wire/command-reader.ts";
 import { changersFrom, standbyClientsFrom, validatorClientsFrom } from "../wire/commanders.ts";
 import type { InForce } from "../wire/configuration.ts";
@@ -119,7 +120,7 @@ function check(
   const signers = signersOf(inForce, certificate);
   if (!signers.ok) return refuse(`${signers.reason}${underText(members, inForce)}`);
   const { client, request, payloadStart, payloadEnd } = command;
-  const content = contentOf(members.cluster, envelope.subarray(payloadStart, payloadEnd), called);
+  const content = contentOf(members.cluster, client, envelope.subarray(payloadStart, payloadEnd), called);
   const trust = trustOf(members, inForce, signers.value);
   return { ok: true, value: { index, client, request, ...content, signers: signers.value, trust } };
 }
@@ -127,9 +128,12 @@ function check(
 /** What a command's payload says, for people and programs. */
 export function contentOf(
   cluster: Digest,
+  client: number,
   payload: Uint8Array,
   called: ModuleInterface | undefined,
 ): Pick<Proven, "command" | "call" | "signedBy"> {
+  const change = changeText(client, payload);
+  if (change !== undefined) return { command: change };
   const decoded = decodeContractCommand(payload);
   if (decoded === undefined) return { command: new TextDecoder("utf-8", { ignoreBOM: true }).decode(payload) };
   const inner = decoded.kind === "signed" ? decoded.inner : decoded;

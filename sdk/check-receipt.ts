@@ -106,7 +106,7 @@ function pastResultOf(members: Members, entry: ReportedEntry, called?: ModuleInt
   const command = createCommandReader(members.cluster);
   if (!command.read(envelope, 0, envelope.length)) return refuse("not a command of this cluster");
   const { client, request, payloadStart, payloadEnd } = command;
-  const content = contentOf(members.cluster, envelope.subarray(payloadStart, payloadEnd), called);
+  const content = contentOf(members.cluster, client, envelope.subarray(payloadStart, payloadEnd), called);
   const shown = { index: entry.index, client, request, ...content, ...reported.value, isResultProved: true };
   if (outcome.length === 0) {
     const text = "The entry had no effect: its request number was used before";

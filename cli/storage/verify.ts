@@ -11,6 +11,7 @@ import { namesFor, withMemberNames } from "../../hopper/json/member-names.ts";
 import { readableFields } from "../../hopper/json/readable.ts";
 import { booksModule } from "../../sdk/books.ts";
 import { type Disclosure, isDisclosure } from "../../sdk/check-disclosure.ts";
+import { senderOf } from "../../sdk/check-proof.ts";
 import { checkReceipt, type EntryReceipt, type Receipt, type Verified } from "../../sdk/check-receipt.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
 import type { ListedMember } from "../../sdk/named-members.ts";
@@ -107,6 +108,12 @@ function argumentsOf(reader: Reader, { module, command, args }: ShownCall): Json
   return readableFields(args, params, shapes, styleFor(reader, module));
 }
 
+function senderText(members: readonly ListedMember[], client: number): string {
+  const { role, id } = senderOf(client);
+  const member = members.find((one) => one.role === role && one.id === id);
+  return `${role} ${id}${member === undefined ? "" : ` (@${member.name})`}`;
+}
+
 function describe(
   { name, clusterId }: GenesisFile,
   configurationFile: string | undefined,
@@ -123,7 +130,6 @@ function describe(
   const [result, ...events] = ok ? (isTyped ? readableResult(reader, text, call) : text).split("\n") : [text];
   const rows = isTyped ? changes.map((one) => readableChange(reader, one)) : changes;
   const { members, currency } = reader;
-  const sender = members.find(({ role, id }) => role === "client" && id === client);
   const unit = currency === undefined ? "the smallest unit of the book's currency, such as cents" : currency.code;
   const hasAmounts = call?.module === booksModule || verified.events?.some(({ module }) => module === booksModule);
   const lines = [
@@ -136,7 +142,7 @@ function describe(
     query === undefined
       ? `command  ${sent}`
       : `query    ${query.module}: ${withMemberNames(members, query.expression)}`,
-    ...(client === undefined ? [] : [`sent by  client ${client}${sender === undefined ? "" : ` (@${sender.name})`}`]),
+    ...(client === undefined ? [] : [`sent by  ${senderText(members, client)}`]),
     ...signedBy.map((key) => `signer   ${namesFor(members)(key) ?? key}`),
     ...(hasAmounts ? [`amounts  in ${unit}`] : []),
     `${label}  ${result}`,

@@ -5,14 +5,11 @@ import { bytesOfText } from "../../hopper/run/codec/canonical.ts";
 import { decode } from "../../hopper/run/codec/decode.ts";
 import { type Machine, moduleNamed } from "../../hopper/run/machine.ts";
 import { showUpTo } from "../../hopper/run/print/show.ts";
-import { stepText } from "../../ledger/audit/audited-changes.ts";
 import {
   type ContractCommand,
   decodeContractCommand,
   isContractCommand,
 } from "../../state-machine/contract-command.ts";
-import { decodeChange } from "../../wire/change.ts";
-import { changersFrom, standbyClientsFrom, validatorClientsFrom } from "../../wire/commanders.ts";
 
 /** Characters of one argument. */
 const shownMax = 200;
@@ -22,16 +19,6 @@ export function commandText(payload: Uint8Array, machine: Machine): string {
   if (!isContractCommand(payload)) return new TextDecoder().decode(payload);
   const command = decodeContractCommand(payload);
   return command === undefined ? hex(payload) : textOf(command, machine);
-}
-
-/** Undefined for a command of the state machine. */
-export function changeText(client: number, payload: Uint8Array): string | undefined {
-  if (client < changersFrom || client >= validatorClientsFrom) return undefined;
-  if (client >= standbyClientsFrom) return `node ${client - standbyClientsFrom} is ready`;
-  const change = decodeChange(payload);
-  return change.ok
-    ? change.value.steps.flatMap(({ step }) => (step === undefined ? [] : stepText(step))).join("; ")
-    : hex(payload);
 }
 
 function textOf(command: ContractCommand, machine: Machine): string {

@@ -16,13 +16,14 @@ import type { Outcome } from "../../state-machine/outcome.ts";
 import { isPublishedAlready } from "../../state-machine/published-already.ts";
 import { type ShownCall, showTypedCall } from "../../state-machine/typed-call.ts";
 import { lacksEvents, type TypedOutcome } from "../../state-machine/typed-outcome.ts";
+import { changeText } from "../../wire/change-text.ts";
 import type { CommandReader } from "../../wire/command-reader.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import type { Configuration } from "../../wire/types.ts";
 import { runInSlices } from "../in-slices.ts";
 import { typedInSteps } from "../typed-in-steps.ts";
 import type { Chunk } from "./chunk.ts";
-import { changeText, commandText } from "./command-text.ts";
+import { commandText } from "./command-text.ts";
 import { rowNameOf } from "./row-history.ts";
 
 /** Callers' choice of entries and fields. An entry has to pass every filter. */

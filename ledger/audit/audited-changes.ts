@@ -1,6 +1,7 @@
 /** The part of an audit's report about changes of the configuration: who approved each, and when each key was valid. */
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { decodeChange, type Step } from "../../wire/change.ts";
+import { decodeChange } from "../../wire/change.ts";
+import { stepText } from "../../wire/change-text.ts";
 import { createCommandReader } from "../../wire/command-reader.ts";
 import { changersFrom, standbyClientsFrom } from "../../wire/commanders.ts";
 import { approversOf, type InForce } from "../../wire/configuration.ts";
@@ -72,26 +73,6 @@ export function differentChange(
 
 function nameOf(members: readonly { readonly id: number; readonly name: string }[], id: number): string {
   return members.find((member) => member.id === id)?.name ?? String(id);
-}
-
-export function stepText(step: Step): string {
-  switch (step.$case) {
-    case "put":
-      return `put ${step.value.role} ${step.value.member?.id} "${step.value.member?.name}"`;
-    case "remove":
-      return `remove ${step.value.role} ${step.value.id}`;
-    case "join": {
-      const { join, leave } = step.value;
-      if (join.length === 0) return "join nobody";
-      return `join ${join.join(", ")}${leave.length === 0 ? "" : `, leave ${leave.join(", ")}`}`;
-    }
-    case "threshold":
-      return `threshold ${step.value}`;
-    case "readOnly":
-      return step.value === "" ? "read-only off" : `read-only on: ${step.value}`;
-    case "rules":
-      return `rules ${step.value}`;
-  }
 }
 
 /** The keys of all members that the ledger ever had, in the order in which they became valid. */

@@ -122,7 +122,9 @@ test.serial("`now` is fresh after an outage", async (t) => {
 test.serial("receipts come in read-only mode, and after every validator's key has gone", async (t) => {
   await juno("readonly", "on", "audit");
   const { configurationIndex = 0 } = await cluster.agreement();
-  t.like(await check(configurationIndex), { isResultProved: true });
+  t.like(await check(configurationIndex), { isResultProved: true, command: "read-only on: audit" });
+  writeFileSync(at("change.json"), JSON.stringify(await ledger.receipt(configurationIndex)));
+  t.regex(await juno("verify", at("change.json")), /^command {2}read-only on: audit\nsent by {2}admin 0 \(@admin0\)$/m);
   await juno("readonly", "off");
   await juno("member", "remove", "node1", "node2", "node3", "--force");
   await juno("keys", "rotate", "node0", "--force");
