@@ -16,8 +16,8 @@ export type CheckFlags = Pick<CommonFlags, "runs" | "engine" | "seed" | "json" |
   readonly only?: readonly RatioGroupName[];
 };
 
-const full = { runs: 5, commands: 5000, alone: 100, dealSteps: stepsMax, ms: 300, warmUps: 3 };
-const quick = { runs: 5, commands: 4000, alone: 40, dealSteps: 500, ms: 100, warmUps: 3 };
+const full = { runs: 5, commands: 5000, alone: 100, dealSteps: stepsMax, ms: 300, warmUps: 3, libraryNodes: 4 };
+const quick = { runs: 5, commands: 4000, alone: 40, dealSteps: 500, ms: 100, warmUps: 3, libraryNodes: 1 };
 
 /** The ratios as a run file, for `juno bench all`. */
 export const checkBenchmark: Benchmark<CheckFlags> = { name: "check", measure, pictures: () => [] };

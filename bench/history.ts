@@ -111,7 +111,9 @@ export async function fillLedger(
   const { client, owner } = at(await cluster.senders(1), 0);
   const accounts = { owners: [owner], count };
   await openMoneyAccounts(client, accounts, { signal });
-  const payloads = Array.from({ length: differentTransfers }, () => payloadOf(transferCall(accounts, 0, random)));
+  const payloads = Array.from({ length: Math.min(differentTransfers, entries + tail) }, () =>
+    payloadOf(transferCall(accounts, 0, random)),
+  );
   const draw = bar("entries", entries + tail);
   let sent = 0;
   const send = async (wanted: number): Promise<void> => {

@@ -60,7 +60,12 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
       session.say(`run ${run} of ${runs}, ${nodes} nodes: ${rates.join(", ")}`);
     }
   }
-  rows.sort((a, b) => a.metric.localeCompare(b.metric) || a.series.localeCompare(b.series) || a.run - b.run);
+  // Metrics keep their order, so the throughput is printed first.
+  const metrics = [...new Set(rows.map(({ metric }) => metric))];
+  rows.sort(
+    (a, b) =>
+      metrics.indexOf(a.metric) - metrics.indexOf(b.metric) || a.series.localeCompare(b.series) || a.run - b.run,
+  );
   const settings = { ...settingsOf(workload), nodes: sizes, commands, runs, warmUp };
   return { settings, rows, samples: [], errors: [], notes: notesFor(sizes) };
 }

@@ -1,4 +1,4 @@
-/** Ratios of std/money on four nodes: calls in the client, transfers and queries in the nodes, and end users' signatures. */
+/** Ratios of std/money on a cluster: calls in the client, transfers and queries in the nodes, and end users' signatures. */
 import type { ContractCall } from "../../../client/contracts/encode-call.ts";
 import { floodCommand } from "../../../client/flood.ts";
 import { ledgerOf } from "../../../client/ledger.ts";
@@ -72,7 +72,8 @@ export async function callRatios(
 export const libraryRatios: RatioGroup = {
   names: ["library's time, call with values / demo", "library's time, written call / demo"],
   measure: async (session, sizes) => {
-    await using cluster = await startBenchCluster({ nodes, engine: session.engine, signal: session.signal });
+    const { engine, signal } = session;
+    await using cluster = await startBenchCluster({ nodes: sizes.libraryNodes, engine, signal });
     const { sender, accounts } = await openBank(cluster, 1000);
     const ledger = ledgerOf(sender.client);
     const flood = { load: singles, count: sizes.commands / 2, signal: cluster.signal };

@@ -15,6 +15,8 @@ export type RatioSizes = {
   readonly ms: number;
   /** Unmeasured runs: while V8 compiles the nodes' code, a command costs up to twice as much. */
   readonly warmUps: number;
+  /** Nodes that answer while the client library is measured. Their work is not counted, but it takes most of the time. */
+  readonly libraryNodes: number;
 };
 
 export type RatioGroup = {
