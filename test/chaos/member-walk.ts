@@ -175,7 +175,7 @@ export async function checkStage(walk: MemberWalk, stage: string): Promise<WalkR
   const { cluster, dir, nodes, loads, newcomers, note } = walk;
   await Promise.all(loads.map(({ load }) => load.pause()));
   newcomers.push(await askAsNewcomer(walk, Math.max(...running(walk))));
-  await cluster.agreement();
+  const { commitIndex } = await cluster.agreement();
   const { genesis, clusterId } = identityOf(dir, newcomer);
   const { verify } = await loadEngine("simd");
   const history = historyOf(walk);
@@ -184,7 +184,10 @@ export async function checkStage(walk: MemberWalk, stage: string): Promise<WalkR
     const file = join(nodes[id]?.dir ?? "", "data", "ledger.sqlite");
     const report = audit({ file, genesis, verify });
     if (!report.ok) throw new Error(`${stage}: audit of node ${id}: ${report.reason}`);
-    const entries = readLedger(file, clusterId);
+    // The validators go on logging their reports while the files are read.
+    const entries = readLedger(file, clusterId).slice(0, commitIndex);
+    if (entries.length < commitIndex)
+      throw new Error(`${stage}: node ${id} has ${entries.length} of ${commitIndex} committed entries`);
     first ??= entries;
     const differs = entries.findIndex(
       (one, i) => Buffer.compare(one.payload, first?.[i]?.payload ?? Buffer.of()) !== 0,
