@@ -37,7 +37,7 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
   const { nodes, mbit, delay, runs = base.runs, commands = base.commands } = flags;
   const sizes = { ...base, runs, commands };
   const workload = workloadOf(
-    flags.workload === "demo" ? flags : { accounts: Math.max(accounts, flags.keys ?? 0), ...flags },
+    flags.workload === "demo" ? flags : { ...flags, accounts: flags.accounts ?? Math.max(accounts, flags.keys ?? 0) },
   );
   const workloads = flags.workload === undefined ? [demoOf(1), workload] : [workload];
   const isChosen = mbit !== undefined || delay !== undefined;
