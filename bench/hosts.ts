@@ -64,5 +64,5 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
   const of = (metric: string, isAlone: boolean) =>
     ofMetric(summary, metric).filter(({ series }) => series.endsWith("one at a time") === isAlone);
   const panels = [barPanel("Floods", of("rate", false)), barPanel("A command alone, p50", of("latency p50", true))];
-  return [picture("hosts", setup, `${settings.nodes} hosts in network namespaces`, panels)];
+  return [picture("hosts", setup, `How much do slow links cost a cluster of ${settings.nodes} hosts?`, panels)];
 }
