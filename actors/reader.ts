@@ -80,6 +80,8 @@ export type State = {
   /** When changes were last looked for. */
   lookedAt: number;
   anyFreeAt: number;
+  /** When the next `later` mail is due; infinite if none was ordered. */
+  laterAt: number;
 };
 
 /** Entries and bytes of commands in one answer. Kept certificates are closer together, unless one covers more. */
@@ -109,6 +111,7 @@ export function start(config: Config, io: Io): State {
     told: new Map(),
     lookedAt: 0,
     anyFreeAt: 0,
+    laterAt: Infinity,
   };
 }
 
@@ -118,6 +121,7 @@ export function receive(state: State, mail: Mail): void {
       keep(state, mail.question);
       break;
     case "later":
+      state.laterAt = Infinity;
       answerNext(state);
       sendChanges(state);
       break;
@@ -125,7 +129,12 @@ export function receive(state: State, mail: Mail): void {
       unreachable(mail);
   }
   const wait = msUntilNext(state);
-  if (wait !== undefined) state.io.later(wait);
+  if (wait === undefined) return;
+  const at = state.io.now() + wait;
+  // If each request set the timer again, a steady stream of requests would keep it from firing, and nobody would get an answer.
+  if (at >= state.laterAt) return;
+  state.laterAt = at;
+  state.io.later(wait);
 }
 
 function keep({ waiting, counters, io }: State, question: Question): void {

@@ -411,3 +411,21 @@ test("a reader keeps the newest request of each client, in turn and within the b
   const { header } = answerOf(readerOf(file).ask(1, 4097), 0 as NodeId);
   t.like(header, { commit: undefined, commitIndex: 4096 }, "entries that are not committed are not sent");
 });
+
+test("a stream of requests from one client does not postpone the answer to another", (t) => {
+  const file = join(folderFor(t), "ledger.sqlite");
+  storeWith(file, [3]);
+  const bench = readerOf(file);
+  let firesAt = Infinity;
+  // A real timer takes a millisecond at least.
+  const later = (ms: number) => {
+    firesAt = bench.now + Math.max(1, ms);
+  };
+  const state = start(bench.state.config, { ...bench.state.io, later });
+  receive(state, { kind: "request", question: questionOf(1, 1) });
+  for (; bench.now < 2; bench.now += 0.5) {
+    if (bench.now >= firesAt) receive(state, { kind: "later" });
+    receive(state, { kind: "request", question: { ...questionOf(2, 100), wait: 1000 } });
+  }
+  t.deepEqual([...bench.frames.keys()], [1]);
+});
