@@ -31,8 +31,8 @@ import {
   hold,
   releaseAll,
   releaseAwaited,
-  releaseBefore,
   releaseLate,
+  releaseWith,
 } from "./held-writes.ts";
 import { type Counters, type Post, tally, unreachable } from "./mailbox.ts";
 
@@ -106,7 +106,10 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     state.reachedBy = mail.nodes;
     return [];
   }
-  if (mail.kind === "awaited") return toLog(releaseAwaited(state.held, mail.index));
+  if (mail.kind === "awaited") {
+    // A client can name any index. Without this limit, one request would keep all later certificates from sharing a sync.
+    return toLog(releaseAwaited(state.held, Math.min(mail.index, lastIndex(state.core.tail) + 1)));
+  }
   if (mail.kind !== "tick") tally(state.counters, mail.kind);
   if (mail.kind === "configured") return isComplete(state.round) ? enterConfiguration(state) : [];
   // While the core is closed, votes may be of the next configuration.
@@ -160,7 +163,7 @@ function carryOut(state: State, effect: Effect, posts: Post[]): void {
       posts.push({ to: "sender", mail: effect });
       return;
     case "write":
-      if (!hold(state.held, effect)) posts.push(...toLog([...releaseBefore(state.held, effect), effect]));
+      if (!hold(state.held, effect)) posts.push(...toLog(releaseWith(state.held, effect)));
       return;
     case "serve":
     case "applyStored":

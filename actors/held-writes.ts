@@ -13,8 +13,8 @@ export type HeldWrites = {
   ticks: number;
   /** Index of the last commit certificate that was released. */
   commitIndex: number;
-  /** Whether a client of the reader waits for the next certificate. */
-  isAwaited: boolean;
+  /** The highest index that a client of the reader has waited for. No certificate is held back until one covers it. */
+  awaitedIndex: number;
 };
 
 /** The most ticks that a write waits. */
@@ -25,23 +25,24 @@ const aloneTicksMin = 2;
 const entriesApartMax = 256;
 
 export function createHeldWrites(): HeldWrites {
-  return { writes: [], ticks: 0, commitIndex: 0, isAwaited: false };
+  return { writes: [], ticks: 0, commitIndex: 0, awaitedIndex: 0 };
 }
 
 /** Holds a write back if it may wait; returns false if it may not. */
 export function hold(held: HeldWrites, effect: LogWrite): boolean {
-  const { isAwaited } = held;
-  if (effect.write.commit !== undefined) held.isAwaited = false;
-  if (isAwaited || !isOnlyCommit(effect)) return false;
+  if (held.awaitedIndex > held.commitIndex || !isOnlyCommit(effect)) return false;
   if ((effect.write.commit?.index ?? 0) <= held.commitIndex + entriesApartMax) held.writes = [];
   held.writes.push(effect);
   return true;
 }
 
-/** Removes and returns the writes that have to come before another one, or should share its sync. */
-export function releaseBefore(held: HeldWrites, { write }: LogWrite): readonly LogWrite[] {
-  const isEarly = held.ticks < aloneTicksMin;
-  return isEarly && write.commit === undefined ? [] : releaseAll(held);
+/** Returns a write that may not wait, after the held writes that have to come before it or should share its sync. */
+export function releaseWith(held: HeldWrites, effect: LogWrite): readonly LogWrite[] {
+  const { commit } = effect.write;
+  if (commit === undefined && held.ticks < aloneTicksMin) return [effect];
+  const writes = [...releaseAll(held), effect];
+  held.commitIndex = commit?.index ?? held.commitIndex;
+  return writes;
 }
 
 export function releaseAll(held: HeldWrites): readonly LogWrite[] {
@@ -54,10 +55,8 @@ export function releaseAll(held: HeldWrites): readonly LogWrite[] {
 
 /** A client of the reader waits for the entry at `index`: returns the writes that must not wait any longer. */
 export function releaseAwaited(held: HeldWrites, index: number): readonly LogWrite[] {
-  if (index <= held.commitIndex) return [];
-  const writes = releaseAll(held);
-  held.isAwaited ||= index > held.commitIndex;
-  return writes;
+  held.awaitedIndex = Math.max(held.awaitedIndex, index);
+  return index > held.commitIndex ? releaseAll(held) : [];
 }
 
 /** A tick has passed: returns the writes that have waited long enough. */

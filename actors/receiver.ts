@@ -60,7 +60,7 @@ import { createPeers, leave } from "./receiver/peers.ts";
 import type { Config, Io, State } from "./receiver/receiver-state.ts";
 import { startBatches } from "./receiver/start-batches.ts";
 import { createTimeGate, dropHeld, passTimeGate, receiveTime, type TimeNews } from "./receiver/time-gate.ts";
-import { chargeFailures, forged, unpack } from "./receiver/verification.ts";
+import { chargeFailures, forged, type Unpacked, unpack } from "./receiver/verification.ts";
 
 export type { Config, Io, State } from "./receiver/receiver-state.ts";
 
@@ -293,11 +293,7 @@ function release(state: State, { task, verdict }: Verified): readonly Post[] {
     // A hello to another node is a replay, by someone who wants this client's answers.
     else tally(state.rejects, "hello to another node");
   }
-  for (const { node, ...question } of questions) {
-    // Otherwise another node could use up what this client may read here, by replaying its requests.
-    if (node === state.config.self) askReader(state, question);
-    else tally(state.rejects, `${question.about} request to another node`);
-  }
+  posts.push(...passQuestions(state, questions));
   for (const { reason, connection, count } of rejects) {
     if (reason === forged) refuse(state, connection, reason, count);
     else tally(state.rejects, reason, count);
@@ -308,6 +304,22 @@ function release(state: State, { task, verdict }: Verified): readonly Post[] {
     if (mail.kind === "commands") return passTimeGate(state, mail.entries);
     return mail.kind !== "query" || mayPass(state, mail.query.client) ? post : [];
   });
+}
+
+/** Passes requests to the reader. If some of them wait for entries, returns one mail to consensus for all of them. */
+function passQuestions(state: State, questions: Unpacked["questions"]): readonly Post[] {
+  let index = 0;
+  for (const { node, ...question } of questions) {
+    // Otherwise another node could use up what this client may read here, by replaying its requests.
+    if (node !== state.config.self) {
+      tally(state.rejects, `${question.about} request to another node`);
+      continue;
+    }
+    askReader(state, question);
+    const { lastIndex = Infinity } = state.members.followers.get(question.client) ?? {};
+    if (question.wait > 0 && question.fromIndex <= lastIndex) index = Math.max(index, question.fromIndex);
+  }
+  return index === 0 ? [] : [{ to: "consensus", mail: { kind: "awaited", index } }];
 }
 
 /** Former members get nothing that is newer than their removal. */

@@ -144,11 +144,8 @@ export function unpack(task: Task, verdict: BatchVerdict, members: Members): Unp
     if (overtaken.length > 0) result.posts.push({ to: "applier", mail: { kind: "repeat", requests: overtaken } });
     const body = admitted.opened?.body;
     if (body?.$case === "hello") result.hellos.push({ ...body.value, connection });
-    else if (body?.$case === "logRequest") {
-      const { fromIndex: index, wait } = body.value;
-      result.questions.push({ about: "log", ...body.value, connection });
-      if (wait > 0) result.posts.push({ to: "consensus", mail: { kind: "awaited", index } });
-    } else if (body?.$case === "configurationRequest")
+    else if (body?.$case === "logRequest") result.questions.push({ about: "log", ...body.value, connection });
+    else if (body?.$case === "configurationRequest")
       result.questions.push({ about: "configuration", wait: 0, ...body.value, connection });
     else if (body?.$case === "snapshotRequest") {
       const { index: fromIndex, ...value } = body.value;

@@ -227,7 +227,7 @@ test("each verified message becomes the right mail", (t) => {
     "requestVoteResponse: consensus requestVoteResponse",
     "syncRequest: consensus syncRequest",
     "syncResponse: consensus syncResponse",
-    "logRequest: consensus awaited",
+    "logRequest",
     "logResponse",
     "configurationRequest",
     "configurationResponse",

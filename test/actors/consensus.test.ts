@@ -74,6 +74,26 @@ test("a commit certificate does not wait if a client of the reader asks for its 
   }
 });
 
+/** Appends and commits the entry at `index`; returns what is written for its certificate. */
+function commitNext(state: State, index: number): string[] {
+  receive(state, append(state.core, 1, 1, [index]));
+  return logged(receive(state, { kind: "committed", certificate: certificate(1, index, lastHash(state.core.tail)) }));
+}
+
+test("the certificate of an awaited entry does not wait, even if an earlier one comes first", (t) => {
+  const state = follower(1);
+  receive(state, { kind: "awaited", index: 2 });
+  t.deepEqual(logged(receive(state, committed(state))), ["commit"]);
+  t.deepEqual([commitNext(state, 2), commitNext(state, 3)], [["commit"], []]);
+});
+
+test("a request for a written entry releases no certificate, and one for a distant entry only the next", (t) => {
+  const state = follower();
+  receive(state, { kind: "awaited", index: Number.MAX_SAFE_INTEGER });
+  t.deepEqual([commitNext(state, 1), commitNext(state, 2)], [["commit"], []]);
+  t.deepEqual(logged(receive(state, { kind: "awaited", index: 1 })), []);
+});
+
 test("the log gets committed entries before the request to serve them", (t) => {
   const state = follower(1);
   receive(state, committed(state));

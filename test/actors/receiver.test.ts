@@ -4,7 +4,16 @@ import { commandAt } from "../../wire/entries.ts";
 import { greetingOf } from "../../wire/greeting.ts";
 import type { Body, ClientId, LogIndex, NodeId, RequestId, Term } from "../../wire/types.ts";
 import { bodyOf } from "../wire/bodies.ts";
-import { certificateOf, commandOf, digest, frameOf, pointOf, seedOfClient, seedOfNode } from "../wire/cluster.ts";
+import {
+  certificateOf,
+  commandOf,
+  digest,
+  frameOf,
+  members,
+  pointOf,
+  seedOfClient,
+  seedOfNode,
+} from "../wire/cluster.ts";
 import { hexOf } from "../wire/plain.ts";
 import { type Bench, receiverBench } from "./receiver-bench.ts";
 
@@ -400,4 +409,24 @@ test("a request for the log goes to the reader, past the same client's commands;
   bench.answerAll();
   t.is(bench.questions.length, 1);
   t.is(bench.state.rejects["log request to another node"], 1);
+});
+
+test("consensus hears of waiting requests once for each batch, and not of those that the reader will not answer", (t) => {
+  const awaited = (requests: { node: number; fromIndex: number; wait: number }[], more = {}) => {
+    const bench = receiverBench(100_000, 0, 0, more);
+    for (const request of requests) {
+      const frame = frameOf({ $case: "logRequest", value: { client, ...request } } as Body);
+      bench.mail({ kind: "frame", entrance: "client", connection: 2, frame, more: true });
+    }
+    bench.mail({ kind: "drained" });
+    bench.answerAll();
+    return bench.posts.flatMap(({ mail }) => (mail.kind === "awaited" ? [mail.index] : []));
+  };
+  const waiting = (fromIndex: number) => ({ node: 0, fromIndex, wait: 9 });
+  t.deepEqual(awaited([waiting(5), waiting(7), waiting(6)]), [7]);
+  t.deepEqual(awaited([{ ...waiting(5), wait: 0 }]), []);
+  t.deepEqual(awaited([{ ...waiting(5), node: 1 }]), [], "a replay");
+  const followers = new Map([[client, { key: members.clients.get(client), lastIndex: 5 }]]);
+  const removed = { members: { ...members, followers } };
+  t.deepEqual([awaited([waiting(5)], removed), awaited([waiting(6)], removed)], [[5], []]);
 });

@@ -11,7 +11,7 @@ const seedsWithoutReports = [253, 682, 857];
 
 /** Validators that change often, and nodes that fall meanwhile. */
 const changing = { nodes: 4, changeEveryMs: 150, formerCutEveryMs: 500, crashEveryMs: 60, downMs: 200 };
-const changingSeeds = [1, 6, 7, 8, 9, 10, 13, 15, 32, 36, 43];
+const changingSeeds = [1, 6, 7, 8, 9, 10, 13, 15, 32, 36, 43, 122];
 
 /** Changes of which only removed nodes may learn. */
 const formerOnly = {
