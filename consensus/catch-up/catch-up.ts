@@ -16,7 +16,7 @@ import { beginsWith, signedPrefix } from "../../wire/signed-prefix.ts";
 import type { LogIndex, NodeId } from "../../wire/types.ts";
 import { knownCommitIndex } from "./learner.ts";
 import { behindMs, logBudgetMs, nearEntriesMax, retryMs, retryMsMax, stalledMs, syncMs, tickMsMax } from "./limits.ts";
-import { faultyIn } from "./offers.ts";
+import { faultyIn, trustedOf } from "./offers.ts";
 import type { Config, Effect, Event, Need, Position, SessionEvent, StageName } from "./protocol.ts";
 import {
   knownIndexOf,
@@ -237,15 +237,16 @@ function needOf({ isNew, knownIndex = 0, config }: CatchUp, session: Session): N
   const newest = newestOf(session);
   if (pruned.length === 0 || (config.self !== undefined && removedNodes(newest.configuration).has(config.self)))
     return undefined;
-  const validators = newest.configuration.validators.flatMap(({ id }) => sources.get(id as NodeId) ?? []);
-  if (validators.filter(({ hasPruned }) => hasPruned).length > faultyIn(newest)) {
+  const trusted = trustedOf(session).inForce;
+  const validators = trusted.configuration.validators.flatMap(({ id }) => sources.get(id as NodeId) ?? []);
+  if (validators.filter(({ hasPruned }) => hasPruned).length > faultyIn(trusted)) {
     return pruned.length === sources.size || session.budgetMs === 0 ? { why: "pruned", index } : undefined;
   }
   // Liars alone must not cost the replica its entries: of f+1 validators that offer the next one, an honest one sends it.
   const offering = validators.filter(({ hasPruned, commitIndex = 0 }) => !hasPruned && commitIndex > reached);
-  if (offering.length > faultyIn(newest)) return undefined;
+  if (offering.length > faultyIn(trusted)) return undefined;
   const level = validators.filter(({ commitIndex }) => commitIndex !== undefined && commitIndex <= reached);
-  const isCurrent = level.length >= newest.configuration.validators.length - faultyIn(newest);
+  const isCurrent = level.length >= trusted.configuration.validators.length - faultyIn(trusted);
   return session.stalledMs >= stalledMs && !isCurrent ? { why: "stalled", index } : undefined;
 }
 

@@ -1,5 +1,6 @@
 /** Decides which of the snapshots that nodes offer may be installed. Source: docs/internals/catching-up.md, Snapshot transfer. */
 import type { InForce } from "../../wire/configuration.ts";
+import type { Proven } from "../../wire/proven-changes.ts";
 import { faultyMax } from "../../wire/quorum.ts";
 import { countSigners, readManifest, readSnapshotHead, rootOf } from "../../wire/snapshot.ts";
 import { type Checked, type Digest, type NodeId, type SnapshotManifest, sameBytes } from "../../wire/types.ts";
@@ -11,11 +12,27 @@ export type Offer = {
   readonly head: Uint8Array;
   readonly manifest: SnapshotManifest;
   readonly root: Digest;
-  /** The number of present validators whose reports are in its head. */
+  /** The number of trusted validators whose reports are in its head. */
   readonly signers: number;
   /** Whether the head has the reports of f+1 validators of some configuration, so that the state opens after a restart. */
   readonly opens: boolean;
 };
+
+/**
+ * The configuration whose validators are trusted for snapshots. It is the newest one, since former validators' keys may be stolen. But
+ * if n-f of the new validators lack their change, they cannot have taken over, and too few of them have a state to offer to the others.
+ */
+export function trustedOf({ config, learner, members }: Session): Proven {
+  const { newest } = members.changes;
+  const { configuration, origin } = newest.inForce;
+  const lacksChange = (node: NodeId): boolean =>
+    node === config.self
+      ? learner.index < origin.index
+      : members.answered.has(node) && (members.reports.get(node)?.commitIndex ?? origin.index) < origin.index;
+  const lacking = configuration.validators.filter(({ id }) => lacksChange(id as NodeId));
+  const isStuck = lacking.length >= configuration.validators.length - faultyIn(newest.inForce);
+  return isStuck && lacking.some(({ id }) => id === config.self) ? (newest.before ?? newest) : newest;
+}
 
 export function readOffer(session: Session, node: NodeId, head: Uint8Array): Checked<Offer> {
   const { hash, checks, snapshotFormat, reportPayload } = session.config;
@@ -29,8 +46,8 @@ export function readOffer(session: Session, node: NodeId, head: Uint8Array): Che
   const payload = reportPayload(index, root);
   const signersIn = ({ configuration: { validators } }: InForce): number =>
     countSigners(read.value.certificate, { ...checks, validators, payload });
-  const signers = signersIn(newestOf(session));
-  let proven = session.members.changes.newest;
+  let proven = trustedOf(session);
+  const signers = signersIn(proven.inForce);
   let opens = signers > faultyIn(proven.inForce);
   while (!opens && proven.before !== undefined && proven.inForce.origin.index > index) {
     proven = proven.before;
@@ -43,13 +60,13 @@ export function faultyIn({ configuration }: InForce): number {
   return faultyMax(configuration.validators.length);
 }
 
-/** True if f+1 present validators offer this state, so that an honest one has it. */
+/** True if f+1 trusted validators offer this state, so that an honest one has it. */
 export function isCommon(session: Session, offers: readonly Offer[], { root }: Offer): boolean {
-  const newest = newestOf(session);
-  const holders = newest.configuration.validators.filter(({ id }) =>
+  const trusted = trustedOf(session).inForce;
+  const holders = trusted.configuration.validators.filter(({ id }) =>
     offers.some((other) => other.node === id && sameBytes(other.root, root)),
   );
-  return holders.length > faultyIn(newest);
+  return holders.length > faultyIn(trusted);
 }
 
 /** Of the proven offers: one that honest nodes have, then the one whose download has `begun`, then the newest. */
@@ -77,12 +94,13 @@ export function isOfUse({ learner }: Session, need: Need, { manifest: { index } 
   return index >= need.index && (need.why === "lost" || index > learner.index);
 }
 
-/** Signatures of former validators do not count here: their old keys may be stolen. */
 function isProven(session: Session, offers: readonly Offer[], offer: Offer): boolean {
   const { originRoot } = session.config;
-  const newest = newestOf(session);
+  const trusted = trustedOf(session).inForce;
   if (originRoot !== undefined && sameBytes(offer.root, originRoot)) return true;
-  return offer.signers >= newest.configuration.validators.length - faultyIn(newest) || isCommon(session, offers, offer);
+  return (
+    offer.signers >= trusted.configuration.validators.length - faultyIn(trusted) || isCommon(session, offers, offer)
+  );
 }
 
 /** A state does not contain its configuration. So an honest validator that has passed it must have shown all its changes. */

@@ -12,9 +12,9 @@ import { hashOfChunk } from "../../wire/snapshot.ts";
 import { type LogIndex, type NodeId, sameBytes } from "../../wire/types.ts";
 import { isUpToDate } from "./learner.ts";
 import { chunkMs, chunksMs, offerAgainMs, offersMs, storingChunksMax, turnMs } from "./limits.ts";
-import { bestOffer, faultyIn, isCommon, isOfUse, type Offer, readOffer } from "./offers.ts";
+import { bestOffer, faultyIn, isCommon, isOfUse, type Offer, readOffer, trustedOf } from "./offers.ts";
 import type { Install, Need } from "./protocol.ts";
-import { knowsMembers, newestOf, type Session, send } from "./session.ts";
+import { knowsMembers, type Session, send } from "./session.ts";
 
 /** `part` is 0 for a snapshot's head, and counts chunks from 1. Index 0 means the newest snapshot. */
 type Request = { readonly index: LogIndex; readonly part: number; readonly at: number };
@@ -50,13 +50,13 @@ export type Transfer = {
   storing: number;
 };
 
-export function beginTransfer({ members, now }: Session, need: Need, begun: number | undefined): Transfer {
+export function beginTransfer(session: Session, need: Need, begun: number | undefined): Transfer {
   return {
     need,
     preferred: need.why === "missed" ? need.index : (begun as LogIndex | undefined),
     sources: new Map(),
-    judgedBy: members.changes.newest,
-    deadline: now + offersMs,
+    judgedBy: trustedOf(session),
+    deadline: session.now + offersMs,
     usableAt: undefined,
     chosen: undefined,
     missing: undefined,
@@ -86,13 +86,14 @@ export function advanceTransfer(session: Session, transfer: Transfer): Install |
 }
 
 /** Later members judge all offers again, since the earlier ones may have been thieves of old keys. Stored chunks stay. */
-function followMembers({ members, now }: Session, transfer: Transfer): void {
-  if (transfer.judgedBy === members.changes.newest) return;
-  transfer.judgedBy = members.changes.newest;
+function followMembers(session: Session, transfer: Transfer): void {
+  const trusted = trustedOf(session);
+  if (transfer.judgedBy === trusted) return;
+  transfer.judgedBy = trusted;
   transfer.preferred = transfer.chosen?.manifest.index ?? transfer.preferred;
   transfer.chosen = undefined;
   transfer.missing = undefined;
-  transfer.deadline = now + offersMs;
+  transfer.deadline = session.now + offersMs;
   for (const source of transfer.sources.values()) source.offers.clear();
 }
 
@@ -101,7 +102,8 @@ function choose(session: Session, transfer: Transfer): void {
   const { now, effects } = session;
   const { chosen, need, preferred } = transfer;
   const sources = [...transfer.sources.values()];
-  if (chosen !== undefined && sources.filter(({ lacks }) => lacks).length <= faultyIn(newestOf(session))) return;
+  if (chosen !== undefined && sources.filter(({ lacks }) => lacks).length <= faultyIn(transfer.judgedBy.inForce))
+    return;
   const offers = sources.flatMap((source) => [...source.offers.values()].filter((offer) => offer !== undefined));
   const best = bestOffer(session, offers, need, preferred);
   if (best === undefined) return;
@@ -209,7 +211,7 @@ function readPart(session: Session, transfer: Transfer, sender: Sender, frame: U
   source.offers.set(asked.index, undefined);
   if (part > 0 || content.length === 0) return undefined;
   // Offers are counted by their senders, so these have to sign them. A node that is not known as a member may still send chunks.
-  const { validators, standbys } = newestOf(session).configuration;
+  const { validators, standbys } = transfer.judgedBy.inForce.configuration;
   const key = [...validators, ...standbys].find(({ id }) => id === node)?.publicKey;
   if (key === undefined || !checks.verify(signature, signatureInput(hash, body.$case, signed), key)) return undefined;
   const offer = readOffer(session, node, content);

@@ -78,6 +78,7 @@ type Host = {
   wanted: readonly NodeId[];
   readonly links: Map<NodeId, Link>;
   chunks: Uint8Array[];
+  stalledUntil: number;
 };
 
 type Link = { readonly connection: number; readonly asker: Host; readonly source: Host };
@@ -128,7 +129,18 @@ function hostOf(run: Run, node: SimNode, { applier, machine }: Actors): Host {
     write: commandWriter(cluster, clientIdOf(self), sign),
   });
   const catchUp = startCatchUp(run, node);
-  const host: Host = { node, life, askReader, statements, peers, catchUp, wanted: [], links: new Map(), chunks: [] };
+  const host: Host = {
+    node,
+    life,
+    askReader,
+    statements,
+    peers,
+    catchUp,
+    wanted: [],
+    links: new Map(),
+    chunks: [],
+    stalledUntil: 0,
+  };
   run.hosts.set(node, host);
   return host;
 }
@@ -245,7 +257,7 @@ function carryOut(run: Run, host: Host, effect: NodeEffect): void {
       return;
     case "ask": {
       const link = host.links.get(effect.node);
-      if (link === undefined) return;
+      if (link === undefined || isStalled(run, link)) return;
       const frame = frameOf(run, node, host.catchUp.state.config.client, effect.body);
       transmit(run, link, host, link.source, () => deliverFrame(link.source.node, "client", link.connection, frame));
       return;
@@ -258,7 +270,7 @@ function carryOut(run: Run, host: Host, effect: NodeEffect): void {
       if (run.healed()) return;
       run.noteSigned(effect.payload);
       const write = commandWriter(run.members.cluster, effect.client, signerOf(run, node));
-      postNow(node, ownCommand(write(effect.request, effect.payload)));
+      sayReady(run, host, write(effect.request, effect.payload));
       return;
     }
     case "openDownload": {
@@ -286,6 +298,22 @@ function carryOut(run: Run, host: Host, effect: NodeEffect): void {
     default:
       effect satisfies never;
   }
+}
+
+/** A standby may fall behind again before it becomes a validator. */
+function sayReady({ options: { readyStallMs }, schedule, healed }: Run, host: Host, command: Uint8Array): void {
+  const say = (): void => postNow(host.node, ownCommand(command));
+  if (readyStallMs === undefined) say();
+  else if (schedule.now() >= host.stalledUntil) {
+    host.stalledUntil = schedule.now() + readyStallMs;
+    runLater(host.node, "ready", 0.9 * readyStallMs, () => healed() || say());
+  }
+}
+
+function isStalled({ options, schedule }: Run, { asker, source }: Link): boolean {
+  if (options.readyStallMs === undefined) return false;
+  const joining = source.node.actors?.consensus.core.configuration.joining;
+  return schedule.now() < asker.stalledUntil || joining?.ready.includes(asker.node.id) === true;
 }
 
 /** The node goes on for a moment before it starts again, and may crash meanwhile. */

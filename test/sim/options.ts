@@ -95,6 +95,8 @@ export type Options = {
   readonly keepEntries: number;
   /** The lie that f nodes tell to those that catch up (lying-sources.ts); "" for none. */
   readonly sourceLie: string;
+  /** A standby's `Ready` takes about so long to arrive. It fetches nothing meanwhile, nor while it waits for other standbys. */
+  readonly readyStallMs?: number;
 
   /** Whether up to f nodes stay cut off in the heal phase. */
   readonly coreOnly: boolean;

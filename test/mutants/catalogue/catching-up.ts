@@ -1,5 +1,5 @@
 /** Learners, snapshot transfer and pruning. Nodes prune often and stay down for long, so that they need snapshots. */
-import type { Options } from "../../sim/options.ts";
+import { calm, type Options } from "../../sim/options.ts";
 import type { Mutant } from "../mutant.ts";
 
 const pruning: Partial<Options> = {
@@ -12,6 +12,15 @@ const pruning: Partial<Options> = {
   downMs: 3_000,
   coreOnly: false,
 };
+const laggingStandbys: Partial<Options> = {
+  nodes: 1,
+  commands: 190,
+  faultMs: 6_000,
+  changeEveryMs: 2_500,
+  checkpointEvery: 12,
+  keepEntries: 1,
+  readyStallMs: 1_200,
+};
 const inLogBase = { liars: false, options: pruning, file: "consensus/catch-up/log-base.ts" } as const;
 
 export const catchUpMutants: readonly Mutant[] = [
@@ -19,10 +28,19 @@ export const catchUpMutants: readonly Mutant[] = [
     name: "snapshot-of-f-validators",
     breaks: "a node trusts a snapshot that only f validators offer",
     file: "consensus/catch-up/offers.ts",
-    find: "return holders.length > faultyIn(newest);",
-    replace: "return holders.length >= faultyIn(newest);",
+    find: "return holders.length > faultyIn(trusted);",
+    replace: "return holders.length >= faultyIn(trusted);",
     liars: false,
     options: { ...pruning, sourceLie: "a made-up snapshot" },
+  },
+  {
+    name: "new-validators-stay-behind",
+    breaks: "new validators that all lack pruned entries refuse the snapshots of the validators before them",
+    file: "consensus/catch-up/offers.ts",
+    find: "(newest.before ?? newest)",
+    replace: "newest",
+    liars: false,
+    options: { ...calm, ...laggingStandbys },
   },
   {
     name: "snapshot-chunk-not-hashed",
