@@ -22,7 +22,9 @@ export function waitingFor({ validators, silentRounds, readOnly }: ClientStatus)
   const away = validators.filter(({ connected }) => !connected);
   const failure = away.find(({ lastFailure }) => lastFailure !== undefined)?.lastFailure;
   const why = failure === undefined ? "" : ` (${failure})`;
-  if (up === 0 && away.every(({ lastFailure }) => lastFailure === "peerClosed"))
+  // The others may be down, or have moved since this client could last ask.
+  const closing = away.filter(({ lastFailure }) => lastFailure === "peerClosed").length;
+  if (up === 0 && closing > validators.length / 2)
     return `the validators close the connection: an admin can check with ${juno} member list whether they know this client and its key`;
   if (up === 0) return `no validator is connected${why}: is the cluster running? Try: ${juno} status`;
   const retried = silentRounds > 0 ? "; the command was sent again to all of them" : "";

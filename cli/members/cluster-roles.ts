@@ -1,5 +1,6 @@
 /** `juno publishers`, `demo`, `keys reclaim` and `keys revoke`: short forms of `contract policy` that the admins sign. */
 import { randomInt } from "node:crypto";
+import { existsSync } from "node:fs";
 import { readIdentity } from "../../client/open-client.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
@@ -101,7 +102,7 @@ async function reportWhatStays(context: Context, flags: RoleFlags, given: string
   if (!reported.ok)
     context.process.stderr.write(`warning: the policies that still hold are not known: ${reported.reason}\n`);
   context.process.stderr.write(
-    `A thief may also have upgraded modules, or given away keys that it signed for: ${commandLine("audit")} lists what each key has signed\n`,
+    `A thief may also have upgraded modules, or given away keys that it signed for: review the log with ${commandLine("entries")}\n`,
   );
 }
 
@@ -146,6 +147,8 @@ async function sendOrWrite(
   const command = signedCommandOf(proposal);
   if (command !== undefined && readIdentity(flags, context.process.env).ok)
     return sendPayloads(context, flags, [encodeContractCommand(command)]);
+  if (existsSync(file))
+    return fail(context, exitCodes.usage, `${file} exists already: remove it, or name another one with --file`);
   const written = writeProposal(file, proposal, "wx");
   if (!written.ok) return fail(context, exitCodes.usage, written.reason);
   const next =
@@ -195,7 +198,7 @@ export function membersNamed(members: readonly Member[], written: readonly strin
   const known = members.map(({ name }) => name);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined)
-    return { ok: false, reason: `no member is called "${unknown}"; the members are ${listOf(known)}` };
+    return { ok: false, reason: `"${unknown}" cannot be named here; choose among ${listOf(known)}` };
   return { ok: true, value: members.filter(({ name }) => names.includes(name)) };
 }
 

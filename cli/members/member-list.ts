@@ -2,6 +2,7 @@
 import type { NodeSurvey, Survey } from "../../client/operator.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { approversOf, thresholdOf } from "../../wire/configuration.ts";
+import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems, visible } from "../print-data.ts";
@@ -32,9 +33,7 @@ type Row = {
 };
 
 export async function memberList(this: Context, flags: MemberListFlags): Promise<void> {
-  const shown = await withOperator(this, flags, async (opened) =>
-    flags.wait ? untilJoined(this, opened) : opened.survey,
-  );
+  const shown = await (flags.wait ? surveyOnceJoined(this, flags) : surveyNow(this, flags));
   if (!shown.ok) {
     fail(this, exitCodes.failed, shown.reason);
     return;
@@ -44,6 +43,18 @@ export async function memberList(this: Context, flags: MemberListFlags): Promise
   if (flags.output === "table") this.process.stdout.write(`${headline(shown.value)}\n`);
   else if (configuration.readOnly !== "") this.process.stderr.write(`read-only: ${visible(configuration.readOnly)}\n`);
   this.process.stdout.write(renderItems(flags.output, rows, () => [table(rows), ...waitingLines(rows)].join("\n")));
+}
+
+function surveyNow(context: Context, flags: OperatorFlags): Promise<Checked<Survey>> {
+  return withOperator(context, flags, async ({ survey }) => survey);
+}
+
+async function surveyOnceJoined(context: Context, flags: OperatorFlags): Promise<Checked<Survey>> {
+  const waited = await withOperator(context, flags, (opened) => untilJoined(context, opened));
+  if (!waited.ok) return waited;
+  // Connect again: the link to a node that has started meanwhile may still be waiting for its next dial.
+  const fresh = await surveyNow(context, flags);
+  return fresh.ok ? fresh : waited;
 }
 
 /** Shows how much of the log the nodes have that are about to become validators, until they are. */

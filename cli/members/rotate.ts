@@ -4,10 +4,12 @@
  */
 import { existsSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { readClientConfig } from "../../config/client-config.ts";
 import { generateKeyFile, readKeyFile } from "../../config/files/key-file.ts";
 import { configurationIn, writeKnownConfiguration } from "../../config/files/known-configuration.ts";
 import { type MemberFolders, readMemberFolders } from "../../config/files/member-folders.ts";
 import { adoptNextKey, nextKeyFile } from "../../config/files/next-key.ts";
+import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import type { KeyPair } from "../../pools/public-key.ts";
 import type { Put, Role } from "../../wire/change.ts";
@@ -26,7 +28,7 @@ export async function keysRotate(this: Context, flags: RotateFlags, given: strin
   if (!folders.ok) return fail(this, exitCodes.usage, folders.reason);
   if (given.endsWith(".card")) return rotateByCard(this, flags, given);
   const found = keysIn(folders.value).find((one) => one.name === given);
-  if (found === undefined) return fail(this, exitCodes.usage, whyUnknown(folders.value, given));
+  if (found === undefined) return fail(this, exitCodes.usage, whyUnknown(folders.value, given, flags));
   return rotateHere(this, flags, folders.value, found);
 }
 
@@ -54,7 +56,10 @@ async function rotateHere(
     return { ok: true, value: card === undefined ? [{ $case: "put", value: made.value }] : [] };
   });
   if (next === undefined) {
-    if (!isKept && context.process.exitCode !== exitCodes.pending) rmSync(file, { force: true });
+    const isPending = context.process.exitCode === exitCodes.pending;
+    if (!isKept && !isPending) rmSync(file, { force: true });
+    if (isPending && found.role !== "node")
+      context.process.stderr.write(`Once it is in force, run this here again: ${rotateLine(found.name, flags)}\n`);
     return undefined;
   }
   if (card !== undefined) return passOn(context, flags, folders, card);
@@ -68,10 +73,14 @@ async function rotateHere(
   return undefined;
 }
 
+function rotateLine(name: string, { dir, stolen }: RotateFlags): string {
+  return commandLine("keys", "rotate", name, ...(stolen ? ["--stolen"] : []), "--dir", dir);
+}
+
 /** No admin's key is in this folder. */
-function passOn(context: Context, { dir }: RotateFlags, { clusterId }: MemberFolders, card: Put): void {
+function passOn(context: Context, flags: RotateFlags, { clusterId }: MemberFolders, card: Put): void {
   const name = card.member?.name ?? "";
-  const file = join(dir, `${name}-key.card`);
+  const file = join(flags.dir, `${name}-key.card`);
   const written = writeCard(file, clusterId, card, "w");
   if (!written.ok) {
     fail(context, exitCodes.failed, written.reason);
@@ -82,7 +91,7 @@ function passOn(context: Context, { dir }: RotateFlags, { clusterId }: MemberFol
   const isNode = card.role === "validator" || card.role === "standby";
   const last = isNode
     ? `${name} then continues with its new key automatically`
-    : `After that, run this here again: ${commandLine("keys", "rotate", name, "--dir", dir)}`;
+    : `After that, run this here again: ${rotateLine(name, flags)}`;
   fail(context, exitCodes.pending, `no admin's key is here: copy the card to an admin. Next, there: ${next}\n${last}`);
 }
 
@@ -126,12 +135,22 @@ function sayReclaim({ process: { stderr } }: Context, name: string): void {
   stderr.write(`To get back what the old key owns in contracts: ${commandLine("keys", "reclaim", name)}\n`);
 }
 
-function whyUnknown(folders: MemberFolders, name: string): string {
+function whyUnknown(folders: MemberFolders, name: string, flags: RotateFlags): string {
+  const client = clientOfGateway(join(folders.dir, name, "config.toml"));
+  if (client !== undefined)
+    return `a gateway signs with the key of its client, here ${client}. Next: ${rotateLine(client, flags)}`;
   const known = new Set(keysIn(folders).map((one) => one.name));
   return (
     `${folders.dir}: no key of "${name}" is here; this folder has the keys of ${[...known].join(", ")}. ` +
-    `Run this on the machine of ${name}: it makes a card for you`
+    `If ${name} is a member on another machine, run this there: it writes a card for an admin`
   );
+}
+
+/** Undefined unless the file configures a gateway. */
+function clientOfGateway(file: string): string | undefined {
+  const gateway = readGatewayConfig(file, {}, {});
+  const client = gateway.ok ? readClientConfig(gateway.value.gateway.client, {}, {}) : gateway;
+  return client.ok ? client.value.client.name : undefined;
 }
 
 /** The member's card with the new key; undefined if that is in force already. */

@@ -92,6 +92,15 @@ test.serial("escape codes in a read-only reason or a refusal do not reach the te
   for (const text of texts) t.true(text.includes("\\u{1b}[2Jaudit\\u{9b}"), text);
 });
 
+test("a client whose key is refused learns that, even while one validator is down", (t) => {
+  const idle = { preferred: 0, inFlight: 0, waiting: 0, repeated: 0, silentRounds: 0, rejected: {}, readOnly: "" };
+  const link = { connected: false, queuedBytes: 0, late: 0, disagreed: 0 };
+  const notice = (...failures: string[]): string =>
+    waitingFor({ ...idle, validators: failures.map((lastFailure, id) => ({ ...link, id, lastFailure })) });
+  t.regex(notice("peerClosed", "peerClosed", "peerClosed", "socket"), /whether they know this client/);
+  t.regex(notice("peerClosed", "peerClosed", "socket", "socket"), /is the cluster running/);
+});
+
 test("a wrong card is refused with the name of its field", (t) => {
   const file = join(temporaryFolder(t), "shop.card");
   writeCard(

@@ -87,7 +87,7 @@ test.serial("the admins check and publish an upgrade of std/money", async (t) =>
 });
 
 test.serial("the admins name publishers, and turn the demo off and on, also from two machines", async (t) => {
-  t.regex(await juno(t, 2, "publishers", "nobody"), /the members are client0/);
+  t.regex(await juno(t, 2, "publishers", "nobody"), /choose among client0/);
   await juno(t, 0, "publishers", "client1");
   t.regex(await juno(t, 1, "contract", "publish", "std/coin"), /NotPublisher/);
   await juno(t, 0, "contract", "publish", "std/coin", "--client", "1");
@@ -95,6 +95,7 @@ test.serial("the admins name publishers, and turn the demo off and on, also from
   t.regex(await juno(t, 1, "send", "CreateAccount A"), /turned the demo's commands off/);
   renameSync(at("admin1/key.pem"), at("elsewhere.pem"));
   t.regex(await juno(t, 4, "demo", "on", "--file", at("on.json")), /needs the signature of admin1/);
+  t.regex(await juno(t, 2, "demo", "off", "--file", at("on.json")), /exists already: remove it/);
   const shown = await juno(t, 0, "contract", "sign", at("on.json"), "--key", at("elsewhere.pem"), "--yes");
   t.regex(shown, /^Turn the demo on for everyone\.\nrole\(key\("consortium"\), "demo"\) has no policy/);
   await juno(t, 0, "contract", "submit", at("on.json"));

@@ -25,7 +25,7 @@ function fewerFaults(current: Configuration, next: Configuration): string[] {
   const [mayLie, mayLieNow] = [faultyMax(after), faultyMax(before)];
   if (mayLie >= mayLieNow) return [];
   const remain = after === 1 ? "1 validator" : `${after} validators`;
-  return [`${remain} would remain: ${mayLie === 0 ? "none" : mayLie} of them may lie, now ${mayLieNow}`];
+  return [`${remain} would remain: ${mayLie === 0 ? "none" : mayLie} of them may lie, instead of ${mayLieNow}`];
 }
 
 function noQuorum(current: Configuration, next: Configuration, answering: ReadonlySet<number>): string[] {

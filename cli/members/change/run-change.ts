@@ -78,8 +78,8 @@ export function isSafe(
     ...unusableAddresses(configuration, next, tlsPathsIn(folders).length > 0),
     ...risksOf(configuration, next, answering),
   ];
-  for (const risk of risks) context.process.stderr.write(`${risk}${force ? "" : ", or add --force"}\n`);
-  if (risks.length > 0 && !force) context.process.exitCode = exitCodes.usage;
+  for (const risk of risks) context.process.stderr.write(`${risk}\n`);
+  if (risks.length > 0 && !force) fail(context, exitCodes.usage, "To make this change anyway, add --force");
   return risks.length === 0 || force;
 }
 

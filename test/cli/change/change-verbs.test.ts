@@ -1,10 +1,18 @@
 /** The verbs that change a cluster, with validators that have real keys, sockets and certificates, but no consensus. */
+
+import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
 import test, { type ExecutionContext } from "ava";
+import { signCard, writeCard } from "../../../cli/members/change/card.ts";
 import { renderAdminConfig } from "../../../config/admin-config.ts";
 import { renderGenesis } from "../../../config/files/genesis-file.ts";
 import { writeKeyFile } from "../../../config/files/key-file.ts";
+import { sha256 } from "../../../pools/sha256.ts";
+import { clusterIdOf } from "../../../wire/genesis.ts";
+import type { NodeId } from "../../../wire/types.ts";
 import { startTestCluster, type TestCluster } from "../../client/test-cluster.ts";
 import { temporaryFolder } from "../../cluster/temporary-folder.ts";
 import { runJunoHere } from "../juno-here.ts";
@@ -72,7 +80,10 @@ test("what endangers the cluster needs --force, and mistakes change nothing", as
   const { cluster, run } = await clusterWithFiles(t);
   const remove = await run("member", "remove", "node4");
   t.is(remove.code, 2);
-  t.regex(remove.stderr, /3 validators would remain: none of them may lie, now 1, or add --force/);
+  t.regex(
+    remove.stderr,
+    /3 validators would remain: none of them may lie, instead of 1\nTo make this change anyway, add --force/,
+  );
   const typo = await run("client", "remove", "teste");
   t.deepEqual([typo.code, typo.stderr], [2, 'no client is called "teste"; the names are tester\n']);
   const taken = await run("client", "add", "tester");
@@ -86,6 +97,41 @@ test("what endangers the cluster needs --force, and mistakes change nothing", as
   const old = await run("client", "add", "shop");
   t.is(old.code, 1);
   t.regex(old.stderr, /they run an older version of Juno/);
+});
+
+test("member list --wait shows a new validator that it could not reach while waiting", async (t) => {
+  const { cluster, dir, run } = await clusterWithFiles(t);
+  const { key, url } = await cluster.addNode();
+  let state: "down" | "starting" | "up" = "down";
+  // The waiting command's connection hangs, and the node joins meanwhile.
+  const relay = createServer((socket) => {
+    socket.on("error", () => undefined);
+    t.teardown(() => void socket.destroy());
+    if (state === "up") pipeline(socket, connect(Number(new URL(url).port), "127.0.0.1"), socket, () => undefined);
+    else if (state === "down") socket.destroy();
+    else {
+      state = "up";
+      t.is(cluster.changes.ready(5 as NodeId, key), undefined);
+    }
+  });
+  await once(relay.listen(0, "127.0.0.1"), "listening");
+  t.teardown(() => void relay.close());
+  const address = `tcp://127.0.0.1:${(relay.address() as AddressInfo).port}`;
+  const [id, card] = [clusterIdOf(sha256, cluster.genesis), join(dir, "node5.card")];
+  const member = { id: 5, name: "node5", peers: "tcp://127.0.0.1:5", clients: address };
+  writeCard(card, id, signCard(id, "standby", member, key), "w");
+  t.is((await run("member", "add", card)).code, 0);
+  state = "starting";
+  t.regex((await run("member", "list", "--wait")).stdout, /^validator +5 +node5 +votes/m);
+});
+
+test("keys rotate, given a gateway, names its client", async (t) => {
+  const { dir, run } = await clusterWithFiles(t);
+  mkdirSync(join(dir, "gateway"));
+  writeFileSync(join(dir, "gateway/config.toml"), '[gateway]\nclient = "../client/config.toml"\ndata = "data"\n');
+  const { code, stderr } = await run("keys", "rotate", "gateway", "--stolen");
+  t.is(code, 2);
+  t.regex(stderr, /its client, here tester\. Next: juno keys rotate tester --stolen --dir /);
 });
 
 /** Puts the genesis and one member's folder into a folder of their own, as on a machine of that member. */
@@ -111,7 +157,7 @@ test("a client's key and the admin's are on two machines", async (t) => {
   const unknown = await at(ada, "keys", "rotate", "tester");
   t.regex(
     unknown.stderr,
-    /no key of "tester" is here; this folder has the keys of ada\. Run this on the machine of tester/,
+    /no key of "tester" is here; this folder has the keys of ada\. If tester is a member on another machine/,
   );
   const rotated = await at(ada, "keys", "rotate", join(tester, "tester-key.card"));
   t.is(rotated.code, 0, rotated.stderr);
@@ -155,5 +201,10 @@ test("several admins sign one change, and any of them can stop the cluster", asy
   t.deepEqual(
     [again.code, again.stderr],
     [1, "this change is for configuration #20, but #30 is in force: create it again\n"],
+  );
+  const rotated = await at(ben, "keys", "rotate", "ben", "--stolen", "--file", join(ben, "rotate.json"));
+  t.regex(
+    rotated.stderr,
+    /1 of 2 approvals.*\nOnce it is in force, run this here again: juno keys rotate ben --stolen/,
   );
 });

@@ -82,7 +82,7 @@ test("a removal names its risks", (t) => {
   t.deepEqual(said(first, remove), ["removes validator node0: its key is no longer accepted"]);
   const three = after(first, remove);
   t.deepEqual(risksOf(first, three, new Set([0, 2])), [
-    "3 validators would remain: none of them may lie, now 1",
+    "3 validators would remain: none of them may lie, instead of 1",
     "node1 and node3 do not answer: without node0 there is no quorum. Start node1",
   ]);
   const two = after(three, steps.stepsToRemove(three, "node", "node1"));
