@@ -137,7 +137,7 @@ function nodeView(
 ): NodeView {
   if (status === null) {
     const before = last?.nodes.find((node) => node.id === id);
-    if (!up && connected && before !== undefined && before.role !== "down") return { ...before, role: "busy" };
+    if (!up && connected && before?.role !== "down") return { ...unknown, ...before, id, name, role: "busy" };
     return { ...unknown, id, name, role: up ? "up" : "down" };
   }
   const { role, starting, left, commitIndex, peers, mailboxes, pid, uptimeMs } = status;

@@ -70,7 +70,7 @@ function marksOf({ last, leader: known }: History, view: ClusterView, time: numb
     const before = last.nodes.find(({ id }) => id === node.id);
     if (before === undefined || before.role === "down") return [];
     // A node that its launcher starts again at once may never be seen down, but has another process.
-    const hasEnded = node.role === "down" || node.pid !== before.pid;
+    const hasEnded = node.role === "down" || (before.pid !== undefined && node.pid !== before.pid);
     return hasEnded ? [{ time, text: `${node.name} down`, kind: "bad" }] : [];
   });
   const { leader } = view;

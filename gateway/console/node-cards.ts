@@ -112,14 +112,15 @@ function Links({ peers }: Pick<NodeView, "peers">): ComponentChild {
   );
 }
 
-function indexOf({ role, commitIndex, replayed }: NodeView): string {
+function indexOf({ role, commitIndex, replayed, pid }: NodeView): string {
   if (role === "down") return "no answer";
+  if (role === "busy" && pid === undefined) return "connected";
   return role === "starting" ? `${Math.floor(replayed * 100)}%` : count(commitIndex);
 }
 
 function noteOf({ role, left, behind, uptimeMs, pid }: NodeView, hasScar: boolean): ComponentChild {
   if (role === "down") return "stopped or unreachable";
-  if (role === "busy") return "slow to answer; older figures";
+  if (role === "busy") return pid === undefined ? "slow to answer" : "slow to answer; older figures";
   if (role === "starting") return "reads its log";
   if (left !== undefined) return leftText(left);
   if (hasScar) return `back after a failure, up ${duration(uptimeMs)}`;

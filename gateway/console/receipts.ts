@@ -67,7 +67,7 @@ function Facts({ verified, types }: Valid): ComponentChild {
   const shown: readonly Fact[] = [
     query === undefined ? ["Command", sent] : ["Query", `${query.module}: ${query.expression}`],
     ...signedBy.map((key) => ["Signer", nameOfKey(members, key) ?? key] as const),
-    ...(time === undefined ? [] : [["Committed by", moment(Date.parse(time))] as const]),
+    ...(time === undefined ? [] : [["Committed", `${moment(Date.parse(time))} at the latest`] as const]),
     ["Result", readable(text.split("\n")[0] ?? "")],
     ...typedEvents(types, events).map(
       ({ name, value, typing }): Fact => ["Event", callText(name, value, members, typing)],

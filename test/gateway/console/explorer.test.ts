@@ -114,6 +114,7 @@ run("an account has a statement in pages, a chart and a CSV file, and Back and r
   await page.reload();
   t.regex(await page.locator(".totals").innerText(), /2016-03-01\s+101.00 USD.*2016-03-31\s+1,335.50 USD/s);
   t.true(await fits());
+  t.true(((await page.locator("input[type=date]").first().boundingBox())?.width ?? 0) >= 145, "the year is visible");
   const csv = await download("Download CSV");
   t.regex(
     csv,

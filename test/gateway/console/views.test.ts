@@ -139,3 +139,11 @@ test("a node that has left answers, but takes no part", (t) => {
   t.like(shown, { up: 3, faultsLeft: 0 });
   t.like(shown.nodes[3], { role: "left", left });
 });
+
+test("a connected node whose first status comes late has not failed", (t) => {
+  const whole = answer(1, 1000);
+  const nodes = whole.nodes.map((node) => ({ ...node, up: false, connected: true, status: null }));
+  const late = advance(emptyHistory, viewOf({ ...whole, nodes }, undefined), 0);
+  const { downAt, marks } = advance(late, viewOf(whole, late.last), 1);
+  t.deepEqual([...downAt, ...marks], []);
+});
