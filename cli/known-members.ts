@@ -1,8 +1,6 @@
 /** The members that the files on this machine name, for reading `@name` and for showing keys by name. No node is asked. */
 import { readConfiguration, type WhichClient } from "../client/open-client.ts";
-import type { GenesisFile } from "../sdk/genesis.ts";
-import { membersOf } from "../sdk/members.ts";
-import { type ListedMember, namedMembersOf } from "../sdk/named-members.ts";
+import { type ListedMember, membersAfter, namedMembersOf } from "../sdk/named-members.ts";
 import type { Context } from "./context.ts";
 import { readTrusted } from "./contract/read-trusted.ts";
 
@@ -12,11 +10,4 @@ export function knownMembers(context: Context, which: WhichClient): readonly Lis
   if (configuration !== undefined) return namedMembersOf(configuration);
   const trusted = which.config === undefined ? readTrusted({ dir: which.dir }) : undefined;
   return trusted?.ok ? membersAfter(trusted.value.genesis, []) : [];
-}
-
-/** Those of the newest configuration that the genesis and these proofs of changes show. */
-export function membersAfter(genesis: GenesisFile, changes: readonly string[]): readonly ListedMember[] {
-  const members = membersOf(genesis, changes);
-  const newest = members.ok ? members.value.configurations.at(-1) : undefined;
-  return newest === undefined ? [] : namedMembersOf(newest.configuration);
 }

@@ -1,4 +1,6 @@
 /** Formats data for stdout, in the form that `--output` asks for. */
+import { once } from "node:events";
+
 export const outputForms = ["table", "json", "ndjson"] as const;
 export type OutputForm = (typeof outputForms)[number];
 
@@ -35,4 +37,16 @@ export function visibleLines(text: string): string {
 export function visibleNotation(text: string): string {
   const escaped = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
   return text.replaceAll(unseen, (letter) => letter.split("").map(escaped).join(""));
+}
+
+/** Writes a listing piece by piece. CSV has users' texts unchanged, so on a terminal their control codes are escaped. */
+export async function printPieces(
+  stdout: NodeJS.WriteStream,
+  output: OutputForm | "csv",
+  pieces: Iterable<string>,
+): Promise<void> {
+  for (const text of pieces) {
+    stdout.write(output === "csv" && stdout.isTTY ? visibleLines(text) : text);
+    if (stdout.writableNeedDrain) await once(stdout, "drain");
+  }
 }

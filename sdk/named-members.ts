@@ -1,7 +1,11 @@
 /** The members of a configuration, with the principals that they are in contracts. */
+
+import { sha256 } from "@noble/hashes/sha2.js";
+import { bytesToHex } from "@noble/hashes/utils.js";
 import type { NamedMember } from "../hopper/json/member-names.ts";
 import type { Configuration } from "../wire/types.ts";
-import { principalOf } from "./sign-call.ts";
+import type { GenesisFile } from "./genesis.ts";
+import { membersOf } from "./members.ts";
 
 export const memberRoles = ["validator", "standby", "client", "admin"] as const;
 
@@ -19,14 +23,25 @@ export function namedMembersOf(configuration: Configuration): readonly ListedMem
   return list;
 }
 
+/** Those of the newest configuration that the genesis and these proofs of changes show. */
+export function membersAfter(genesis: GenesisFile, changes: readonly string[]): readonly ListedMember[] {
+  const members = membersOf(genesis, changes);
+  const newest = members.ok ? members.value.configurations.at(-1) : undefined;
+  return newest === undefined ? [] : namedMembersOf(newest.configuration);
+}
+
+export function principalOfKey(publicKey: Uint8Array): string {
+  return `key:${bytesToHex(sha256(publicKey))}`;
+}
+
 function listOf({ validators, standbys, clients, admins, retired }: Configuration): readonly ListedMember[] {
   const groups = { validator: validators, standby: standbys, client: clients, admin: admins };
   const retiredOf = Map.groupBy(retired, ({ role, id }) => `${role} ${id}`);
   return memberRoles.flatMap((role) =>
     groups[role].map(({ id, name, publicKey }) => {
       const old = retiredOf.get(`${role === "client" || role === "admin" ? role : "node"} ${id}`) ?? [];
-      const former = old.map((one) => principalOf(one.publicKey));
-      return { role, id, name, principal: principalOf(publicKey), former };
+      const former = old.map((one) => principalOfKey(one.publicKey));
+      return { role, id, name, principal: principalOfKey(publicKey), former };
     }),
   );
 }

@@ -1,11 +1,20 @@
 /** Shows a command's result, events and rows to people. A part whose type is unknown only gets members' names. */
 import { type JsonValue, keyColumnsOf, type ModuleInterface, memberOf } from "../hopper/json/interface.ts";
 import { type NamedMember, namesFor, withMemberNames } from "../hopper/json/member-names.ts";
-import { readableEvent, readableItems, readableText, type Style } from "../hopper/json/readable.ts";
+import {
+  notationOfFields,
+  readableEvent,
+  readableFields,
+  readableItems,
+  readableText,
+  type Style,
+} from "../hopper/json/readable.ts";
 import type { Change } from "../state-machine/outcome.ts";
+import type { ShownCall } from "../state-machine/typed-call.ts";
 import type { TypedOutcome } from "../state-machine/typed-outcome.ts";
 import { booksModule, callHasAmounts } from "./books.ts";
 import { showAmount } from "./decimals.ts";
+import type { Entry } from "./types.ts";
 
 export type Reader = {
   readonly members: readonly NamedMember[];
@@ -33,18 +42,24 @@ export function currencyIn({ events = [], cut }: Pick<TypedOutcome, "events" | "
   return isKnown ? { code, decimals } : undefined;
 }
 
-/** For a call as a gateway lists it: `shop.buy("Tea", 4)`. */
-export function readableCall(reader: Reader, text: string): string {
-  const [, path = "", name = "", args = "", rest] =
-    /^([\w/]+)\.(\w+)\((.*)\)(, signed by \d+ keys)?$/s.exec(text) ?? [];
+/** As `shop.buy("Tea", 4)`. The arguments are those of the typed `call`, because the text in `command` shortens long ones. */
+export function readableCall(reader: Reader, { command: text, call }: Pick<Entry, "command" | "call">): string {
+  const { module: path = "", command: name = "", args = [] } = call ?? {};
   const module = reader.find(path);
-  const shapes = module?.commands.find((one) => one.name === name)?.params.map(({ shape }) => shape);
-  if (module === undefined || shapes === undefined) return withMemberNames(reader.members, text);
-  const shown = readableItems(args, shapes, module.shapes, styleFor(reader, path));
+  const params = module?.commands.find((one) => one.name === name)?.params;
+  const shown = module && params && notationOfFields(args, params, module.shapes, styleFor(reader, path));
+  if (shown === undefined) return withMemberNames(reader.members, text);
+  const rest = /, signed by \d+ keys$/.exec(text)?.[0];
   // A refused call has no event that names the currency.
   const isInUnits = reader.currency === undefined && callHasAmounts(path, name);
   const note = isInUnits ? ", amounts in the smallest unit" : "";
   return withMemberNames(reader.members, `${path}.${name}(${shown})${rest ?? ""}${note}`);
+}
+
+export function readableArguments(reader: Reader, { module, command, args }: ShownCall): JsonValue {
+  const { commands = [], shapes = [] } = reader.find(module) ?? {};
+  const params = commands.find(({ name }) => name === command)?.params ?? [];
+  return readableFields(args, params, shapes, styleFor(reader, module));
 }
 
 /** For the text of a successful call: its value and gas, then a line for each event. */

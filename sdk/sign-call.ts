@@ -5,8 +5,7 @@
  *     const signed = await signCall({ genesis, interface: invoice, call, keys: [keyPair], after: index });   // in the browser
  *     await ledger.send({ signed });                                                                         // in the service
  */
-import { sha256 } from "@noble/hashes/sha2.js";
-import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
+import { hexToBytes } from "@noble/hashes/utils.js";
 import type { ModuleInterface } from "../hopper/json/interface.ts";
 import {
   isAskedOf,
@@ -21,6 +20,7 @@ import { encodeTypedCall, type ShownCall, showTypedCall, type TypedCall } from "
 import type { Checked } from "../wire/types.ts";
 import { checkCommand, checkOptions, commandGuards, kinds, type Warned } from "./check-options.ts";
 import { type GenesisFile, readGenesis } from "./genesis.ts";
+import { membersAfter, principalOfKey } from "./named-members.ts";
 import { toJson } from "./native-values.ts";
 import type { WebKey } from "./sign.ts";
 
@@ -29,6 +29,7 @@ export type PublicKey = WebKey | Uint8Array | string;
 export type KeyPair = { readonly publicKey: WebKey; readonly privateKey: WebKey };
 
 export type SignCallOptions = {
+  /** It also gives the keys for names such as `@north`. After the members have changed, use `withConfiguration`. */
   readonly genesis: GenesisFile;
   /** Of the called module, and of others whose tables `expect` names. Use your own copy: a false one could swap two parameters. */
   readonly interface: ModuleInterface | readonly ModuleInterface[];
@@ -53,8 +54,7 @@ const validEntries = 1_000_000;
 export function principalOf(publicKey: Uint8Array | string): string;
 export function principalOf(publicKey: WebKey): Promise<string>;
 export function principalOf(publicKey: PublicKey): string | Promise<string> {
-  const name = (bytes: Uint8Array): string => `key:${bytesToHex(sha256(bytes))}`;
-  return isRaw(publicKey) ? name(rawBytes(publicKey)) : bytesOf(publicKey).then(name);
+  return isRaw(publicKey) ? principalOfKey(rawBytes(publicKey)) : bytesOf(publicKey).then(principalOfKey);
 }
 
 /** The result runs once, however often it is sent. Rejects with a `TypeError` that names a mistake in the call. */
@@ -64,7 +64,8 @@ export async function signCall(options: SignCallOptions): Promise<SignedFile & W
   const { genesis, interface: given, call, keys, after } = options;
   if (!Number.isSafeInteger(after) || after < 0) throw new TypeError("after: expected a recent log index");
   if (keys.length === 0) throw new TypeError("keys: expected at least one key");
-  const command = must(encodeTypedCall(toJson(call), (path) => [given].flat().find((one) => one.path === path)));
+  const find = (path: string): ModuleInterface | undefined => [given].flat().find((one) => one.path === path);
+  const command = must(encodeTypedCall(toJson(call), find, membersAfter(genesis, [])));
   const [random = 0] = crypto.getRandomValues(new Uint32Array(1));
   let proposal: Proposal = {
     command,

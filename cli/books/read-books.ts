@@ -1,5 +1,4 @@
 /** `juno books list`, `balances`, `statement` and `receipt`. */
-import { once } from "node:events";
 import { commandLine } from "../../config/juno-command.ts";
 import { balancesCsv, statementCsv } from "../../gateway/books-csv.ts";
 import { statementPages } from "../../sdk/books.ts";
@@ -8,7 +7,7 @@ import { GatewayError } from "../../sdk/errors.ts";
 import type { Balances, Book, Statement } from "../../sdk/types.ts";
 import type { Context } from "../context.ts";
 import { openSpool } from "../mirror/spool.ts";
-import { type OutputForm, renderItems, visible } from "../print-data.ts";
+import { type OutputForm, printPieces, renderItems, visible } from "../print-data.ts";
 import { printReceipt } from "../storage/receipt.ts";
 import { type BooksFlags, findBook, flagOfPrincipal, type Session, withSession } from "./session.ts";
 import { Stop } from "./stop.ts";
@@ -52,7 +51,7 @@ export function balances(this: Context, flags: BalancesFlags, name: string): Pro
       ndjson: () => found.balances.map((one) => `${JSON.stringify(one)}\n`).join(""),
       table: () => balancesTable(session, found),
     };
-    this.process.stdout.write(forms[output]());
+    await printPieces(this.process.stdout, output, [forms[output]()]);
   });
 }
 
@@ -104,10 +103,7 @@ export function statement(this: Context, flags: StatementFlags, name: string, ac
       throw new Stop(visible(`${error.message}${await similarAccounts(session, book, account)}`));
     }
     const { stdout } = this.process;
-    for (const text of statementPieces(session, flags, spool.values)) {
-      stdout.write(text);
-      if (stdout.writableNeedDrain) await once(stdout, "drain");
-    }
+    await printPieces(stdout, flags.output, statementPieces(session, flags, spool.values));
   });
 }
 

@@ -1,6 +1,5 @@
 /** `juno contract rows`: prints all rows of a table as of one index. */
 
-import { once } from "node:events";
 import { type CsvCell, csvOf } from "../../gateway/csv.ts";
 import { type Column, columnsOf, type JsonRow } from "../../hopper/json/columns.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
@@ -14,7 +13,7 @@ import { exitCodes } from "../exit-codes.ts";
 import { type CellColumn, cellColumns, cellOf, titleOf } from "../mirror/cell.ts";
 import { type GatewayFlags, gatewayOf, Unavailable } from "../mirror/gateway-flags.ts";
 import { NoRoom, openSpool } from "../mirror/spool.ts";
-import { type OutputForm, visible } from "../print-data.ts";
+import { type OutputForm, printPieces, visible } from "../print-data.ts";
 import { type CsvColumn, readableColumns } from "./readable-columns.ts";
 
 export type RowsFlags = GatewayFlags & {
@@ -52,10 +51,7 @@ export async function contractRows(this: Context, flags: RowsFlags, table: strin
       return fail(this, error instanceof GatewayError && !isGone ? exitCodes.usage : exitCodes.failed, error.message);
     }
     for (const warning of warnings) stderr.write(`warning: ${visible(warning)}\n`);
-    for (const text of spool.values()) {
-      stdout.write(text);
-      if (stdout.writableNeedDrain) await once(stdout, "drain");
-    }
+    await printPieces(stdout, flags.output, spool.values());
     return;
   }
 }

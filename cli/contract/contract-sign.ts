@@ -19,6 +19,7 @@ import { exitCodes } from "../exit-codes.ts";
 import { knownMembers } from "../known-members.ts";
 import { openKeyFile, openSigner } from "../open-key.ts";
 import { askModules } from "./ask-modules.ts";
+import { askCurrency } from "./book-currency.ts";
 import { readProposal, writeProposal } from "./proposal.ts";
 import { type ReceiptFlag, type SendFlags, sendPayloads } from "./send.ts";
 import { showForSigning } from "./show-command.ts";
@@ -104,9 +105,7 @@ export async function contractSign(this: Context, flags: SignFlags, file: string
     return;
   }
   const { stdin, stdout } = this.process;
-  stdout.write(
-    `${showForSigning(proposal.command, sourceFinder(), knownMembers(this, flags))}\nvalid up to log index ${proposal.until}\n`,
-  );
+  stdout.write(`${await describe(this, flags, proposal.command)}\nvalid up to log index ${proposal.until}\n`);
   if (stdin.isTTY === true && !flags.yes && !(await confirm("Sign it?", this.process))) {
     fail(this, exitCodes.failed, "not signed, because you declined");
     return;
@@ -126,6 +125,11 @@ export async function contractSign(this: Context, flags: SignFlags, file: string
   stdout.write(
     `Signed; ${missing === 0 ? `next: ${commandLine("contract", "submit", file)}` : `signatures missing: ${missing}`}\n`,
   );
+}
+
+function describe(context: Context, which: WhichClient, command: PlainCommand): Promise<string> {
+  const members = knownMembers(context, which);
+  return showForSigning(command, sourceFinder(), members, (book) => askCurrency(context, which, book));
 }
 
 /** Undefined if the flags name none, and so a client's. */
@@ -167,7 +171,7 @@ export async function contractSubmit(this: Context, flags: SubmitFlags, file: st
 /** Before rules 3 the submitting client counts as a signer, so it sees the command first, and is asked on a terminal. */
 async function maySubmit(context: Context, flags: SubmitFlags, command: PlainCommand): Promise<boolean> {
   const { stdin, stderr } = context.process;
-  stderr.write(`${showForSigning(command, sourceFinder(), knownMembers(context, flags))}\n`);
+  stderr.write(`${await describe(context, flags, command)}\n`);
   stderr.write(
     "Until rules 3 are in force, your client signs what it submits: the command can use everything that your client owns.\n",
   );

@@ -2,7 +2,6 @@
 
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { IrModule, Shape } from "../../hopper/ir/ir.ts";
-import { namesFor } from "../../hopper/json/member-names.ts";
 import { readableText, type Style } from "../../hopper/json/readable.ts";
 import { lowerModule } from "../../hopper/lower/lower-module.ts";
 import { bytesOfText } from "../../hopper/run/codec/canonical.ts";
@@ -15,8 +14,9 @@ import { partsOfKey } from "../../hopper/run/tables/table.ts";
 import { type Data, principal as tags } from "../../hopper/run/value.ts";
 import { createLibrary, type FindSource, loadModule } from "../../hopper/tools/load-modules.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { callHasAmounts } from "../../sdk/books.ts";
+import { booksModule, callHasAmounts } from "../../sdk/books.ts";
 import type { ListedMember } from "../../sdk/named-members.ts";
+import { type Currency, styleFor } from "../../sdk/readable-outcome.ts";
 import type { ContractExpectation, PlainCommand } from "../../state-machine/contract-command.ts";
 import { visible, visibleLines, visibleNotation } from "../print-data.ts";
 import { explainPolicy } from "./explain-policy.ts";
@@ -25,12 +25,22 @@ import { explainPolicy } from "./explain-policy.ts";
 const shownMax = 4_000_000;
 const principal = { of: "Principal" } as const;
 
-/** For the one who signs: a policy first in plain words, and a call with dates and members' names. */
-export function showForSigning(command: PlainCommand, find: FindSource, members: readonly ListedMember[]): string {
-  const shown = showCommand(command, find, { nameOf: namesFor(members), hasDays: true });
-  if (command.kind === "policy") return `${explainPolicy(members, command.who, command.policy)}\n${shown}`;
+/** For the one who signs: a policy first in plain words, and a call with dates, members' names and a book's decimals. */
+export async function showForSigning(
+  command: PlainCommand,
+  find: FindSource,
+  members: readonly ListedMember[],
+  currencyOf: (book: string) => Promise<Currency | undefined>,
+): Promise<string> {
   const hasAmounts = command.kind === "call" && callHasAmounts(command.module, command.command);
-  return hasAmounts ? `${shown}\nAmounts are in the smallest unit of the book's currency, such as cents.` : shown;
+  const book = hasAmounts ? argumentsOf(command, find)[0]?.replace(/^book = /, "") : undefined;
+  const currency = book === undefined ? undefined : await currencyOf(book);
+  const shown = showCommand(command, find, styleFor({ members, currency }, booksModule));
+  if (command.kind === "policy") return `${explainPolicy(members, command.who, command.policy)}\n${shown}`;
+  if (currency !== undefined) return `${shown}\nAmounts are in ${visible(JSON.stringify(currency.code))}.`;
+  const note =
+    "Amounts are in the smallest unit, such as cents: the book's currency could not be read from the cluster.";
+  return hasAmounts ? `${shown}\n${note}` : shown;
 }
 
 /** Arguments of a module whose source is not found are shown as bytes. Every text in the command may be a stranger's. */

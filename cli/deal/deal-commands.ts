@@ -139,7 +139,10 @@ const call = buildCommand<CallFlags, [string, string], Context>({
       kind: "tuple",
       parameters: [
         id,
-        argument("command", "Its name, or without --args a call in Hopper's notation, where @NAME is a party"),
+        argument(
+          "command",
+          "Its name, or without --args a call in Hopper's notation, where @NAME is a party or a member",
+        ),
       ],
     },
   },

@@ -8,7 +8,7 @@ import { hashForm } from "../../deals/items.ts";
 import { stepBytesMax } from "../../deals/limits.ts";
 import { parseExactJson } from "../../hopper/json/exact-json.ts";
 import { type JsonValue, memberOf } from "../../hopper/json/interface.ts";
-import { namesUsedIn, resolveNames } from "../../hopper/json/member-names.ts";
+import { type NamedMember, namesFor } from "../../hopper/json/member-names.ts";
 import { type Attachment, type Deal, dealOf, dealsOf, openDeal, type StepOptions } from "../../sdk/deals.ts";
 import type { Gateway } from "../../sdk/http.ts";
 import type { DealParty, DealState, DealStep, DealStepPage } from "../../sdk/types.ts";
@@ -62,37 +62,19 @@ async function findDeal(gateway: Gateway, id: string): Promise<Deal> {
   return dealOf(gateway, only);
 }
 
-/** Replaces each `@name` in Hopper's notation by that party's principal, except inside of texts. */
-async function withParties(gateway: Gateway, text: string): Promise<string> {
-  const names = namesUsedIn(text);
-  if (names.length === 0) return text;
-  const own = await dealsOf(gateway).party();
-  const parties = [own, ...own.partners].map(({ name, principal }) => ({
-    role: "client",
-    name: name ?? "",
-    principal,
-    former: [],
-  }));
-  const unknown = names.find((name) => !parties.some((one) => one.name === name));
-  if (unknown !== undefined)
-    throw new Failed(`@${unknown} is neither this party nor a partner; juno deal partner lists those`);
-  const named = resolveNames(parties, text);
-  if (!named.ok) throw new Failed(named.reason);
-  return named.value;
-}
-
 function nameOf({ name, principal }: DealParty): string {
   return name ?? principal;
 }
 
-export function paymentLine(payment: JsonValue): string {
+export function paymentLine(payment: JsonValue, members: readonly NamedMember[] = []): string {
+  const named = (principal: JsonValue = ""): JsonValue => namesFor(members)(principal) ?? principal;
   const [unit, to] = [memberOf(payment, "u"), memberOf(payment, "to")];
   const [code, issuer, from, name, owner] = [
     memberOf(unit, "code"),
-    memberOf(unit, "issuer"),
+    named(memberOf(unit, "issuer")),
     memberOf(payment, "from"),
     memberOf(to, "name"),
-    memberOf(to, "owner"),
+    named(memberOf(to, "owner")),
   ].map((one) => JSON.stringify(one));
   return `  paid      ${memberOf(payment, "n")} ${code} of ${issuer} from its account ${from} to the account ${name} of ${owner}`;
 }
@@ -106,7 +88,7 @@ function stepLines({ step, by, time, lost, call, text, payments, documents }: De
     `step ${step} by ${nameOf(by)} at ${time}${lost ? ", LOST in a recovery of the cluster" : ""}`,
     ...(call === undefined ? [] : [`  call      ${call.command} ${JSON.stringify(call.args)}`]),
     ...resultLines(text),
-    ...payments.map(paymentLine),
+    ...payments.map((one) => paymentLine(one)),
     ...documents.map(
       ({ seal, state, name, bytes }) =>
         `  document  ${state === "stored" ? `${name}, ${bytes} bytes` : state}, seal ${seal}`,
@@ -143,14 +125,13 @@ export type CallFlags = StepFlags & {
 };
 
 export const call: Verb<CallFlags, [string, string]> = verb(async (context, flags, id, command) => {
-  const { args, gas } = flags;
+  const { args, gas, expect } = flags;
   const values = args === undefined ? (/^\w+$/.test(command) ? {} : undefined) : readArguments(args);
   const options = optionsOf(flags);
   const gateway = dealGateway(context, flags);
   const deal = await findDeal(gateway, id);
-  const expect = flags.expect && (await Promise.all(flags.expect.map((one) => withParties(gateway, one))));
   const asked = {
-    command: await withParties(gateway, command),
+    command,
     ...(values && { args: values }),
     ...(gas !== undefined && { gas }),
     ...(expect && { expect }),
@@ -211,7 +192,7 @@ export const show: Verb<ShowFlags, [string]> = verb(async (context, flags, id) =
 
 export const query: Verb<ReadFlags, [string, string]> = verb(async (context, flags, id, expression) => {
   const gateway = dealGateway(context, flags);
-  const answer = await (await findDeal(gateway, id)).query(await withParties(gateway, expression));
+  const answer = await (await findDeal(gateway, id)).query(expression);
   if (!answer.ok) throw new Failed(answer.text, exitCodes.failed);
   print(context, flags, [answer], ({ text }) => [text.replace(/ for \d+ gas$/, "")]);
 });

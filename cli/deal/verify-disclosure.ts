@@ -13,6 +13,8 @@ import { sha256 } from "../../pools/sha256.ts";
 import { checkDisclosure, type Disclosed, type DisclosedStep, type Disclosure } from "../../sdk/check-disclosure.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
 import { membersOf } from "../../sdk/members.ts";
+import { membersAfter } from "../../sdk/named-members.ts";
+import { readableArguments, readableResult } from "../../sdk/readable-outcome.ts";
 import { decodeContractCommand } from "../../state-machine/contract-command.ts";
 import { showTypedCall } from "../../state-machine/typed-call.ts";
 import { type Context, fail } from "../context.ts";
@@ -50,6 +52,8 @@ function flawOrPrint(context: Context, disclosure: Disclosure, options: Options)
     return `all parties have signed step ${wrong.step}, but replaying its call gives a different result`;
   const called = opened === undefined ? options.called : interfaceOfModule(opened.value.module);
   const nameOf = namesIn(genesis, disclosure);
+  const members = membersAfter(genesis, disclosure.receipt.changes);
+  const reader = { members, find: (path: string) => (path === called?.path ? called : undefined) };
   const shown = steps.map((step) => showStep(step, called));
   const version = opened && { path: opened.value.module.path, hash: opened.value.module.hash };
   const lines = [
@@ -63,9 +67,11 @@ function flawOrPrint(context: Context, disclosure: Disclosure, options: Options)
       : []),
     ...shown.flatMap(({ step, by, time, call, text, payments, documents }) => [
       `step ${step} of ${deal.lastStep} by ${nameOf(by)} at ${time}, signed by all parties`,
-      ...(call === undefined ? [] : [`  call      ${call.module}.${call.command} ${JSON.stringify(call.args)}`]),
-      ...resultLines(text),
-      ...payments.map(paymentLine),
+      ...(call === undefined
+        ? []
+        : [`  call      ${call.module}.${call.command} ${JSON.stringify(readableArguments(reader, call))}`]),
+      ...resultLines(text && readableResult(reader, text, call)),
+      ...payments.map((one) => paymentLine(one, members)),
       ...documents.map((one) => `  document  ${one.name}, ${one.type}, ${one.bytes} bytes, SHA-256 ${one.sha256}`),
     ]),
   ];

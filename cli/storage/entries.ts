@@ -1,6 +1,5 @@
 /** `juno entries`: lists the commands in the log with their times and results, from a gateway. */
 
-import { once } from "node:events";
 import { type CsvCell, csvOf } from "../../gateway/csv.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
 import { GatewayError } from "../../sdk/errors.ts";
@@ -14,7 +13,7 @@ import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type GatewayFlags, gatewayOf, Unavailable } from "../mirror/gateway-flags.ts";
 import { NoRoom, openSpool } from "../mirror/spool.ts";
-import { type OutputForm, visible } from "../print-data.ts";
+import { type OutputForm, printPieces, visible } from "../print-data.ts";
 
 export type EntriesFlags = GatewayFlags & {
   readonly from?: number;
@@ -60,10 +59,7 @@ export async function listEntries(this: Context, flags: EntriesFlags): Promise<v
     return fail(this, code, `${error.message}${isGone ? "; start there with --from, or ask another gateway" : ""}`);
   }
   for (const warning of warned) stderr.write(`warning: ${visible(warning)}\n`);
-  for (const text of spool.values()) {
-    stdout.write(text);
-    if (stdout.writableNeedDrain) await once(stdout, "drain");
-  }
+  await printPieces(stdout, flags.output, spool.values());
 }
 
 /** Gives the texts of a contract's entry dates, members' names and decimals. */
@@ -78,20 +74,20 @@ async function readableEntries(gateway: Gateway): Promise<(entry: Entry) => Prom
     const { ok = false, text = "" } = entry;
     const outcome = typedOutcome({ ok, text });
     if (outcome.gas === undefined) return named;
-    const [, module = "", command = ""] = /^([\w/]+)\.(\w+)\(/.exec(entry.command) ?? [];
+    const { module = "", command = "" } = entry.call ?? {};
     for (const path of [module, ...(outcome.events ?? []).map((one) => one.module)])
       if (unread.delete(path))
         interfaces.set(path, (await gateway.json<PublishedModule>(`/v1/modules/${path}`)).interface);
     const reader = { members, find: (path: string) => interfaces.get(path), currency: currencyIn(outcome) };
     const result = ok ? readableResult(reader, text, { module, command }) : text;
-    return { ...named, command: readableCall(reader, entry.command), text: result };
+    return { ...named, command: readableCall(reader, entry), text: result };
   };
 }
 
 /** Up to the index that the gateway has now, once it has read the log itself. */
-async function* pagesOf(gateway: Gateway, { from = 1, output, ...flags }: EntriesFlags): AsyncGenerator<Page> {
+async function* pagesOf(gateway: Gateway, { from = 1, ...flags }: EntriesFlags): AsyncGenerator<Page> {
   const { index: end } = await gateway.json<{ index: number }>("/v1/modules");
-  const filter = { ...flags, text: true, timed: true, reports: false, typed: output === "json" || output === "ndjson" };
+  const filter = { ...flags, text: true, timed: true, reports: false, typed: true };
   for (let next = from; ; ) {
     const page = await gateway.json<Page>(`/v1/entries${queryOf({ from: next, limit: pageSize }, filter)}`);
     yield page;

@@ -6,22 +6,25 @@ import { readSource, standardSource } from "../../client/find-source.ts";
 import { unreadable } from "../../config/files/because.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
 import { LossyJson, parseExactJson } from "../../hopper/json/exact-json.ts";
-import type { JsonValue, ModuleInterface } from "../../hopper/json/interface.ts";
+import type { ModuleInterface } from "../../hopper/json/interface.ts";
 import { namesFor, withMemberNames } from "../../hopper/json/member-names.ts";
-import { readableFields } from "../../hopper/json/readable.ts";
 import { booksModule } from "../../sdk/books.ts";
 import { type Disclosure, isDisclosure } from "../../sdk/check-disclosure.ts";
 import { senderOf } from "../../sdk/check-proof.ts";
 import { checkReceipt, type EntryReceipt, type Receipt, type Verified } from "../../sdk/check-receipt.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
-import type { ListedMember } from "../../sdk/named-members.ts";
-import { currencyIn, type Reader, readableChange, readableResult, styleFor } from "../../sdk/readable-outcome.ts";
-import type { ShownCall } from "../../state-machine/typed-call.ts";
+import { type ListedMember, membersAfter } from "../../sdk/named-members.ts";
+import {
+  currencyIn,
+  type Reader,
+  readableArguments,
+  readableChange,
+  readableResult,
+} from "../../sdk/readable-outcome.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { readTrusted, type TrustFlags } from "../contract/read-trusted.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { membersAfter } from "../known-members.ts";
 import { type OutputForm, renderItems, visible } from "../print-data.ts";
 
 export type VerifyFlags = TrustFlags & {
@@ -102,12 +105,6 @@ function interfaceFor(file: string | undefined, path = ""): Checked<ModuleInterf
   return module?.ok ? { ok: true, value: interfaceOfModule(module.value) } : module;
 }
 
-function argumentsOf(reader: Reader, { module, command, args }: ShownCall): JsonValue {
-  const { commands = [], shapes = [] } = reader.find(module) ?? {};
-  const params = commands.find(({ name }) => name === command)?.params ?? [];
-  return readableFields(args, params, shapes, styleFor(reader, module));
-}
-
 function senderText(members: readonly ListedMember[], client: number): string {
   const { role, id } = senderOf(client);
   const member = members.find((one) => one.role === role && one.id === id);
@@ -124,7 +121,7 @@ function describe(
   const label =
     verified.isResultProved === false ? "WARNING" : verified.repeat ? "REPEAT " : ok ? "result " : "REFUSED";
   const sent =
-    call === undefined ? command : `${call.module}.${call.command} ${JSON.stringify(argumentsOf(reader, call))}`;
+    call === undefined ? command : `${call.module}.${call.command} ${JSON.stringify(readableArguments(reader, call))}`;
   // Texts of the demo have no types, and the name of an account must stay as it is.
   const isTyped = verified.gas !== undefined;
   const [result, ...events] = ok ? (isTyped ? readableResult(reader, text, call) : text).split("\n") : [text];
@@ -138,7 +135,7 @@ function describe(
     configurationFile === undefined
       ? "         A member's configuration.json shows later validators: put it next to the genesis, or name it with --configuration."
       : `         Your configuration is ${configurationFile}.`,
-    ...(time === undefined ? [] : [`time     committed by ${time}`]),
+    ...(time === undefined ? [] : [`time     committed at or before ${time}, by the validators' clocks`]),
     query === undefined
       ? `command  ${sent}`
       : `query    ${query.module}: ${withMemberNames(members, query.expression)}`,

@@ -79,7 +79,7 @@ export function encodeCall(
 }
 
 /** Accepts members' names, and days as times. A text that checks as it is keeps its meaning, in which `2016-12-10` is a subtraction. */
-function readAsTyped<T>(
+export function readAsTyped<T>(
   typed: string,
   members: readonly NamedMember[],
   read: (text: string) => Checked<T>,

@@ -18,6 +18,7 @@ import {
 } from "../../deals/protocol.ts";
 import { eraseCommand } from "../../deals/public-step.ts";
 import { type Party, step } from "../../deals/step.ts";
+import type { NamedMember } from "../../hopper/json/member-names.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { Receipt } from "../../sdk/check-receipt.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
@@ -46,6 +47,7 @@ export type Ledger = {
   readonly readRows: (question: RowQuestion) => Promise<Decided<PublicRows>>;
   /** Of the clients with these ids; undefined for one that is no member any more. */
   readonly presentKeys: (clients: readonly number[]) => Promise<readonly (Uint8Array | undefined)[]>;
+  readonly members: () => Promise<readonly NamedMember[]>;
   /** Sends a command as the gateway's client. Undefined if its result is unknown. */
   readonly send: (payload: Uint8Array) => Promise<{ index: number; ok: boolean; text: string } | undefined>;
   readonly prove: (

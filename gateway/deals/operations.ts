@@ -1,6 +1,7 @@
 /** What the gateway's callers do with deals, apart from taking steps and disclosing: reading, erasing and restoring. */
 import { type Document, decodeDocument, sealOf } from "../../deals/items.ts";
 import { type Decided, refusal } from "../../deals/protocol.ts";
+import { resolveNames } from "../../hopper/json/member-names.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { DealErasure, DealPage, DealRestoration, DealState, DealStepPage, QueryResult } from "../../sdk/types.ts";
 import { answerQuestion } from "../../state-machine/query.ts";
@@ -9,6 +10,7 @@ import { pageBytesMax } from "../limits.ts";
 import { waitFor } from "../wait-for.ts";
 import { declare, eraseHere, fetchDocuments, flawOfStanding, followDeal, type Host } from "./host.ts";
 import { damaged, machineAt } from "./machines.ts";
+import { namesForInput } from "./names.ts";
 import type { PublicRows } from "./public-rows.ts";
 import { showDeal, showStep } from "./show.ts";
 import { dealsAfter, isErased, openedAt, placesOf, purge, stepsFrom } from "./store.ts";
@@ -70,6 +72,8 @@ export async function queryDeal(
   expression: string,
   atLeast: number,
 ): Promise<Decided<QueryResult>> {
+  const named = resolveNames(await namesForInput(host, expression), expression);
+  if (!named.ok) return refusal("malformed", named.reason);
   const view = await followDeal(host, id, { atLeast });
   if (!view.ok) return view;
   const deal = host.store.deal(id);
@@ -77,7 +81,7 @@ export async function queryDeal(
   if (flaw !== undefined) return flaw;
   if (deal?.contract === undefined) return refusal("malformed", "this deal has no contract, and only holds documents");
   const { contracts, module } = machineAt(host.machines, host.store, deal);
-  const { ok, text } = answerQuestion(contracts, { module: module.path, expression }, view.value.now);
+  const { ok, text } = answerQuestion(contracts, { module: module.path, expression: named.value }, view.value.now);
   return { ok: true, value: { index: view.value.index, ok, text, ...typedAnswer({ ok, text }) } };
 }
 

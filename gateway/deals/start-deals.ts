@@ -12,6 +12,7 @@ import { endpointOf } from "../../pools/endpoint.ts";
 import { threadMemory } from "../../pools/thread-memory.ts";
 import { signedChanges } from "../../sdk/check-disclosure.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
+import { namedMembersOf } from "../../sdk/named-members.ts";
 import type { Checked } from "../../wire/types.ts";
 import { createSubmission, sendPayloads } from "../commands/commands.ts";
 import type { DealParts } from "../deals-link.ts";
@@ -58,6 +59,7 @@ function ledgerOf({ commands, replica, identity, warn }: DealParts): Ledger {
       const { clients } = replica.newest().configuration;
       return ids.map((id) => clients.find((one) => one.id === id)?.publicKey.slice());
     },
+    members: async () => namedMembersOf(replica.newest().configuration),
     send: async (payload) => {
       // The store of deals has the command, and running it twice is impossible, so it needs no row in keys.sqlite.
       const submission = createSubmission(`\ndeal ${randomUUID()}`, new Uint8Array(0), false);

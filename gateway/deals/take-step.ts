@@ -5,7 +5,7 @@
  * Rule  requests with one key share one attempt
  */
 import { hash, randomBytes } from "node:crypto";
-import { encodeCall, moduleOfExpectation } from "../../client/contracts/encode-call.ts";
+import { encodeCall, moduleOfExpectation, readAsTyped } from "../../client/contracts/encode-call.ts";
 import { interfaceOfModule, readWrittenExpectation } from "../../client/contracts/written-call.ts";
 import {
   bytesOfItems,
@@ -18,6 +18,7 @@ import {
 } from "../../deals/items.ts";
 import { encodeContract } from "../../deals/private-machine.ts";
 import { type Decided, type Held, type Refusal, type Request, refusal, type Verdict } from "../../deals/protocol.ts";
+import type { NamedMember } from "../../hopper/json/member-names.ts";
 import type { Call, DealStep, Effect } from "../../sdk/types.ts";
 import { type ContractExpectation, encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { encodeExpectation } from "../../state-machine/typed-call.ts";
@@ -28,6 +29,7 @@ import { waitFor } from "../wait-for.ts";
 import { flawOfStanding, followDeal, type Host, handle } from "./host.ts";
 import { noticeMs, requestBytesMax, requestsMax } from "./limits.ts";
 import { machineAt } from "./machines.ts";
+import { namesForInput } from "./names.ts";
 import { showStep } from "./show.ts";
 import { itemsOf, partiesOf, storedStep } from "./store.ts";
 
@@ -129,12 +131,13 @@ async function prepare(host: Host, key: string, asked: Asked): Promise<Prepared>
     id === undefined ? partiesNamed(host, asked.with ?? []) : { ok: true, value: store.deal(id)?.parties ?? [] };
   if (!parties.ok) return refuse(parties, true);
   const keys = await keysOf(host, parties.value);
+  const names = await namesForInput(host, asked.call);
   const view = await (id === undefined ? ledger.readRows({ atLeast: 0 }) : followDeal(host, id));
   if (!view.ok) return refuse(view, id === undefined);
   const flaw = id === undefined ? undefined : flawOfStanding(host, id, view.value);
   if (flaw?.ok === false) return refuse(flaw, flaw.code === "not-found");
   const knowsAll = id === undefined || view.value.now > (store.deal(id)?.doubtUntil ?? -1);
-  const contents = contentsOf(host, asked);
+  const contents = contentsOf(host, asked, names);
   if (!contents.ok) return refuse(contents, knowsAll);
   if (!keys.ok) return refuse(keys, knowsAll);
   const salts = Array.from(
@@ -176,15 +179,20 @@ async function keysOf({ folder, ledger }: Host, parties: readonly string[]): Pro
     : refusal("refused", `the client of ${name} is no longer a member of the cluster`);
 }
 
-function contentsOf(host: Host, asked: Asked): Decided<Pick<Request, "action" | "documents" | "limits">> {
+function contentsOf(
+  host: Host,
+  asked: Asked,
+  names: readonly NamedMember[],
+): Decided<Pick<Request, "action" | "documents" | "limits">> {
   const flaw = asked.documents.map(flawOfLabel).find((one) => one !== undefined);
   if (flaw !== undefined) return refusal("malformed", flaw);
   const documents = asked.documents.map(encodeDocument);
   const size = flawOfSize(documents);
   if (size !== undefined) return refusal("too-large", size);
-  const action = asked.deal === undefined ? contractOf(host, asked.contract) : callOf(host, asked.deal, asked.call);
+  const action =
+    asked.deal === undefined ? contractOf(host, asked.contract) : callOf(host, asked.deal, asked.call, names);
   if (!action.ok) return action;
-  const limits = limitsOf(asked.call?.expect ?? []);
+  const limits = limitsOf(asked.call?.expect ?? [], names);
   return limits.ok ? { ok: true, value: { action: action.value, documents, limits: limits.value } } : limits;
 }
 
@@ -199,7 +207,12 @@ function contractOf({ folder }: Host, name: string | undefined): Decided<Uint8Ar
   return { ok: true, value: encodeContract(found) };
 }
 
-function callOf({ store, machines }: Host, id: string, call: Asked["call"]): Decided<Uint8Array> {
+function callOf(
+  { store, machines }: Host,
+  id: string,
+  call: Asked["call"],
+  names: readonly NamedMember[],
+): Decided<Uint8Array> {
   const deal = store.deal(id);
   if (call === undefined) return { ok: true, value: new Uint8Array(0) };
   if (deal?.contract === undefined)
@@ -208,11 +221,14 @@ function callOf({ store, machines }: Host, id: string, call: Asked["call"]): Dec
   if ([call.command, ...expect.filter((one) => typeof one === "string")].join("").length > callCharactersMax)
     return refusal("malformed", `a call has at most ${callCharactersMax} characters`);
   const { module } = machineAt(machines, store, deal);
-  const encoded = encodeCall({ ...rest, module: module.path }, () => module, argumentGasMax);
+  const encoded = encodeCall({ ...rest, module: module.path }, () => module, argumentGasMax, names);
   return encoded.ok ? { ok: true, value: encodeContractCommand(encoded.value) } : refusal("malformed", encoded.reason);
 }
 
-function limitsOf(wanted: NonNullable<Call["expect"]>): Decided<readonly ContractExpectation[]> {
+function limitsOf(
+  wanted: NonNullable<Call["expect"]>,
+  names: readonly NamedMember[],
+): Decided<readonly ContractExpectation[]> {
   const limits: ContractExpectation[] = [];
   for (const one of wanted) {
     const money = standardModule("std/money");
@@ -220,8 +236,8 @@ function limitsOf(wanted: NonNullable<Call["expect"]>): Decided<readonly Contrac
       return refusal("malformed", "expect: a step has limits only on the public table std/money.purse");
     const read =
       typeof one === "string"
-        ? readWrittenExpectation(money, one, argumentGasMax)
-        : encodeExpectation(money.path, one, () => interfaceOfModule(money));
+        ? readAsTyped(one, names, (text) => readWrittenExpectation(money, text, argumentGasMax))
+        : encodeExpectation(money.path, one, () => interfaceOfModule(money), names);
     if (!read.ok) return refusal("malformed", `expect: ${read.reason}`);
     limits.push(read.value);
   }

@@ -110,7 +110,7 @@ export function readableText(text: string, shape: Shape, shapes: NamedShapes, st
   }
 }
 
-/** The same for values with commas between them: the arguments of a call, or the columns of a key. */
+/** The same for values with commas between them: the columns of a key. */
 export function readableItems(text: string, items: readonly Shape[], shapes: NamedShapes, style: Style): string {
   const [only, other] = items;
   if (only === undefined) return text;
@@ -133,6 +133,22 @@ export function readableEvent(
     [...shapes, { name, constructors, amount: null }],
     style,
   );
+}
+
+/** An object's readable fields in Hopper's notation, with commas between them. Undefined if one does not fit its shape. */
+export function notationOfFields(
+  json: JsonValue,
+  fields: readonly Field[],
+  shapes: NamedShapes,
+  style: Style,
+): string | undefined {
+  const shown = readableFields(json, fields, shapes, style);
+  try {
+    return fields.map(({ name, shape }) => notationOf(memberOf(shown, name), shape, shapes)).join(", ");
+  } catch (error) {
+    if (error instanceof Misfit) return undefined;
+    throw error;
+  }
 }
 
 function misfit(): never {

@@ -2,13 +2,16 @@
 import { spawn } from "node:child_process";
 import { createPrivateKey, sign } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
+import { printPieces } from "../../cli/print-data.ts";
+import { interfaceOfModule } from "../../client/contracts/written-call.ts";
 import { connect } from "../../client/index.ts";
+import { standardModule } from "../../gateway/replica/published-sources.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
-import { openLedger } from "../../sdk/index.ts";
+import { openLedger, readSignedCall, signCall, withConfiguration } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { oneThread } from "../e2e/cluster-processes.ts";
@@ -117,6 +120,32 @@ test.serial("a program that signs its own calls can use names, and a cosigner re
   );
 });
 
+test.serial(
+  "a cosigner reads amounts with the book's decimals, and without a client in the smallest unit",
+  async (t) => {
+    const cosigned = ["--cosigner", "north-admin", "--out", at("post.json")];
+    await books("post", "trade", "3", "Bank=12.5", "Sales=-12.5", "--day", "2016-07-01", ...cosigned);
+    const signing = ["contract", "sign", at("post.json"), "--key", at("north-admin/key.pem")];
+    t.regex((await juno(...signing)).stdout, /amount = -12\.50 .*\nAmounts are in "USD"/);
+    cpSync(at("genesis.json"), at("offline/genesis.json"));
+    const offline = await runJunoHere([...signing, "--dir", at("offline")]);
+    t.regex(offline.stdout, /amount = -1250 .*\nAmounts are in the smallest unit/);
+  },
+);
+
+test.serial("a long posting is listed in full, and its memo cannot control a terminal", async (t) => {
+  await books("open", "long", "--currency", "USD");
+  const legs = [`${"A".repeat(200)}=0.71`, "Bank=-0.71"];
+  await books("post", "long", "1", ...legs, "--day", "2016-07-01", "--memo", "\u001b[2J");
+  t.regex(await viaGateway("entries"), /keeper = @north, name = "long" \}, "1", 2016-07-01, .*amount = -0\.71 \}\]\)/);
+  const csv = await books("statement", "long", "Bank", "-o", "csv");
+  t.true(csv.includes("\u001b[2J"));
+  let shown = "";
+  const write = { value: (text: string) => (shown += text) };
+  await printPieces(Object.create(process.stdout, { isTTY: { value: true }, write }), "csv", [csv]);
+  t.is(shown, csv.replace("\u001b", "\\u{1b}"));
+});
+
 test.serial("a warning does not get into a statement's CSV", async (t) => {
   const answer = await fetch(`${gateway.url}/v1/books/trade/statement?account=Bank&format=csv&utm_source=mail`);
   t.regex(answer.headers.get("Juno-Warnings") ?? "", /utm_source/);
@@ -125,7 +154,7 @@ test.serial("a warning does not get into a statement's CSV", async (t) => {
 
 test.serial("after a key is replaced, a name finds its book, and reads that may miss rows say so", async (t) => {
   t.timeout(120_000);
-  const [old] = (await ledger.books.list()).books;
+  const [old] = (await ledger.books.list({ name: "trade" })).books;
   await juno("keys", "rotate", "north-client");
   await books("post", "trade", "2", "Bank=5", "Sales=-5", "--day", "2016-07-01", "--keeper", "north");
   t.like(await ledger.books.balances("trade", { keeper: "@north" }), { book: { keeper: old?.keeper } });
@@ -144,4 +173,20 @@ test.serial("after a key is replaced, a name finds its book, and reads that may 
   const keepers = refusal.message.match(/key:\w+,key:\w+/g) ?? [];
   const shown = await Promise.all(keepers.map((one) => books("balances", "trade", "--keeper", one, "-o", "csv")));
   t.deepEqual(shown.sort(), ["account,balance\n", "account,balance\nBank,5.00\nSales,-5.00\n"]);
+});
+
+test.serial("signCall takes the keys for a name from the genesis, or from a newer configuration", async (t) => {
+  const read = (name: string) => JSON.parse(readFileSync(at(name), "utf8"));
+  const called = interfaceOfModule(standardModule("std/books") ?? t.fail());
+  const argsFor = async (keeper: string, genesis = read("genesis.json")) => {
+    const call = { module: "std/books", command: "close", args: { book: { ...book, keeper }, day: "2016-08-31" } };
+    const signed = await signCall({ genesis, interface: called, call, keys: ["07".repeat(32)], after: 1 });
+    return readSignedCall(signed, called).args;
+  };
+  const { members } = await (await fetch(`${gateway.url}/v1/members`)).json();
+  const { principal, former } = members.find(({ name }: { name: string }) => name === "north-client");
+  const newer = withConfiguration(read("genesis.json"), read("north-client/configuration.json"));
+  t.like(await argsFor("@north-client"), { book: { keeper: former[0] } });
+  t.like(await argsFor("@north-client", newer), { book: { keeper: principal } });
+  await t.throwsAsync(argsFor("@south"), { message: /"south" is not a member/ });
 });

@@ -62,7 +62,9 @@ const folderOf = ({ dir, name }: Organisation) => openDealFolder(join(dir, `${na
 const principalOf = (one: Organisation): string => folderOf(one).own()[0]?.card.principal ?? "";
 const unit = () => ({ issuer: principalOf(east), code: "USD" });
 const accountOf = (one: Organisation) => ({ owner: principalOf(one), name: "main" });
-const limit = (least: number) => [{ table: "std/money.purse", unit: unit(), account: accountOf(east), least }];
+const limit = (least: number) => [
+  { table: "std/money.purse", unit: { issuer: "@east", code: "USD" }, account: accountOf(east), least },
+];
 const order = (price: number) => ({
   buyer: principalOf(east),
   seller: principalOf(north),
@@ -129,13 +131,15 @@ test.serial("two parties agree on a price, attach terms, and one pays once", asy
   await east.must("deal", "allow", contractFile);
   id = await north.must("deal", "open", contractFile, "--with", "east", "--key", `open ${mark}`);
   t.is(await north.must("deal", "open", contractFile, "--with", "east", "--key", `open ${mark}`), id);
-  const offer = JSON.stringify({ name: mark, order: order(800) });
+  const offer = JSON.stringify({ name: mark, order: { ...order(800), buyer: "@east", seller: "@north-gateway" } });
   t.regex(
     await north.must("deal", "call", id, "offer", "--args", offer, "--attach", terms),
     /^step 1 by north.*document {2}terms-/s,
   );
   [seller, buyer] = [await north.ledger().deals.get(id, supply), await east.ledger().deals.get(id, supply)];
   t.is((await buyer.query(`get orders["${mark}"].price or 0`)).value, "800");
+  t.is((await buyer.query(`get orders["${mark}"].seller == @north`)).value, true);
+  t.is(await failureOf(buyer.send({ command: 'buy("tea", @south, 1)' })), "400 malformed never");
   const buy = (count: number, options: object) =>
     buyer.call.buy?.({ name: mark, buyer: principalOf(east), count }, options) as Promise<DealStep>;
   t.is(await failureOf(buy(30, {})), "422 refused never", "no expect");
@@ -289,7 +293,7 @@ test.serial("a stranger checks one document with the genesis alone, and any chan
   t.deepEqual([isValid(text), accepted], [true, []]);
   t.regex(
     (await verify(await north.must("deal", "disclose", id, "--all"))).stdout,
-    /all calls replay to their results.*paid +24000 "USD"/s,
+    /all calls replay to their results.*"buyer":"@east-gateway".*paid +24000 "USD" of "@east-gateway"/s,
   );
 });
 

@@ -105,7 +105,10 @@ test.serial("the mirror, CSV and juno verify show the entry's time", async (t) =
   );
   t.is(JSON.parse(await juno("entries", "--gateway", gateway.url, "-o", "json")).length, 605);
   writeFileSync(at("read.json"), await juno("receipt", `${index}`, "--gateway", gateway.url));
-  t.regex(await juno("verify", at("read.json")), new RegExp(`^Valid: .*committed by ${time}.*a/clock.read`, "s"));
+  t.regex(
+    await juno("verify", at("read.json")),
+    new RegExp(`^Valid: .*committed at or before ${time}.*a/clock.read`, "s"),
+  );
   await t.throwsAsync(juno("receipt", "999999", "--gateway", gateway.url), { message: /code 1: .*not committed yet/ });
 });
 
