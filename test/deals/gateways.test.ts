@@ -156,7 +156,8 @@ test.serial("two parties agree on a price, attach terms, and one pays once", asy
     buy(30, { expect: limit(-24_000), key }),
   ]);
   t.like(paid, { step: 2, payments: [{ from: "main", n: "24000" }] });
-  t.deepEqual([again, await buy(30, { expect: limit(-24_000), key })], [paid, paid]);
+  const written = 'purse[Unit(@east, "USD"), main(@east)] >= -24000';
+  t.deepEqual([again, await buy(30, { expect: [written], key })], [paid, paid]);
   t.is(await failureOf(buy(1, { expect: limit(-800), key })), "409 key-reused done");
   t.deepEqual([await balanceOf(east), await balanceOf(north)], ["6000", "24000"]);
   t.deepEqual(await historyOf(seller), await historyOf(buyer));
