@@ -34,6 +34,8 @@ export type Retry = {
   round: RequestId[];
   /** The next round begins without a silence. */
   isRoundDue: boolean;
+  /** The last round repeated only the oldest request. The others follow at the next agreement, unless it settles them. */
+  isProbing: boolean;
   agreedAt: number;
   /** The oldest request under way, and since when it is the oldest. */
   oldest: { readonly request: RequestId; readonly since: number } | undefined;
@@ -59,6 +61,11 @@ const shownBytesMax = 64 * 1024;
 const lateFactorMax = 4;
 /** The oldest request is also late after this many times `lateMs` in all, if no other was late meanwhile. */
 const overdueFactor = 8;
+/**
+ * So many rounds of a silence repeat only the late request, as TCP does: if the cluster is overloaded, more copies make it slower.
+ * Later rounds repeat all requests, since that one may never get an answer.
+ */
+const probesMax = 2;
 /** The weight of the newest agreement in `patienceMs`. */
 const newestWeight = 0.25;
 
@@ -71,6 +78,7 @@ export function createRetry(limits: RetryLimits): Retry {
     frontier: never,
     round: [],
     isRoundDue: false,
+    isProbing: false,
     agreedAt: never,
     oldest: undefined,
     patienceMs: limits.lateMs,
@@ -87,6 +95,7 @@ export function startSilence(retry: Retry, now: number): void {
   retry.silentRounds = 0;
   retry.round = [];
   retry.isRoundDue = false;
+  retry.isProbing = false;
 }
 
 /** The connection that carried the requests has closed. */
@@ -103,6 +112,7 @@ export function endSilence(retry: Retry, agreements: readonly Agreement[], now: 
   for (const { firstSentAt } of agreements) retry.frontier = Math.max(retry.frontier, firstSentAt);
   adaptPatience(retry, agreements, now);
   retry.agreedAt = now;
+  if (retry.isProbing) retry.isRoundDue = true;
   if (agreements.every(({ request }) => request === retry.lateRequest)) return;
   retry.quietSince = now;
   retry.silentRounds = 0;
@@ -188,7 +198,11 @@ export function isChosenLate(
 export function dueRequests(retry: Retry, pending: Pending, now: number): Due {
   if (pending.requests.size === 0) return { requests: [], silent: false };
   const silent = retry.round.length === 0 && now - retry.quietSince >= delayMs(retry.limits, retry.silentRounds);
-  if (silent || retry.isRoundDue) retry.round = [...pending.requests.keys()];
+  if (silent || retry.isRoundDue) {
+    const isUnanswered = retry.agreedAt <= retry.quietSince && pending.requests.has(retry.lateRequest);
+    retry.isProbing = isUnanswered && !retry.isRoundDue && retry.silentRounds < probesMax;
+    retry.round = retry.isProbing ? [retry.lateRequest] : [...pending.requests.keys()];
+  }
   if (silent) retry.silentRounds++;
   retry.isRoundDue = false;
   if (retry.round.length > 0) {

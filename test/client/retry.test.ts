@@ -162,6 +162,18 @@ test("only the oldest request is shown to all validators, and only once", (t) =>
   t.deepEqual(run(sentTogether(3), 1900, () => []).shown, [[250, 1]]);
 });
 
+test("the first two rounds of a silence repeat only the late request", (t) => {
+  const { repeated } = run(sentTogether(3), 14_000, () => []);
+  t.deepEqual(repeated.map(String), ["2000,1", "6000,1", "14000,1", "14000,2", "14000,3"]);
+});
+
+test("when that request is answered, those that are still open are repeated at once", (t) => {
+  const repeatsIf = (answered: number[]) =>
+    run(sentTogether(3), 3000, (now) => (now === 2500 ? answered : [])).repeated.map(String);
+  t.deepEqual(repeatsIf([1]), ["2000,1", "2500,2", "2500,3"]);
+  t.deepEqual(repeatsIf([1, 2, 3]), ["2000,1"]);
+});
+
 test("a request that the leader leaves out is shown while later ones are answered", (t) => {
   t.deepEqual(run(sentTogether(20), 1000, (now) => (now % 100 === 0 ? [now / 100 + 2] : [])).shown, [[250, 1]]);
 });

@@ -13,6 +13,7 @@ import { type Client, connect, createClient, receive, sendWishes, type Wish } fr
 import { nodeName, simMembers } from "./cluster.ts";
 import { idealCrypto, type SimCrypto, seedFor } from "./crypto.ts";
 import { createDisk } from "./disk.ts";
+import { type NarrowLink, narrowLink } from "./narrow-link.ts";
 import { randomBy } from "./random.ts";
 import { createSchedule, inOrder, type Pace, type Schedule } from "./schedule.ts";
 import { boot, createNode, deliverFrame, type SimNode, type Surroundings } from "./sim-node.ts";
@@ -31,8 +32,8 @@ export type Hold = (passage: Passage) => number;
 
 export type ClosedLoopClusterOptions = {
   readonly nodes?: number;
-  /** What each node can send, to all peers and clients together. */
-  readonly uplinkBitsPerSecond?: number;
+  /** The rate of each node's link in each direction, for all peers and clients together. */
+  readonly linkBitsPerSecond?: number;
   /** Followers forget at once that commands were late: the baseline for the cost of hand-overs. */
   readonly isForgiving?: boolean;
 };
@@ -97,8 +98,8 @@ type State = {
   readonly liars: Map<number, Falsify | undefined>;
   readonly holds: Map<number, Hold>;
   readonly options: ClosedLoopClusterOptions;
-  /** By node: when its uplink is free again. */
-  readonly freeAt: number[];
+  /** By node. */
+  readonly links: readonly { readonly up: NarrowLink; readonly down: NarrowLink }[];
 };
 
 /** `apply` says how many milliseconds a command takes the state machine. Returns once there is a leader. */
@@ -114,6 +115,7 @@ export function createClosedLoopCluster(
     Object.assign(createNode(id, members), { disk: createDisk(members, "journal", wireBounds) }),
   );
   const clients: Client[] = [];
+  const link = (): NarrowLink => narrowLink(schedule, options.linkBitsPerSecond);
   const state: State = {
     crypto,
     members,
@@ -125,7 +127,7 @@ export function createClosedLoopCluster(
     liars: new Map(),
     holds: new Map(),
     options,
-    freeAt: [],
+    links: nodes.map(() => ({ up: link(), down: link() })),
   };
 
   const around = surroundingsOf(state, apply);
@@ -188,20 +190,14 @@ function surroundingsOf(state: State, apply: (payload: Uint8Array) => number): S
         hold(state, to, "in", { node: from }, copy, () =>
           deliverFrame(state.nodes[to] as SimNode, "peer", from + 1, copy),
         );
-      hold(state, from, "out", { node: to }, copy, () =>
-        state.wires(`${from} to ${to}`, sendingMs(state, from, copy), arrive),
-      );
+      hold(state, from, "out", { node: to }, copy, () => carry(state, from, to, copy, arrive));
     },
     reply: (from, connection, frame) => {
       const copy = shownBy(state, from, frame.slice());
       if (copy === undefined) return;
       const client = state.clients[connection - firstConnection];
       hold(state, from, "out", { client: connection - firstConnection }, copy, () =>
-        state.wires(
-          `${from} to ${connection}`,
-          sendingMs(state, from, copy),
-          () => client && receive(client, from, copy),
-        ),
+        carry(state, from, connection, copy, () => client && receive(client, from, copy)),
       );
     },
     onSign: () => undefined,
@@ -226,12 +222,18 @@ function shownBy({ liars, members, crypto }: State, node: number, frame: Uint8Ar
   return body && seal(members.hash, body.$case, encodeSigned(members.cluster, node, body), sign);
 }
 
-/** The time until a frame that a node sends now arrives. */
-function sendingMs({ options, freeAt, schedule }: State, node: number, frame: Uint8Array): number {
-  const { uplinkBitsPerSecond = Number.POSITIVE_INFINITY } = options;
-  const sentAt = Math.max(freeAt[node] ?? 0, schedule.now()) + (8000 * frame.length) / uplinkBitsPerSecond;
-  freeAt[node] = sentAt;
-  return sentAt - schedule.now() + frameMs;
+/** Takes a frame through the links of both ends. Clients are numbered from `firstConnection`, and their links have no limit. */
+function carry(
+  { links, wires }: State,
+  from: number,
+  to: number,
+  frame: Uint8Array,
+  arrive: () => void,
+): void {
+  const [up, down] = [links[from]?.up, links[to]?.down];
+  const travel = (): void => wires(`${from} to ${to}`, frameMs, down ? () => down(from, frame.length, arrive) : arrive);
+  if (up === undefined) travel();
+  else up(to, frame.length, travel);
 }
 
 function hold(
@@ -251,7 +253,7 @@ function hold(
 
 function fromClient(state: State, client: number, node: number, frame: Uint8Array): void {
   const deliver = () => deliverFrame(state.nodes[node] as SimNode, "client", firstConnection + client, frame);
-  state.wires(`client ${client} to ${node}`, frameMs, () => hold(state, node, "in", { client }, frame, deliver));
+  carry(state, firstConnection + client, node, frame, () => hold(state, node, "in", { client }, frame, deliver));
 }
 
 function send(

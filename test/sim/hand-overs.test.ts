@@ -59,7 +59,7 @@ function floodOf(clients: number, payload: Uint8Array, options: ClosedLoopCluste
 const floods: readonly (readonly [string, number, Uint8Array, ClosedLoopClusterOptions, number])[] = [
   ["with 4 nodes", 48, heavyCall, {}, 2],
   ["with 16 nodes", 32, heavyCall, { nodes: 16 }, 2],
-  ["at 5 Mbit/s from 256 keys", 256, new Uint8Array(200).fill(32), { uplinkBitsPerSecond: 5e6 }, 0],
+  ["at 5 Mbit/s from 256 keys", 256, new Uint8Array(200).fill(32), { linkBitsPerSecond: 5e6 }, 0],
 ];
 
 for (const [name, clients, payload, options, handOversMin] of floods) {
