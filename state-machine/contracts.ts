@@ -42,7 +42,7 @@ import { clockText, type Reporters, reportApplied, stampText, timeMax } from "./
 import { failed, type Outcome } from "./outcome.ts";
 import { applyPublish } from "./publish-command.ts";
 import { importsAmong, publishedSources, type Recheck, recheck, startRecheck } from "./recheck.ts";
-import { type Applied, faultText, outcomeOf, shownChanges } from "./show-outcome.ts";
+import { type Applied, faultText, shownChanges } from "./show-outcome.ts";
 import { applySigned, applyVerified, type Verified } from "./signed-command.ts";
 
 export type Contracts = {
@@ -124,12 +124,7 @@ export type CommandContext = {
 
 const policyGas = 1_000_000;
 
-/** Runs one command. Total: any error is part of the outcome. */
-export function applyContractCommand(contracts: Contracts, payload: Uint8Array, given: CommandContext): Outcome {
-  return outcomeOf(contracts.machine, runContractCommand(contracts, payload, given));
-}
-
-/** The same, but the caller prints the outcome of a successful call. */
+/** Runs one command. Total: any error is part of the outcome. The caller prints the outcome of a successful call. */
 export function runContractCommand(contracts: Contracts, payload: Uint8Array, given: CommandContext): Applied {
   const early = applyVerified(contracts, given, applyPlain);
   if (early !== undefined) return early;

@@ -17,7 +17,7 @@ export function writeProposal(file: string, proposal: Proposal, flag: "w" | "wx"
     writeFileSync(file, `${JSON.stringify(signedFileOf(proposal), null, 2)}\n`, { flag });
     return { ok: true, value: undefined };
   } catch (error) {
-    return { ok: false, reason: `${file}: ${error instanceof Error ? error.message : String(error)}` };
+    return { ok: false, reason: unreadable(error, file, "name another file") };
   }
 }
 

@@ -1,5 +1,6 @@
 /** Makes the receipt of a past entry from the gateway's own copy of the log. Source: docs/clients/receipts.md, Receipts of past entries. */
 import { sha256 } from "../../pools/sha256.ts";
+import { base64Of } from "../../sdk/base64.ts";
 import type { ReportedEntry } from "../../sdk/check-reported-entry.ts";
 import { decodeContractCommand } from "../../state-machine/contract-command.ts";
 import { createCommandReader } from "../../wire/command-reader.ts";
@@ -73,8 +74,4 @@ function entryAt(results: Results, index: number): { command: Uint8Array; outcom
   const chunk = results.chunkAt(index as LogIndex);
   const command = chunk?.commands[index - chunk.first];
   return chunk && command && { command, outcome: chunk.outcomes[index - chunk.first] ?? new Uint8Array() };
-}
-
-function base64Of(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("base64");
 }

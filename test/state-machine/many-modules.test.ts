@@ -2,9 +2,9 @@
 import test from "ava";
 import { sha256 } from "../../pools/sha256.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
-import { applyContractCommand, type Contracts, createContracts } from "../../state-machine/contracts.ts";
+import { type Contracts, createContracts } from "../../state-machine/contracts.ts";
 import { medianOf, processorMs } from "../processor-time.ts";
-import { given, signatures, stepBy } from "./step-contracts.ts";
+import { applyContractCommand, given, signatures, stepBy } from "./step-contracts.ts";
 
 function publish(contracts: Contracts, path: string, source: string): void {
   const { ok, text } = stepBy(contracts, [], { kind: "publish", path, source: `module ${path}\n${source}` });

@@ -21,10 +21,10 @@ import {
   decodeContractCommand,
   encodeContractCommand,
 } from "../../../state-machine/contract-command.ts";
-import { applyContractCommand, createContracts, exportContracts } from "../../../state-machine/contracts.ts";
+import { createContracts, exportContracts } from "../../../state-machine/contracts.ts";
 import { answerQuestion, decodeQuestion } from "../../../state-machine/query.ts";
 import { accepted, coinSource, escrowSource } from "../../hopper/check/modules.ts";
-import { given, signatures } from "../../state-machine/step-contracts.ts";
+import { applyContractCommand, given, signatures } from "../../state-machine/step-contracts.ts";
 import type { Target } from "../target.ts";
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);

@@ -7,15 +7,9 @@ import type { Value } from "../../../hopper/run/value.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import type { ContractCommand } from "../../../state-machine/contract-command.ts";
 import { encodeContractCommand } from "../../../state-machine/contract-command.ts";
-import {
-  applyContractCommand,
-  type Contracts,
-  createContracts,
-  exportContracts,
-  importContracts,
-} from "../../../state-machine/contracts.ts";
+import { type Contracts, createContracts, exportContracts, importContracts } from "../../../state-machine/contracts.ts";
 import type { Outcome } from "../../../state-machine/outcome.ts";
-import { given, signatures } from "../../state-machine/step-contracts.ts";
+import { applyContractCommand, given, signatures } from "../../state-machine/step-contracts.ts";
 
 /** Who signs all commands, and who may upgrade: `key("…")` of Hopper. */
 export const owner: string = textOfBytes(sha256(new TextEncoder().encode("owner")));
