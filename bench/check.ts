@@ -3,7 +3,7 @@ import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { stepsMax } from "../deals/limits.ts";
 import { type RatioGroupName, ratioGroupNames } from "./harness/flags.ts";
-import { type Bounds, boundsFile, judge, type Ratio, readBounds, renderVerdicts } from "./harness/judge.ts";
+import { boundsFile, judge, type Ratio, readBounds, renderVerdicts } from "./harness/judge.ts";
 import { quickGroups, ratioGroups } from "./harness/ratios/groups.ts";
 import { type Benchmark, type CommonFlags, openSession, type Session } from "./harness/session.ts";
 import { placement, readSetup, setupLine } from "./harness/setup.ts";
@@ -31,7 +31,7 @@ export async function check(context: Context, flags: CheckFlags): Promise<void> 
   await openSession(context, "check", flags, async (session) => {
     const setup = readSetup(session.engine, flags.seed);
     session.say(`${setupLine(setup)}; ${placement(setup.cores)}`);
-    const { rows, errors } = await measureAndConfirm(flags, bounds.value, session);
+    const { rows, errors } = await measure(flags, session);
     session.endBar();
     const verdicts = judge(ratiosOf(rows, flags), bounds.value);
     const { stdout } = context.process;
@@ -40,19 +40,6 @@ export async function check(context: Context, flags: CheckFlags): Promise<void> 
     if (!verdicts.every(({ kept }) => kept)) context.process.exitCode = exitCodes.failed;
     return true;
   });
-}
-
-/** Measures groups that are out of bounds a second time: a regression repeats, a burst of load from other processes does not. */
-async function measureAndConfirm(flags: CheckFlags, bounds: Bounds, session: Session): Promise<Measured> {
-  const first = await measure(flags, session);
-  if (session.signal.aborted) return first;
-  const broken = judge(ratiosOf(first.rows, flags), bounds).flatMap(({ ratio, kept }) => (kept ? [] : [ratio.name]));
-  const only = ratioGroupNames.filter((group) => ratioGroups[group].names.some((name) => broken.includes(name)));
-  for (const group of only) session.say(`${group} is out of bounds: measuring it again`);
-  const second = await measure({ ...flags, only }, session);
-  const isReplaced = (row: Row): boolean => second.rows.some(({ metric }) => metric === row.metric);
-  const rows = [...first.rows.filter((row) => !isReplaced(row)), ...second.rows];
-  return { ...first, rows, errors: [...first.errors, ...second.errors] };
 }
 
 /** A group that fails becomes an error, and the others are still measured. */
@@ -95,7 +82,8 @@ function ratiosOf(rows: readonly Row[], flags: CheckFlags): Ratio[] {
     ratioGroups[group].names.map((name): Ratio => {
       const found = summary.find(({ metric }) => metric === name);
       if (found === undefined) return { name, skipped: reasonToSkip(group, flags) ?? "not measured" };
-      return { name, median: found.median, min: found.min, max: found.max };
+      const values = rows.filter(({ metric }) => metric === name).map(({ value }) => value);
+      return { name, median: found.median, min: found.min, max: found.max, values };
     }),
   );
 }

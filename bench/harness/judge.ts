@@ -8,9 +8,9 @@ import { renderTable, shown } from "../report/result-table.ts";
 export type Bound = { readonly min?: number; readonly max?: number; readonly goal?: number; readonly why: string };
 export type Bounds = Readonly<Record<string, Bound>>;
 
-/** The spread over several runs, of which the median counts; or the reason for skipping it on this machine. */
+/** The spread over several runs, or the reason for skipping it on this machine. Without the runs' `values`, the median counts. */
 export type Ratio = { readonly name: string } & (
-  | { readonly median: number; readonly min: number; readonly max: number }
+  | { readonly median: number; readonly min: number; readonly max: number; readonly values?: readonly number[] }
   | { readonly skipped: string }
 );
 
@@ -41,14 +41,20 @@ export function readBounds(file: string | URL): Checked<Bounds> {
   }
 }
 
-/** Throws for a ratio without a bound, which could never fail. */
+/**
+ * A ratio fails if at least two thirds of its runs are out of bounds: a regression shows in nearly all runs, a burst of other load only in
+ * some. Throws for a ratio without a bound, which could never fail.
+ */
 export function judge(ratios: readonly Ratio[], bounds: Bounds): Verdict[] {
   return ratios.map((ratio) => {
     const bound = bounds[ratio.name];
     if (bound === undefined) throw new Error(`no bound for ${ratio.name}; add it to bench/bounds.json`);
     const { min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY } = bound;
+    if ("skipped" in ratio) return { ratio, bound, kept: true };
+    const { values = [ratio.median] } = ratio;
     // NaN fails both comparisons, so it breaks its bound.
-    return { ratio, bound, kept: "skipped" in ratio || (ratio.median >= min && ratio.median <= max) };
+    const within = values.filter((value) => value >= min && value <= max);
+    return { ratio, bound, kept: 3 * within.length > values.length };
   });
 }
 

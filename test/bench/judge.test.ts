@@ -23,6 +23,11 @@ test("a ratio passes within its bounds and at them; outside, it fails by name", 
   t.true(text.includes("FAILED: a is not >= 2: a must be fast"));
 });
 
+test("a ratio fails if two thirds of its runs are out of bounds", (t) => {
+  const kept = (...values: number[]) => judge([{ name: "b", median: 5, min: 4, max: 5, values }], bounds)[0]?.kept;
+  t.deepEqual([kept(4, 4, 5, 5, 5), kept(4, 5, 5), kept(4, 5, 5, 5, 5), kept(5)], [true, false, false, false]);
+});
+
 test("a ratio that cannot be measured here is skipped with a reason", (t) => {
   const verdicts = judge([{ name: "a", skipped: "no such engine" }], bounds);
   t.true(verdicts[0]?.kept);

@@ -347,7 +347,7 @@ test.serial("check exits with 1 if a ratio leaves its bounds, and names only tha
   const flags = ["--quick", "--runs", "1", "--only", only.join(), "--json", "--bounds", own];
   const { code, stdout, stderr } = await runBenchHere(folders, ["check", ...flags]);
   t.is(code, 1, stderr);
-  t.deepEqual(stderr.match(/\w+(?= is out of bounds: measuring it again)/g), ["engines"]);
+  t.deepEqual(stderr.match(/\w+(?= took \d+ s)/g), [...only], "each group is measured once");
   const { setup, verdicts }: { readonly setup: Setup; readonly verdicts: readonly Verdict[] } = JSON.parse(stdout);
   t.is(setup.node, process.version);
   t.deepEqual(
