@@ -91,6 +91,9 @@ export async function runShaped(job: ShapedJob, given: AbortSignal): Promise<Sha
   }
   const samples: Sample[] = [];
   if (waves.length > 0) {
+    // The client needs only f+1 answers, so the other nodes may still be applying the warm-up.
+    while (new Set((await cluster.statuses()).map(({ appliedIndex }) => appliedIndex)).size > 1)
+      await sleep(50, undefined, { signal });
     const idle = await spanOf(cluster, () => sleep(idleMs, undefined, { signal }));
     for (let round = 0; round < rounds; round++) {
       for (const { size, count } of waves) samples.push(...(await measureWaves(cluster, size, count, idle)));
@@ -147,7 +150,8 @@ async function measureWaves(cluster: ShapedCluster, size: number, count: number,
   const idlePart = span.ms / idle.ms;
   const busy = span.nodes.map((node, i) => {
     const spent = idle.nodes[i]?.us ?? node.us;
-    return { ...node, us: byThread((thread) => node.us[thread] - spent[thread] * idlePart) };
+    // A thread can be busier in the idle span, for example while V8 still compiles the warm-up's code.
+    return { ...node, us: byThread((thread) => Math.max(0, node.us[thread] - spent[thread] * idlePart)) };
   });
   return [true, false].flatMap((leads): Sample[] => {
     const some = busy.filter((node) => node.leads === leads);

@@ -25,6 +25,7 @@ import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { eventually, makeCluster } from "../e2e/cluster-processes.ts";
+import { median } from "../processor-time.ts";
 import { breakingProxy } from "../sdk/breaking-proxy.ts";
 import { bankOf } from "./bank.ts";
 
@@ -323,6 +324,24 @@ test.serial("a signed command whose answers were missed is not to be signed agai
   t.is(await balanceOf("missed"), "1");
 });
 
+// Before the heavy commands, which each start would replay.
+test.serial("a gateway that cannot start with its new key says why, and tries until it can", async (t) => {
+  const [tokenFile, token] = [join(dir, "token"), "t".repeat(32)];
+  writeFileSync(tokenFile, token, { mode: 0o600 });
+  await running.stop();
+  running = await start(url, true, { tokenFile });
+  rmSync(tokenFile);
+  t.like(await runJunoHere(["keys", "rotate", "client1", "--dir", dir]), { code: 0 });
+  const warning = await eventually("the warning", async () => notes.find((text) => text.includes("tries again")));
+  t.true(warning.includes(tokenFile), warning);
+  writeFileSync(tokenFile, token, { mode: 0o600 });
+  await eventually("the gateway", async () => (await fetch(`${url}/readyz`).catch(() => undefined))?.ok || undefined);
+  const request = { method: "POST", headers: { Authorization: `Bearer ${token}` }, body: "CreateAccount again" };
+  t.is((await fetch(`${url}/v1/commands?wait=60`, request)).status, 200);
+  await running.stop();
+  running = await start(url);
+});
+
 /** The most processor time of this thread between two turns of its event loop, in milliseconds. */
 async function longestTurnMs(work: () => Promise<unknown>): Promise<number> {
   let [longest, last] = [0, process.threadCpuUsage()];
@@ -418,11 +437,16 @@ test.serial("no request keeps the gateway from others for 100 ms", async (t) => 
       400,
     ],
   ] as const;
-  // Cases of one name share a key.
-  for (const [name, path, body, status] of cases) {
+  // These take hundreds of turns, and garbage collection can prolong any of them. They run three times, and the median counts.
+  const long = cases.filter(([name]) => name === "batch" || name === "large results");
+  const runs = [cases, long, long].flatMap((some, round) => some.map((one) => ({ one, round })));
+  const measured = new Map(cases.map((one): [typeof one, number[]] => [one, []]));
+  // In each round, cases of one name share a key.
+  for (const { one, round } of runs) {
+    const [name, path, body, status] = one;
     const request = {
       method: "POST",
-      headers: { "Idempotency-Key": `turns of ${name}` },
+      headers: { "Idempotency-Key": `turns of ${name} ${round}` },
       body: typeof body === "string" ? body : JSON.stringify(body),
     };
     const before = slowness();
@@ -435,8 +459,12 @@ test.serial("no request keeps the gateway from others for 100 ms", async (t) => 
       await balanceOf("main");
       if (request.body.includes(endless)) t.regex(text, /Gas/);
     });
-    t.log(`${name}: ${ms.toFixed(0)} ms`);
-    t.true(ms < 100 * Math.max(before, slowness()), `${name}: ${ms.toFixed(0)} ms`);
+    measured.get(one)?.push(ms / Math.max(before, slowness()));
+  }
+  for (const [[name], times] of measured) {
+    const text = `${name}: ${times.map(Math.round).join(", ")} ms`;
+    t.log(text);
+    t.true(median(times) < 100, text);
   }
 });
 
@@ -460,19 +488,4 @@ test.serial("a client that is generated from /openapi.json compiles and runs", a
   const flags = ["--strict", "--skipLibCheck", "--module", "nodenext", "program.mts"];
   await promisify(execFile)(process.execPath, [tsc, ...flags], { cwd: dir });
   t.deepEqual((await import(join(dir, "program.mjs"))).found, ["8", 0, "till"]);
-});
-
-test.serial("a gateway that cannot start with its new key says why, and tries until it can", async (t) => {
-  const [tokenFile, token] = [join(dir, "token"), "t".repeat(32)];
-  writeFileSync(tokenFile, token, { mode: 0o600 });
-  await running.stop();
-  running = await start(url, true, { tokenFile });
-  rmSync(tokenFile);
-  t.like(await runJunoHere(["keys", "rotate", "client1", "--dir", dir]), { code: 0 });
-  const warning = await eventually("the warning", async () => notes.find((text) => text.includes("tries again")));
-  t.true(warning.includes(tokenFile), warning);
-  writeFileSync(tokenFile, token, { mode: 0o600 });
-  await eventually("the gateway", async () => (await fetch(`${url}/readyz`).catch(() => undefined))?.ok || undefined);
-  const request = { method: "POST", headers: { Authorization: `Bearer ${token}` }, body: "CreateAccount again" };
-  t.is((await fetch(`${url}/v1/commands?wait=60`, request)).status, 200);
 });

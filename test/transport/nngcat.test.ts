@@ -137,8 +137,8 @@ for (const { name, run, url, ours, catDials, catListens } of transports) {
     const at = await url();
     const heard: string[] = [];
     const onFrame = (frame: Uint8Array) => heard.push(text(frame));
-    // With an interval nngcat speaks again and again, so its word is not lost when it speaks before we come.
-    const cat = start(t, "--pair0", "--listen", at, "--data", "ping", "--interval", "1", "--raw", ...catListens);
+    // nngcat holds its message until we connect. With --interval, it fails if that takes longer than the interval.
+    const cat = start(t, "--pair0", "--listen", at, "--data", "ping", "--raw", ...catListens);
     const dialer = link(t, { address: address(at), protocol: "pair0", ...ours, onFrame });
     dialer.send(Buffer.from("pong"));
     await waitUntil("both heard", () => heard.length > 0 && cat.output().length > 0);

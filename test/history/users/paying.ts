@@ -86,7 +86,9 @@ function callOf({ payment }: Order): { module: string; command: string; args: Pa
 }
 
 /** Some users give up so early that their command is still on its way. */
-function patienceOf({ random }: User): AbortSignal {
+function patienceOf({ random, isEnding }: User): AbortSignal {
+  // Payers who keep giving up and sending more would never get an answer from a slow gateway.
+  if (isEnding) return AbortSignal.timeout(60_000);
   return AbortSignal.timeout(random.chance(0.1) ? random.between(1, 100) : 10_000);
 }
 

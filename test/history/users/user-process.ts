@@ -24,9 +24,8 @@ const activities = user.name.startsWith("payer")
 const open = new Set(Object.keys(activities));
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
-let isEnding = false;
 process.stdin.resume().once("end", () => {
-  isEnding = true;
+  user.isEnding = true;
   setInterval(() => say(`waiting for ${[...open].join(", ")}`), 5_000);
 });
 
@@ -38,7 +37,7 @@ async function repeat(name: string, { restMs, round }: Activity): Promise<void> 
       recordIfDefect(user, name, error);
       return false;
     });
-    if (isAnswered && isEnding) break;
+    if (isAnswered && user.isEnding) break;
     // On a busy machine the users ask for less, or the gateways would fall ever further behind.
     await sleep(user.random.between(0, 2 * restMs) + Math.min(performance.now() - began, 10 * restMs));
   }

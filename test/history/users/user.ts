@@ -36,6 +36,8 @@ export type User = Setup & {
   known: number;
   /** The time of the last call that a feed has shown with one. */
   knownTime: string;
+  /** The faults are over, and each activity needs one more answer. */
+  isEnding: boolean;
 };
 
 /** One round of an activity; true if it got its answer. It may throw an error that says nothing about the ledger. */
@@ -54,6 +56,7 @@ export async function openUser(setup: Setup, life: number): Promise<User> {
     newName: () => `${name}.${life}.${names++}`,
     known: 0,
     knownTime: "2000-01-01",
+    isEnding: false,
   };
 }
 

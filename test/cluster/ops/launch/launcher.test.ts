@@ -60,6 +60,8 @@ const allAnswer = /juno {2}\| 2 of 2 nodes answer, leader node0, term 3, /;
 test("all nodes are started with their configuration, reported, and stopped in order; none is left", async (t) => {
   const { stdout, stderr, stop, running, pids } = await launched(t);
   await waitUntil("both nodes answer", () => allAnswer.test(stderr.text()));
+  // A node's output can arrive after its first status.
+  await waitUntil("both nodes print their process", () => pids().length >= 2);
   const started = pids();
   t.is(started.length, 2);
   t.deepEqual(started.map(alive), [true, true]);
