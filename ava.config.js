@@ -4,7 +4,8 @@ import { fileURLToPath } from "node:url";
 import { entryFiles } from "./test/together/groups.ts";
 
 /** These take a minute or more. They start first, so that no processor is idle at the end. */
-const longest = /\/together\/|\/(mutants|package|bench-verbs|flags|walk|log-alone)\.test\.ts$/;
+const longest =
+  /\/together\/|\/(mutants|package|bench-verbs|flags|walk|mishaps|pruning|console|data-of-0\.[23]|going-back|wrong-checkpoints)\.test\.ts$/;
 
 const pathOf = (file) => fileURLToPath(new URL(file, import.meta.url));
 

@@ -12,7 +12,7 @@ const { env } = process;
 const { scripts, devDependencies, allowScripts, ...manifest } = JSON.parse(readFileSync("package.json", "utf8"));
 const isClone = env._PACOTE_NO_PREPARE_ !== undefined && basename(process.cwd()).startsWith("git-clone");
 
-if (isClone) adapt(".");
+if (isClone) adapt(".", packedPaths);
 else if (env.npm_lifecycle_event === "postpack" && env.npm_config_dry_run !== "true") packAgain();
 
 function packAgain() {
@@ -20,8 +20,8 @@ function packAgain() {
   const root = mkdtempSync(join(tmpdir(), "juno-pack-"));
   try {
     const tarball = join(destination, `${manifest.name}-${manifest.version}.tgz`);
-    execFileSync("tar", ["-xzf", tarball, "-C", root, "--strip-components=1"]);
-    adapt(root);
+    tar("-xzf", tarball, "-C", root, "--strip-components=1");
+    adapt(root, () => tar("-tzf", tarball).match(/(?<=^package\/).+/gm));
     pack(root, "--pack-destination", destination);
     console.error("The tarball was packed again for use outside a checkout: npm's checksums are of the first one.");
   } finally {
@@ -33,11 +33,23 @@ function pack(cwd, ...flags) {
   return execFileSync(process.execPath, [env.npm_execpath, "pack", "--silent", ...flags], { cwd, encoding: "utf8" });
 }
 
-function adapt(root) {
+function tar(...args) {
+  return execFileSync("tar", args, { encoding: "utf8" });
+}
+
+function packedPaths() {
+  const [{ files }] = Object.values(JSON.parse(pack(".", "--dry-run", "--json")));
+  return files.map(({ path }) => path);
+}
+
+/** Calls `listPaths` once the scripts are removed, since npm would run them again. */
+function adapt(root, listPaths) {
   writeFileSync(join(root, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
-  const [{ files }] = Object.values(JSON.parse(pack(root, "--dry-run", "--json")));
-  const paths = files.map(({ path }) => path);
-  const isPacked = (target) => paths.some((path) => `${path}/`.startsWith(posix.join(target, "/")));
+  const paths = listPaths();
+  const isPacked = (target) => {
+    const prefix = posix.join(target, "/");
+    return paths.some((path) => `${path}/`.startsWith(prefix));
+  };
   for (const page of paths.filter((path) => path.endsWith(".md")))
     writeFileSync(join(root, page), withPackedLinks(readFileSync(join(root, page), "utf8"), dirname(page), isPacked));
 }

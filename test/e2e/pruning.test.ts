@@ -10,11 +10,11 @@ import { type RunningGateway, startGateway } from "../../gateway/start-gateway.t
 import { snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
 import { GatewayError, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
-import { clusterOf, eventually, oneThread } from "./cluster-processes.ts";
+import { clusterOf, eventually, mostlyIdle } from "./cluster-processes.ts";
 import { makeLaterNode, must, sendChange } from "./member-changes.ts";
 
 const keeping = (entries: number): Record<string, string> => ({
-  ...oneThread,
+  ...mostlyIdle,
   JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "1000",
   JUNO_LOG_KEEP_ENTRIES: String(entries),
 });

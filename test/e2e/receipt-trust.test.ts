@@ -17,7 +17,7 @@ import { encodeVote } from "../../wire/vote-codec.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted, reasonOf } from "../cluster/reason-of.ts";
 import { junoIn, startGateway } from "../upgrades/programs.ts";
-import { clusterOf, oneThread } from "./cluster-processes.ts";
+import { clusterOf, mostlyIdle } from "./cluster-processes.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "juno-trust-"));
 const at = (name: string) => join(dir, name);
@@ -59,7 +59,7 @@ function forgedProof({ certificate, configuration: _, ...proof }: Proof): Proof 
 
 test.serial("three validators: one may crash, none may lie, and receipts have two signatures", async (t) => {
   t.timeout(240_000);
-  for (const node of [0, 1, 2]) cluster.start(node, oneThread);
+  for (const node of [0, 1, 2]) cluster.start(node, mostlyIdle);
   await juno(t, 0, "send", "CreateAccount A", "--timeout", "120");
   await juno(t, 0, ...query, "--receipt", at("early.json"));
   await juno(t, 0, "member", "add", at("node1.card"), at("node2.card"));
@@ -113,10 +113,10 @@ test.serial(
   "with four validators, juno verify refuses the first one's signature next to the configuration",
   async (t) => {
     t.timeout(240_000);
-    cluster.start(cluster.processes.indexOf(undefined), oneThread);
+    cluster.start(cluster.processes.indexOf(undefined), mostlyIdle);
     await juno(t, 0, "member", "card", "--host", "127.0.0.1", "--base-port", "0");
     const grown = clusterOf(accepted(findCluster(dir)));
-    grown.start(3, oneThread);
+    grown.start(3, mostlyIdle);
     t.teardown(() => grown.end(3, "SIGKILL"));
     await juno(t, 0, "member", "add", at("node3.card"));
     await juno(t, 0, "member", "list", "--wait");

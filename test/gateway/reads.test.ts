@@ -19,7 +19,7 @@ import { frameBytesMax } from "../../wire/limits.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { Body, Digest, LogIndex, NodeId } from "../../wire/types.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { eventually, makeCluster, oneThread, type TestCluster } from "../e2e/cluster-processes.ts";
+import { eventually, makeCluster, mostlyIdle, type TestCluster } from "../e2e/cluster-processes.ts";
 import { sendChange } from "../e2e/member-changes.ts";
 
 let cluster: TestCluster;
@@ -49,7 +49,7 @@ test.before("a cluster and its gateway", async (t) => {
   cluster = await makeCluster(4, 2, 1);
   await start(t);
   t.like(await read("/v1/accounts"), { status: 503, json: { code: "behind", applied: 0 } });
-  for (const node of cluster.layout.nodes.keys()) cluster.start(node, oneThread);
+  for (const node of cluster.layout.nodes.keys()) cluster.start(node, mostlyIdle);
   await cluster.leader();
   await ledger.batch(["CreateAccount Acct1", "CreateAccount Acct2", "AdjustAccount Acct1 100%1"]);
   await ready();
@@ -116,7 +116,7 @@ test.serial("readers that are cut at random while nodes are killed see each inde
   for (const node of [0, 2]) {
     await cluster.end(node, "SIGKILL");
     await eventually("commands without it", async () => sent > 5 * (node + 1) || undefined);
-    cluster.start(node, oneThread);
+    cluster.start(node, mostlyIdle);
   }
   ended = true;
   await writing;

@@ -10,7 +10,7 @@ import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import type { Ended } from "../cli/juno-process.ts";
-import { eventually, junoEntry, type NodeProcess, oneThread, rareTicks } from "../e2e/cluster-processes.ts";
+import { eventually, junoEntry, mostlyIdle, type NodeProcess } from "../e2e/cluster-processes.ts";
 
 export type Setting = { readonly nodes: number; readonly tls: boolean; readonly admins: 1 | 3 };
 
@@ -94,7 +94,7 @@ export function writeSetting(machines: Machines, name: string, key: string, valu
 export function start(machines: Machines, name: string): void {
   if (machines.processes.has(name)) return;
   const isNode = name !== "gateway";
-  const settings = isNode ? { ...oneThread, ...rareTicks, JUNO_VERIFIER_THREADS: "1" } : {};
+  const settings = isNode ? { ...mostlyIdle, JUNO_VERIFIER_THREADS: "1" } : {};
   if (isNode) writeSetting(machines, name, "checkpointEntries", 100);
   const args = [junoEntry, isNode ? "start" : "gateway", "--config", fileOf(machines, name)];
   const { PATH, NODE_COMPILE_CACHE, NODE_OPTIONS } = process.env;

@@ -7,13 +7,13 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import test from "ava";
+import test, { type ExecutionContext } from "ava";
 import { build } from "esbuild";
 import type { Browser } from "playwright-core";
 import { tooOldNode } from "../../client/node-version.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { openLedger, principalOf } from "../../sdk/index.ts";
-import { eventually, junoEntry, oneThread, rareTicks } from "../e2e/cluster-processes.ts";
+import { eventually, junoEntry, mostlyIdle } from "../e2e/cluster-processes.ts";
 import { executablePath, launchChromium } from "../gateway/console/launch-chromium.ts";
 import { hasNginx, startNginx } from "../gateway/nginx.ts";
 import { checkReceipts, readLog, useContract } from "./console-tour.ts";
@@ -31,8 +31,7 @@ const shop = `http://localhost:${shopPort}`;
 const config = join(folder, "shop/juno-data/gateway/config.toml");
 const { PATH, TMPDIR, NODE_COMPILE_CACHE } = process.env;
 const env = {
-  ...rareTicks,
-  ...oneThread,
+  ...mostlyIdle,
   PATH,
   TMPDIR,
   NODE_COMPILE_CACHE,
@@ -61,9 +60,10 @@ async function clusterIsUp(file = config) {
   await answers(`${env.GATEWAY}/readyz`);
 }
 
-async function openPage(url: string) {
+async function openPage(t: ExecutionContext, url: string) {
   browser ??= await launchChromium("--no-proxy-server", "--host-resolver-rules=MAP books.example 127.0.0.1");
   const page = await browser.newPage({ ignoreHTTPSErrors: true });
+  t.teardown(() => page.close());
   page.setDefaultTimeout(30_000);
   await eventually(url, () => page.goto(url).catch(() => undefined));
   return page;
@@ -73,7 +73,7 @@ async function openPage(url: string) {
 async function typeErrorsIn(files: readonly string[]): Promise<string> {
   const tsc = fileURLToPath(new URL("../../node_modules/typescript/bin/tsc", import.meta.url));
   const flags =
-    "--ignoreConfig --strict --noEmit --allowImportingTsExtensions --module nodenext --target esnext --types node";
+    "--ignoreConfig --strict --skipDefaultLibCheck --noEmit --allowImportingTsExtensions --module nodenext --target esnext --types node";
   const types = ["--typeRoots", fileURLToPath(new URL("../../node_modules/@types", import.meta.url))];
   const args = [tsc, ...flags.split(" "), ...types, ...files];
   return (await execute(process.execPath, args, { cwd: reader.folder }).catch((error) => error)).stdout;
@@ -169,7 +169,7 @@ test.serial(
 );
 
 withBrowser("sells to a browser's own key, with a receipt that is checked offline", async (t) => {
-  const page = await openPage(shop);
+  const page = await openPage(t, shop);
   const memo = '=1+1 ", 99) <b>José</b> \\ 🫖';
   await page.getByLabel("Address").fill("1 Tea Street");
   await page.getByLabel("Memo").fill(memo);
@@ -220,7 +220,7 @@ withNginx("serves the console behind nginx, with TLS and a token, under a path",
   );
   t.teardown(nginx.stop);
 
-  const page = await openPage(`https://books.example:${port}/juno`);
+  const page = await openPage(t, `https://books.example:${port}/juno`);
   await page.getByLabel("Token").fill(token);
   await page.keyboard.press("Enter");
   await readLog(t, page);
@@ -270,7 +270,7 @@ test.serial("walks through a private deal", async (t) => {
 });
 
 withBrowser("lists that deal with its steps in the console", async (t) => {
-  const page = await openPage(env.GATEWAY);
+  const page = await openPage(t, env.GATEWAY);
   const shared = join(config, "../token");
   if (existsSync(shared))
     await page

@@ -8,6 +8,8 @@ import test from "ava";
 
 const root = join(import.meta.dirname, "../..");
 const compiler = join(dirname(createRequire(import.meta.url).resolve("assemblyscript/package.json")), "bin/asc.js");
+/** The compiler restarts itself without the first flag. It is WebAssembly in part, and ends before optimising that pays off. */
+const nodeFlags = ["--enable-source-maps", "--liftoff-only"];
 
 for (const [config, file] of [
   ["asconfig.json", "ed25519-batch.wasm"],
@@ -17,7 +19,7 @@ for (const [config, file] of [
     const folder = await mkdtemp(join(tmpdir(), "juno-wasm-"));
     try {
       const outFile = join(folder, file);
-      const args = [compiler, "--config", join("pools/wasm", config), "--outFile", outFile];
+      const args = [...nodeFlags, compiler, "--config", join("pools/wasm", config), "--outFile", outFile];
       const { stderr } = await promisify(execFile)(process.execPath, args, { cwd: root });
       t.is(stderr, "");
       const [built, kept] = await Promise.all([readFile(outFile), readFile(join(root, "pools", file))]);

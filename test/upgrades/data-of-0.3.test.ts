@@ -14,7 +14,7 @@ import { loadEngine } from "../../pools/engine.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
-import { clusterOf, oneThread } from "../e2e/cluster-processes.ts";
+import { clusterOf, mostlyIdle } from "../e2e/cluster-processes.ts";
 import { junoIn, printed, startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
 
@@ -167,7 +167,7 @@ test.serial("its certificates connect a client and a node, and its authority ren
   }
   const secured = clusterOf(accepted(findCluster(folder)));
   t.teardown(() => secured.dispose());
-  secured.start(0, oneThread);
+  secured.start(0, mostlyIdle);
   await junoIn(folder, t, 0, "send", "CreateAccount A", "--timeout", "100");
   await junoIn(folder, t, 0, "keys", "certify", join(folder, "client0/tls/cert.pem"));
   await junoIn(folder, t, 0, "send", "CreateAccount B", "--timeout", "100");
@@ -178,7 +178,7 @@ test.serial("its certificates connect a client and a node, and its authority ren
 
 test.serial("nodes, gateway and mirror continue from its files, and serve the programs of its pages", async (t) => {
   t.timeout(240_000);
-  for (const node of [0, 1, 2]) cluster.start(node, { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", ...oneThread });
+  for (const node of [0, 1, 2]) cluster.start(node, { JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100", ...mostlyIdle });
   await juno(t, 0, "send", "ObserveAccounts", "--timeout", "120");
   const url = await startGateway(dir, t);
   const repeat = { method: "POST", headers: { "Idempotency-Key": "order 17" }, body: "AdjustAccount Acct1 5%1" };

@@ -13,7 +13,7 @@ import { readStatus } from "../../../cluster/status/read-status.ts";
 import { findCluster } from "../../../config/files/cluster-layout.ts";
 import { openLedger } from "../../../sdk/index.ts";
 import { temporaryFolder } from "../../cli/juno-process.ts";
-import { eventually, junoEntry, oneThread, rareTicks } from "../../e2e/cluster-processes.ts";
+import { eventually, junoEntry, mostlyIdle } from "../../e2e/cluster-processes.ts";
 import { sendChange } from "../../e2e/member-changes.ts";
 import { breakingProxy } from "../../sdk/breaking-proxy.ts";
 import { executablePath, launchChromium } from "./launch-chromium.ts";
@@ -33,7 +33,7 @@ if (!existsSync(executablePath)) console.log("the console is not tested: chromiu
 test.before(async () => {
   const args = [junoEntry, "up", "-n", "4", "--dir", dir, "--base-port", "0"];
   up = spawn(process.execPath, args, {
-    env: { ...process.env, ...oneThread, ...rareTicks },
+    env: { ...process.env, ...mostlyIdle },
     stdio: ["ignore", "ignore", "pipe"],
   });
   let shown = "";
