@@ -19,7 +19,13 @@ import { readMirror } from "./users/reading.ts";
 import { deathsIn, disposeWorld, makeWorld, programIn, startWorld, userNames, type World, waitUntil } from "./world.ts";
 
 /** Faults last for `lengthMs`. Each payer's `sendAll` has `waveSize` payments. */
-export type Run = { readonly seed: number; readonly lengthMs: number; readonly waveSize: number };
+export type Run = {
+  readonly seed: number;
+  readonly lengthMs: number;
+  readonly waveSize: number;
+  /** After the faults, the reader asks ever less often while the payers finish. That shortens a run on a busy machine. */
+  readonly slowsReader?: boolean;
+};
 
 export type Report = {
   readonly flaws: readonly string[];
@@ -32,7 +38,10 @@ export type Report = {
 /** The founders, and the node that replaces one of them. */
 const nodeNames = ["node0", "node1", "node2", "node3", "node4"];
 
-export async function runHistory({ seed, lengthMs, waveSize }: Run, note: (line: string) => void): Promise<Report> {
+export async function runHistory(
+  { seed, lengthMs, waveSize, slowsReader = false }: Run,
+  note: (line: string) => void,
+): Promise<Report> {
   const plan = planOf(seed, lengthMs);
   const world = await makeWorld(seed, waveSize);
   const flaws: string[] = [];
@@ -44,7 +53,7 @@ export async function runHistory({ seed, lengthMs, waveSize }: Run, note: (line:
     // The log is checked after a failure too, since a false statement may be its cause.
     await startWorld(world)
       .then(() => performAll(world, plan, note))
-      .then(() => finish(world, note))
+      .then(() => finish(world, slowsReader, note))
       .catch(fail);
     flaws.push(...deathsIn(world));
     const log = await stopAndAudit(world).catch(fail);
@@ -58,12 +67,13 @@ export async function runHistory({ seed, lengthMs, waveSize }: Run, note: (line:
 }
 
 /** Waits until all that a run promises has happened, and until every activity has had an answer after the faults. */
-async function finish(world: World, note: (line: string) => void): Promise<void> {
+async function finish(world: World, slowsReader: boolean, note: (line: string) => void): Promise<void> {
   const { chaos, operator, direct } = world;
   chaos.heal();
   note("all faults are over");
   const users = userNames.map((name) => programIn(world, name));
   const payers = users.filter(({ name }) => name.startsWith("payer"));
+  if (slowsReader) programIn(world, "reader").running?.child.stdin.write("slow down\n");
   for (const payer of payers) void end(payer);
   await waitUntil(world, "the payers to finish", () => payers.every(({ running }) => running === undefined));
   await waitUntil(world, "the new validator", async () => (await statusesOf(world)).at(-1)?.membership === "validator");

@@ -1,6 +1,6 @@
 /**
  * A user's process: `user-process.ts SETUP LIFE`. When its input ends, each activity goes on until it gets one more answer, and then
- * the process exits. So a run also shows that everything works again after the faults.
+ * the process exits. So a run also shows that everything works again after the faults. Any input before its end slows the user down.
  */
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -24,6 +24,10 @@ const activities = user.name.startsWith("payer")
 const open = new Set(Object.keys(activities));
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
+let slowedAt = Number.POSITIVE_INFINITY;
+process.stdin.once("data", () => {
+  slowedAt = performance.now();
+});
 process.stdin.resume().once("end", () => {
   user.isEnding = true;
   setInterval(() => say(`waiting for ${[...open].join(", ")}`), 5_000);
@@ -40,6 +44,8 @@ async function repeat(name: string, { restMs, round }: Activity): Promise<void> 
     if (isAnswered && user.isEnding) break;
     // On a busy machine the users ask for less, or the gateways would fall ever further behind.
     await sleep(user.random.between(0, 2 * restMs) + Math.min(performance.now() - began, 10 * restMs));
+    const until = performance.now() + (performance.now() - slowedAt) / 4;
+    while (!user.isEnding && performance.now() < until) await sleep(200);
   }
   open.delete(name);
 }
