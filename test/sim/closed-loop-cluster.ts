@@ -223,13 +223,7 @@ function shownBy({ liars, members, crypto }: State, node: number, frame: Uint8Ar
 }
 
 /** Takes a frame through the links of both ends. Clients are numbered from `firstConnection`, and their links have no limit. */
-function carry(
-  { links, wires }: State,
-  from: number,
-  to: number,
-  frame: Uint8Array,
-  arrive: () => void,
-): void {
+function carry({ links, wires }: State, from: number, to: number, frame: Uint8Array, arrive: () => void): void {
   const [up, down] = [links[from]?.up, links[to]?.down];
   const travel = (): void => wires(`${from} to ${to}`, frameMs, down ? () => down(from, frame.length, arrive) : arrive);
   if (up === undefined) travel();
