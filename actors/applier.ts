@@ -28,8 +28,11 @@ import { type Post, tally, unreachable } from "./mailbox.ts";
 export type { Config, Io, State, StateMachine } from "./applier/applier-state.ts";
 
 export type Mail =
-  /** With `tell`, consensus gets `applied` when this is done, with the time that it took. */
-  | { readonly kind: "apply"; readonly segments: readonly Segment[]; readonly tell?: true }
+  /**
+   * With `tell`, consensus gets `applied` when this is done, with the time that it took. With `isSlice`, this is one of many pieces
+   * that arrive together, and the host lets other work pass between them.
+   */
+  | { readonly kind: "apply"; readonly segments: readonly Segment[]; readonly tell?: true; readonly isSlice?: true }
   /** From log, at the start of the node: entries applied and answered before the restart. */
   | { readonly kind: "replay"; readonly segments: readonly Segment[] }
   | { readonly kind: "repeat"; readonly requests: readonly RepeatedCommand[] }

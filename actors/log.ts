@@ -11,7 +11,7 @@
  */
 import type { Outgoing } from "../consensus/protocol.ts";
 import type { Write } from "../wire/durable.ts";
-import { lastOf, type Segment, sliceSegment } from "../wire/entries.ts";
+import { payloadAt, type Segment, sliceSegment } from "../wire/entries.ts";
 import type { Certificate, Digest, LogIndex, NodeId } from "../wire/types.ts";
 import { type Counters, type Post, tally, unreachable } from "./mailbox.ts";
 
@@ -34,7 +34,11 @@ export type Store = {
   ) => { readonly prevHash: Digest; readonly segments: readonly Segment[]; readonly commit: Certificate } | undefined;
 };
 
-export type Io = { readonly store: Store };
+export type Io = {
+  readonly store: Store;
+  /** The price of a command in microseconds. Without it, only their number limits a slice. */
+  readonly priceOf?: (payload: Uint8Array) => number;
+};
 
 export type State = {
   readonly config: Config;
@@ -52,8 +56,9 @@ export type State = {
 /** The most writes in one sync; then they are synced even if more mail waits. */
 const writesPerSyncMax = 64;
 
-/** Entries in one piece of mail to the applier: a few seconds of the most expensive commands. */
+/** A piece of mail to the applier ends at this number of entries, or when their prices reach this sum. */
 const sliceEntriesMax = 64;
+const sliceWorkMax = 200_000;
 
 export function start(config: Config, io: Io): State {
   return { config, io, counters: {}, writes: [], release: [], asked: new Map() };
@@ -72,10 +77,10 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     case "applyStored": {
       const synced = sync(state);
       tally(state.counters, "reads for the applier");
-      const slices = state.io.store.read(mail.first, mail.last).flatMap(slicesOf);
+      const slices = state.io.store.read(mail.first, mail.last).flatMap((segment) => slicesOf(segment, state.io));
       return [
         ...synced,
-        ...slices.map((slice): Post => ({ to: "applier", mail: { kind: "apply", segments: [slice] } })),
+        ...slices.map((slice): Post => ({ to: "applier", mail: { kind: "apply", segments: [slice], isSlice: true } })),
         { to: "applier", mail: { kind: "apply", segments: [], tell: true } },
       ];
     }
@@ -86,11 +91,15 @@ export function receive(state: State, mail: Mail): readonly Post[] {
   }
 }
 
-function slicesOf(segment: Segment): Segment[] {
+function slicesOf(segment: Segment, { priceOf }: Io): Segment[] {
+  const { first, entries } = segment;
   const slices: Segment[] = [];
-  const last = lastOf(segment);
-  for (let from: number = segment.first; from <= last; from += sliceEntriesMax)
-    slices.push(sliceSegment(segment, from as LogIndex, Math.min(from + sliceEntriesMax - 1, last) as LogIndex));
+  for (let row = 0; row < entries.count; ) {
+    const from = row;
+    const end = Math.min(from + sliceEntriesMax, entries.count);
+    for (let work = 0; row < end && work < sliceWorkMax; row++) work += priceOf?.(payloadAt(entries, row)) ?? 0;
+    slices.push(sliceSegment(segment, (first + from) as LogIndex, (first + row - 1) as LogIndex));
+  }
   return slices;
 }
 

@@ -43,6 +43,7 @@ function packMail(to: Packer, mail: Mail): boolean {
       to.number(kinds.vote);
       return packVote(to, mail.message);
     case "apply":
+      if (mail.isSlice) return false;
       to.number(mail.tell ? kinds.applyAndTell : kinds.apply);
       return packList(to, mail.segments, packSegment);
     case "results":

@@ -7,6 +7,7 @@ import { writeOfSnapshot } from "../../consensus/catch-up/log-base.ts";
 import { archiveAll } from "../../ledger/backup/archive.ts";
 import { openStore, type Store } from "../../ledger/store/store.ts";
 import { loadEngine } from "../../pools/engine.ts";
+import { expectedWork } from "../../state-machine/expected-work.ts";
 import { committedPoint, type Write } from "../../wire/durable.ts";
 import { lastOf } from "../../wire/entries.ts";
 import { decodeGenesis } from "../../wire/genesis.ts";
@@ -25,6 +26,8 @@ import { archiveFolderOf, startPruning } from "./pruning.ts";
 const chunkCommandsMax = commandsPerMessageMax;
 /** Entries replayed at once. */
 const replayCommandsMax = 8192;
+
+const priceOf = (payload: Uint8Array): number => expectedWork(payload, 0, payload.length);
 
 /** The store's `write`, which also measures its duration and reports what is durable afterwards. */
 function measuredWrite(store: Store, durations: Histogram, onDurable: (write: Write) => void): Store["write"] {
@@ -103,7 +106,7 @@ export function host({ setup, ports, notes }: Boot): LogControl {
         durable = reachedAfter(durable, written);
       });
       const write: Store["write"] = (writes) => withDiskWait(setup.diskWait, () => measured(writes));
-      state = start({ chunkCommandsMax }, { store: { ...store, write } });
+      state = start({ chunkCommandsMax }, { store: { ...store, write }, priceOf });
       return loadStore(store);
     },
     inForce: async () => {

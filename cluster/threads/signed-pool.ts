@@ -2,6 +2,8 @@
  * Checks end users' signatures in committed entries on other threads. The applier's mail is held back meanwhile, in order, so its thread
  * never waits. The threads start with the first such command. No outcome depends on them: where they have no result, the state machine
  * checks by itself.
+ *
+ * Slices of a backlog wait in the same queue, so that the thread serves its sockets and timers between two of them.
  */
 import { extname } from "node:path";
 import type { Piscina } from "piscina";
@@ -67,7 +69,10 @@ export function holdsBack(pool: SignedPool, applier: Books, mail: Mail): boolean
   if ((!hasEntries && mail.kind !== "repeat") || mail === pool.current?.mail) return false;
   const held: Held = { mail, applier, ms: new Map(), found: new Map(), openTasks: 0 };
   if (hasEntries) for (const segment of mail.segments) startChecks(pool, held, segment);
-  if (held.openTasks === 0 && pool.held.length === 0) return false;
+  if (held.openTasks === 0 && pool.held.length === 0) {
+    if (mail.kind !== "apply" || mail.isSlice !== true) return false;
+    runSlow(() => deliverFirst(pool));
+  }
   pool.held.push(held);
   return true;
 }

@@ -173,3 +173,17 @@ test("only the newest request of each node is answered", (t) => {
   t.deepEqual(served.toSorted(), ["0 after 1", "3 after 4"]);
   t.deepEqual(bench.mail(drained), []);
 });
+
+test("stored entries go to the applier in slices, which are shorter for expensive commands", (t) => {
+  const stored = segment(1, cluster, 70);
+  const store = { write: () => undefined, read: () => [stored], committedChunk: () => undefined };
+  const slicesAt = (price: number): string[] => {
+    const state = start({ chunkCommandsMax: 1 }, { store, priceOf: () => price });
+    return receive(state, { kind: "applyStored", first: stored.first, last: lastOf(stored) })
+      .flatMap(({ mail }) => (mail.kind === "apply" && mail.isSlice ? mail.segments : []))
+      .map((slice) => `${slice.first}-${lastOf(slice)}`);
+  };
+  t.deepEqual(slicesAt(10), ["1-64", "65-70"]);
+  t.deepEqual(slicesAt(10_000), ["1-20", "21-40", "41-60", "61-70"]);
+  t.is(slicesAt(1_000_000).length, 70);
+});

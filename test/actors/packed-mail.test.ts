@@ -103,6 +103,7 @@ const notPacked: { readonly [what: string]: Mail } = {
   },
   "mail of another kind": { kind: "committedUpTo", index: 5 as LogIndex },
   "commands that are large": { kind: "apply", segments: [small, large] },
+  "a slice of a backlog": { kind: "apply", segments: [small], isSlice: true },
   "results that are large": {
     kind: "results",
     clients: [1 as ClientId],

@@ -111,6 +111,16 @@ test("entries and repeats keep their order, other mail passes, and used requests
   t.deepEqual([...spent.keys()], [7]);
 });
 
+test("slices of a backlog keep their order, and let other work of the thread pass", async (t) => {
+  const slice = (): Mail => ({ kind: "apply", segments: [], isSlice: true });
+  const mails: Mail[] = [slice(), slice(), { kind: "apply", segments: [], tell: true }, { kind: "later" }];
+  const { got } = await passed(mails);
+  t.deepEqual(
+    got.map(({ mail }) => mails.indexOf(mail)),
+    [3, 0, 1, 2],
+  );
+});
+
 test("if the threads cannot start, the mail arrives without results", async (t) => {
   const { got, warnings } = await passed([applyOf(entries), applyOf(entries)], { engine: "none" as EngineName });
   t.deepEqual(
