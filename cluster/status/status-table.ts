@@ -239,12 +239,14 @@ function quotas(rows: readonly StatusRow[]): string[] {
   });
 }
 
-/** Nodes that lack entries which were committed seconds ago. */
+/** Nodes that have not applied entries which were committed seconds ago. */
 function laggards(rows: readonly StatusRow[]): string[] {
   return rows.flatMap(({ status }) => {
     if (status?.catchUp?.isBehind !== true) return [];
+    const { name, appliedIndex, commitIndex } = status;
     const { stage, knownIndex } = status.catchUp;
-    return [printable(`${status.name} is behind: at index ${status.commitIndex} of ${knownIndex} (${stage})`)];
+    const progress = `at index ${appliedIndex} of ${knownIndex ?? commitIndex}, fetched up to ${commitIndex}`;
+    return [printable(`${name} is behind: ${progress} (${stage})`)];
   });
 }
 

@@ -210,3 +210,9 @@ test("kept results show once they take room on the disk", (t) => {
   t.notRegex(tableWith(31), /repeats/);
   t.regex(tableWith(80), /take 80 MiB; the next checkpoint is at index 9/);
 });
+
+test("a node that is behind tells applied entries from fetched ones", (t) => {
+  const catchUp = { stage: "syncing", knownIndex: 500, isBehind: true } as const;
+  const status = sampleStatus({ appliedIndex: 119, commitIndex: 449, catchUp });
+  t.regex(renderStatusTable([{ name: "node0", status }]), /is behind: at index 119 of 500, fetched up to 449/);
+});
