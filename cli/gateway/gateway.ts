@@ -1,5 +1,5 @@
 /** `juno gateway`: runs the HTTP gateway until a signal stops it. */
-import { constants, setPriority } from "node:os";
+import { constants, getPriority, setPriority } from "node:os";
 import { gatewayDrainMs, stuckMs } from "../../cluster/http/limits.ts";
 import { endProcess } from "../../cluster/ops/launch/end-process.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
@@ -26,7 +26,8 @@ export async function gateway(this: Context, flags: GatewayFlags): Promise<void>
     fail(this, exitCodes.usage, config.reason);
     return;
   }
-  setPriority(niceness);
+  // Only root may raise a priority that is lower already.
+  if (getPriority() < niceness) setPriority(niceness);
   const logger = openTextLog("gateway");
   const started = await startGateway(config.value, {
     env: this.process.env,
