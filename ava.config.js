@@ -1,7 +1,10 @@
-import { availableParallelism, tmpdir, userInfo } from "node:os";
+import { availableParallelism, constants, getPriority, setPriority, tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { entryFiles } from "./test/together/groups.ts";
+
+// Gateways lower their own priority. All tests run at that priority, so that other test files cannot starve a gateway.
+setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
 
 /** These take a minute or more. They start first, so that no processor is idle at the end. */
 const longest =
