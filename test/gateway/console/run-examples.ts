@@ -10,8 +10,7 @@ const root = fileURLToPath(new URL("../../..", import.meta.url));
 const languages: Readonly<Record<string, readonly [string, ...string[]]>> = {
   sh: ["example.sh", "bash", "-e"],
   python: ["example.py", "python3"],
-  // A new installation first compiles Go's standard library, which takes much longer with optimisation and debug data.
-  go: ["example.go", "go", "run", "-gcflags=all=-N -l -dwarf=false"],
+  go: ["example.go", "go", "run"],
   js: ["example.mjs", process.execPath],
 };
 
