@@ -55,6 +55,7 @@ type Figures = {
   readonly gatewayUsPerCommand?: number;
   readonly unanswered: number;
   readonly refused: number;
+  readonly firstError: string | undefined;
   readonly saturated: boolean;
 };
 
@@ -147,7 +148,8 @@ async function measureWays(
         if (run === 1 && limit.saturated >= saturatedMax) limit.highest = rate;
         addRows(collected, way.via, rate, run, figures);
         const place = `${titles[way.via]}, ${rate}/s, run ${run}`;
-        if (figures.refused > 0) collected.errors.push(`${place}: ${figures.refused} commands were refused`);
+        if (figures.refused > 0)
+          collected.errors.push(`${place}: ${figures.refused} commands failed, the first with ${figures.firstError}`);
         session.say(`${place} of ${runs}: ${line(figures)}`);
       }
     }
@@ -198,6 +200,7 @@ export function figuresOf(loop: OpenLoop, rate: number, seconds: number, cpuMs: 
     cpuUsPerCommand: (cpuMs * 1000) / Math.max(1, loop.sent),
     unanswered: loop.unanswered.length,
     refused: loop.refused,
+    firstError: loop.firstError,
     saturated: answeredRate < answeredPartMin * rate || p99Ms > p99MsMax || loop.unanswered.length > 0,
   };
 }

@@ -37,7 +37,8 @@ export function startBenchGateway(layout: ClusterLayout, checkout?: string): Ben
   const command = [process.execPath, junoEntry(checkout), "gateway", "--config", layout.gateway];
   const child = spawnLogged(command, join(layout.dir, "gateway.log"));
   const { pid = 0 } = child;
-  const agent = new Agent({ keepAlive: true, maxSockets: connectionsMax });
+  // Idle connections end before the gateway closes them, which could fail a request.
+  const agent = new Agent({ keepAlive: true, timeout: 60_000, maxSockets: connectionsMax });
   const post: BenchGateway["post"] = (path, body, isKeyed = false) =>
     new Promise((resolve, reject) => {
       const settle = (answer: unknown): void =>

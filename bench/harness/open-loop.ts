@@ -36,8 +36,9 @@ export type OpenLoop = {
   readonly lateMs: readonly number[];
   /** The end of the wait for answers, in milliseconds from the start. */
   readonly endedMs: number;
-  /** Commands that the ledger refused. */
+  /** Commands that were refused or have failed, and the error of the first one. */
   readonly refused: number;
+  readonly firstError?: string | undefined;
 };
 
 export type OpenLoopOptions = {
@@ -58,6 +59,7 @@ export async function runOpenLoop(driver: Pick<Driver, "send">, options: OpenLoo
   const open = new Set<number>();
   const lateMs: number[] = [];
   let refused = 0;
+  let firstError: string | undefined;
   let sent = 0;
   let onAllAnswered = (): void => undefined;
   const startedAt = performance.now();
@@ -79,7 +81,10 @@ export async function runOpenLoop(driver: Pick<Driver, "send">, options: OpenLoo
       lateMs.push(elapsed() - dueAt(rate, number));
       driver.send(number, 1).then(
         () => recordAnswer(number, true),
-        () => recordAnswer(number, false),
+        (error: unknown) => {
+          firstError ??= String(error);
+          recordAnswer(number, false);
+        },
       );
     }
   }
@@ -101,7 +106,7 @@ export async function runOpenLoop(driver: Pick<Driver, "send">, options: OpenLoo
     ]);
     waited.abort();
     const unanswered = [...open].map((number) => dueAt(rate, number));
-    return { startedAt, sent, answers: [...answers], unanswered, lateMs, endedMs: elapsed(), refused };
+    return { startedAt, sent, answers: [...answers], unanswered, lateMs, endedMs: elapsed(), refused, firstError };
   } catch (error) {
     signal.throwIfAborted();
     throw error;
