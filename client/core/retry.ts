@@ -3,7 +3,8 @@
  * Pure: the caller passes the time, in milliseconds on any clock.
  *
  * Silence counts from the last agreement, not from the send, so that a flood in progress is never sent twice. A request was skipped if
- * requests that were first sent long after it are settled. Repeats go out in chunks, and stop as soon as answers come again.
+ * requests that were first sent long after it are settled. Repeats go out in chunks. They stop as soon as answers come again,
+ * unless the requests are probably lost.
  */
 import type { NodeId, RequestId } from "../../wire/types.ts";
 import type { Agreement } from "./matching.ts";
@@ -32,8 +33,10 @@ export type Retry = {
   frontier: number;
   /** Requests that are still to be repeated in this round. */
   round: RequestId[];
-  /** The next round begins without a silence. */
+  /** The requests are probably lost: the next round begins without a silence. */
   isRoundDue: boolean;
+  /** This round repeats lost requests. Agreements do not end it, since they come from its own first chunks. */
+  isRoundNeeded: boolean;
   /** The last round repeated only the oldest request. The others follow at the next agreement, unless it settles them. */
   isProbing: boolean;
   agreedAt: number;
@@ -44,6 +47,8 @@ export type Retry = {
   /** The newest request that was shown to all validators because it was late. */
   lateRequest: RequestId;
   lateAt: number;
+  /** The first request for which there was no room when several were shown. */
+  unshown: RequestId | undefined;
   /** Late requests in a row, apart from those that the leader was the first to answer. */
   lateInRow: number;
   /** By how much the waits for agreements have exceeded `lateMs`, less what they fell short of it, under this leader and validator. */
@@ -78,12 +83,14 @@ export function createRetry(limits: RetryLimits): Retry {
     frontier: never,
     round: [],
     isRoundDue: false,
+    isRoundNeeded: false,
     isProbing: false,
     agreedAt: never,
     oldest: undefined,
     patienceMs: limits.lateMs,
     lateRequest: 0 as RequestId,
     lateAt: never,
+    unshown: undefined,
     lateInRow: 0,
     excessMs: 0,
   };
@@ -98,7 +105,7 @@ export function startSilence(retry: Retry, now: number): void {
   retry.isProbing = false;
 }
 
-/** The connection that carried the requests has closed. */
+/** The requests are probably lost, for example with the connection that carried them. */
 export function repeatAll(retry: Retry): void {
   retry.isRoundDue = true;
 }
@@ -116,7 +123,7 @@ export function endSilence(retry: Retry, agreements: readonly Agreement[], now: 
   if (agreements.every(({ request }) => request === retry.lateRequest)) return;
   retry.quietSince = now;
   retry.silentRounds = 0;
-  retry.round = [];
+  if (!retry.isRoundNeeded) retry.round = [];
 }
 
 /**
@@ -152,25 +159,29 @@ type Due = {
 export function lateRequest(retry: Retry, pending: Pending, now: number): RequestId | undefined {
   const [first] = pending.requests;
   if (first === undefined) return undefined;
-  const [id, { firstSentAt }] = first;
+  const [id, { firstSentAt, repeats }] = first;
   // Leaders give clients turns, so the time behind this client's own requests says little about the leader.
   if (id !== retry.oldest?.request) retry.oldest = { request: id, since: Math.max(firstSentAt, retry.agreedAt) };
   // Otherwise a leader could release a long queue slowly, and no follower would know of it.
   const isOverdue = now - Math.max(firstSentAt, retry.lateAt) >= overdueFactor * retry.limits.lateMs;
-  if (id === retry.lateRequest || (now - retry.oldest.since < retry.patienceMs && !isOverdue)) return undefined;
+  const isStalled = now - retry.oldest.since >= retry.patienceMs;
+  if (id === retry.lateRequest || !(isStalled || isOverdue)) return undefined;
+  // Answers have stopped exactly where the shown requests ended, so the cluster lacks the others.
+  if (isStalled && id === retry.unshown && repeats === 0) repeatAll(retry);
   retry.lateRequest = id;
   retry.lateAt = now;
   return id;
 }
 
 /** The late request, and the next ones that have waited for `lateMs`: a leader must not satisfy its followers by ordering just one. */
-export function shownRequests({ limits }: Retry, pending: Pending, now: number): RequestId[] {
+export function shownRequests(retry: Retry, pending: Pending, now: number): RequestId[] {
   const shown: RequestId[] = [];
   let bytes = 0;
   for (const [id, { command, firstSentAt }] of pending.requests) {
     bytes += command.length;
     const isFull = shown.length === shownRequestsMax || bytes > shownBytesMax;
-    if (shown.length > 0 && (isFull || now - firstSentAt < limits.lateMs)) break;
+    if (shown.length > 1 && isFull) retry.unshown = id;
+    if (shown.length > 0 && (isFull || now - firstSentAt < retry.limits.lateMs)) break;
     shown.push(id);
   }
   return shown;
@@ -199,8 +210,9 @@ export function dueRequests(retry: Retry, pending: Pending, now: number): Due {
   if (pending.requests.size === 0) return { requests: [], silent: false };
   const silent = retry.round.length === 0 && now - retry.quietSince >= delayMs(retry.limits, retry.silentRounds);
   if (silent || retry.isRoundDue) {
-    const isUnanswered = retry.agreedAt <= retry.quietSince && pending.requests.has(retry.lateRequest);
-    retry.isProbing = isUnanswered && !retry.isRoundDue && retry.silentRounds < probesMax;
+    // If there were agreements during the silence, the cluster works, but only for the requests that were shown.
+    retry.isRoundNeeded = retry.isRoundDue || retry.agreedAt > retry.quietSince;
+    retry.isProbing = !retry.isRoundNeeded && retry.silentRounds < probesMax && pending.requests.has(retry.lateRequest);
     retry.round = retry.isProbing ? [retry.lateRequest] : [...pending.requests.keys()];
   }
   if (silent) retry.silentRounds++;

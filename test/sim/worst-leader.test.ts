@@ -1,6 +1,7 @@
 /** The promise of docs/internals/consensus.md about faulty leaders, against known attacks and a search (worst-leader.ts). */
 import test from "ava";
 import { cases, searchSeed } from "../search-size.ts";
+import { createClosedLoopCluster } from "./closed-loop-cluster.ts";
 import { describeWorst, play, type Strategy, searchWorst } from "./worst-leader.ts";
 
 const never = Number.POSITIVE_INFINITY;
@@ -23,6 +24,21 @@ for (const [name, strategy] of Object.entries(replaced)) {
   test(`a leader that ${name} is replaced`, (t) => {
     const { goneMs = never, longestMs } = play(strategy, 10_000);
     t.true(goneMs < 8000 && longestMs < 4000, `gone after ${goneMs} ms, longest wait ${longestMs} ms`);
+  });
+}
+
+for (const [count, bytes] of [
+  [8000, 30],
+  [400, 8000],
+  [100, 60_000],
+] as const) {
+  test(`${count} commands of ${bytes} bytes that a frozen leader has swallowed are answered within 5 s`, (t) => {
+    const cluster = createClosedLoopCluster(1, () => 0.012);
+    const [leader, startMs] = [cluster.leader(), cluster.now()];
+    cluster.corrupt(leader, () => never);
+    cluster.send(0, leader, Array(count).fill(new Uint8Array(bytes).fill(32)), true);
+    cluster.until(() => cluster.open(0) === 0, 60_000);
+    t.true(cluster.now() - startMs < 5000, `${cluster.now() - startMs} ms`);
   });
 }
 
