@@ -55,7 +55,8 @@ test("a command under way is settled by the validators that replace silent ones"
   await replace(cluster, 2);
   await replace(cluster, 3);
   const { nodes } = await sent;
-  t.deepEqual([...nodes].sort(), [1, 5, 6].slice(0, nodes.length));
+  // Any two of the three that answer may be first.
+  t.true(["1,5", "1,6", "5,6", "1,5,6"].includes(nodes.toSorted().join()), nodes.join());
 });
 
 test("a client follows the changes that present validators confirm, and stops if they confirm two", async (t) => {
