@@ -24,6 +24,14 @@ export type RetryLimits = {
   readonly chunkBytesMax: number;
 };
 
+type RoundKind =
+  /** Repeats only the oldest request. The others follow at the next agreement, unless it settles them. */
+  | "probe"
+  /** Repeats all requests, until an agreement ends the silence. */
+  | "silence"
+  /** Repeats lost requests. Agreements do not end it, since they come from its own first chunks. */
+  | "loss";
+
 export type Retry = {
   readonly limits: RetryLimits;
   /** When the silence began: at the last agreement, the end of the last round, or the first send after a rest. */
@@ -35,10 +43,8 @@ export type Retry = {
   round: RequestId[];
   /** The requests are probably lost: the next round begins without a silence. */
   isRoundDue: boolean;
-  /** This round repeats lost requests. Agreements do not end it, since they come from its own first chunks. */
-  isRoundNeeded: boolean;
-  /** The last round repeated only the oldest request. The others follow at the next agreement, unless it settles them. */
-  isProbing: boolean;
+  /** Of the present round, or of the last one. */
+  roundKind: RoundKind;
   agreedAt: number;
   /** The oldest request under way, and since when it is the oldest. */
   oldest: { readonly request: RequestId; readonly since: number } | undefined;
@@ -83,8 +89,7 @@ export function createRetry(limits: RetryLimits): Retry {
     frontier: never,
     round: [],
     isRoundDue: false,
-    isRoundNeeded: false,
-    isProbing: false,
+    roundKind: "silence",
     agreedAt: never,
     oldest: undefined,
     patienceMs: limits.lateMs,
@@ -102,7 +107,7 @@ export function startSilence(retry: Retry, now: number): void {
   retry.silentRounds = 0;
   retry.round = [];
   retry.isRoundDue = false;
-  retry.isProbing = false;
+  retry.roundKind = "silence";
 }
 
 /** The requests are probably lost, for example with the connection that carried them. */
@@ -119,11 +124,11 @@ export function endSilence(retry: Retry, agreements: readonly Agreement[], now: 
   for (const { firstSentAt } of agreements) retry.frontier = Math.max(retry.frontier, firstSentAt);
   adaptPatience(retry, agreements, now);
   retry.agreedAt = now;
-  if (retry.isProbing) retry.isRoundDue = true;
+  if (retry.roundKind === "probe") retry.isRoundDue = true;
   if (agreements.every(({ request }) => request === retry.lateRequest)) return;
   retry.quietSince = now;
   retry.silentRounds = 0;
-  if (!retry.isRoundNeeded) retry.round = [];
+  if (retry.roundKind !== "loss") retry.round = [];
 }
 
 /**
@@ -210,10 +215,8 @@ export function dueRequests(retry: Retry, pending: Pending, now: number): Due {
   if (pending.requests.size === 0) return { requests: [], silent: false };
   const silent = retry.round.length === 0 && now - retry.quietSince >= delayMs(retry.limits, retry.silentRounds);
   if (silent || retry.isRoundDue) {
-    // If there were agreements during the silence, the cluster works, but only for the requests that were shown.
-    retry.isRoundNeeded = retry.isRoundDue || retry.agreedAt > retry.quietSince;
-    retry.isProbing = !retry.isRoundNeeded && retry.silentRounds < probesMax && pending.requests.has(retry.lateRequest);
-    retry.round = retry.isProbing ? [retry.lateRequest] : [...pending.requests.keys()];
+    retry.roundKind = nextRoundKind(retry, pending);
+    retry.round = retry.roundKind === "probe" ? [retry.lateRequest] : [...pending.requests.keys()];
   }
   if (silent) retry.silentRounds++;
   retry.isRoundDue = false;
@@ -224,6 +227,12 @@ export function dueRequests(retry: Retry, pending: Pending, now: number): Due {
     return { requests: requests.taken, silent };
   }
   return { requests: nextChunk(retry, pending, skippedRequests(retry, pending, now), now).taken, silent: false };
+}
+
+function nextRoundKind(retry: Retry, pending: Pending): RoundKind {
+  // If there were agreements during the silence, the cluster works, but only for the requests that were shown.
+  if (retry.isRoundDue || retry.agreedAt > retry.quietSince) return "loss";
+  return retry.silentRounds < probesMax && pending.requests.has(retry.lateRequest) ? "probe" : "silence";
 }
 
 function* skippedRequests(retry: Retry, pending: Pending, now: number): Generator<RequestId> {
