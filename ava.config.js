@@ -31,8 +31,8 @@ export default {
   extensions: ["ts"],
   environmentVariables,
   workerThreads: false,
-  // Files with clusters wait for half of their time: two more files than there are processors keep these busy.
-  concurrency: availableParallelism() + 2,
+  // Files with clusters often wait, so one more file keeps the processors busy. Further ones would only keep more idle nodes running.
+  concurrency: availableParallelism() + 1,
   sortTestFiles: (a, b) => Number(longest.test(b)) - Number(longest.test(a)) || a.localeCompare(b),
   timeout: "4m",
 };

@@ -32,11 +32,9 @@ export const rareTicks = { JUNO_CONSENSUS_TICK_MS: "25" } as const;
 export const oneThread = { JUNO_THREADS_LAYOUT: "single" } as const;
 
 /** For clusters that live long and mostly wait: an idle node takes 40 % less processor time than with `rareTicks`. */
-export const mostlyIdle: Readonly<Record<string, string>> = {
-  ...oneThread,
-  JUNO_CONSENSUS_TICK_MS: "50",
-  JUNO_CONSENSUS_HEARTBEAT_MS: "250",
-};
+export const rareHeartbeats = { JUNO_CONSENSUS_TICK_MS: "50", JUNO_CONSENSUS_HEARTBEAT_MS: "250" } as const;
+
+export const mostlyIdle: Readonly<Record<string, string>> = { ...oneThread, ...rareHeartbeats };
 
 export type NodeProcess = { readonly child: ChildProcess; readonly exited: Promise<number | null>; output: string };
 

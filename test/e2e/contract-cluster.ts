@@ -3,10 +3,10 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runJunoHere } from "../cli/juno-here.ts";
 import type { Ended } from "../cli/juno-process.ts";
-import { makeCluster, type TestCluster } from "./cluster-processes.ts";
+import { makeCluster, rareHeartbeats, type TestCluster } from "./cluster-processes.ts";
 
 export const cluster: TestCluster = await makeCluster(4, 2);
-for (let node = 0; node < 4; node++) cluster.start(node);
+for (let node = 0; node < 4; node++) cluster.start(node, rareHeartbeats);
 await cluster.leader();
 const { dir } = cluster.layout;
 

@@ -11,7 +11,7 @@ import test, { type ExecutionContext } from "ava";
 import type { JunoClient } from "../../client/client.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { builtShim, type Fault, faultyEnvironment, writeFault } from "../ledger/faults/shim.ts";
-import { makeCluster, type NodeProcess, oneThread, type TestCluster } from "./cluster-processes.ts";
+import { makeCluster, type NodeProcess, oneThread, rareHeartbeats, type TestCluster } from "./cluster-processes.ts";
 
 let cluster: TestCluster;
 let client: JunoClient;
@@ -46,7 +46,11 @@ const faultsOf = (node: number): string => join(folderOf(node), "faults");
 
 /** With a disk that gets faults when the test writes them down. */
 function startNode(node: number, more: Readonly<Record<string, string>> = {}): NodeProcess {
-  return cluster.start(node, { ...more, ...(shim === undefined ? {} : faultyEnvironment(shim, faultsOf(node))) });
+  return cluster.start(node, {
+    ...rareHeartbeats,
+    ...more,
+    ...(shim === undefined ? {} : faultyEnvironment(shim, faultsOf(node))),
+  });
 }
 
 /** Each adds 1 to the account. */

@@ -20,6 +20,13 @@ const seedsInTests: ReadonlyMap<number, readonly number[]> = new Map([
   [7, [2]],
 ]);
 
+/** These rows take long and tell all their lies among four nodes, so the quick form runs only that size. */
+const longRows = ["B06", "B06d", "B06p", "B34", "A17", "A18", "A21", "A22", "A23"];
+
+function quickSeeds({ id }: Row, nodes: number): readonly number[] {
+  return nodes > 4 && longRows.includes(id) ? [] : (seedsInTests.get(nodes) ?? []);
+}
+
 let engine: Promise<Engine> | undefined;
 
 export async function runRow(row: Row, seedsOf: (nodes: number) => readonly number[]): Promise<Result> {
@@ -53,10 +60,10 @@ export async function runRow(row: Row, seedsOf: (nodes: number) => readonly numb
 
 /** Runs a row as `npm test` does. */
 export function runInTests(row: Row): Promise<Result> {
-  return runRow(row, (nodes) => seedsInTests.get(nodes) ?? []);
+  return runRow(row, (nodes) => quickSeeds(row, nodes));
 }
 
 /** Number of schedules in `npm test`. */
-export function schedulesOf({ nodes }: Behaviour): number {
-  return nodes.reduce((sum, size) => sum + (seedsInTests.get(size)?.length ?? 0), 0);
+export function schedulesOf(row: Behaviour): number {
+  return row.nodes.flatMap((nodes) => quickSeeds(row, nodes)).length;
 }

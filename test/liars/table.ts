@@ -15,7 +15,7 @@ Byzantine members in the tests, and what has to be observed of each, besides eve
     npm run twins -- --scenarios 5000 --seed 1   larger ones, drawn at random
 
 A row on the simulator runs for clusters of several sizes, on a calm network and on one that loses, duplicates and reorders. \`npm test\`
-runs four nodes on the first and seven on the second; \`npm run liars\` runs every size on both. Liars have only their own keys, and there are at most f of them. The other nodes run the real actors. A row also fails if its lie was not told.
+runs four nodes on the first and, except in some long rows, seven on the second; \`npm run liars\` runs every size on both. Liars have only their own keys, and there are at most f of them. The other nodes run the real actors. A row also fails if its lie was not told.
 
 **Twins** are two copies of a node with one key, in partitions and under leaders that a scenario names ([twins](twins)). Four nodes over
 three terms make 147,456 scenarios; all were played, none was unsafe and all healed, in 29 minutes on two busy cores.

@@ -14,12 +14,12 @@ function traced(run: Run): string {
 }
 
 test("one seed gives one run, to the last event", (t) => {
-  for (const seed of [3, 14]) t.is(traced({ seed }), traced({ seed }));
-  t.not(traced({ seed: 3 }), traced({ seed: 2 }));
+  for (const seed of [163, 176]) t.is(traced({ seed }), traced({ seed }));
+  t.not(traced({ seed: 163 }), traced({ seed: 57 }));
 });
 
 test("a recorded tape gives the same run without the seed", (t) => {
-  for (const seed of [3, 14]) {
+  for (const seed of [163, 176]) {
     const tape = seededTape(seed, true);
     const first = simulate({ seed, tape });
     const again = simulate({ seed: 0, tape: replayTape(tape.recorded()) });

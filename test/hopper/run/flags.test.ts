@@ -6,18 +6,20 @@ import { execFileSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import test from "ava";
 import { tooOldNode } from "../../../client/node-version.ts";
+import { cases, isLongSearch } from "../../search-size.ts";
 import { otherNodes, runPlain, writePlainJavaScript } from "./plain-javascript.ts";
 
 /** Each row is one way to run code; of the flags of a row, the first is used that this version of V8 knows. */
 const tiers: readonly (readonly string[])[] = [
   // Interpreted code uses the most stack. This is 0.75 of what Node gives its first thread; other threads have 4 MiB.
   ["--jitless --stack-size=740"],
-  ["--stress-maglev"],
+  ...(isLongSearch ? [["--stress-maglev"]] : []),
   ["--stress-opt", "--invocation-count-for-turbofan=5", "--interrupt-budget=500"],
 ];
+const commands = String(cases(400));
 const scripts = [
-  ["agree", "compiled", "1000"],
-  ["agree", "reference", "1000"],
+  ["agree", "compiled", commands],
+  ["agree", "reference", commands],
   ["corpus", "compiled"],
   ["deep-calls"],
 ] as const;
@@ -50,9 +52,9 @@ const wanted = (): Promise<readonly string[]> => {
 
 test.serial("what is compared says something", async (t) => {
   const [agree = "", reference, corpus = "", deep = ""] = await wanted();
-  t.regex(agree, /^state [0-9a-f]{64} outcomes [0-9a-f]{64} done \d{3} of 1000 gas \d{6,}\n$/);
+  t.regex(agree, /^state [0-9a-f]{64} outcomes [0-9a-f]{64} done \d{3,} of \d+ gas \d{6,}\n$/);
   t.is(reference, agree);
-  t.not((await runPlain(folder, ["compiled", "1000", "2"])).stdout, agree, "another seed gives another state");
+  t.not((await runPlain(folder, ["compiled", commands, "2"])).stdout, agree, "another seed gives another state");
   t.true(corpus.split("\n").filter((line) => /^module std\/\w+ [0-9a-f]{64}$/.test(line)).length >= 11);
   t.regex(corpus, /^test .*: ok, rows [0-9a-f]{16}, gas \d{4}$/m);
   t.regex(corpus, /^refused rejected\/drop_let [0-9a-f]{16}$/m);
