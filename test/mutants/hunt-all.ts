@@ -74,9 +74,11 @@ async function lead(): Promise<void> {
     process.stdout.write(`${name.padEnd(34)} ${end}\n`);
   }
   if (values.write) writeResults(results);
-  const away = mutants.length - results.filter(({ caught }) => caught !== undefined).length;
-  process.stdout.write(`${mutants.length - away} caught, ${away} got away\n`);
-  process.exitCode = away > 0 ? 1 : 0;
+  const away = results.filter(({ caught }) => caught === undefined).length;
+  const unfinished = mutants.length - results.length;
+  const rest = unfinished > 0 ? `; an error above stopped the search for ${unfinished} more` : "";
+  process.stdout.write(`${results.length - away} caught, ${away} got away${rest}\n`);
+  process.exitCode = away + unfinished > 0 ? 1 : 0;
 }
 
 async function work(place: number): Promise<void> {

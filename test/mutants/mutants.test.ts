@@ -45,6 +45,13 @@ test("commands repeated with the second form of their signature take effect once
   }
 });
 
+test("a follower that holds a liar's repeats of committed commands agrees with the others after the next command", async (t) => {
+  const simulate = await soundSimulator();
+  const mutant = allMutants.find(({ name }) => name === "answers-itself");
+  if (mutant === undefined) throw new Error("no such mutant");
+  t.is(simulate(runOf(mutant, 70)).failure?.message, undefined);
+});
+
 for (const mutant of allMutants) {
   test.serial(`${mutant.name}: ${mutant.breaks}`, async (t) => {
     const known = results[mutant.name];

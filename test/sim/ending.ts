@@ -3,8 +3,10 @@
  * L3, L7, L9), keep their leader while nothing is wrong (L4, L5), commit a new command soon (L1, L2), and come back from a stop
  * of all of them at once with everything they answered (L8).
  */
+import { standingOf } from "../../consensus/request-window.ts";
+import type { State as Core } from "../../consensus/state.ts";
 import { lastIndex } from "../../consensus/tail.ts";
-import type { NodeId } from "../../wire/types.ts";
+import type { NodeId, RequestId } from "../../wire/types.ts";
 import type { ClientTraffic } from "./client-traffic.ts";
 import { drawExiles } from "./exiles.ts";
 import type { Membership } from "./membership.ts";
@@ -164,7 +166,7 @@ function isConverged(run: State): boolean {
   // A change that was under way may need the nodes that went.
   if (run.membership.newest().origin.index !== run.drawnAt) exile(run, new Set());
   if (run.clients.waiting() > 0) return false;
-  const [first, ...others] = present(run).map(standing);
+  const [first, ...others] = present(run).map((node) => standing(run, node));
   return first !== undefined && others.every((other) => other === first);
 }
 
@@ -178,10 +180,22 @@ function describe(run: State): string {
   return run.honest.map((node) => JSON.stringify(describeNode(node))).join("\n");
 }
 
+/** A lying leader may send committed commands again, to one follower. Nobody waits for those entries, so they may stay uncommitted. */
+function holdsOnlyRepeatsOfLiar({ liars }: State, { role, tail, pool }: Core): boolean {
+  if (role.kind !== "follower" || role.leader === undefined || !liars.has(role.leader)) return false;
+  return tail.segments.every(({ entries }) =>
+    entries.clients.every((client, row) => {
+      const committed = pool.clients.get(client)?.committed;
+      return committed !== undefined && standingOf(committed, entries.requests[row] as RequestId) !== "fresh";
+    }),
+  );
+}
+
 /** The position of an idle node; undefined while it has work. */
-function standing(node: SimNode | undefined): string | undefined {
-  const core = node?.actors?.consensus.core;
-  if (node === undefined || core === undefined || lastIndex(core.tail) !== core.tail.base) return undefined;
+function standing(run: State, node: SimNode): string | undefined {
+  const core = node.actors?.consensus.core;
+  if (core === undefined) return undefined;
+  if (lastIndex(core.tail) !== core.tail.base && !holdsOnlyRepeatsOfLiar(run, core)) return undefined;
   // A waiting change of the members would begin a new term.
   if (core.successor !== undefined || (core.origin.index > 0 && core.pool.waitingCount > 0)) return undefined;
   if (node.actors?.applier.appliedIndex !== core.tail.base) return undefined;
