@@ -75,7 +75,7 @@ export function runBenchmark<Flags extends CommonFlags>(
       if (rows.length === 0) throw error;
       const reason = session.signal.aborted ? "interrupted" : reasonOf(error);
       return {
-        settings: {},
+        settings: { flags: givenFlags(flags) },
         rows,
         samples: [],
         errors: [`${reason}; these figures were measured until then`],
@@ -102,6 +102,11 @@ export function runBenchmark<Flags extends CommonFlags>(
     fail(context, exitCodes.failed, `no pictures, because of errors: ${file.errors[0]}`);
     return false;
   });
+}
+
+/** A benchmark reports its settings at its end. An incomplete run records its flags instead, as `name=value`; all else was default. */
+function givenFlags({ out: _, ...flags }: CommonFlags): string[] {
+  return Object.entries(flags).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${value}`));
 }
 
 /** Time between two progress lines without a terminal. */

@@ -55,8 +55,9 @@ onLinux("Ctrl-C keeps what was measured, and prints it first (needs Linux)", asy
   );
   t.is(code, 1);
   t.regex(stdout, /^ +median +min +max\n.*p50.* ms\n[\s\S]*ERROR: interrupted/);
-  const { rows, errors } = JSON.parse(readFileSync(join(folders.out, "latency.json"), "utf8"));
+  const { rows, errors, settings } = JSON.parse(readFileSync(join(folders.out, "latency.json"), "utf8"));
   t.true(rows.length > 0 && errors.length === 1);
+  t.true(settings.flags.includes("workload=demo") && settings.flags.includes("rates=50"));
   t.deepEqual([processesOf(folders), readdirSync(folders.temporary)], [[], []]);
 });
 
