@@ -203,11 +203,13 @@ export type Hashes = { readonly own: string; readonly agreed: string };
 
 export function compareWithAgreed(checkpoints: Checkpoints, agreed: Checkpoint | undefined): Comparison {
   if (agreed === undefined || agreed.index <= checkpoints.comparedAt) return { kind: "nothing new" };
+  // An earlier checkpoint is no longer worth fetching, and would replace this one on the disk.
+  checkpoints.missedAt = 0;
   // The other nodes were faster: compare once this node has its own hash.
   if (agreed.index === checkpoints.hashing) return { kind: "nothing new" };
   checkpoints.comparedAt = agreed.index;
   const own = checkpoints.own.find(({ index }) => index === agreed.index);
-  checkpoints.missedAt = own === undefined ? agreed.index : 0;
+  if (own === undefined) checkpoints.missedAt = agreed.index;
   const hash = own?.format === agreed.format ? own.hash : agreed.format === 1 ? own?.plainHash : undefined;
   // Hashes of different formats cannot be compared.
   if (own === undefined || hash === undefined) return { kind: "nothing new" };

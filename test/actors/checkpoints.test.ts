@@ -1,6 +1,11 @@
 /** Checkpoints of the applier: equal on every node, sufficient for a start, and compared with the agreed state. */
 import test from "ava";
-import { type Checkpoint, gasBetweenMin } from "../../actors/applier/checkpoints.ts";
+import {
+  type Checkpoint,
+  compareWithAgreed,
+  createCheckpoints,
+  gasBetweenMin,
+} from "../../actors/applier/checkpoints.ts";
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import { decodeSnapshot, type FrozenStateMachine, reportFormat } from "../../actors/applier/snapshot.ts";
 import { describe, type Mail, receive, type State, type StateMachine, start } from "../../actors/applier.ts";
@@ -276,4 +281,18 @@ test("the state's hash at an index is computed between commands, for exactly tha
   idle();
   t.deepEqual([...hashes.keys()], [10, 30, 52]);
   for (const [at, hash] of hashes) t.is(hash, state(at));
+});
+
+test("a missed checkpoint is not fetched while a later one is being hashed", (t) => {
+  const checkpoints = createCheckpoints(100);
+  const missedAfter = (index: number): number => {
+    compareWithAgreed(checkpoints, { index, format: 2, hash: "agreed" });
+    return checkpoints.missedAt;
+  };
+  t.is(missedAfter(100), 100);
+  checkpoints.hashing = 200;
+  t.is(missedAfter(200), 0);
+  // A newer checkpoint has replaced that one before its hash was known.
+  checkpoints.hashing = 300;
+  t.is(missedAfter(200), 200);
 });
