@@ -68,6 +68,8 @@ async function timeImport(bench: Bench, name: string, count: number): Promise<{ 
   const startedAt = performance.now();
   const output = await runBooks(bench, "import", name, file);
   if (!output.includes(`: ${count} new,`)) throw new Error(`the import has not posted everything: ${output}`);
+  // The import waits for the gateway only until its timeout.
+  await untilAnswered(() => bench.books.posting(name, postingOf(count - 1).ref), bench.signal);
   return {
     rate: (1000 * count) / (performance.now() - startedAt),
     mebibytes: Number(/peak (\d+)/.exec(output)?.[1]) / 1024,
@@ -140,11 +142,13 @@ async function measure(
     say(`${whole(count)} postings: imported at ${whole(rate)}/s, ready batches at ${whole(ready)}/s`);
   }
   const memory: number[] = [];
+  const aloneMs: number[] = [];
   const sizes = { short: postings, long: growth * postings };
   for (const [name, count] of Object.entries(sizes)) {
     const { rate, mebibytes } = await timeImport(bench, name, count);
     memory.push(mebibytes);
     const [alone] = await timeStatements(bench, { [name]: count });
+    aloneMs.push(alone?.ms ?? Number.NaN);
     say(
       `${whole(count)} postings: imported at ${whole(rate)}/s with at most ${whole(mebibytes)} MiB; a statement then takes ${alone?.ms.toFixed(1)} ms`,
     );
@@ -156,7 +160,8 @@ async function measure(
   const [rate, grown, slower] = [
     medianOf(ratios),
     (memory[1] ?? 0) / (memory[0] ?? 0),
-    (long?.ms ?? 0) / (short?.ms ?? 0),
+    // In turns, both books are in the large ledger. That would hide a cost that grows with the whole ledger.
+    (long?.ms ?? 0) / Math.min(short?.ms ?? 0, aloneMs[0] ?? 0),
   ];
   say(`rate, import / ready batches: ${rate.toFixed(2)} (at least ${bounds.rateMin})`);
   say(`import's memory, long / short: ${grown.toFixed(2)} (at most ${bounds.memoryMax})`);
