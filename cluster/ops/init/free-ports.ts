@@ -17,8 +17,18 @@ let tried = process.pid * 61 + threadId * 1009;
  */
 function nextPort(): number {
   const counter = process.env.JUNO_PORT_COUNTER;
-  if (counter !== undefined) appendFileSync(counter, ".");
-  return lowest + ((counter === undefined ? tried++ : statSync(counter).size) % (highest - lowest));
+  return lowest + ((counter === undefined ? tried++ : nextCount(counter)) % (highest - lowest));
+}
+
+/** Makes the file longer, and returns a size that no other process gets. */
+export function nextCount(file: string): number {
+  for (;;) {
+    const before = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+    appendFileSync(file, ".");
+    const { size } = statSync(file);
+    // Otherwise another process has appended too, and may see the same size.
+    if (size === before + 1) return size;
+  }
 }
 
 /**
