@@ -35,7 +35,7 @@ export type CoresFlags = CommonFlags &
   };
 
 const full = { commands: 5000, seconds: 3, runs: 5, warmUp: warmUpCommands };
-const quick = { commands: 1000, seconds: 1, runs: 1, warmUp: 100 };
+const quick = { commands: 400, seconds: 1, runs: 1, warmUp: 100 };
 /** Time for all independent processes to start and warm up. */
 const startMs = 1500;
 const part = moduleFile("bench/harness/cores-part");
