@@ -90,8 +90,23 @@ act "${sizes[@]/#/batch test:}"
 say "Act 3. Leader batching: many messages with one command each, which the leader batches as they come"
 act "${sizes[@]/#/many test:}"
 
+# True if the input has a line for each node, and all are equal.
+all_equal() { [ "$(uniq -c | awk '{ print $1 }')" = "$nodes" ]; }
+
+# Nodes differ for a moment while an entry is being committed. The columns are COMMIT, APPLIED and LOG HASH.
+for ((i = 0; ; i++)); do
+  table=$(juno status --dir "$dir")
+  if awk '/^node/ { print $5, $7, $8 }' <<<"$table" | all_equal &&
+    juno status --dir "$dir" -o json | grep -oE '"stateHash": *"[^"]+"' | all_equal; then break; fi
+  if [ "$i" -ge 60 ]; then
+    printf 'The nodes have not reached the same log and state:\n%s\n' "$table" >&2
+    exit 1
+  fi
+  sleep 0.5
+done
 say "Every node has the same log and the same state"
-juno status --dir "$dir"
+# Without the later columns, which would not fit a narrow terminal.
+awk 'NR == 1 { width = index($0, "LOG HASH") + 7 } { print substr($0, 1, width) }' <<<"$table"
 
 if [ -t 0 ] && [ -t 1 ]; then
   say "The prompt is yours: 'help' lists the commands, Ctrl-D ends the demo and stops the cluster"

@@ -23,6 +23,9 @@ test("the demo's three acts print the documented texts and leave nothing behind"
   for (const line of shown) t.true(stdout.includes(line), line);
   t.is(stdout.match(/^Completed in [0-9.e-]+sec \(\d+ per sec\)$/gm)?.length, 4);
   t.regex(stdout, /node3 +(leader|follower)/);
+  const last = stdout.split("Every node has the same log")[1]?.match(/^node\d .*/gm) ?? [];
+  const hashes = last.map((row) => row.split(/ +/)[7]);
+  t.deepEqual(hashes, Array(4).fill(hashes[0]));
   const folder = /under (\S+)/.exec(stdout)?.[1] ?? "";
   t.regex(folder, /juno-demo-[^/]+\/cluster$/);
   t.false(existsSync(dirname(folder)));
