@@ -15,7 +15,7 @@ import { flawOfSnapshotCertificate, readSnapshotHead, rootOf } from "../../wire/
 import type { LogIndex } from "../../wire/types.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { editCheckpoint } from "../ledger/edit-checkpoint.ts";
-import { eventually, importing, makeCluster, oneThread, rareHeartbeats } from "./cluster-processes.ts";
+import { eventually, importing, makeCluster, rareHeartbeats } from "./cluster-processes.ts";
 
 const every = { ...rareHeartbeats, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "200" };
 
@@ -26,7 +26,7 @@ async function flood(client: JunoClient, commands: number): Promise<void> {
 test("a node starts from the last checkpoint; a node with a different state stops and rebuilds it, and leaves if it differs again", async (t) => {
   const cluster = await makeCluster(4);
   t.teardown(() => cluster.dispose());
-  for (let node = 0; node < 4; node++) cluster.start(node, node === 2 ? every : { ...every, ...oneThread });
+  for (let node = 0; node < 4; node++) cluster.start(node, every);
   await cluster.leader();
   const client = await cluster.client();
   t.teardown(() => client.close());

@@ -52,7 +52,10 @@ const wanted = (): Promise<readonly string[]> => {
 
 test.serial("what is compared says something", async (t) => {
   const [agree = "", reference, corpus = "", deep = ""] = await wanted();
-  t.regex(agree, /^state [0-9a-f]{64} outcomes [0-9a-f]{64} done \d{3,} of \d+ gas \d{6,}\n$/);
+  const [, done, total] =
+    /^state [0-9a-f]{64} outcomes [0-9a-f]{64} done (\d{3,}) of (\d+) gas \d{6,}\n$/.exec(agree) ?? [];
+  t.is(total, commands, agree);
+  t.true(Number(done) < Number(total), "some commands fail");
   t.is(reference, agree);
   t.not((await runPlain(folder, ["compiled", commands, "2"])).stdout, agree, "another seed gives another state");
   t.true(corpus.split("\n").filter((line) => /^module std\/\w+ [0-9a-f]{64}$/.test(line)).length >= 11);
