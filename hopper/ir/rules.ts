@@ -20,7 +20,10 @@ export const rules3: Rules = { number: 3, costs: costTable, bounds: tightBounds 
 /** More forms of the language, and a checker that refuses misleading ones. Modules of rules 3 go on running: docs/hopper/rules.md. */
 export const rules4: Rules = { number: 4, costs: costTable, bounds: tightBounds };
 
-const known: readonly Rules[] = [rules1, rules2, rules3, rules4];
+/** Corrected clocks count again, and more: docs/hopper/rules.md. */
+export const rules5: Rules = { number: 5, costs: costTable, bounds: tightBounds };
+
+const known: readonly Rules[] = [rules1, rules2, rules3, rules4, rules5];
 
 /** The newest rules that this program knows, by number. */
 export const newestRules: number = known.length;
