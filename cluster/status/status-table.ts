@@ -199,7 +199,7 @@ function configurations(rows: readonly StatusRow[]): string[] {
   const newest = known.sort((a, b) => (b.configurationIndex ?? 0) - (a.configurationIndex ?? 0))[0];
   if (newest === undefined) return [];
   const { configurationIndex = 0, readOnly = "", rules = newestRules } = newest;
-  const risk = rules < 3 ? "assets in contracts are not safe" : "contracts have known faults (SECURITY.md)";
+  const risk = rules < 3 ? "assets in contracts are not safe" : "the ledger has known faults (SECURITY.md)";
   const oldRules = `WARNING: under rules ${rules}, ${risk}. Next: ${juno} rules ${newestRules}`;
   return [
     ...(configurationIndex <= 1 ? [] : [`configuration of entry ${configurationIndex}`]),
