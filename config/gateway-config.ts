@@ -67,8 +67,14 @@ export function dealFolderOf(clientConfig: string): string {
   return join(dirname(clientConfig), "deals");
 }
 
+/** The scope itself, or `call` for that of a module or a command. Undefined for any other text, such as `read:calendar`. */
+export function kindOfScope(scope: string): string | undefined {
+  if (/^call:\w+(\/\w+)*(\.\w+)?$/.test(scope)) return "call";
+  return /^(read|relay|publish|policy|demo|deal-(read|write|pay|disclose|erase))$/.test(scope) ? scope : undefined;
+}
+
 export function flawOfScope(scope: string): string | undefined {
-  return /^(read|relay|publish|policy|demo|deal-(read|write|pay|disclose|erase)|call:\w+(\/\w+)*(\.\w+)?)$/.test(scope)
+  return kindOfScope(scope) !== undefined
     ? undefined
     : "a scope is read, relay, publish, policy, demo, call:MODULE or call:MODULE.COMMAND; for deals deal-read, deal-write, deal-pay, deal-disclose or deal-erase";
 }

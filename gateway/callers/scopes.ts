@@ -1,4 +1,5 @@
 /** Decides which scope a route or a command needs, and whether a caller has it. */
+import { kindOfScope } from "../../config/gateway-config.ts";
 import { decodeContractCommand } from "../../state-machine/contract-command.ts";
 
 /** `call` stands for every `call:MODULE` and `call:MODULE.COMMAND`. */
@@ -22,7 +23,7 @@ export const signerScopes: RouteScope = ["read", ...relayingScopes];
 export const resultScopes: RouteScope = ["read", ...sendingScopes];
 
 export function hasKind(scopes: Scopes, kinds: readonly ScopeKind[]): boolean {
-  return scopes === "all" || kinds.some((kind) => scopes.some((one) => one.split(":", 1)[0] === kind));
+  return scopes === "all" || kinds.some((kind) => scopes.some((one) => kindOfScope(one) === kind));
 }
 
 /** Why these scopes do not allow the command. It is read from the bytes that validators get, so its notation makes no difference. */

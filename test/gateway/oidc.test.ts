@@ -5,7 +5,7 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import test from "ava";
-import { decodeJwt, SignJWT, UnsecuredJWT } from "jose";
+import { decodeJwt, decodeProtectedHeader, SignJWT, UnsecuredJWT } from "jose";
 // @ts-expect-error The package has no types.
 import Provider from "oidc-provider";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
@@ -118,6 +118,32 @@ test.serial("another audience, issuer or algorithm, and a token without an end a
     t.regex(refused.detail, detail);
   }
   t.is((await read(await signed(claims))).status, 200);
+});
+
+/** Signs tokens with these claims by the provider's new key, as other providers would issue them. */
+function signer(): (claims: object) => Promise<string> {
+  const { privateKey } = rotate();
+  return async (claims) => {
+    const { kid = "" } = decodeProtectedHeader(await issue("read"));
+    const token = new SignJWT({ iss: issuer, sub: "ann", aud: audience, ...claims });
+    return token.setExpirationTime("10m").setProtectedHeader({ alg: "ES256", kid }).sign(privateKey);
+  };
+}
+
+test.serial("only whole scopes count", async (t) => {
+  const sign = signer();
+  const routes: Record<string, [path: string, body?: string]> = {
+    read: ["/v1/members"],
+    demo: ["/v1/commands", "ObserveAccounts"],
+    "deal-read": ["/v1/deals"],
+    "deal-erase": [`/v1/deals/${"0".repeat(64)}/erasures`, "{}"],
+  };
+  for (const [whole, [path, body]] of Object.entries(routes))
+    for (const scope of [whole, `${whole}:calendar`, `${whole}:`, `x:${whole}`, `${whole}.all`, `${whole}\n`, "call"]) {
+      const token = await sign({ scope: `openid ${scope}` });
+      const { code } = await askAt(gateway.url + path, { token, ...(body && { body }) });
+      t.is(code === "no-scope", scope !== whole, scope);
+    }
 });
 
 test.serial("a token expires, and its stream ends with it", async (t) => {
