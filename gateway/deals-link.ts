@@ -10,7 +10,8 @@ import type { Checked } from "../wire/types.ts";
 import { type Caller, nobody } from "./callers/callers.ts";
 import { dealScopes } from "./callers/scopes.ts";
 import type { Commands } from "./commands/commands.ts";
-import type { RunningDeals } from "./deals/start-deals.ts";
+import type { Report, RunningDeals } from "./deals/start-deals.ts";
+import { healthOf } from "./health.ts";
 import { cardLookMs, restartMs } from "./limits.ts";
 import type { ReplicaLink } from "./replica/replica-link.ts";
 
@@ -29,6 +30,7 @@ export type DealsLink = {
   readonly running: () => Promise<Checked<RunningDeals>> | undefined;
   /** The caller for the token of `juno deal`; undefined for any other. */
   readonly identify: (headers: IncomingHttpHeaders) => Caller | undefined;
+  readonly report: () => Report;
   readonly close: () => Promise<void>;
 };
 
@@ -39,12 +41,16 @@ export function linkDeals(parts: DealParts): DealsLink {
   const folder = dealFolderOf(parts.client);
   let started: Promise<Checked<RunningDeals>> | undefined;
   let [retryAt, reported, isClosed] = [Number.POSITIVE_INFINITY, "", false];
+  let report = (): Report => ({ health: reported === "" ? [] : [healthOf("deals", reported)], expiries: {} });
   const start = async (): Promise<Checked<RunningDeals>> => {
     retryAt = Number.POSITIVE_INFINITY;
     const result = await import("./deals/start-deals.ts")
       .then(({ startDeals }) => startDeals(folder, parts))
       .catch((error: unknown) => ({ ok: false as const, reason: because(error) }));
-    if (result.ok) return result;
+    if (result.ok) {
+      report = result.value.report;
+      return result;
+    }
     if (result.reason !== reported) parts.warn(`deals do not work: ${result.reason}`);
     [retryAt, reported] = [performance.now() + restartMs, result.reason];
     return result;
@@ -58,6 +64,7 @@ export function linkDeals(parts: DealParts): DealsLink {
   const timer = setInterval(running, cardLookMs).unref();
   return {
     running,
+    report: () => report(),
     identify: (headers) => {
       const token = bearerOf(headers)?.startsWith(dealTokenStart) ? readTokenFile(join(folder, "token")) : undefined;
       return token?.ok && hasToken(token.value, headers)

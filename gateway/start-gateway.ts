@@ -14,9 +14,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { JunoClient } from "../client/client.ts";
 import { openClientOf } from "../client/open-client.ts";
-import { type ReadyCheck, sickHelp } from "../cluster/http/readiness.ts";
 import { observe } from "../cluster/status/histogram.ts";
-import { watchExpiry } from "../cluster/tls/expiry.ts";
+import { expiryOf, watchExpiry } from "../cluster/tls/expiry.ts";
 import { because } from "../config/files/because.ts";
 import { isTemporary } from "../config/files/encrypted-key.ts";
 import { type GatewayConfig, idleSecondsDefault, keyDefaults } from "../config/gateway-config.ts";
@@ -42,6 +41,7 @@ import {
   relayConfig,
 } from "./commands/relayed-clients.ts";
 import { type DealsLink, linkDeals } from "./deals-link.ts";
+import { checksOf, type Expiries, type Health, healthGauges, healthOf } from "./health.ts";
 import type { Access } from "./http/access-log.ts";
 import { watchHttpsCertificate } from "./http/https-certificate.ts";
 import { openapiRoute } from "./http/openapi.ts";
@@ -52,7 +52,7 @@ import { countRequest, createMetrics, keyGauges, type Metrics, metricsText } fro
 import { statusReader } from "./node-status.ts";
 import { settleOldCommands, watchClientKey } from "./own-key.ts";
 import { type Files, readFiles } from "./read-files.ts";
-import { logCheck, progressGauges } from "./replica/progress.ts";
+import { progressGauges, replicaHealth } from "./replica/progress.ts";
 import { type ReplicaLink, startReplicaThread } from "./replica/replica-link.ts";
 import { clusterRoutes } from "./routes/cluster-routes.ts";
 import { commandRoutes } from "./routes/command-routes.ts";
@@ -341,6 +341,12 @@ function routesOf({
   const validators = () => replica.newest().configuration.validators;
   const clusterId = Buffer.from(cluster).toString("hex");
   const facts = { version: junoVersion(), cluster: clusterId.slice(0, 16) };
+  const health = (): readonly Health[] => [
+    ...replicaHealth(replica.progress()),
+    connectionHealth(client, validators()),
+    healthOf("keys", keys.failure),
+    ...deals.report().health,
+  ];
   return [
     ...commandRoutes({ commands, replica, refusal, prove }),
     ...oldRoutes({ commands, replica, refusal }),
@@ -369,34 +375,30 @@ function routesOf({
     ...dealRoutes(deals, refusal),
     ...consoleRoutes(),
     ...probeRoutes({
-      checks: () => [
-        logCheck(replica.progress()),
-        connectionCheck(client, validators()),
-        ...(keys.failure === undefined ? [] : [{ name: "keys", ok: false, detail: keys.failure }]),
-      ],
+      checks: () => checksOf(health()),
       metrics: () =>
         metricsText(metrics, facts, {
           ...progressGauges(replica.progress()),
-          juno_sick: { help: sickHelp, samples: [[{}, Number(failureOf(keys, replica) !== undefined)]] },
+          ...healthGauges(health(), { ...expiriesOf(files, https), ...deals.report().expiries }),
           ...keyGauges(keys),
-          ...(https && {
-            juno_tls_expiry_timestamp_seconds: {
-              help: "When the certificate for https expires.",
-              samples: [[{}, https.expiresMs() / 1000]],
-            },
-          }),
           juno_http_streams: { help: "Open streaming responses.", samples: [[{}, streams()]] },
         }),
     }),
   ];
 }
 
-function connectionCheck(client: JunoClient, validators: Configuration["validators"]): ReadyCheck {
+function expiriesOf({ client }: Files, https: Parts["https"]): Expiries {
+  const tls = client.tls && readTls(client.tls);
+  const own = tls?.ok ? expiryOf(tls.value) : undefined;
+  return { ...(https && { https: https.expiresMs() }), ...(own?.ok && { client: own.value }) };
+}
+
+function connectionHealth(client: JunoClient, validators: Configuration["validators"]): Health {
   const connected = client.status().validators.filter((one) => one.connected).length;
   const needed = quorumOf(validators.length);
   return {
     name: "validators",
-    ok: connected >= needed,
+    state: connected >= needed ? "ok" : "waiting",
     detail: `${connected} of ${validators.length} connected, ${needed} needed`,
   };
 }

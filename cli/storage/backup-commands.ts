@@ -7,7 +7,16 @@ import type { BackupFlags } from "./backup.ts";
 export const backupCommand: Command<Context> = buildCommand<BackupFlags, [string, string], Context>({
   loader: async () => (await import("./backup.ts")).backup,
   parameters: {
-    flags: { dir: dirFlag },
+    flags: {
+      dir: dirFlag,
+      config: {
+        kind: "parsed",
+        parse: pathOf,
+        placeholder: "file",
+        brief: "The config.toml of the gateway or node, instead of --dir",
+        optional: true,
+      },
+    },
     positional: {
       kind: "tuple",
       parameters: [

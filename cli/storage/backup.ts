@@ -21,17 +21,19 @@ import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { createProgress } from "../progress.ts";
 
-export type BackupFlags = { readonly dir: string };
+export type BackupFlags = { readonly dir: string; readonly config?: string };
 
-export async function backup(this: Context, { dir }: BackupFlags, node: string, file: string): Promise<void> {
+export async function backup(this: Context, { dir, config }: BackupFlags, node: string, file: string): Promise<void> {
   const { env, stderr, stdout } = this.process;
   const target = resolve(file);
   if (existsSync(target)) return fail(this, exitCodes.usage, `${target}: already exists; choose another name`);
-  const gateway = [node, join(dir, node)]
-    .map((folder) => readGatewayConfig(join(folder, "config.toml"), env, {}))
-    .find(({ ok }) => ok);
+  const files = config === undefined ? [node, join(dir, node)].map((folder) => join(folder, "config.toml")) : [config];
+  const gateway = files
+    .map((one) => readGatewayConfig(one, env, {}))
+    .find(({ ok }) => ok || (config !== undefined && node === "gateway"));
+  if (gateway?.ok === false) return fail(this, exitCodes.usage, gateway.reason);
   if (gateway?.ok) return backUpGateway(this, gateway.value.gateway, target);
-  const source = sourceOf(dir, node, env);
+  const source = sourceOf(config === undefined ? configOf(dir, node) : { ok: true, value: config }, env);
   if (!source.ok) return fail(this, exitCodes.usage, source.reason);
   const { name, data, genesisFile, genesis, clusterId: cluster } = source.value;
   const progress = createProgress(stderr, "entries", env.NO_COLOR);
@@ -88,8 +90,7 @@ function backUpGateway(context: Context, { data, client }: GatewayConfig["gatewa
 
 type Source = Founding & { readonly name: string; readonly data: string; readonly genesisFile: string };
 
-function sourceOf(dir: string, node: string, env: Environment): Checked<Source> {
-  const found = configOf(dir, node);
+function sourceOf(found: Checked<string>, env: Environment): Checked<Source> {
   if (!found.ok) return found;
   const config = readNodeConfig(found.value, env, {});
   if (!config.ok) return config;

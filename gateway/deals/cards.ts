@@ -94,7 +94,7 @@ export function flawOfCard(card: Card, configuration: Configuration): string | u
     : `its principal is not that of client ${card.client}`;
 }
 
-export type Filed<T> = T & { readonly file: string; readonly fingerprint: string };
+export type Filed<T> = T & { readonly file: string; readonly fingerprint: string; readonly expiresMs: number };
 
 export type DealFolder = {
   readonly path: string;
@@ -112,8 +112,9 @@ export function openDealFolder(path: string, warn: (text: string) => void): Deal
   const cardIn =
     <T extends { readonly card: Card }>(schema: z.ZodType<T>) =>
     (bytes: Buffer) => {
-      const read = schema.safeParse(JSON.parse(bytes.toString()));
-      return read.success ? { ...read.data, fingerprint: fingerprintOf(read.data.card) } : undefined;
+      const { data } = schema.safeParse(JSON.parse(bytes.toString()));
+      const expiresMs = data ? new X509Certificate(pemOf(data.card)).validToDate.getTime() : 0;
+      return data && { ...data, fingerprint: fingerprintOf(data.card), expiresMs };
     };
   const own = filesIn(join(path, "own"), /^\d+$/, cardIn(ownSchema), warn);
   const partners = filesIn(join(path, "partners"), hashForm, cardIn(partnerSchema), warn);

@@ -8,22 +8,21 @@
 import { type MessagePort, workerData } from "node:worker_threads";
 import { expose, wrap } from "comlink";
 import { because } from "../../config/files/because.ts";
-import type { Document } from "../../deals/items.ts";
 import { openMachine, tryCall } from "../../deals/private-machine.ts";
 import type { Decided, Surroundings } from "../../deals/protocol.ts";
 import { createParty } from "../../deals/step.ts";
-import { explain, resultCodeOf } from "../../ledger/sqlite.ts";
+import { explain } from "../../ledger/sqlite.ts";
 import { endpointOf } from "../../pools/endpoint.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import type { Disclosure } from "../../sdk/check-disclosure.ts";
 import type * as Api from "../../sdk/types.ts";
 import type { Checked } from "../../wire/types.ts";
+import { healthOf } from "../health.ts";
 import { addressOf, type DealFolder, openDealFolder } from "./cards.ts";
 import { disclose } from "./disclose.ts";
-import { type Host, inBackground, job, type Ledger, tick } from "./host.ts";
+import { type Host, inBackground, job, type Ledger, recordFailure, tick } from "./host.ts";
 import { tickMs } from "./limits.ts";
-import { type Machines, machineAt } from "./machines.ts";
+import { damageAdvice, isDamage, type Machines, machineAt } from "./machines.ts";
 import {
   eraseItem,
   followAll,
@@ -33,7 +32,6 @@ import {
   listSteps,
   queryDeal,
   restoreDeals,
-  type StepRange,
 } from "./operations.ts";
 import { partnerAnswers } from "./partner-answers.ts";
 import { closeDialer } from "./partner-dialer.ts";
@@ -51,19 +49,21 @@ export type DealsBoot = {
   readonly secretSeed: Uint8Array;
 };
 
+type Served<F> = F extends (host: Host, ...args: infer Args) => infer Result ? (...args: Args) => Result : never;
+
 /** The functions of this thread. */
 export type DealsService = {
   readonly open: () => Promise<Checked<void>>;
   readonly party: () => Promise<Decided<Api.DealCard>>;
   readonly take: (asked: Asked) => Promise<Taken>;
-  readonly list: (after: number, limit: number) => Promise<Decided<Api.DealPage>>;
-  readonly get: (deal: string, atLeast: number) => Promise<Decided<Api.DealState>>;
-  readonly steps: (deal: string, range: StepRange) => Promise<Decided<Api.DealStepPage>>;
-  readonly query: (deal: string, expression: string, atLeast: number) => Promise<Decided<Api.QueryResult>>;
-  readonly document: (deal: string, seal: string) => Promise<Decided<Document>>;
-  readonly disclose: (deal: string, choice: Api.DealChoice) => Promise<Decided<Disclosure>>;
-  readonly erase: (deal: string, seal: string, waitMs: number) => Promise<Decided<Api.DealErasure>>;
-  readonly restore: () => Promise<Decided<Api.DealRestoration>>;
+  readonly list: Served<typeof listDeals>;
+  readonly get: Served<typeof getDeal>;
+  readonly steps: Served<typeof listSteps>;
+  readonly query: Served<typeof queryDeal>;
+  readonly document: Served<typeof getDocument>;
+  readonly disclose: Served<typeof disclose>;
+  readonly erase: Served<typeof eraseItem>;
+  readonly restore: Served<typeof restoreDeals>;
   readonly close: () => Promise<void>;
 };
 
@@ -97,9 +97,7 @@ async function open(): Promise<Checked<void>> {
   try {
     store = openStore(file, me, Buffer.from(boot.cluster).toString("hex"));
   } catch (error) {
-    const isDamaged = [11, 26].includes(resultCodeOf(error) ?? 0);
-    const advice = "is damaged; stop the gateway, move the file away, and run juno deal restore";
-    return { ok: false, reason: isDamaged ? `${file} ${advice}` : explain(error, file) };
+    return { ok: false, reason: isDamage(error) ? `${file} is damaged; ${damageAdvice}` : explain(error, file) };
   }
   const machines: Machines = new Map();
   const host: Host = {
@@ -117,6 +115,7 @@ async function open(): Promise<Checked<void>> {
   };
   current = host;
   await listen(host);
+  await report(host);
   setInterval(() => host.isClosed || inBackground(host, onTick(host)), tickMs);
   return { ok: true, value: undefined };
 }
@@ -144,7 +143,18 @@ async function surroundingsOf(me: string, folder: DealFolder, store: Store, mach
   };
 }
 
+function report({ folder, failure }: Host): Promise<void> {
+  // The newest card of each party counts.
+  const cards = [...folder.own(), ...folder.partners()].reverse();
+  const ofStore = failure !== undefined && performance.now() < failure.until ? failure.text : undefined;
+  return ledger.onReport({
+    health: [healthOf("deals", ofStore), healthOf("partners", listening?.failure)],
+    expiries: Object.fromEntries(cards.map(({ card, expiresMs }) => [`card of ${card.name}`, expiresMs])),
+  });
+}
+
 async function onTick(host: Host): Promise<void> {
+  void report(host);
   inBackground(host, listen(host));
   await tick(host);
   if (!hasFollowedAll) hasFollowedAll = await job(host, "follow all", () => followAll(host));
@@ -192,18 +202,26 @@ async function party(): ReturnType<DealsService["party"]> {
   };
 }
 
+function served<Args extends unknown[], T>(work: (host: Host, ...args: Args) => Promise<T>) {
+  return (...args: Args): Promise<T> =>
+    work(opened(), ...args).catch((error: unknown) => {
+      recordFailure(opened(), error);
+      throw error;
+    });
+}
+
 const service: DealsService = {
   open,
   party,
-  take: (asked) => takeStep(opened(), requests, asked),
-  list: (after, limit) => listDeals(opened(), after, limit),
-  get: (deal, atLeast) => getDeal(opened(), deal, atLeast),
-  steps: (deal, range) => listSteps(opened(), deal, range),
-  query: (deal, expression, atLeast) => queryDeal(opened(), deal, expression, atLeast),
-  document: (deal, seal) => getDocument(opened(), deal, seal),
-  disclose: (deal, choice) => disclose(opened(), deal, choice),
-  erase: (deal, seal, waitMs) => eraseItem(opened(), deal, seal, waitMs),
-  restore: () => job(opened(), "restore", () => restoreDeals(opened())),
+  take: served((host, asked) => takeStep(host, requests, asked)),
+  list: served(listDeals),
+  get: served(getDeal),
+  steps: served(listSteps),
+  query: served(queryDeal),
+  document: served(getDocument),
+  disclose: served(disclose),
+  erase: served(eraseItem),
+  restore: served((host) => job(host, "restore", () => restoreDeals(host))),
   close: async () => {
     const host = opened();
     host.isClosed = true;

@@ -19,15 +19,17 @@ import {
 import { eraseCommand } from "../../deals/public-step.ts";
 import { type Party, step } from "../../deals/step.ts";
 import type { NamedMember } from "../../hopper/json/member-names.ts";
+import { resultCodeOf } from "../../ledger/sqlite.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { Receipt } from "../../sdk/check-receipt.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import type { Checked } from "../../wire/types.ts";
 import type { DealFolder } from "./cards.ts";
 import { retryMs } from "./limits.ts";
-import type { Machines } from "./machines.ts";
+import { damageAdvice, isDamage, type Machines } from "./machines.ts";
 import { askPartner, type Dialer } from "./partner-dialer.ts";
 import type { PublicRows, RowQuestion } from "./public-rows.ts";
+import type { Report } from "./start-deals.ts";
 import {
   addDocument,
   dealsWithPendingSteps,
@@ -54,6 +56,7 @@ export type Ledger = {
     question: string,
     atLeast: number,
   ) => Promise<Checked<{ index: number; text: string; receipt: Receipt }>>;
+  readonly onReport: (report: Report) => Promise<void>;
   readonly warn: (text: string) => Promise<void>;
 };
 
@@ -75,8 +78,17 @@ export type Host = {
   readonly compared: Set<string>;
   /** Deals whose steps are being fetched. Their documents follow once the steps are complete. */
   readonly fetched: Set<string>;
+  /** Of the store, until this time by `performance.now`. */
+  failure?: { readonly text: string; readonly until: number };
   isClosed: boolean;
 };
+
+/** Damage lasts until the file is replaced. Another failure, such as a full disk, counts for `retryMs`. */
+export function recordFailure(host: Host, error: unknown): void {
+  if (isDamage(error)) host.failure = { text: `deals.sqlite is damaged; ${damageAdvice}`, until: Infinity };
+  else if (resultCodeOf(error) !== undefined && host.failure?.until !== Infinity)
+    host.failure = { text: `deals.sqlite: ${because(error)}`, until: performance.now() + retryMs };
+}
 
 /** Joins the job of this name, or starts it. */
 export function job<T>({ jobs }: Host, name: string, work: () => Promise<T>): Promise<T> {
@@ -89,6 +101,7 @@ export function job<T>({ jobs }: Host, name: string, work: () => Promise<T>): Pr
 /** For work that nobody awaits. A failure, as of the disk, is logged at most once in `retryMs`. */
 export function inBackground(host: Host, work: Promise<unknown>): void {
   work.catch((error: unknown) => {
+    recordFailure(host, error);
     if (!host.isClosed && isDue(host, "warn")) void host.ledger.warn(`deals: ${because(error)}`);
   });
 }

@@ -2,6 +2,7 @@
 import { positions } from "../../deals/items.ts";
 import { applyCall, openMachine, type PrivateMachine } from "../../deals/private-machine.ts";
 import type { Deal } from "../../deals/protocol.ts";
+import { resultCodeOf } from "../../ledger/sqlite.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { exportContracts } from "../../state-machine/contracts.ts";
 import { machinesMax, snapshotSteps } from "./limits.ts";
@@ -45,9 +46,14 @@ function load(store: Store, id: string): Loaded {
   return { machine: opened.value, head: id, number: 0, savedNumber: 0 };
 }
 
+export const damageAdvice = "stop the gateway, move the file away, and run juno deal restore";
+
 /** Names no content, since the gateway logs the message. */
 export function damaged(deal: string, step: number): Error {
-  return new Error(
-    `step ${step} of deal ${deal} is damaged in deals.sqlite; stop the gateway, move the file away, and run juno deal restore`,
-  );
+  return new Error(`step ${step} of deal ${deal} is damaged in deals.sqlite; ${damageAdvice}`);
+}
+
+/** SQLITE_CORRUPT, SQLITE_NOTADB, or an error of `damaged`. */
+export function isDamage(error: unknown): boolean {
+  return [11, 26].includes(resultCodeOf(error) ?? 0) || String(error).endsWith(damageAdvice);
 }

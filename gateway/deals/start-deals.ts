@@ -6,6 +6,8 @@ import { MessageChannel, Worker } from "node:worker_threads";
 import { expose, type Remote, wrap } from "comlink";
 import { queryWithReceipt } from "../../client/receipts/with-receipt.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
+import { stuckMs } from "../../cluster/http/limits.ts";
+import { stuckText } from "../../cluster/http/readiness.ts";
 import { because } from "../../config/files/because.ts";
 import { renderGenesis } from "../../config/files/genesis-file.ts";
 import { endpointOf } from "../../pools/endpoint.ts";
@@ -16,12 +18,18 @@ import { namedMembersOf } from "../../sdk/named-members.ts";
 import type { Checked } from "../../wire/types.ts";
 import { createSubmission, sendPayloads } from "../commands/commands.ts";
 import type { DealParts } from "../deals-link.ts";
+import { type Expiries, type Health, healthOf } from "../health.ts";
 import { atLeastMs } from "../limits.ts";
 import { beforeShowing } from "../replica/fresh-reads.ts";
 import type { DealsBoot, DealsService } from "./deals-thread.ts";
 import type { Ledger } from "./host.ts";
 
-export type RunningDeals = { readonly service: Remote<DealsService>; readonly close: () => Promise<void> };
+export type Report = { readonly health: readonly Health[]; readonly expiries: Expiries };
+export type RunningDeals = {
+  readonly report: () => Report;
+  readonly service: Remote<DealsService>;
+  readonly close: () => Promise<void>;
+};
 
 /** Resolves once deals.sqlite is open. After that, an uncaught error of the thread ends the process. */
 export async function startDeals(folder: string, parts: DealParts): Promise<Checked<RunningDeals>> {
@@ -34,7 +42,11 @@ export async function startDeals(folder: string, parts: DealParts): Promise<Chec
     resourceLimits: threadMemory,
   });
   const endpoint = endpointOf(port1);
-  expose(ledgerOf(parts), endpoint);
+  const last: Report & { at: number } = { health: [], expiries: {}, at: performance.now() };
+  const onReport: Ledger["onReport"] = async (sent) => void Object.assign(last, sent, { at: performance.now() });
+  const report = (): Report =>
+    performance.now() - last.at < stuckMs ? last : { ...last, health: [healthOf("deals", stuckText(["the deals"]))] };
+  expose({ ...ledgerOf(parts), onReport }, endpoint);
   const service = wrap<DealsService>(endpoint);
   const starting = new AbortController();
   const failed = once(worker, "error", { signal: starting.signal }).then(([error]) => Promise.reject(error));
@@ -48,10 +60,10 @@ export async function startDeals(folder: string, parts: DealParts): Promise<Chec
     await service.close();
     await worker.terminate();
   };
-  return opened.ok ? { ok: true, value: { service, close } } : opened;
+  return opened.ok ? { ok: true, value: { service, report, close } } : opened;
 }
 
-function ledgerOf({ commands, replica, identity, warn }: DealParts): Ledger {
+function ledgerOf({ commands, replica, identity, warn }: DealParts): Omit<Ledger, "onReport"> {
   const genesis: GenesisFile = JSON.parse(renderGenesis(identity.genesis));
   return {
     readRows: replica.readDeals,

@@ -1,6 +1,6 @@
 /** Says how far the replica is: to callers that it cannot answer, in `/readyz`, and in the metrics. */
 import { catchUpGauges, type Gauges } from "../../cluster/http/catch-up-gauges.ts";
-import type { ReadyCheck } from "../../cluster/http/readiness.ts";
+import type { Health } from "../health.ts";
 import { problem } from "../http/problems.ts";
 import type { Answer } from "../http/route.ts";
 import type { Progress } from "./replica.ts";
@@ -27,8 +27,9 @@ function detailOfHistory({ first, fetched }: NonNullable<Progress["history"]>): 
   return `the state and the entries from ${first} on are here; earlier entries are still being fetched (${Math.min(fetched, first - 1)} of ${first - 1})`;
 }
 
-export function logCheck(progress: Progress): ReadyCheck {
-  return { name: "log", ok: !progress.isBehind, detail: detailOfProgress(progress) };
+export function replicaHealth(progress: Progress): readonly Health[] {
+  const state = progress.failure !== undefined ? "sick" : progress.isBehind ? "waiting" : "ok";
+  return [{ name: "log", state, detail: detailOfProgress(progress) }, ...(progress.health ?? [])];
 }
 
 export function progressGauges({ applied, committed = applied, isBehind, stage, history }: Progress): Gauges {

@@ -9,6 +9,7 @@ import { type InForce, inForceAtFirst } from "../../wire/configuration.ts";
 import { commandAt, digestAt, lastOf, type Segment, sliceSegment } from "../../wire/entries.ts";
 import { clusterIdOf, originIndexOf } from "../../wire/genesis.ts";
 import type { Certificate, Digest, LogIndex, Term } from "../../wire/types.ts";
+import type { Health } from "../health.ts";
 import { aliveMs, applyMs, applyMsMax, chunkBytesMax, chunkEntriesMax, entriesWaitingMax } from "../limits.ts";
 import { bytesOfChunk, type Chunk, lastIndexOf } from "./chunk.ts";
 import { segmentOf } from "./chunk-segment.ts";
@@ -48,6 +49,8 @@ export type Progress = {
   readonly stage: StageName;
   /** The reason if the replica has stopped until the next start. */
   readonly failure: string | undefined;
+  /** Of further stores on the replica's thread. */
+  readonly health?: readonly Health[];
   /** Present for an interim replica (interim-replica.ts): it has the entries from `first` on, and the full one those up to `fetched`. */
   readonly history?: { readonly first: LogIndex; readonly fetched: LogIndex };
 };

@@ -13,6 +13,7 @@ import { createCommandReader } from "../../wire/command-reader.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Checked, ClientId, LogIndex, NodeId } from "../../wire/types.ts";
+import { healthOf } from "../health.ts";
 import type { Route } from "../http/route.ts";
 import { type BooksIndex, closeBooksIndex, openBooksIndex } from "./books/books-index.ts";
 import { type Changes, openChanges } from "./changes.ts";
@@ -65,7 +66,11 @@ export async function startReplica(
       closeBooksIndex(books);
       await Promise.all([changes.close(), closeChecker(checker), replica.close()]);
     };
-    return { ok: true, value: { ...replica, changes, checker, books, written: { index: 0 }, close } };
+    const progress: Replica["progress"] = () => {
+      const own = replica.progress();
+      return { ...own, health: [...(own.health ?? []), healthOf("books", books.failure, "degraded")] };
+    };
+    return { ok: true, value: { ...replica, progress, changes, checker, books, written: { index: 0 }, close } };
   } catch (error) {
     return { ok: false, reason: because(error) };
   }

@@ -36,11 +36,8 @@ const freshness = { atLeast: atLeastParameter() };
 async function serviceOf(link: DealsLink): Promise<{ readonly ok: true; readonly value: Service } | Refused> {
   const running = await link.running();
   if (running?.ok) return { ok: true, value: running.value.service };
-  return {
-    ok: false,
-    code: "off",
-    reason: running?.reason ?? "this gateway has no deals; juno deal card turns them on",
-  };
+  if (running !== undefined) return { ...running, code: "internal" };
+  return { ok: false, code: "off", reason: "this gateway has no deals; juno deal card turns them on" };
 }
 
 async function answerBy<T>(

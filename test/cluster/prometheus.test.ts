@@ -7,6 +7,7 @@ import test, { type ExecutionContext } from "ava";
 import { metricsText } from "../../cluster/http/metrics.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { dayMs, warningDays } from "../../cluster/tls/limits.ts";
+import { type Health, healthGauges, healthOf } from "../../gateway/health.ts";
 import { countRequest, createMetrics, metricsText as gatewayText } from "../../gateway/metrics.ts";
 import { isInPath } from "./ops/export/exported-cluster.ts";
 import { sampleStatus } from "./sample-status.ts";
@@ -25,7 +26,12 @@ type Situation = {
   readonly firing: readonly string[];
   readonly dead?: readonly number[];
   readonly changes?: (round: number) => Partial<NodeStatus>;
-  readonly gateway?: { readonly up?: number; readonly code?: number; readonly gauges?: Record<string, number> };
+  readonly gateway?: {
+    readonly state?: Health["state"];
+    readonly up?: number;
+    readonly code?: number;
+    readonly gauges?: Record<string, number>;
+  };
 };
 const took = (seconds: number, count: number) => ({ bounds: [seconds], counts: [count, 0], sum: seconds * count });
 const left = { index: 1, ownHash: "a", agreedHash: "b", dump: "" };
@@ -46,6 +52,8 @@ const situations: readonly Situation[] = [
   { firing: ["JunoSick"], changes: () => ({ stuck: ["log"] }) },
   { firing: ["JunoNoCheckpoints"], changes: (round) => ({ checkpointIndex: 100_000 + round }) },
   { firing: ["JunoGatewayDown"], gateway: { up: 0 } },
+  { firing: ["JunoGatewayDegraded"], gateway: { state: "degraded" } },
+  { firing: ["JunoSick"], gateway: { state: "sick" } },
   { firing: ["JunoGatewayErrors"], gateway: { code: 500 } },
   { firing: ["JunoGatewayKeysFull"], gateway: { gauges: { juno_gateway_keys_used_ratio: 0.95 } } },
   { firing: ["JunoSick", "JunoBehind"], gateway: { gauges: { juno_sick: 1, juno_behind: 1 } } },
@@ -90,10 +98,12 @@ function caseOf(situation: Situation, expectations: readonly object[]): object {
   );
   const metrics = createMetrics();
   const gateway = seriesOf("juno-gateway", "gateway", () => {
-    const { up = 1, code = 200, gauges = {} } = situation.gateway ?? {};
+    const { up = 1, code = 200, gauges = {}, state } = situation.gateway ?? {};
     countRequest(metrics, "/", code, 1);
     const lines = Object.entries({ up, ...gauges }).map(([name, value]) => `${name} ${value}\n`);
-    return lines.join("") + gatewayText(metrics, facts, {});
+    return (
+      lines.join("") + gatewayText(metrics, facts, state ? healthGauges([healthOf("books", "fails", state)], {}) : {})
+    );
   });
   return {
     interval: `${60 / scrapesPerMinute}s`,

@@ -31,7 +31,7 @@ function cardOf(name: string) {
     principal: principalNamed(name),
     certificate: new X509Certificate(cert).raw.toString("base64"),
   } as Card;
-  const filed = { file: "", fingerprint: fingerprintOf(card), bind: "", gib: 1, accepted: 0 };
+  const filed = { file: "", fingerprint: fingerprintOf(card), bind: "", gib: 1, accepted: 0, expiresMs: 0 };
   return { ...filed, card, cert, key: key.export({ type: "pkcs8", format: "pem" }).toString() };
 }
 

@@ -1,12 +1,12 @@
 /** Three organisations found a cluster. Each runs a validator and a gateway, as processes, and has a folder of its own. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, globSync, mkdtempSync, openSync, readFileSync, statSync } from "node:fs";
+import { closeSync, globSync, mkdirSync, mkdtempSync, openSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
-import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { dealFolderOf, readGatewayConfig } from "../../config/gateway-config.ts";
 import { type HttpLedger, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import type { Ended } from "../cli/juno-process.ts";
@@ -27,7 +27,9 @@ export type Organisation = {
   /** With the token of `juno deal`. */
   readonly ledger: () => HttpLedger;
   readonly token: () => string;
-  readonly start: () => Promise<void>;
+  /** Waits until this probe succeeds; default: /readyz. */
+  readonly start: (probe?: string) => Promise<void>;
+  readonly signal: (signal: NodeJS.Signals) => void;
   readonly stop: (signal?: NodeJS.Signals) => Promise<void>;
 };
 
@@ -59,6 +61,25 @@ export async function foundParties(nodeSettings: Readonly<Record<string, string>
   const nodes = names.flatMap((name) => accepted(findCluster(join(root, name))).nodes);
   const cluster = clusterOf({ ...accepted(findCluster(join(root, "north"))), dir: root, nodes });
   for (const { id } of nodes) cluster.start(id, { ...oneThread, ...nodeSettings });
+  return partiesIn(root, cluster);
+}
+
+/** The same gateways as clients 0 to 2 of one validator, which has the folder `cluster`. */
+export async function initParties(): Promise<Parties> {
+  const root = mkdtempSync(join(tmpdir(), "juno-deals-"));
+  await must(["init", "-n", "1", "--base-port", "0", "--dir", join(root, "cluster")]);
+  const cluster = clusterOf({ ...accepted(findCluster(join(root, "cluster"))), dir: root });
+  cluster.start(0, oneThread);
+  for (const [i, port] of (await freePorts(names.length, "127.0.0.1")).entries()) {
+    const folder = join(root, `${names[i]}/gateway`);
+    mkdirSync(folder, { recursive: true });
+    const settings = `listen = "http://127.0.0.1:${port}"\nclient = "../../cluster/client${i}/config.toml"`;
+    writeFileSync(join(folder, "config.toml"), `[gateway]\n${settings}\n`);
+  }
+  return partiesIn(root, cluster);
+}
+
+async function partiesIn(root: string, cluster: TestCluster): Promise<Parties> {
   const ports = await freePorts(names.length, "127.0.0.1");
   const all = names.map((name, i) => organisation(root, name, `127.0.0.1:${ports[i]}`));
   const [east, north, west] = all as [Organisation, Organisation, Organisation];
@@ -73,15 +94,16 @@ export async function foundParties(nodeSettings: Readonly<Record<string, string>
 export function organisation(root: string, name: string, address: string): Organisation {
   const dir = join(root, name);
   const config = join(dir, "gateway/config.toml");
-  const url = accepted(readGatewayConfig(config, {}, {})).gateway.listen;
-  const token = () => readFileSync(join(dir, `${name}-gateway/deals/token`), "utf8").trim();
+  const { listen: url, client } = accepted(readGatewayConfig(config, {}, {})).gateway;
+  const token = () => readFileSync(join(dealFolderOf(client), "token"), "utf8").trim();
   let child: ChildProcess | undefined;
   return {
     ...{ name, dir, url, address, token, cardFile: join(root, `${name}.partner`) },
     juno: (...args) => runJunoHere([...args, "--dir", dir]),
     must: (...args) => must([...args, "--dir", dir]),
     ledger: () => openLedger(url, { token }),
-    start: async () => {
+    signal: (signal) => void child?.kill(signal),
+    start: async (probe = "/readyz") => {
       const log = openSync(join(dir, "gateway.log"), "a");
       const settings = ["--set", "gateway.accessLog=true", "--set", "gateway.keepEntries=10"];
       child = spawn(process.execPath, [junoEntry, "gateway", "--config", config, ...settings], {
@@ -90,7 +112,7 @@ export function organisation(root: string, name: string, address: string): Organ
       closeSync(log);
       await eventually(
         `${name}'s gateway`,
-        async () => (await fetch(`${url}/readyz`).catch(() => undefined))?.ok || undefined,
+        async () => (await fetch(url + probe).catch(() => undefined))?.ok || undefined,
       );
     },
     stop: async (signal = "SIGTERM") => {

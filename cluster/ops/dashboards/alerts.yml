@@ -58,7 +58,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} is stuck, or its disk fails: /readyz?verbose says more"
+          summary: "{{ $labels.instance }} is stuck, or one of its stores or listeners fails: /readyz?verbose says more"
       - alert: JunoNoCheckpoints
         expr: juno_checkpoint_index < scalar(max(juno_checkpoint_index)) and changes(juno_checkpoint_index[1h]) == 0
         for: 10m
@@ -71,6 +71,11 @@ groups:
           severity: page
         annotations:
           summary: "the gateway {{ $labels.instance }} does not answer"
+      - alert: JunoGatewayDegraded
+        expr: juno_gateway_health{state="degraded"} == 1
+        for: 1m
+        annotations:
+          summary: "the gateway {{ $labels.instance }} has a problem with its {{ $labels.part }}: /readyz?verbose says more"
       - alert: JunoGatewayErrors
         expr: sum by (instance) (rate(juno_http_requests_total{code=~"5..",route!~".*/readyz"}[5m])) / sum by (instance) (rate(juno_http_requests_total[5m])) > 0.05
         for: 5m
