@@ -8,11 +8,11 @@ setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
 
 /** These take a minute or more. They start first, so that no processor is idle at the end. */
 const longest =
-  /\/together\/|\/(mutants|package|bench-verbs|flags|walk|mishaps|pruning|console|data-of-0\.[23]|going-back|wrong-checkpoints)\.test\.ts$/;
+  /\/together\/|\/(history|kill-cycles|markers|hand-overs|worst-leader|liars|mutants|package|bench-verbs|flags|walk|mishaps|pruning|console|data-of-0\.[234]|going-back|wrong-checkpoints)\.test\.ts$/;
 
 const pathOf = (file) => fileURLToPath(new URL(file, import.meta.url));
 
-/** `npm run check` and `check:quick` set JUNO_TESTS, after scripts/warm-cache.ts has written the bundles. */
+/** scripts/run-tests.ts sets JUNO_TESTS, after scripts/warm-cache.ts has written the bundles. */
 const isCheck = process.env.JUNO_TESTS !== undefined;
 const hooks = ["test/loading/quick-imports.cjs", ...(isCheck ? ["test/loading/use-bundles.cjs"] : [])];
 
@@ -27,7 +27,8 @@ const environmentVariables = {
 };
 
 export default {
-  files: isCheck ? entryFiles() : ["test/**/*.test.ts"],
+  files: entryFiles(process.env.JUNO_TESTS ?? "files"),
+  require: isCheck ? ["./test/together/before-file.ts"] : [],
   extensions: ["ts"],
   environmentVariables,
   workerThreads: false,

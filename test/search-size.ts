@@ -5,8 +5,8 @@ if (!Number.isInteger(factor) || factor < 1) throw new Error("JUNO_SEARCH must b
 
 export const searchSeed: number = Number(process.env.JUNO_SEED ?? 1);
 
-/** True if JUNO_SEARCH is above 1. Searches over a fixed list then take all of it. */
-export const isLongSearch: boolean = factor > 1;
+/** For the searches that run in both tiers (together/slow-files.ts). */
+export const isSlowTier: boolean = process.env.JUNO_TESTS === "slow";
 
 /** The number of cases of a search that has `quick` of them in `npm test`. */
 export function cases(quick: number): number {

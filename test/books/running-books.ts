@@ -16,7 +16,10 @@ export type RunningBooks = {
   readonly restart: (meanwhile: () => void) => Promise<void>;
 };
 
-export async function startBooks(): Promise<RunningBooks> {
+/** In a hook, where no further hook can be declared, `atEnd` gets the function that stops everything. */
+export async function startBooks(
+  atEnd: (stop: () => Promise<void>) => void = test.after.always,
+): Promise<RunningBooks> {
   const cluster = await makeCluster(1, 3, 1, 4);
   const at = (name: string) => join(cluster.layout.dir, name);
   cluster.start(0, { ...oneThread, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100" });
@@ -30,7 +33,7 @@ export async function startBooks(): Promise<RunningBooks> {
     return accepted(await startGateway({ gateway: own, node: [] }, { env: {}, onNote }));
   };
   let running = await start();
-  test.after.always(async () => {
+  atEnd(async () => {
     await Promise.all([running.stop(), client.close()]);
     await cluster.dispose();
   });

@@ -1,64 +1,21 @@
 /** Runs each verb of `juno bench` in its quickest form, and checks its files and figures. */
 
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import test, { type ExecutionContext } from "ava";
-import { findEtcd } from "../../bench/harness/etcd-cluster.ts";
-import { hasH2load } from "../../bench/harness/h2load.ts";
+import test from "ava";
 import type { Verdict } from "../../bench/harness/judge.ts";
-import { namespacesObstacle } from "../../bench/harness/network-namespace.ts";
-import { findPostgres } from "../../bench/harness/postgres-cluster.ts";
 import { ratioGroups } from "../../bench/harness/ratios/groups.ts";
 import type { Setup } from "../../bench/harness/setup.ts";
 import { serialThreads, threadsObstacle } from "../../bench/harness/thread-times.ts";
-import type { RunFile } from "../../bench/report/run-file.ts";
-import type { Row } from "../../bench/report/series.ts";
 import { threadNames, workKinds } from "../../bench/scaling/model.ts";
 import { limitName, placeName, predictedFor, sites } from "../../bench/scaling/places.ts";
-import { type BenchFolders, benchFolders, processesOf, runBench, runBenchHere } from "./bench-process.ts";
+import { isNear, leftNothing, measured, valuesOf } from "./bench-measured.ts";
+import { benchFolders, runBench, runBenchHere } from "./bench-process.ts";
 import { oneOf, readRunFile, rowsOf } from "./bench-run-file.ts";
 
 const bounds = new URL("../../bench/bounds.json", import.meta.url);
-
-/** Runs a verb successfully, and checks that it prints the JSON that it writes. */
-async function measured(
-  t: ExecutionContext,
-  line: string,
-  {
-    folders = benchFolders(t),
-    pictures,
-    run = runBenchHere,
-  }: {
-    readonly folders?: BenchFolders;
-    readonly pictures?: readonly string[];
-    readonly run?: typeof runBenchHere;
-  } = {},
-): Promise<RunFile> {
-  const [verb = "", ...flags] = line.split(" ");
-  const { code, stdout, stderr } = await run(folders, [verb, ...flags, "--json", "--out", folders.out]);
-  t.is(code, 0, stderr);
-  const file = readRunFile(t, folders.out, verb, pictures ?? [verb]);
-  t.deepEqual(JSON.parse(stdout), file);
-  t.true(stderr.includes(join(folders.out, `${verb}.json`)), "says what it wrote");
-  leftNothing(t, folders);
-  return file;
-}
-
-function leftNothing(t: ExecutionContext, folders: BenchFolders): void {
-  t.deepEqual(readdirSync(folders.temporary), []);
-  if (existsSync("/proc/self/environ")) t.deepEqual(processesOf(folders), []);
-}
-
-/** Values by x. */
-function valuesOf(rows: readonly Row[], metric: string, series?: string): [x: number | string, value: number][] {
-  return rowsOf(rows, metric, series).map(({ x, value }) => [x, value]);
-}
-
-function isNear(t: ExecutionContext, value: number, expected: number, of = 1e-9): void {
-  t.true(Math.abs(value - expected) <= of * Math.abs(expected), `${value} is not ${expected}`);
-}
 
 test.serial("first, and a comparison of its runs", async (t) => {
   const folders = benchFolders(t);
@@ -120,35 +77,6 @@ test.serial("against another checkout, here the same one", async (t) => {
   const none = await runBenchHere(folders, ["against", folders.out, "--quick"]);
   t.is(none.code, 1);
   t.regex(none.stderr, /is not a checkout of Juno to compare with: it has no client\/client\.ts/);
-});
-
-const inEtcd = findEtcd().ok ? test.serial : test.serial.skip;
-
-inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)", async (t) => {
-  const { rows, settings, notes } = await measured(t, "peers --quick --runs 1 --keys 2 --accounts 10");
-  t.like(settings, { nodes: 4, runs: 1, keys: 2, accounts: 10 });
-  const loads = new Set(rows.map(({ x }) => x));
-  t.is(loads.size, 6);
-  t.true(loads.has("std/money, 2 clients, steady 100/s"));
-  for (const load of loads) {
-    const own = rows.filter(({ x }) => x === load);
-    for (const metric of ["rate", "latency p50", "CPU of all members", "CPU of the client"]) {
-      const [juno, etcd] = [oneOf(own, metric, "Juno"), oneOf(own, metric, "etcd")];
-      t.true(juno > 0 && etcd > 0, `${metric}, ${load}`);
-      isNear(t, oneOf(own, "Juno / etcd", metric), juno / etcd);
-      if (findPostgres().ok)
-        isNear(t, oneOf(own, "Juno / PostgreSQL", metric), juno / oneOf(own, metric, "PostgreSQL"));
-    }
-  }
-  if (hasH2load()) {
-    const many = rows.filter(({ x }) => x === "std/money, 2 clients");
-    isNear(
-      t,
-      oneOf(many, "Juno / etcd by h2load"),
-      oneOf(many, "rate", "Juno") / oneOf(many, "rate", "etcd by h2load"),
-    );
-  }
-  t.regex(notes.join("\n"), /etcd tolerates crash faults only, and checks no client's signature/);
 });
 
 test.serial("throughput", async (t) => {
@@ -362,15 +290,6 @@ test.serial("check exits with 1 if a ratio leaves its bounds, and names only tha
   t.is(measuredRatios.length, 3);
   for (const { name, median, min, max } of measuredRatios) t.true(min > 0 && min <= median && median <= max, name);
   leftNothing(t, folders);
-});
-
-const withHosts = namespacesObstacle() === undefined ? test.serial : test.serial.skip;
-
-withHosts("hosts: a command alone takes the link's delay both ways (needs root and iproute2)", async (t) => {
-  const line = "hosts --quick --nodes 1 --mbit 10 --delay 30 --workload demo --commands 20";
-  const { rows } = await measured(t, line);
-  t.true(oneOf(rows, "latency p50", "demo, one at a time") >= 60);
-  t.is(oneOf(rows, "elections"), 0);
 });
 
 test.serial("all goes on after a part that fails, and names it", async (t) => {

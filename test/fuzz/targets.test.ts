@@ -9,7 +9,7 @@ import { fuzzTarget } from "./run-target.ts";
  * New ones, after those of the corpus, which has an input of each kind that 10,000 inputs reach, except where reasons repeat parts of the
  * input, so that kinds have no end.
  */
-const inputs = cases(80);
+const inputs = cases(200);
 
 /** With fewer kinds of verdicts a target sees only garbage. */
 const kindsMin = 2;

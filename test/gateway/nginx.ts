@@ -1,11 +1,13 @@
 /** nginx in front of a gateway, on a free port of loopback. */
-import { spawn, spawnSync } from "node:child_process";
+
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
+import { findProgram } from "../find-program.ts";
 
-const program = ["nginx", "/usr/sbin/nginx"].find((name) => spawnSync(name, ["-v"]).error === undefined);
+const program = findProgram("nginx");
 
 export const hasNginx: boolean = program !== undefined;
 

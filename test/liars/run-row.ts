@@ -1,5 +1,7 @@
 /** Runs one row under several seeds. */
+
 import { type Engine, loadEngine } from "../../pools/engine.ts";
+import { isSlowTier } from "../search-size.ts";
 import type { Behaviour, Row } from "./behaviour.ts";
 import { perform } from "./perform.ts";
 
@@ -60,7 +62,7 @@ export async function runRow(row: Row, seedsOf: (nodes: number) => readonly numb
 
 /** Runs a row as `npm test` does. */
 export function runInTests(row: Row): Promise<Result> {
-  return runRow(row, (nodes) => quickSeeds(row, nodes));
+  return runRow(row, (nodes) => (isSlowTier ? (seedsInTests.get(nodes) ?? []) : quickSeeds(row, nodes)));
 }
 
 /** Number of schedules in `npm test`. */

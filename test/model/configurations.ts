@@ -17,7 +17,7 @@ export const configurations: readonly Configuration[] = [
     name: "liar",
     about: "four nodes, one of them lies; two commands, three terms, logs of two entries, one crash",
     bounds: { termMax: 3, indexMax: 2, crashesMax: 1, lies: true, tears: false },
-    quick: 8000,
+    quick: 12_000,
     goals: [
       "the liar is elected",
       "a commit in term 3",
@@ -77,7 +77,7 @@ export const configurations: readonly Configuration[] = [
     name: "away",
     about: "four nodes, one of them away; two commands, three terms, logs of two entries, two crashes",
     bounds: { termMax: 3, indexMax: 2, crashesMax: 2, lies: false, tears: false },
-    quick: 40_000,
+    quick: 100_000,
     goals: ["a commit in term 1", "a lock is carried over an election", "an honest leader in term 3"],
     moreGoals: ["a commit in term 2", "a commit in term 3"],
   },

@@ -29,12 +29,13 @@ const { folder, own, remove } = installPackage();
 const [shopPort] = await freePorts(1, "127.0.0.1");
 const shop = `http://localhost:${shopPort}`;
 const config = join(folder, "shop/juno-data/gateway/config.toml");
-const { PATH, TMPDIR, NODE_COMPILE_CACHE } = process.env;
+const { PATH, TMPDIR, NODE_COMPILE_CACHE, TEST_OWNER } = process.env;
 const env = {
   ...mostlyIdle,
   PATH,
   TMPDIR,
   NODE_COMPILE_CACHE,
+  TEST_OWNER,
   HOME: folder,
   GATEWAY: "",
   PORT: String(shopPort),

@@ -1,6 +1,5 @@
 /** An overloaded cluster changes its honest leader now and then. That must be cheap and harmless. Whole nodes in virtual time. */
 import test from "ava";
-import { isLongSearch } from "../search-size.ts";
 import { type ClosedLoopClusterOptions, createClosedLoopCluster } from "./closed-loop-cluster.ts";
 import { applyMs, heavyCall } from "./worst-leader.ts";
 
@@ -57,12 +56,9 @@ function floodOf(clients: number, payload: Uint8Array, options: ClosedLoopCluste
   return { commands: after - before, ...cluster.ended() };
 }
 
-/** The simulator's work grows with the square of this. */
-const manyNodes = isLongSearch ? 16 : 7;
-
 const floods: readonly (readonly [string, number, Uint8Array, ClosedLoopClusterOptions, number])[] = [
   ["with 4 nodes", 48, heavyCall, {}, 2],
-  [`with ${manyNodes} nodes`, 32, heavyCall, { nodes: manyNodes }, 2],
+  ["with 16 nodes", 32, heavyCall, { nodes: 16 }, 2],
   ["at 5 Mbit/s from 256 keys", 256, new Uint8Array(200).fill(32), { linkBitsPerSecond: 5e6 }, 0],
 ];
 

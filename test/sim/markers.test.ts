@@ -6,12 +6,12 @@ import { runMarkers } from "./run-markers.ts";
 import { simulate } from "./simulation.ts";
 
 /** After a change of the rules, find other seeds with `--markers`. */
-const seeds = [57, 163, 176];
+const seeds = [57, 163, 176, 192];
 const seedsWithoutReports = [253, 682, 857];
 
 /** Validators that change often, and nodes that fall meanwhile. */
 const changing = { nodes: 4, changeEveryMs: 150, formerCutEveryMs: 500, crashEveryMs: 60, downMs: 200 };
-const changingSeeds = [6, 7, 9, 10, 13, 43];
+const changingSeeds = [1, 6, 7, 8, 9, 10, 13, 15, 32, 36, 43, 122];
 
 /** Changes of which only removed nodes may learn. */
 const formerOnly = {
@@ -26,7 +26,7 @@ const formerOnly = {
 
 /** Nodes that prune all the time. */
 const pruning = { nodes: 4, checkpointEvery: 12, keepEntries: 1, coreOnly: true, commands: 60 };
-const pruningSeeds = [1143];
+const pruningSeeds = [1006, 1143];
 
 /** Long runs in which few nodes see each certificate, so that locks are left behind. */
 const lossy: Options = {
@@ -39,11 +39,11 @@ const lossy: Options = {
   clients: 3,
   clientLoss: 0.3,
 };
-const lossySeeds = [38];
+const lossySeeds = [11, 38];
 
 /** The same while the members change, with a short allowance for late commands. */
 const lossyChanging: Options = { ...lossy, faultMs: 6_000, changeEveryMs: 300, fairnessTicks: 30, coreOnly: true };
-const lossyChangingSeeds = [25];
+const lossyChangingSeeds = [25, 63, 92, 124];
 
 /** Not reached by honest nodes in 800 seeds or more. */
 const unreached = [

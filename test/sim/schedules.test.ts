@@ -1,12 +1,12 @@
 /** Simulated schedules of fixed seeds. `npm run sim` runs more. */
 import test from "ava";
-import { cases } from "../search-size.ts";
+import { cases, isSlowTier } from "../search-size.ts";
 import { calm } from "./options.ts";
 import { runSchedules, sum } from "./run-schedules.ts";
 import { simulate } from "./simulation.ts";
 import type { Invariant } from "./world.ts";
 
-const count = cases(12);
+const count = cases(isSlowTier ? 25 : 12);
 
 test(`${count} schedules keep every invariant and heal`, async (t) => {
   // Seed 100 runs on real signatures. Few seeds reach a `tooOld` answer; 106 does.

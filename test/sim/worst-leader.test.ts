@@ -51,7 +51,7 @@ const hidden: readonly Strategy[] = [
 
 test("no faulty leader keeps a command for 10 s, or stays while it adds half a second on average", (t) => {
   const starts = [...hidden, ...Object.values(replaced)];
-  const { longest, meanIfKept } = searchWorst({ runs: cases(7), seed: searchSeed, forMs: 40_000 }, starts);
+  const { longest, meanIfKept } = searchWorst({ runs: cases(16), seed: searchSeed, forMs: 40_000 }, starts);
   t.true(longest.ms < 10_000, describeWorst(longest));
   t.true(meanIfKept.ms > 50 && meanIfKept.ms < 500, describeWorst(meanIfKept));
 });

@@ -1,9 +1,11 @@
 /**
- * Which test files share a process in `npm run check`. For most of them, loading Juno and compiling its hot code takes longer than their
+ * Which test files share a process in the quick tier. For most of them, loading Juno and compiling its hot code takes longer than their
  * tests. `npx ava FILE` runs any of them alone.
  */
+
 import { globSync, readFileSync } from "node:fs";
 import { matchesGlob } from "node:path";
+import { slowFiles } from "./slow-files.ts";
 
 const root = new URL("../..", import.meta.url);
 
@@ -21,28 +23,18 @@ export type Group = keyof typeof groups;
 const needsOwnProcess =
   /test\.(serial\.)?(before|after)|child_process|cluster-processes|new Worker|registerHooks|load-mutant|setFlagsFromString|processor-time|[cC]puUsage|memoryUsage|queryObjects|process\.env\.\w+ =|chdir/;
 
-/** `npm run check:quick`: without clusters, and without files whose searches or hostile sizes take over five seconds. */
-const quick = "test/{actors,consensus,hopper,ledger,pages,pools,sdk,state-machine,transport,wire}/**";
-const notQuick = [
-  "test/actors/message-costs.test.ts",
-  "test/hopper/check/{conservation,forgery,speed}.test.ts",
-  "test/hopper/{docs/pages,finance/state,finance/open-items,tools/verbs}.test.ts",
-  "test/hopper/run/{cbor-vectors,costs,flags,generated-*,hazards,hostile,laws,quorum,rows,scans,straight}.test.ts",
-  "test/hopper/soundness/**",
-  "test/hopper/std/{deletion,payments,records}.test.ts",
-  "test/hopper/values/{bounds,changed,random,singletons}.test.ts",
-  "test/ledger/{backup,files,prune}.test.ts",
-  "test/ledger/faults/**",
-  "test/pools/{simd,verifier,wasm-build}.test.ts",
-  "test/state-machine/{consortium,demo/ledger-laws,large-state,upgrades}.test.ts",
-  "test/state-machine/total/**",
-  "test/wire/{limits,tampering}.test.ts",
-];
-
-function chosenFiles(): string[] {
-  const all = globSync("test/**/*.test.ts", { cwd: root }).sort();
-  if (process.env.JUNO_TESTS !== "quick") return all;
-  return all.filter((file) => matchesGlob(file, quick) && !notQuick.some((glob) => matchesGlob(file, glob)));
+/** "tools" is the part of the slow tier that uses optional programs. */
+export function filesOfTier(tier: string): string[] {
+  const matching = (patterns: readonly string[]) =>
+    globSync(
+      patterns.map((pattern) => `test/${pattern}.test.ts`),
+      { cwd: root },
+    ).sort();
+  const { long, withTools, inBoth } = slowFiles;
+  if (tier === "tools") return matching(withTools);
+  if (tier === "slow") return matching([...long, ...withTools, ...inBoth]);
+  const slow = new Set(matching([...long, ...withTools]));
+  return matching(["**/*"]).filter((file) => !slow.has(file));
 }
 
 function groupOf(file: string): string | undefined {
@@ -51,11 +43,13 @@ function groupOf(file: string): string | undefined {
 }
 
 export function filesOf(group: Group): string[] {
-  return chosenFiles().filter((file) => groupOf(file) === group);
+  return filesOfTier("quick").filter((file) => groupOf(file) === group);
 }
 
-/** The files that ava starts a process for. */
-export function entryFiles(): string[] {
+/** The files that ava starts a process for. With "files", the command line chooses among all. */
+export function entryFiles(tier: string): string[] {
+  if (tier === "files") return ["test/**/*.test.ts"];
+  if (tier !== "quick") return filesOfTier(tier);
   const entryOf = (file: string, group = groupOf(file)) => (group === undefined ? file : `test/together/${group}.ts`);
-  return [...new Set(chosenFiles().map((file) => entryOf(file)))];
+  return [...new Set(filesOfTier(tier).map((file) => entryOf(file)))];
 }

@@ -1,18 +1,22 @@
 /** Loads the test files of a group, and gives their tests to ava, to be run one after the other. */
+
 import { registerHooks } from "node:module";
 import test from "ava";
 import { type Declared, declared } from "./declared.ts";
 import { filesOf, type Group } from "./groups.ts";
+import { enterFile } from "./progress.ts";
 
 export async function runTogether(group: Group): Promise<void> {
   const url = new URL("declared.ts", import.meta.url).href;
   registerHooks({ resolve: (specifier, context, next) => next(specifier === "ava" ? url : specifier, context) });
   const byFile = new Map<string, Declared[]>();
   for (const file of filesOf(group)) {
+    enterFile(file);
     await import(new URL(`../../${file}`, import.meta.url).href);
     if (declared.length === 0) throw new Error(`${file} declares no test`);
     byFile.set(file, declared.splice(0));
   }
+  test.beforeEach((t) => enterFile(/(\S+) › /.exec(t.title)?.[1] ?? group));
   for (const [file, tests] of byFile) {
     for (const { chain, args } of tests) {
       const unknown = chain.find((name) => name !== "serial" && name !== "skip");

@@ -4,6 +4,7 @@ import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { generateKeyFile, readKeyFile, writeKeyFile } from "../../../config/files/key-file.ts";
+import { needing } from "../../transport/tool.ts";
 import { accepted, reasonOf } from "../reason-of.ts";
 import { temporaryFolder } from "../temporary-folder.ts";
 
@@ -30,7 +31,9 @@ test("a generated key is another one each time, and the file holds what was retu
   t.regex(reasonOf(generateKeyFile(join(folder, "a"), "a")), /it exists already; choose another path/);
 });
 
-test("openssl reads our file, and we read its", (t) => {
+const openssl = needing("openssl");
+
+openssl.run(`openssl reads our file, and we read its${openssl.note}`, (t) => {
   const folder = temporaryFolder(t);
   const [ours, theirs] = [join(folder, "ours"), join(folder, "theirs")];
   accepted(writeKeyFile(ours, seed, "node0"));

@@ -7,14 +7,17 @@ import type { Browser, Page } from "playwright-core";
 import { standardSource } from "../../../client/find-source.ts";
 import { checkReceipt, openLedger, postingCall } from "../../../sdk/index.ts";
 import { encodeContractCommand } from "../../../state-machine/contract-command.ts";
-import { startBooks } from "../../books/running-books.ts";
+import { type RunningBooks, startBooks } from "../../books/running-books.ts";
 import { junoEntry } from "../../e2e/cluster-processes.ts";
 import { executablePath, launchChromium } from "./launch-chromium.ts";
 
 const run = existsSync(executablePath) ? test.serial : test.serial.skip;
 if (!existsSync(executablePath)) console.log("the explorer is not tested: chromium is not installed");
 
-const { dir, client, url } = await startBooks();
+let dir: string;
+let client: RunningBooks["client"];
+let url: () => string;
+const stops: (() => Promise<void>)[] = [];
 const memo = '=1+1 <img src="x" onerror="document.title = 1">';
 const odd = `Odd/<b>?#%41 & ${"W".repeat(60)}`;
 const errors: string[] = [];
@@ -23,7 +26,7 @@ let page: Page;
 let paidAt = 0;
 
 test.before(async () => {
-  if (!existsSync(executablePath)) return;
+  ({ dir, client, url } = await startBooks((stop) => stops.push(stop)));
   await client.send(
     encodeContractCommand({ kind: "publish", path: "std/books", source: standardSource("std/books")?.text ?? "" }),
   );
@@ -50,7 +53,7 @@ test.before(async () => {
   await page.goto(url());
 });
 
-test.after.always(() => browser?.close());
+test.after.always(() => Promise.all([browser?.close(), ...stops.map((stop) => stop())]));
 
 const follow = (name: string) => page.getByRole("link", { name, exact: true }).first().click();
 const fits = () => page.evaluate<boolean>("document.documentElement.scrollWidth <= innerWidth");

@@ -1,7 +1,10 @@
 /** Starts Debian's Chromium for the tests of pages. */
-import { type Browser, chromium } from "playwright-core";
 
-export const executablePath = "/usr/bin/chromium";
+import { type Browser, chromium } from "playwright-core";
+import { findProgram } from "../../find-program.ts";
+
+/** Empty if it is not installed. */
+export const executablePath: string = findProgram("chromium") ?? "";
 
 const unusedFeatures = [
   // Chromium renders its own address bar as pages, which takes longer than most tests.

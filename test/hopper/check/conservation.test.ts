@@ -162,7 +162,7 @@ test("changed programs without errors keep every coin", (t) => {
       ran++;
       did += conserves(source, plan);
     }),
-    seededRuns(250),
+    seededRuns(500),
   );
   t.log(`${ran} changed programs still check; they carried out ${did} commands`);
   t.true(ran >= 50, `${ran} programs`);

@@ -6,17 +6,17 @@ import { execFileSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import test from "ava";
 import { tooOldNode } from "../../../client/node-version.ts";
-import { cases, isLongSearch } from "../../search-size.ts";
+import { cases } from "../../search-size.ts";
 import { otherNodes, runPlain, writePlainJavaScript } from "./plain-javascript.ts";
 
 /** Each row is one way to run code; of the flags of a row, the first is used that this version of V8 knows. */
 const tiers: readonly (readonly string[])[] = [
   // Interpreted code uses the most stack. This is 0.75 of what Node gives its first thread; other threads have 4 MiB.
   ["--jitless --stack-size=740"],
-  ...(isLongSearch ? [["--stress-maglev"]] : []),
+  ["--stress-maglev"],
   ["--stress-opt", "--invocation-count-for-turbofan=5", "--interrupt-budget=500"],
 ];
-const commands = String(cases(400));
+const commands = String(cases(1000));
 const scripts = [
   ["agree", "compiled", commands],
   ["agree", "reference", commands],

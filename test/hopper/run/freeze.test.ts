@@ -74,7 +74,7 @@ function beforeEachPage(table: Table, meanwhile: () => void): void {
 }
 
 test("a freeze equals the state of its moment, whatever changes, inserts, removals, splits and packing follow", (t) => {
-  for (let run = 0; run < cases(300); run++) {
+  for (let run = 0; run < cases(600); run++) {
     const seed = searchSeed * 1_000_000 + run;
     const world = worldOf(seed);
     const { machine, random } = world;

@@ -155,7 +155,7 @@ function failureOf(numbers: readonly number[]): Error | undefined {
 }
 
 test("random programs are valid, never get stuck, and give the same in both evaluators", (t) => {
-  const programs = Number(process.env.HOPPER_PROGRAMS ?? cases(100));
+  const programs = Number(process.env.HOPPER_PROGRAMS ?? cases(200));
   const first = Number(process.env.HOPPER_SEED ?? 1);
   for (let seed = first; seed < first + programs; seed++) {
     const tape = tapeOf(seed, 40 + (seed % 12) * 60);

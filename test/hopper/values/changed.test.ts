@@ -101,7 +101,7 @@ test("changed programs never mix two units, and never spend without the owner", 
         done.set(what, (done.get(what) ?? 0) + 1);
       }
     }),
-    { ...seededRuns(750), includeErrorInReport: true },
+    { ...seededRuns(1500), includeErrorInReport: true },
   );
   t.log(`${ran} changed programs still check: ${[...done].map(([what, n]) => `${what} ${n}`).join(", ")}`);
   t.true(ran >= 50, `${ran} programs`);

@@ -14,7 +14,7 @@ const written = ({ failure, gasUsed, changes }: Outcome): string =>
 
 test("random modules check, keep every unit and every owner's coins, and both evaluators agree", (t) => {
   const seen = new Map<string, number>();
-  for (let seed = 1; seed <= cases(30); seed++) {
+  for (let seed = 1; seed <= cases(60); seed++) {
     const next = mulberry32(seed);
     const random = (below: number): number => Math.floor(next() * below);
     const source = randomModule(random);

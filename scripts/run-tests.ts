@@ -1,0 +1,66 @@
+/** Runs one tier of the tests. scripts/test.sh calls this after it has installed the packages. */
+import { spawnSync } from "node:child_process";
+import { mkdirSync, mkdtempDisposableSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, join, resolve } from "node:path";
+import { findProgram } from "../test/find-program.ts";
+import { cases } from "../test/search-size.ts";
+import { watchRun } from "../test/together/watch-run.ts";
+
+const usage = `Usage: ./scripts/test.sh [--slow | --tools] [--bare] [--times] [FILE.test.ts ...]
+
+Without flags: types, lint and the quick tests, which need only Node.js and npm.
+
+  --slow    all other tests
+  --tools   only those slow tests that use optional programs, such as Chromium
+  --bare    hides the optional programs, as on a fresh machine
+  --times   prints the time that each file took`;
+
+/** All that `--bare` leaves in PATH: npm, and what the smallest installation of Debian has. */
+const basicPrograms =
+  "npm npx sh bash env awk basename cat chmod cmp cp cut date dirname find grep gzip head id ln ls mkdir mkfifo mktemp mv od readlink rm sed seq sleep sort tail tar taskset tee touch tr uname wc which";
+
+function barePath(folder: string): string {
+  mkdirSync(folder);
+  for (const name of basicPrograms.split(" ")) {
+    const path = findProgram(name);
+    if (path !== undefined) symlinkSync(resolve(path), join(folder, name));
+  }
+  return [resolve("node_modules/.bin"), folder].join(delimiter);
+}
+
+async function runTier(flags: readonly string[], files: readonly string[]): Promise<boolean> {
+  const tier = ["tools", "slow"].find((name) => flags.includes(`--${name}`)) ?? "quick";
+  using folder = mkdtempDisposableSync(join(tmpdir(), "juno-path-"));
+  const PATH = flags.includes("--bare") ? barePath(join(folder.path, "bin")) : process.env.PATH;
+  const JUNO_TESTS = files.length > 0 && tier === "quick" ? "files" : tier;
+  const options = { env: { ...process.env, PATH, JUNO_TESTS }, stdio: "inherit" } as const;
+  const passes = (program: string, ...args: string[]) => spawnSync(program, args, options).status === 0;
+  if (JUNO_TESTS === "quick" && !["types", "lint"].every((name) => passes("npm", "run", "--silent", name)))
+    return false;
+  if (!passes(process.execPath, "scripts/warm-cache.ts")) return false;
+
+  // Several times what the longest file takes on two busy cores. Longer searches get more time.
+  const fileMs = Math.min(cases(JUNO_TESTS === "quick" ? 6 : 15), 24 * 60) * 60_000;
+  const deadlines = { fileMs, runMs: 5 * fileMs, graceMs: 15_000 };
+  const { ok, flaws, times } = await watchRun([`--timeout=${deadlines.runMs}`, ...files], options, deadlines);
+  if (flags.includes("--times")) {
+    const seconds = (ms: number) => (ms / 1000).toFixed(1).padStart(9);
+    console.log("\n  seconds processor  file");
+    for (const { file, wallMs, cpuMs } of times) console.log(`${seconds(wallMs)} ${seconds(cpuMs)}  ${file}`);
+  }
+  for (const flaw of flaws) console.log(`FAILED: ${flaw}`);
+  if (JUNO_TESTS === "quick") console.log("These were the quick tests. To run the others: ./scripts/test.sh --slow");
+  return ok;
+}
+
+const { flags = [], files = [] } = Object.groupBy(process.argv.slice(2), (one) =>
+  one.endsWith(".ts") ? "files" : "flags",
+);
+const unknown = flags.find((flag) => !["--slow", "--tools", "--bare", "--times"].includes(flag));
+if (unknown === undefined) process.exitCode = (await runTier(flags, files)) ? 0 : 1;
+else if (unknown === "--help") console.log(usage);
+else {
+  console.error(`Unknown argument ${unknown}\n\n${usage}`);
+  process.exitCode = 2;
+}

@@ -1,0 +1,47 @@
+/** The verbs of `juno bench` that need other programs. */
+
+import test from "ava";
+import { findEtcd } from "../../bench/harness/etcd-cluster.ts";
+import { hasH2load } from "../../bench/harness/h2load.ts";
+import { namespacesObstacle } from "../../bench/harness/network-namespace.ts";
+import { findPostgres } from "../../bench/harness/postgres-cluster.ts";
+import { isNear, measured } from "./bench-measured.ts";
+import { oneOf } from "./bench-run-file.ts";
+
+const inEtcd = findEtcd().ok ? test.serial : test.serial.skip;
+
+inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)", async (t) => {
+  const { rows, settings, notes } = await measured(t, "peers --quick --runs 1 --keys 2 --accounts 10");
+  t.like(settings, { nodes: 4, runs: 1, keys: 2, accounts: 10 });
+  const loads = new Set(rows.map(({ x }) => x));
+  t.is(loads.size, 6);
+  t.true(loads.has("std/money, 2 clients, steady 100/s"));
+  for (const load of loads) {
+    const own = rows.filter(({ x }) => x === load);
+    for (const metric of ["rate", "latency p50", "CPU of all members", "CPU of the client"]) {
+      const [juno, etcd] = [oneOf(own, metric, "Juno"), oneOf(own, metric, "etcd")];
+      t.true(juno > 0 && etcd > 0, `${metric}, ${load}`);
+      isNear(t, oneOf(own, "Juno / etcd", metric), juno / etcd);
+      if (findPostgres().ok)
+        isNear(t, oneOf(own, "Juno / PostgreSQL", metric), juno / oneOf(own, metric, "PostgreSQL"));
+    }
+  }
+  if (hasH2load()) {
+    const many = rows.filter(({ x }) => x === "std/money, 2 clients");
+    isNear(
+      t,
+      oneOf(many, "Juno / etcd by h2load"),
+      oneOf(many, "rate", "Juno") / oneOf(many, "rate", "etcd by h2load"),
+    );
+  }
+  t.regex(notes.join("\n"), /etcd tolerates crash faults only, and checks no client's signature/);
+});
+
+const withHosts = namespacesObstacle() === undefined ? test.serial : test.serial.skip;
+
+withHosts("hosts: a command alone takes the link's delay both ways (needs root and iproute2)", async (t) => {
+  const line = "hosts --quick --nodes 1 --mbit 10 --delay 30 --workload demo --commands 20";
+  const { rows } = await measured(t, line);
+  t.true(oneOf(rows, "latency p50", "demo, one at a time") >= 60);
+  t.is(oneOf(rows, "elections"), 0);
+});

@@ -1,0 +1,53 @@
+/** The files of `./scripts/test.sh --slow`, as patterns below `test/` and without `.test.ts`. All other files are in the quick tier. */
+
+/** These take over eight seconds. `./scripts/test.sh --times` shows the time of each file. */
+const long = [
+  "actors/message-costs",
+  "books/{organisation,routes,verbs}",
+  "chaos/{abandoned-run,corruption,floods,http-flood,repeats,scenario}",
+  "deals/{gateways,simulation}",
+  "e2e/*",
+  "fuzz/targets",
+  "gateway/{calls,exports,new-gateway,reads,tables}",
+  "hopper/check/{conservation,speed}",
+  "hopper/finance/{open-items,state}",
+  "hopper/run/{costs,flags,generated-programs,hostile,straight}",
+  "hopper/soundness/search",
+  "hopper/std/deletion",
+  "hopper/values/{changed,random}",
+  "liars/old-backup",
+  "model/*",
+  "mutants/*",
+  "operator/*",
+  "package/*",
+  "pools/{simd,wasm-build}",
+  "sim/{beside-a-flood,hand-overs,honest-leaders,markers,worst-leader}",
+  "state-machine/large-state",
+  "state-machine/total/{bounds,log-alone,prices}",
+  "upgrades/*",
+];
+
+/** These use a program that a machine may lack. CI also runs them without it. */
+const withTools = [
+  "bench/{peers,shaped}",
+  "cluster/{outage,prometheus}",
+  "cluster/files/key-file",
+  "cluster/ops/export/{compose,kubernetes,systemd}",
+  "e2e/{bench-stops,bench-tools,demo,disk-faults,payments,protected-keys,sick-disks}",
+  "gateway/{callers,https}",
+  "gateway/console/{console,explorer}",
+  "hopper/tools/editor",
+  "ledger/faults/{disk-faults,power-cuts}",
+  "package/package",
+  "transport/{nngcat,tls}",
+  "upgrades/{data-of-0.3,going-back,mixed-cluster}",
+];
+
+/** The quick tier runs these too, with fewer cases. */
+const inBoth = ["liars/liars", "sim/schedules"];
+
+export const slowFiles: Readonly<Record<"long" | "withTools" | "inBoth", readonly string[]>> = {
+  long,
+  withTools,
+  inBoth,
+};

@@ -1,0 +1,59 @@
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import test, { type ExecutionContext } from "ava";
+import { temporaryFolder } from "../cluster/temporary-folder.ts";
+import { eventually } from "../e2e/cluster-processes.ts";
+import { watchRun } from "./watch-run.ts";
+
+async function run(t: ExecutionContext, source: string, fileMs: number) {
+  const cwd = temporaryFolder(t);
+  const ava = {
+    workerThreads: false,
+    timeout: "5m",
+    require: [fileURLToPath(new URL("before-file.ts", import.meta.url))],
+  };
+  writeFileSync(join(cwd, "package.json"), JSON.stringify({ type: "module", ava }));
+  writeFileSync(join(cwd, "a.test.js"), `import test from "${import.meta.resolve("ava")}";\n${source}`);
+  return {
+    cwd,
+    ...(await watchRun([], { cwd, env: process.env, stdio: "ignore" }, { fileMs, runMs: 120_000, graceMs: 0 })),
+  };
+}
+
+for (const [what, source] of [
+  ["skips its tests and stays alive", 'setInterval(() => {}, 1000); test.skip("a", () => {});'],
+  ["loops under a long timeout", 'test("a", (t) => { t.timeout(900_000); for (;;); });'],
+] as const) {
+  test(`a file that ${what} fails, and is named`, async (t) => {
+    t.like(await run(t, source, 1000), { ok: false, flaws: ["a.test.js did not end within 1 s"] });
+  });
+}
+
+test("a run has the verdict of its tests, and the time of each file", async (t) => {
+  const waits = 'test("a", async (t) => t.falsy(await new Promise((done) => setTimeout(done, 300))));';
+  const { ok, times } = await run(t, waits, 60_000);
+  t.true(ok);
+  t.deepEqual(
+    times.map(({ file, wallMs }) => [file, wallMs >= 300]),
+    [["a.test.js", true]],
+  );
+  t.false((await run(t, 'test("a", (t) => t.fail());', 60_000)).ok);
+});
+
+(existsSync("/proc/self") ? test : test.skip)(
+  "a process that outlives its file is ended, and fails the run (Linux)",
+  async (t) => {
+    const source = `import { spawn } from "node:child_process";
+    import { writeFileSync } from "node:fs";
+    test("a", (t) => {
+      const child = spawn("sleep", ["200"], { detached: true, stdio: "ignore" });
+      child.unref();
+      t.falsy(writeFileSync("pid", String(child.pid)));
+    });`;
+    const { cwd, ...result } = await run(t, source, 60_000);
+    t.like(result, { ok: false, flaws: ["a.test.js left a process behind: sleep 200"] });
+    const pid = readFileSync(join(cwd, "pid"), "utf8");
+    await eventually("its end", async () => !existsSync(`/proc/${pid}/exe`) || undefined);
+  },
+);
