@@ -1,17 +1,66 @@
-/** Balances and statements as CSV, for the gateway's downloads and for `juno books`. */
-import type { Balances, Statement } from "../sdk/types.ts";
-import { type CsvCell, csvOf } from "./csv.ts";
+/** Balances, statements and journals as CSV, for the gateway's downloads and for `juno books`. */
+import { type NamedMember, namesFor } from "../hopper/json/member-names.ts";
+import type { Balances, Journal, Statement } from "../sdk/types.ts";
+import { type CsvCell, csvOf, escapeText } from "./csv.ts";
 
-export function balancesCsv(balances: Balances["balances"], bom: boolean): string {
-  return csvOf(
-    [["account", "balance"], ...balances.map(({ account, balance }) => [account, { decimal: balance }])],
-    bom,
-  );
+export type Members = readonly NamedMember[];
+
+/** A key that is not a member's stays `key:HASH`. */
+export function signerNames(members: Members, signers: readonly string[] = []): string[] {
+  return signers.map((key) => namesFor(members)(key)?.slice(1) ?? key);
+}
+
+/** The titles of the columns of amounts, and the fields that they show. */
+export function balanceColumns({
+  from,
+}: Pick<Balances, "from">): readonly (readonly [title: string, field: "opening" | "debits" | "credits" | "balance"])[] {
+  if (from === undefined) return [["balance", "balance"]];
+  return [
+    ["opening", "opening"],
+    ["debits", "debits"],
+    ["credits", "credits"],
+    ["closing", "balance"],
+  ];
+}
+
+export function balancesCsv(found: Balances, bom: boolean): string {
+  const columns = balanceColumns(found);
+  const rows = found.balances.map((row) => [
+    row.account,
+    ...columns.map(([, field]) => ({ decimal: row[field] ?? "" })),
+  ]);
+  return csvOf([["account", ...columns.map(([title]) => title)], ...rows], bom);
+}
+
+/** The import recognises an exported journal by these. */
+export const journalTitles: readonly string[] =
+  "reference,date,account,amount,currency,memo,reverses,index,recorded,signers".split(",");
+
+/** One page's rows: one for each leg. */
+export function journalCsv({ book, postings }: Journal, members: Members, isFirst: boolean, bom: boolean): string {
+  const rows = postings.flatMap(({ ref, day, memo, legs, reverses, index, time, signers }) => {
+    const rest = [
+      escapeText(book.code),
+      escapeText(memo),
+      reverses,
+      index,
+      time ?? null,
+      signerNames(members, signers).join(", "),
+    ];
+    return legs.map(({ account, amount }): CsvCell[] => [
+      escapeText(ref),
+      day,
+      escapeText(account),
+      { decimal: amount },
+      ...rest,
+    ]);
+  });
+  return csvOf(isFirst ? [[...journalTitles], ...rows] : rows, bom && isFirst);
 }
 
 /** One page's rows. The first row has the opening balance and the last one the closing balance, each with the statement's log index. */
-export function statementCsv(page: Statement, isFirst: boolean, bom: boolean): string {
-  const rows = page.lines.map(({ day, ref, memo, others, amount, balance, index, time }): CsvCell[] => [
+export function statementCsv(page: Statement, members: Members, isFirst: boolean, bom: boolean): string {
+  const rows = page.lines.map(({ day, ref, memo, others, amount, balance, index, time, signers }): CsvCell[] => [
     day,
     ref,
     memo,
@@ -20,11 +69,22 @@ export function statementCsv(page: Statement, isFirst: boolean, bom: boolean): s
     time ?? null,
     { decimal: amount },
     { decimal: balance },
+    signerNames(members, signers).join(", "),
   ]);
-  const titles = ["day", "reference", "memo", "other_accounts", "index", "recorded", "amount", "balance"];
+  const titles = ["day", "reference", "memo", "other_accounts", "index", "recorded", "amount", "balance", "signers"];
   if (isFirst)
-    rows.unshift(titles, [page.from, null, "Opening balance", null, page.index, null, null, { decimal: page.opening }]);
+    rows.unshift(titles, [
+      page.from,
+      null,
+      "Opening balance",
+      null,
+      page.index,
+      null,
+      null,
+      { decimal: page.opening },
+      null,
+    ]);
   if (page.next === null)
-    rows.push([page.to, null, "Closing balance", null, page.index, null, null, { decimal: page.closing }]);
+    rows.push([page.to, null, "Closing balance", null, page.index, null, null, { decimal: page.closing }, null]);
   return csvOf(rows, bom && isFirst);
 }

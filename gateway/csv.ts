@@ -9,5 +9,17 @@ export function csvOf(lines: CsvCell[][], bom: boolean): string {
   const asItIs = (value: unknown) => ({ value: String(value), escape_formulas: false });
   const object = ({ decimal }: Record<string, unknown>) => asItIs(decimal);
   const cast = { bigint: asItIs, number: asItIs, boolean: String, object };
-  return stringify(lines, { bom, cast, escape_formulas: true, quoted_match: /[;\t\r\n]|^\s/ });
+  return stringify(lines, { bom, cast, escape_formulas: true, quoted_match: /[;\t\r\n]|^\s|\s$/ });
+}
+
+/** A text that a spreadsheet would run, or one that looks like such a text after `escapeText`. */
+const needsQuote = /^'*[=+\-@\t\r＝＋－＠]/;
+
+/** For files that Juno reads again: `unescapeText` gives exactly the text. */
+export function escapeText(text: string): string {
+  return needsQuote.test(text) ? `'${text}` : text;
+}
+
+export function unescapeText(text: string): string {
+  return text.startsWith("'") && needsQuote.test(text) ? text.slice(1) : text;
 }

@@ -10,7 +10,18 @@ import { checkOptions, kinds, knownPart, warned } from "./check-options.ts";
 import { readAmount } from "./decimals.ts";
 import type { Gateway } from "./http.ts";
 import { searchOf } from "./rows.ts";
-import type { Balances, Book, BookList, Call, FoundPosting, Leg, Statement } from "./types.ts";
+import type {
+  Balances,
+  Book,
+  BookList,
+  Call,
+  FoundPosting,
+  Journal,
+  JournalPosting,
+  Leg,
+  Statement,
+  UsedReference,
+} from "./types.ts";
 import type { Fits, Names } from "./unknown-names.ts";
 
 export const booksModule = "std/books";
@@ -21,25 +32,35 @@ export function callHasAmounts(module: string, command: string): boolean {
 }
 
 export type BookOptions = {
-  /** Needed only if several keepers have a book of this name. */
+  /** Needed unless the book is the first of its name. */
   readonly keeper?: JsonValue | undefined;
   /** Waits until this entry has taken effect. */
   readonly atLeast?: number | undefined;
 };
 
-export type BalanceOptions = BookOptions & {
-  /** The balances at the end of this day. */
-  readonly at?: string | undefined;
-  /** Adds up the accounts whose names share this many parts between colons. */
-  readonly depth?: number | undefined;
-  /** Only accounts whose names contain this text, in any case. */
-  readonly search?: string | undefined;
-};
-
 /** Both days are included. A month such as "2016-03" stands for both. */
-export type StatementOptions = BookOptions & { readonly [Name in "month" | "from" | "to"]?: string | undefined } & {
-  /** Waits a few seconds at most for the `time` of postings that were made a moment ago. */
-  readonly timed?: boolean | undefined;
+type Period = { readonly [Name in "month" | "from" | "to"]?: string | undefined };
+
+/** With a period, each account also has its opening balance, debits and credits. */
+export type BalanceOptions = BookOptions &
+  Period & {
+    /** The balances at the end of this day. */
+    readonly at?: string | undefined;
+    /** Adds up the accounts whose names share this many parts between colons. */
+    readonly depth?: number | undefined;
+    /** Only accounts whose names contain this text, in any case. */
+    readonly search?: string | undefined;
+  };
+
+export type StatementOptions = BookOptions &
+  Period & {
+    /** Waits a few seconds at most for the `time` of postings that were made a moment ago. */
+    readonly timed?: boolean | undefined;
+  };
+
+export type JournalOptions = StatementOptions & {
+  /** Only postings whose reference or memo contains this text, in any case. */
+  readonly search?: string | undefined;
 };
 
 export type Books = {
@@ -48,11 +69,14 @@ export type Books = {
   readonly balances: (book: string, options?: BalanceOptions) => Promise<Balances>;
   /** All lines, as of one log index. Rejects with `gone` if the gateway lacks entries that the period needs. */
   readonly statement: (book: string, account: string, options?: StatementOptions) => Promise<Statement>;
+  /** All postings by day, as of one log index, fetched page by page. Rejects as `statement` does. */
+  readonly journal: (book: string, options?: JournalOptions) => AsyncIterable<JournalPosting>;
   readonly posting: (book: string, ref: string, options?: BookOptions) => Promise<FoundPosting>;
 };
 
 const { text, number, object } = kinds;
 const ofBook = { keeper: (value: unknown) => text(value) || object(value), atLeast: number };
+const ofPeriod = { ...ofBook, month: text, from: text, to: text };
 
 /** Every option changes the figures, so a misspelt one is refused. */
 function namesOf(known: Readonly<Record<string, Fits>>): Names {
@@ -72,37 +96,73 @@ export function booksOf(gateway: Gateway): Books {
     list: (options = {}) =>
       checked(options, { name: text, atLeast: number }, (own) => gateway.json<BookList>(`/v1/books${searchOf(own)}`)),
     balances: (book, options = {}) =>
-      checked(options, { ...ofBook, at: text, depth: number, search: text }, (own) =>
+      checked(options, { ...ofPeriod, at: text, depth: number, search: text }, (own) =>
         gateway.json<Balances>(pathOf(book, "balances", own)),
       ),
     statement: (book, account, options = {}) =>
-      checked(options, { ...ofBook, month: text, from: text, to: text, timed: kinds.switch }, async (own) => {
+      checked(options, { ...ofPeriod, timed: kinds.switch }, async (own) => {
         const pages: Statement[] = [];
         for await (const page of statementPages(gateway, book, account, own)) pages.push(page);
         const last = pages.at(-1);
         if (last === undefined) throw new Error("assert: a statement has a page");
         return { ...last, lines: pages.flatMap(({ lines }) => lines) };
       }),
+    async *journal(book, options = {}) {
+      const known = { ...ofPeriod, search: text, timed: kinds.switch };
+      checkOptions(options, namesOf(known));
+      for await (const page of journalPages(gateway, book, knownPart(options, { known }))) yield* page.postings;
+    },
     posting: (book, ref, options = {}) =>
       checked(options, ofBook, (own) => gateway.json<FoundPosting>(pathOf(book, "posting", { ...own, ref }))),
   };
 }
 
-/** All pages are of the same log index. */
-export async function* statementPages(
+export function statementPages(
   gateway: Gateway,
   book: string,
   account: string,
-  { timed, ...period }: StatementOptions,
-): AsyncGenerator<Statement, void, undefined> {
-  const options = { ...period, timed: timed ? 1 : undefined };
-  let page = await gateway.json<Statement>(pathOf(book, "statement", { ...options, account }));
+  options: StatementOptions,
+): AsyncIterable<Statement> {
+  return pagesOf<Statement>(gateway, book, "statement", { ...options, account });
+}
+
+export function journalPages(gateway: Gateway, book: string, options: JournalOptions): AsyncIterable<Journal> {
+  return pagesOf<Journal>(gateway, book, "journal", options);
+}
+
+/** All pages are of the same log index. */
+async function* pagesOf<Page extends Statement | Journal>(
+  gateway: Gateway,
+  book: string,
+  part: string,
+  { timed, ...rest }: Readonly<Record<string, unknown>>,
+): AsyncGenerator<Page, void, undefined> {
+  const options = { ...rest, timed: timed ? 1 : undefined };
+  let page = await gateway.json<Page>(pathOf(book, part, options));
   yield page;
   while (page.next !== null) {
-    const more = { ...options, account, keeper: page.book.keeper, after: page.next };
-    page = await gateway.json<Statement>(pathOf(book, "statement", more));
+    page = await gateway.json<Page>(pathOf(book, part, { ...options, keeper: page.book.keeper, after: page.next }));
     yield page;
   }
+}
+
+/** Proxies accept addresses of 8 KiB. */
+const refsCharactersMax = 4_000;
+
+/** Those of the references that the book has. */
+export async function usedReferences(
+  gateway: Gateway,
+  { name, keeper }: Book,
+  refs: readonly string[],
+): Promise<UsedReference[]> {
+  const found: UsedReference[] = [];
+  for (let [start, end] = [0, 0]; start < refs.length; start = end) {
+    for (let characters = 0; end < refs.length && characters < refsCharactersMax; end++)
+      characters += searchOf({ r: refs[end] }).length;
+    const path = pathOf(name, "references", { keeper, refs: refs.slice(start, end).join("\n") });
+    found.push(...(await gateway.json<{ used: UsedReference[] }>(path)).used);
+  }
+  return found;
 }
 
 function pathOf(book: string, part: string, query: Readonly<Record<string, unknown>>): string {

@@ -13,15 +13,25 @@ export type Account = {
 export type Balances = {
   readonly index: number;
   readonly book: Book;
+  /** Present for a period, which ends with `at`. */
+  readonly from?: string | null;
   readonly at: string | null;
   readonly balances: readonly {
     readonly account: string;
+    /** For a period: the balance before it. `balance` is then the closing one. */
+    readonly opening?: string;
+    /** For a period: the sum of its positive legs. */
+    readonly debits?: string;
+    /** For a period: the sum of its negative legs. */
+    readonly credits?: string;
     /** With the book's decimals, such as -12.50. A debit is positive. */
     readonly balance: string;
     /** Absent with `depth`, like `floor`. */
     readonly owner?: JsonValue;
     /** The lowest balance that is allowed, if there is one. */
     readonly floor?: string;
+    /** True if the owner has allowed debits by others. */
+    readonly allowsDebits?: boolean;
   }[];
   /** Each names a part of the request that was ignored. */
   readonly warnings?: readonly string[];
@@ -38,6 +48,8 @@ export type Book = {
   readonly closed: string | null;
   /** The number of its accounts. */
   readonly accounts: number;
+  /** True if other keepers have since opened books of this name. */
+  readonly isFirst?: boolean;
 };
 
 /** In the order of the commands. */
@@ -214,7 +226,10 @@ export type Entry = {
 export type FoundPosting = {
   /** The posting's log entry. */
   readonly index: number;
-  readonly book: Book;
+  /** When that entry was recorded, in RFC 3339. Absent for about a second. */
+  readonly time?: string;
+  /** The keys that signed it, as key:HASH. */
+  readonly signers?: readonly string[];
   readonly ref: string;
   /** Such as 2016-03-31. */
   readonly day: string;
@@ -222,6 +237,7 @@ export type FoundPosting = {
   readonly legs: readonly Leg[];
   /** The reference of the posting that this one reverses. */
   readonly reverses: string | null;
+  readonly book: Book;
   readonly isReversed: boolean;
   /** Each names a part of the request that was ignored. */
   readonly warnings?: readonly string[];
@@ -232,6 +248,36 @@ export type Leg = {
   readonly account: string;
   /** With the book's decimals, such as -12.50. A debit is positive. */
   readonly amount: string;
+};
+
+/** The postings of a book in a period, as of `index`. */
+export type Journal = {
+  readonly index: number;
+  readonly book: Book;
+  readonly from: string | null;
+  readonly to: string | null;
+  readonly postings: readonly JournalPosting[];
+  /** The next page's `after`; null on the last page. */
+  readonly next: string | null;
+  /** Each names a part of the request that was ignored. */
+  readonly warnings?: readonly string[];
+};
+
+/** A posting in a journal. */
+export type JournalPosting = {
+  /** The posting's log entry. */
+  readonly index: number;
+  /** When that entry was recorded, in RFC 3339. Absent for about a second. */
+  readonly time?: string;
+  /** The keys that signed it, as key:HASH. */
+  readonly signers?: readonly string[];
+  readonly ref: string;
+  /** Such as 2016-03-31. */
+  readonly day: string;
+  readonly memo: string;
+  readonly legs: readonly Leg[];
+  /** The reference of the posting that this one reverses. */
+  readonly reverses: string | null;
 };
 
 /** The newest version of a contract, as of `index`. */
@@ -359,6 +405,8 @@ export type StatementLine = {
   readonly index: number;
   /** When that entry was recorded, in RFC 3339. Absent for about a second. */
   readonly time?: string;
+  /** The keys that signed it, as key:HASH. */
+  readonly signers?: readonly string[];
   /** Such as 2016-03-31. */
   readonly day: string;
   readonly ref: string;
@@ -369,6 +417,14 @@ export type StatementLine = {
   readonly amount: string;
   /** The account's balance after this line. */
   readonly balance: string;
+};
+
+/** A reference that a book has. */
+export type UsedReference = {
+  readonly ref: string;
+  readonly isReversed: boolean;
+  /** Null if the gateway lacks its entry. */
+  readonly posting: JournalPosting | null;
 };
 
 /** The party that this gateway is. */

@@ -6,7 +6,7 @@ import { clientFlags, gatewayFlags, outputFlag, pathOf, textOf, timeoutFlag, who
 import { outputForms } from "../print-data.ts";
 import type { ImportFlags } from "./import-postings.ts";
 import { limits } from "./limits.ts";
-import type { BalancesFlags, ListFlags, StatementFlags } from "./read-books.ts";
+import type { BalancesFlags, ExportFlags, ListFlags, StatementFlags } from "./read-books.ts";
 import type { BooksFlags } from "./session.ts";
 import { type Role, roles } from "./sheet/roles.ts";
 import type { AccountFlags, OpenFlags, PostFlags, ReverseFlags, WriteFlags } from "./write-books.ts";
@@ -62,6 +62,10 @@ const posting = {
   memo: { kind: "parsed", parse: textOf, placeholder: "text", brief: "The posting's memo", default: "" },
 } as const;
 const reporting = {
+  year: optional(wholeNumberIn(1000, 9999), "year", "One calendar year, such as 2016"),
+  month: optional(textOf, "month", "One month, such as 2016-03"),
+  from: optional(dayOf, "day", "The period's first day"),
+  to: optional(dayOf, "day", "The period's last day"),
   output: {
     ...outputFlag,
     values: [...outputForms, "csv"],
@@ -167,20 +171,19 @@ const balances = buildCommand<BalancesFlags, [string], Context>({
   },
   docs: {
     brief: "Print the balances of a book's accounts",
-    customUsage: [{ input: "trade --at 2016-12-31 --depth 2 -o csv", brief: "a year's end, for a spreadsheet" }],
-    fullDescription: "Prints each account's balance, all as of one log index. Debits are positive.",
+    customUsage: [
+      { input: "trade --at 2016-12-31 --depth 2 -o csv", brief: "a year's end, for a spreadsheet" },
+      { input: "trade --year 2016 --depth 1", brief: "a year's income and expenses" },
+    ],
+    fullDescription:
+      "Prints each account's balance, all as of one log index. Debits are positive.\nFor a period, it prints the opening balance, debits, credits and closing balance.",
   },
 });
 
 const statement = buildCommand<StatementFlags, [string, string], Context>({
   loader: async () => (await import("./read-books.ts")).statement,
   parameters: {
-    flags: {
-      month: optional(textOf, "month", "One month, such as 2016-03"),
-      from: optional(dayOf, "day", "The first day"),
-      to: optional(dayOf, "day", "The last day"),
-      ...reporting,
-    },
+    flags: reporting,
     aliases: { o: "output" },
     positional: { kind: "tuple", parameters: [book, argument("account", "The account's whole name")] },
   },
@@ -189,6 +192,31 @@ const statement = buildCommand<StatementFlags, [string, string], Context>({
     customUsage: [{ input: "trade Assets:Bank --month 2016-03 -o csv", brief: "one month, for a spreadsheet" }],
     fullDescription:
       "Prints the opening balance, each line with its running balance, and the closing balance, all as of one log index.",
+  },
+});
+
+const exporting = buildCommand<ExportFlags, [string], Context>({
+  loader: async () => (await import("./read-books.ts")).exportJournal,
+  parameters: {
+    flags: {
+      search: optional(textOf, "text", "Only postings whose reference or memo contains this text"),
+      ...reporting,
+      output: {
+        kind: "enum",
+        values: ["csv", "hledger", "json", "ndjson"],
+        brief: "csv for spreadsheets and the import, hledger for that program, json or ndjson for others",
+        default: "csv",
+      },
+    },
+    aliases: { o: "output" },
+    positional: { kind: "tuple", parameters: [book] },
+  },
+  docs: {
+    brief: "Print a book's postings, with their signers and times",
+    customUsage: [
+      { input: "trade > journal.csv", brief: "a file that juno books import reads" },
+      { input: "trade --year 2016 -o hledger > 2016.journal", brief: "one year, for hledger" },
+    ],
   },
 });
 
@@ -279,7 +307,19 @@ const list = buildCommand<ListFlags, [], Context>({
   docs: { brief: "List the cluster's books", customUsage: [{ input: "", brief: "with their keepers and currencies" }] },
 });
 
-const routes = { open, import: importing, balances, statement, receipt, post, reverse, account, close, list };
+const routes = {
+  open,
+  import: importing,
+  export: exporting,
+  balances,
+  statement,
+  receipt,
+  post,
+  reverse,
+  account,
+  close,
+  list,
+};
 
 export const booksRoutes: RouteMap<Context> = buildRouteMap<keyof typeof routes, Context>({
   routes,

@@ -1,10 +1,11 @@
-/** `juno books list`, `balances`, `statement` and `receipt`. */
+/** `juno books list`, `balances`, `statement`, `export` and `receipt`. */
 import { commandLine } from "../../config/juno-command.ts";
-import { balancesCsv, statementCsv } from "../../gateway/books-csv.ts";
-import { statementPages } from "../../sdk/books.ts";
+import { balanceColumns, balancesCsv, journalCsv, signerNames, statementCsv } from "../../gateway/books-csv.ts";
+import { journalHledger } from "../../gateway/books-hledger.ts";
+import { journalPages, statementPages } from "../../sdk/books.ts";
 import { readAmount, showAmount } from "../../sdk/decimals.ts";
 import { GatewayError } from "../../sdk/errors.ts";
-import type { Balances, Book, Statement } from "../../sdk/types.ts";
+import type { Balances, Book, Journal, Statement } from "../../sdk/types.ts";
 import type { Context } from "../context.ts";
 import { openSpool } from "../mirror/spool.ts";
 import { type OutputForm, printPieces, renderItems, visible } from "../print-data.ts";
@@ -14,9 +15,30 @@ import { Stop } from "./stop.ts";
 import { layoutOf, showRows, showTable, widen } from "./text-table.ts";
 
 export type ListFlags = Omit<BooksFlags, "keeper"> & { readonly output: OutputForm };
-type ReportFlags = BooksFlags & { readonly output: OutputForm | "csv"; readonly bom: boolean };
-export type BalancesFlags = ReportFlags & { readonly at?: string; readonly depth?: number; readonly search?: string };
-export type StatementFlags = ReportFlags & { readonly month?: string; readonly from?: string; readonly to?: string };
+type PeriodFlags = { readonly year?: number; readonly month?: string; readonly from?: string; readonly to?: string };
+type ReportFlags<Form> = BooksFlags & PeriodFlags & { readonly output: Form | "csv"; readonly bom: boolean };
+export type StatementFlags = ReportFlags<OutputForm>;
+export type BalancesFlags = StatementFlags & {
+  readonly at?: string;
+  readonly depth?: number;
+  readonly search?: string;
+};
+export type ExportFlags = ReportFlags<"hledger" | "json" | "ndjson"> & { readonly search?: string };
+
+function periodOf({
+  year,
+  month,
+  from,
+  to,
+}: PeriodFlags): Partial<Record<"month" | "from" | "to", string | undefined>> {
+  if (year === undefined) return { month, from, to };
+  if ((month ?? from ?? to) !== undefined) throw new Stop("give either --year, or --month, or --from and --to");
+  return { from: `${year}-01-01`, to: `${year}-12-31` };
+}
+
+function periodText(from: string | null, to: string | null): string {
+  return `${from === null ? "" : ` from ${from}`}${to === null ? "" : ` to ${to}`}`;
+}
 
 export function listBooks(this: Context, flags: ListFlags): Promise<void> {
   return withSession(this, flags, async (session) => {
@@ -44,9 +66,12 @@ export function balances(this: Context, flags: BalancesFlags, name: string): Pro
   return withSession(this, flags, async (session) => {
     const { at, depth, search, output, bom } = flags;
     const { keeper } = await findBook(session, name);
-    const found = await session.books.balances(name, { keeper, at, depth, search });
+    const period = periodOf(flags);
+    const found = await session.books.balances(name, { keeper, at, depth, search, ...period });
+    if (found.from === undefined && (period.month ?? period.from ?? period.to) !== undefined)
+      throw new Stop("balances of a period need a gateway of version 0.5; upgrade it");
     const forms = {
-      csv: () => balancesCsv(found.balances, bom),
+      csv: () => balancesCsv(found, bom),
       json: () => `${JSON.stringify(found, undefined, 2)}\n`,
       ndjson: () => found.balances.map((one) => `${JSON.stringify(one)}\n`).join(""),
       table: () => balancesTable(session, found),
@@ -62,29 +87,61 @@ function headingOf(session: Session, what: string, { book, index }: Pick<Balance
 
 /** Owners and floors appear only in a book that has some. */
 function balancesTable(session: Session, found: Balances): string {
-  const { book, at, balances: rows } = found;
-  const total = rows.reduce((sum, { balance }) => sum + (readAmount(balance, book.decimals) ?? 0n), 0n);
-  const ownerOf = ({ owner = book.keeper }: (typeof rows)[number]): string => flagOfPrincipal(session, owner);
+  const { book, from, at, balances: rows } = found;
+  const columns = balanceColumns(found);
+  const totals = columns.map(([, field]) =>
+    rows.reduce((sum, row) => sum + (readAmount(row[field] ?? "", book.decimals) ?? 0n), 0n),
+  );
+  const ownerOf = ({ owner = book.keeper, allowsDebits }: (typeof rows)[number]): string =>
+    `${flagOfPrincipal(session, owner)}${allowsDebits ? " (anyone may debit)" : ""}`;
   const keeper = flagOfPrincipal(session, book.keeper);
   const isShared = rows.some((row) => row.floor !== undefined || ownerOf(row) !== keeper);
   const lines = [
-    ["account", "owner", "floor", "balance"],
-    ...rows.map((row) => [row.account, ownerOf(row), row.floor ?? "", row.balance]),
-    ["Total", "", "", showAmount(total, book.decimals)],
+    ["account", "owner", "floor", ...columns.map(([title]) => title)],
+    ...rows.map((row) => [row.account, ownerOf(row), row.floor ?? "", ...columns.map(([, field]) => row[field] ?? "")]),
+    ["Total", "", "", ...totals.map((total) => showAmount(total, book.decimals))],
   ];
-  const table = isShared
-    ? showTable(lines, 2)
-    : showTable(
-        lines.map((line) => line.toSpliced(1, 2)),
-        1,
-      );
-  return headingOf(session, at === null ? "Balances" : `Balances at the end of ${at}`, found) + table;
+  const shown = isShared ? lines : lines.map((line) => line.toSpliced(1, 2));
+  const days = from !== undefined ? periodText(from, at) : at === null ? "" : ` at the end of ${at}`;
+  return headingOf(session, `Balances${days}`, found) + showTable(shown, columns.length + Number(isShared));
+}
+
+/** The pages wait in a temporary file, so that half a journal cannot pass for a whole one. */
+export function exportJournal(this: Context, flags: ExportFlags, name: string): Promise<void> {
+  return withSession(this, flags, async (session) => {
+    const { keeper } = await findBook(session, name);
+    using spool = openSpool<Journal>();
+    const options = { keeper, ...periodOf(flags), search: flags.search, timed: true };
+    for await (const page of journalPages(session.gateway, name, options)) spool.add(page);
+    const form = flags.output === "hledger" ? "csv" : flags.output;
+    await printPieces(this.process.stdout, form, journalPieces(session, flags, spool.values()));
+  });
+}
+
+function* journalPieces(
+  { members }: Session,
+  { output, bom }: ExportFlags,
+  pages: Iterable<Journal>,
+): Generator<string> {
+  let [isFirst, count] = [true, 0];
+  for (const page of pages) {
+    const { postings, next, ...head } = page;
+    if (output === "csv") yield journalCsv(page, members, isFirst, bom);
+    else if (output === "hledger") yield journalHledger(page, members, isFirst);
+    else if (output === "ndjson") yield renderItems(output, postings, String);
+    else {
+      if (isFirst) yield `${JSON.stringify(head).slice(0, -1)},"postings":[`;
+      yield postings.map((one) => `${count++ === 0 ? "" : ","}\n${JSON.stringify(one)}`).join("");
+      if (next === null) yield "\n]}\n";
+    }
+    isFirst = false;
+  }
 }
 
 /** Prints nothing before it has all pages, so that half a statement cannot pass for a whole one. */
 export function statement(this: Context, flags: StatementFlags, name: string, account: string): Promise<void> {
   return withSession(this, flags, async (session) => {
-    const { month, from, to } = flags;
+    const { month, from, to } = periodOf(flags);
     const book = await findBook(session, name);
     using spool = openSpool<Statement>();
     try {
@@ -131,37 +188,42 @@ function* statementPieces(
 ): Generator<string> {
   const layout = layoutOf(3);
   let isFirst = true;
-  for (const page of output === "table" ? pages() : []) widen(layout, statementRows(page, true));
+  for (const page of output === "table" ? pages() : []) widen(layout, statementRows(session, page, true));
   for (const page of pages()) {
     const { lines, next, ...head } = page;
     const items = lines.map((line) => JSON.stringify(line));
-    if (output === "csv") yield statementCsv(page, isFirst, bom);
+    if (output === "csv") yield statementCsv(page, session.members, isFirst, bom);
     else if (output === "ndjson") yield items.map((item) => `${item}\n`).join("");
     else if (output === "json")
       yield `${isFirst ? `${JSON.stringify(head).slice(0, -1)},"lines":[` : ","}\n${items.join(",\n")}${next === null ? "\n]}\n" : ""}`;
     else {
-      const period = `${page.from === null ? "" : ` from ${page.from}`}${page.to === null ? "" : ` to ${page.to}`}`;
+      const period = periodText(page.from, page.to);
       if (isFirst) yield headingOf(session, `Statement of ${page.account}${period}`, page);
-      yield showRows(layout, statementRows(page, isFirst));
+      yield showRows(layout, statementRows(session, page, isFirst));
     }
     isFirst = false;
   }
 }
 
-function statementRows({ lines, from, to, opening, closing, next }: Statement, isFirst: boolean): string[][] {
-  const titles = ["day", "reference", "memo", "other accounts", "index", "amount", "balance"];
+function statementRows(
+  { members }: Session,
+  { lines, from, to, opening, closing, next }: Statement,
+  isFirst: boolean,
+): string[][] {
+  const titles = ["day", "reference", "memo", "other accounts", "signers", "index", "amount", "balance"];
   return [
-    ...(isFirst ? [titles, [from ?? "", "", "Opening balance", "", "", "", opening]] : []),
-    ...lines.map(({ day, ref, memo, others, index, amount, balance }) => [
+    ...(isFirst ? [titles, [from ?? "", "", "Opening balance", "", "", "", "", opening]] : []),
+    ...lines.map(({ day, ref, memo, others, signers, index, amount, balance }) => [
       day,
       ref,
       memo,
       others.join(", "),
+      signerNames(members, signers).join(", "),
       String(index),
       amount,
       balance,
     ]),
-    ...(next === null ? [[to ?? "", "", "Closing balance", "", "", "", closing]] : []),
+    ...(next === null ? [[to ?? "", "", "Closing balance", "", "", "", "", closing]] : []),
   ];
 }
 

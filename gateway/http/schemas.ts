@@ -253,6 +253,7 @@ const book = z
     decimals: z.int(),
     closed: day.nullable().describe("Nothing more can be posted up to this day."),
     accounts: z.int().describe("The number of its accounts."),
+    isFirst: z.boolean().exactOptional().describe("True if other keepers have since opened books of this name."),
   })
   .meta({ id: "Book", description: "A book of std/books. Its keeper and its name identify it." });
 
@@ -262,19 +263,35 @@ export const bookListSchema: z.ZodType<Api.BookList> = z
 
 const balance = z.object({
   account: z.string(),
+  opening: decimal.exactOptional().describe("For a period: the balance before it. `balance` is then the closing one."),
+  debits: decimal.exactOptional().describe("For a period: the sum of its positive legs."),
+  credits: decimal.exactOptional().describe("For a period: the sum of its negative legs."),
   balance: decimal,
   owner: jsonValueSchema.exactOptional().describe("Absent with `depth`, like `floor`."),
   floor: decimal.exactOptional().describe("The lowest balance that is allowed, if there is one."),
+  allowsDebits: z.boolean().exactOptional().describe("True if the owner has allowed debits by others."),
 });
 
 export const balancesSchema: z.ZodType<Api.Balances> = z
-  .object({ index: z.int(), book, at: day.nullable(), balances: z.array(balance), ...withWarnings })
+  .object({
+    index: z.int(),
+    book,
+    from: day.nullable().exactOptional().describe("Present for a period, which ends with `at`."),
+    at: day.nullable(),
+    balances: z.array(balance),
+    ...withWarnings,
+  })
   .meta({ id: "Balances", description: "The balances of a book at the end of the day `at`, as of `index`." });
+
+const recorded = {
+  index: z.int().describe("The posting's log entry."),
+  time: z.string().exactOptional().describe("When that entry was recorded, in RFC 3339. Absent for about a second."),
+  signers: z.array(z.string()).exactOptional().describe("The keys that signed it, as key:HASH."),
+};
 
 const statementLine = z
   .object({
-    index: z.int().describe("The posting's log entry."),
-    time: z.string().exactOptional().describe("When that entry was recorded, in RFC 3339. Absent for about a second."),
+    ...recorded,
     day,
     ref: z.string(),
     memo: z.string(),
@@ -301,18 +318,39 @@ export const statementSchema: z.ZodType<Api.Statement> = z
 
 const leg = z.object({ account: z.string(), amount: decimal }).meta({ id: "Leg", description: "A part of a posting." });
 
-export const foundPostingSchema: z.ZodType<Api.FoundPosting> = z
+const postingFields = {
+  ...recorded,
+  ref: z.string(),
+  day,
+  memo: z.string(),
+  legs: z.array(leg),
+  reverses: z.string().nullable().describe("The reference of the posting that this one reverses."),
+};
+
+const posting = z.object(postingFields).meta({ id: "JournalPosting", description: "A posting in a journal." });
+
+export const journalSchema: z.ZodType<Api.Journal> = z
   .object({
-    index: z.int().describe("The posting's log entry."),
+    index: z.int(),
     book,
-    ref: z.string(),
-    day,
-    memo: z.string(),
-    legs: z.array(leg),
-    reverses: z.string().nullable().describe("The reference of the posting that this one reverses."),
-    isReversed: z.boolean(),
+    from: day.nullable(),
+    to: day.nullable(),
+    postings: z.array(posting),
+    next: z.string().nullable().describe("The next page's `after`; null on the last page."),
     ...withWarnings,
   })
+  .meta({ id: "Journal", description: "The postings of a book in a period, as of `index`." });
+
+export const usedReferenceSchema: z.ZodType<Api.UsedReference> = z
+  .object({
+    ref: z.string(),
+    isReversed: z.boolean(),
+    posting: posting.nullable().describe("Null if the gateway lacks its entry."),
+  })
+  .meta({ id: "UsedReference", description: "A reference that a book has." });
+
+export const foundPostingSchema: z.ZodType<Api.FoundPosting> = z
+  .object({ ...postingFields, book, isReversed: z.boolean(), ...withWarnings })
   .meta({ id: "FoundPosting", description: "A posting in a book." });
 
 const effect = z.enum(["done", "never", "unknown"]).meta({

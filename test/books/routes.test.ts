@@ -74,7 +74,7 @@ function expected(account: string, from = "1000", to = "9999") {
 
 async function stated(account: string, from?: string, to?: string) {
   const { opening, lines, closing } = await books().statement("trade", account, { from, to, atLeast });
-  return { opening, lines: lines.map(({ memo: _, others: __, time: ___, ...line }) => line), closing };
+  return { opening, lines: lines.map(({ memo: _, others: __, time: ___, signers: ____, ...line }) => line), closing };
 }
 
 test.serial("without the module there are no books", async (t) => {
@@ -158,8 +158,8 @@ test.serial(
     t.regex(time ?? "", /^20\d\d-.*Z$/);
     t.is(
       await answer.text(),
-      `day,reference,memo,other_accounts,index,recorded,amount,balance\n2016-03-01,,Opening balance,,${index},,,-1234.50\n` +
-        `2016-03-01,'@2,"'${memo.replaceAll('"', '""')}",'-Bank,${atLeast},${time},-0.05,-1234.55\n,,Closing balance,,${index},,,-1234.55\n`,
+      `day,reference,memo,other_accounts,index,recorded,amount,balance,signers\n2016-03-01,,Opening balance,,${index},,,-1234.50,\n` +
+        `2016-03-01,'@2,"'${memo.replaceAll('"', '""')}",'-Bank,${atLeast},${time},-0.05,-1234.55,client0\n,,Closing balance,,${index},,,-1234.55,\n`,
     );
     t.is(
       await (await get("a%2Fb%20€/balances?format=csv&depth=1")).text(),

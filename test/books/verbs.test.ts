@@ -60,9 +60,9 @@ test.serial("the example gives its balances, a statement in every form, and a re
   const statement = (form: string) => must("statement", "trade", "Assets:Bank", "--month", "2026-02", "-o", form);
   t.regex(
     await statement("table"),
-    /Opening balance +9150\.00\n.*INV-1 +Sales of week 5 +Income:Sales, Liabilities:Tax +\d+ +595\.00 +9745\.00\n/,
+    /Opening balance +9150\.00\n.*INV-1 +Sales of week 5 +Income:Sales, Liabilities:Tax +client0 +\d+ +595\.00 +9745\.00\n/,
   );
-  t.regex(await statement("csv"), /\n2026-02-28,,Closing balance,,\d+,,,7654\.50\n$/);
+  t.regex(await statement("csv"), /\n2026-02-28,,Closing balance,,\d+,,,7654\.50,\n$/);
   t.like(JSON.parse(await statement("json")), {
     opening: "9150.00",
     closing: "7654.50",

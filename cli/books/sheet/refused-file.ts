@@ -1,20 +1,11 @@
 /** Writes the postings that the ledger has refused to a file that can be corrected and imported. */
 import { appendFileSync, existsSync, writeFileSync } from "node:fs";
 import { join, parse } from "node:path";
-import { csvOf } from "../../../gateway/csv.ts";
+import { csvOf, escapeText } from "../../../gateway/csv.ts";
 import type { DecimalMark } from "./amounts.ts";
 import type { CheckedPosting } from "./staging.ts";
 
 const reasonTitle = "refused because";
-/** A text that a spreadsheet would run, or one that looks like such a text after `escapeText`. */
-const needsQuote = /^'*[=+\-@\t\r＝＋－＠]/;
-
-const escapeText = (text: string): string => (needsQuote.test(text) ? `'${text}` : text);
-
-/** A posting has to return with exactly its own texts, or its reference would be another one. */
-export function unescapeText(text: string): string {
-  return text.startsWith("'") && needsQuote.test(text) ? text.slice(1) : text;
-}
 
 export function isRefusedFile(titles: readonly string[]): boolean {
   return titles.includes(reasonTitle);

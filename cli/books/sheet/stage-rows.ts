@@ -1,10 +1,12 @@
 /** The first pass over a file: checks the form of each row, stages it, and decides how dates and amounts are written. */
+
+import { unescapeText } from "../../../gateway/csv.ts";
 import { type AmountStyle, type DecimalMark, decimalMarks, readDecimal } from "./amounts.ts";
 import { assumedOrders, type DateOrder, readDay } from "./dates.ts";
 import { addMistake, type Mistake, type Mistakes, quoted } from "./mistakes.ts";
 import { chooseNotation, notationsOf, observeCell } from "./notation.ts";
 import { type Row, readRows, type Table, type Text } from "./read-table.ts";
-import { isRefusedFile, unescapeText } from "./refused-file.ts";
+import { isRefusedFile } from "./refused-file.ts";
 import { type Role, roles } from "./roles.ts";
 import type { Staging } from "./staging.ts";
 

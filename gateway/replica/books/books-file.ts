@@ -49,6 +49,9 @@ CREATE TABLE month (
   account INTEGER, month INTEGER, amount TEXT, legs INTEGER, sum INTEGER, PRIMARY KEY (account, month)
 ) STRICT, WITHOUT ROWID`;
 
+/** Version 0.4 reads and writes a file with this index too, so it needs no new format. */
+const journalIndex = "CREATE INDEX IF NOT EXISTS posting_by_day ON posting (book, body ->> 'day')";
+
 function fileOf(db: Database): BooksFile {
   return { db, prepared: new Map(), [Symbol.dispose]: () => db.close() };
 }
@@ -62,6 +65,7 @@ export function openBooksFile(path: string): BooksFile {
   const version = integerOf(pragma(file.db, "user_version"));
   if (version === 0) file.db.exec(`BEGIN; ${schema}; PRAGMA user_version = ${formatVersion}; COMMIT`);
   else if (version !== formatVersion) throw new DamagedBooks("it is of another version");
+  file.db.exec(journalIndex);
   opened.move();
   return file;
 }
@@ -159,6 +163,27 @@ export function postingAt(file: BooksFile, entry: number): Posting {
   const [row] = select(file, "posting WHERE entry = ?", entry);
   if (row === undefined) throw new DamagedBooks(`the posting of entry ${entry} is missing`);
   return JSON.parse(String(row.body));
+}
+
+/** A book's postings after `after` and up to the day `to`, by day and then by entry. */
+export function* postingsOf(
+  file: BooksFile,
+  book: number,
+  after: Pick<Line, "day" | "entry">,
+  to: number,
+): Generator<Pick<PostedEntry, "entry" | "posting">, void, undefined> {
+  const ofDay = "posting WHERE book = ? AND body ->> 'day' = ? AND entry > ? ORDER BY entry LIMIT 256";
+  const later = "posting WHERE book = ? AND body ->> 'day' BETWEEN ? AND ? ORDER BY body ->> 'day', entry LIMIT 256";
+  for (let { day, entry } = after; ; ) {
+    const rest = select(file, ofDay, book, day, entry);
+    const rows = rest.length > 0 ? rest : select(file, later, book, day + 1, to);
+    if (rows.length === 0) return;
+    for (const row of rows) {
+      const posting: Posting = JSON.parse(String(row.body));
+      [day, entry] = [posting.day, Number(row.entry)];
+      yield { entry, posting };
+    }
+  }
 }
 
 export function entryOfReference(file: BooksFile, book: number, ref: string): number | undefined {

@@ -18,6 +18,7 @@ import {
   removeBooksFile,
 } from "./books-file.ts";
 import { postedIn } from "./read-outcome.ts";
+import { signersIn } from "./signers.ts";
 
 export type BooksIndex = {
   readonly replica: Pick<Replica, "results" | "state" | "onNews">;
@@ -125,8 +126,9 @@ function readChunk(index: BooksIndex): void {
   const { first, last } = index.range;
   const chunk = results.chunkAt((last + 1) as LogIndex);
   if (chunk === undefined) return;
+  const signersAt = signersIn(index.replica);
   const posted = chunk.outcomes.flatMap((outcome, i) =>
-    chunk.first + i > last ? (postedIn(chunk.first + i, outcome) ?? []) : [],
+    chunk.first + i > last ? (postedIn(chunk.first + i, outcome, () => signersAt(chunk, chunk.first + i)) ?? []) : [],
   );
   const range = { first, last: lastIndexOf(chunk) };
   if (posted.length > 0 || range.last - index.savedLast >= chunkEntriesMax) {

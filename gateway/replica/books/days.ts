@@ -22,3 +22,10 @@ export function monthOf(day: number): number {
 export function firstDayOf(month: number): number {
   return Date.UTC(Math.floor(month / 12), month % 12) / dayMs;
 }
+
+/** Both days are included. */
+export type Period = { readonly from: number | undefined; readonly to: number | undefined };
+
+export function textsOfPeriod({ from, to }: Period): Record<keyof Period, string | null> {
+  return { from: from === undefined ? null : textOfDay(from), to: to === undefined ? null : textOfDay(to) };
+}

@@ -13,6 +13,8 @@ export type Posting = {
   readonly reverses: string | null;
   /** Amounts are in the smallest unit. */
   readonly legs: readonly (readonly [account: string, amount: string])[];
+  /** As `key:HASH`. Version 0.4 did not store them. */
+  readonly signers?: readonly string[];
 };
 
 export type PostedEntry = {
@@ -36,7 +38,11 @@ export function justOf(maybe: JsonValue | undefined): string | undefined {
   return typeof value === "string" ? value : undefined;
 }
 
-export function postedIn(entry: number, outcome: Uint8Array | undefined): PostedEntry | undefined {
+export function postedIn(
+  entry: number,
+  outcome: Uint8Array | undefined,
+  signers: () => readonly string[],
+): PostedEntry | undefined {
   if (outcome === undefined || !Buffer.from(outcome.buffer, outcome.byteOffset, outcome.length).includes(mark))
     return undefined;
   const { ok, text, diff } = showOutcome(outcome);
@@ -54,7 +60,7 @@ export function postedIn(entry: number, outcome: Uint8Array | undefined): Posted
   return {
     entry,
     book: keyOfBook(memberOf(book, "name"), memberOf(book, "keeper")),
-    posting: { ref, day, memo, reverses: justOf(reverses) ?? null, legs },
+    posting: { ref, day, memo, reverses: justOf(reverses) ?? null, legs, signers: signers() },
     latestBefore: (account) => {
       rows ??= typedRows(diff).rows;
       const row = rows.find(({ table, key }) => table === "accounts" && key[1] === account);

@@ -6,7 +6,7 @@
  */
 import { crc32 } from "node:zlib";
 import { showAmount } from "../../../sdk/decimals.ts";
-import type { Balances, Book, FoundPosting, Statement } from "../../../sdk/types.ts";
+import type { Balances, Book, FoundPosting, JournalPosting, Statement, UsedReference } from "../../../sdk/types.ts";
 import { eachInSlices, inSlices } from "../../in-slices.ts";
 import { pageBytesMax } from "../../limits.ts";
 import {
@@ -22,8 +22,8 @@ import {
   sumOf,
   type Total,
 } from "./books-file.ts";
-import { firstDay, firstDayOf, lastDay, monthOf, textOfDay } from "./days.ts";
-import { keyOfBook } from "./read-outcome.ts";
+import { firstDay, firstDayOf, lastDay, monthOf, type Period, textOfDay, textsOfPeriod } from "./days.ts";
+import { keyOfBook, type Posting } from "./read-outcome.ts";
 import { type AccountRow, Refusal, readAccounts, readReference, type StateAt } from "./read-state.ts";
 
 /** The file has the postings of the entries from `first` to `at`. */
@@ -39,11 +39,11 @@ type History = AccountRow & {
 /** No row of the file has this id. */
 const absent = 0;
 
-function idOfBook({ file, book }: Source): number {
+export function idOfBook({ file, book }: Source): number {
   return bookIdOf(file, keyOfBook(book.name, book.keeper)) ?? absent;
 }
 
-function historyOf(source: Source, row: AccountRow): History {
+export function historyOf(source: Source, row: AccountRow): History {
   const { id = absent, earlier = row.latest } = accountOf(source.file, idOfBook(source), row.name) ?? {};
   const months = monthsOf(source.file, id);
   const { amount, legs } = sumOf(months);
@@ -52,7 +52,7 @@ function historyOf(source: Source, row: AccountRow): History {
   throw new DamagedBooks("the lines of an account do not add up to its balance");
 }
 
-function requireLinesAfter({ first }: Source, { name, lacksUpTo }: History, day: number): void {
+export function requireLinesAfter({ first }: Source, { name, lacksUpTo }: History, day: number): void {
   if (lacksUpTo <= day) return;
   const lack = `this gateway has the log only from entry ${first} on, so it lacks lines of ${JSON.stringify(name)}`;
   const later = lacksUpTo < lastDay ? ` up to ${textOfDay(lacksUpTo)}; ask for later days, or` : ";";
@@ -78,39 +78,78 @@ async function balanceOn(source: Source, history: History, day: number): Promise
   return history.balance - later + upToDay;
 }
 
+/** For a search in any case. */
+export function fold(text: string): string {
+  return text.normalize("NFC").toLowerCase();
+}
+
+/** For a period, `balance` is the closing one. */
+type Figures = { readonly balance: bigint; readonly opening?: bigint; readonly debits?: bigint };
+
 export type BalanceRequest = {
   readonly depth: number | undefined;
   readonly search: string;
   /** Default: the balance in the state. */
-  readonly balanceOf?: (row: AccountRow) => Promise<bigint>;
+  readonly figuresOf?: (row: AccountRow) => Promise<Figures>;
 };
 
 /** Sorted by name, each account before its sub-accounts. */
 export async function readBalances(
   source: StateAt,
   book: Book,
-  { depth, search, balanceOf }: BalanceRequest,
+  { depth, search, figuresOf }: BalanceRequest,
 ): Promise<Balances["balances"]> {
-  const fold = (text: string): string => text.normalize("NFC").toLowerCase();
-  const sums = new Map<string, { readonly balance: bigint; readonly row: AccountRow }>();
+  const show = (units: bigint): string => showAmount(units, book.decimals);
+  const sums = new Map<string, Figures & { readonly row: AccountRow }>();
   for await (const row of inSlices(await readAccounts(source, book))) {
     // Joined by the lowest character, which gives the order of a tree.
     const key = row.name.split(":", depth).join("\0");
     if (!fold(key.replaceAll("\0", ":")).includes(fold(search))) continue;
-    sums.set(key, { balance: (sums.get(key)?.balance ?? 0n) + ((await balanceOf?.(row)) ?? row.balance), row });
+    const { balance, opening, debits = 0n }: Figures = (await figuresOf?.(row)) ?? row;
+    const sum = { balance: 0n, opening: 0n, debits: 0n, ...sums.get(key) };
+    const turnover = opening !== undefined && { opening: sum.opening + opening, debits: sum.debits + debits };
+    sums.set(key, { balance: sum.balance + balance, ...turnover, row });
   }
   return [...sums]
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([key, { balance, row }]) => ({
+    .map(([key, { balance, opening, debits = 0n, row }]) => ({
       account: key.replaceAll("\0", ":"),
-      balance: showAmount(balance, book.decimals),
+      ...(opening !== undefined && {
+        opening: show(opening),
+        debits: show(debits),
+        credits: show(balance - opening - debits),
+      }),
+      balance: show(balance),
       ...(depth === undefined && { owner: row.owner }),
-      ...(depth === undefined && row.floor !== undefined && { floor: showAmount(row.floor, book.decimals) }),
+      ...(depth === undefined && row.floor !== undefined && { floor: show(row.floor) }),
     }));
 }
 
 export async function accountBalanceOn(source: Source, row: AccountRow, day: number): Promise<bigint> {
   return day >= row.latest ? row.balance : balanceOn(source, historyOf(source, row), day);
+}
+
+/** An account's opening balance, debits and closing balance. It reads the lines of the period's months. */
+export async function accountTurnover(
+  source: Source,
+  row: AccountRow,
+  { from = firstDay, to = lastDay }: Period,
+): Promise<Figures> {
+  if (from > row.latest) return { balance: row.balance, opening: row.balance };
+  const history = historyOf(source, row);
+  const [opening, balance] = [await balanceOn(source, history, from - 1), await balanceOn(source, history, to)];
+  const [first, last] = [monthOf(from), monthOf(to)];
+  let [debits, legsLeft] = [0n, sumOf(history.months.filter(({ month }) => first <= month && month <= last)).legs];
+  const lines = linesOf(source.file, history.id, { day: firstDayOf(first), entry: 0 }, firstDayOf(last + 1) - 1);
+  await eachInSlices(lines, ({ day, entry, amount, legs }) => {
+    legsLeft -= legs;
+    if (day < from || day > to) return;
+    // A posting can both debit and credit one account.
+    const own = legs === 1 ? undefined : postingAt(source.file, entry).legs.filter(([name]) => name === row.name);
+    for (const units of own?.map(([, text]) => BigInt(text)) ?? [amount]) if (units > 0n) debits += units;
+  });
+  if (legsLeft !== 0) throw new DamagedBooks("lines of a month are missing");
+  return { balance, opening, debits };
 }
 
 export type StatementRequest = {
@@ -158,7 +197,7 @@ async function startOf(source: Source, history: History, request: StatementReque
 
 export async function readStatement(source: Source, request: StatementRequest): Promise<Statement> {
   const { book, file } = source;
-  const { account, from, to, limit } = request;
+  const { account, to, limit } = request;
   const [row] = await readAccounts(source, book, account);
   if (row === undefined)
     throw new Refusal("not-found", `the book ${JSON.stringify(book.name)} has no account ${JSON.stringify(account)}`);
@@ -172,7 +211,7 @@ export async function readStatement(source: Source, request: StatementRequest): 
     if (entry > index) continue;
     hasMore = lines.length >= limit || characters > pageBytesMax;
     if (hasMore) break;
-    const { ref, memo, legs } = postingAt(file, entry);
+    const { ref, memo, legs, signers } = postingAt(file, entry);
     const others = [...new Set(legs.map(([name]) => name))].filter((name) => name !== account);
     for (const [, units] of legs.filter(([name]) => name === account)) {
       const amount = BigInt(units);
@@ -183,6 +222,7 @@ export async function readStatement(source: Source, request: StatementRequest): 
         ref,
         memo,
         others,
+        ...(signers && { signers }),
         amount: show(amount),
         balance: show(cursor.balance),
       });
@@ -194,9 +234,8 @@ export async function readStatement(source: Source, request: StatementRequest): 
     // A caller can make up a cursor, which must not cost the gateway its file.
     throw request.after === undefined ? new DamagedBooks(reason) : new Refusal("internal", reason);
   }
-  const [first, last] = [from, to].map((day) => (day === undefined ? null : textOfDay(day)));
   const next = hasMore ? textOfCursor(source, request, cursor) : null;
-  const period = { from: first ?? null, to: last ?? null };
+  const period = textsOfPeriod(request);
   return { index, book, account, ...period, opening: show(opening), closing: show(closing), lines, next };
 }
 
@@ -211,7 +250,29 @@ export async function readPosting(source: Source, ref: string): Promise<FoundPos
     const detail = `${JSON.stringify(ref)} was posted before entry ${first}, where this gateway's log begins`;
     throw new Refusal("gone", `${detail}; use a gateway that has the whole log`, { first });
   }
-  const { day, memo, reverses, legs } = postingAt(file, index);
-  const shown = legs.map(([account, units]) => ({ account, amount: showAmount(BigInt(units), book.decimals) }));
-  return { index, book, ref, day: textOfDay(day), memo, legs: shown, reverses, ...used };
+  return { ...shownPosting(book, index, postingAt(file, index)), book, ...used };
+}
+
+export function shownPosting({ decimals }: Book, index: number, posting: Posting): JournalPosting {
+  const { ref, day, memo, reverses, signers } = posting;
+  const legs = posting.legs.map(([account, units]) => ({ account, amount: showAmount(BigInt(units), decimals) }));
+  return { index, ref, day: textOfDay(day), memo, legs, reverses, ...(signers && { signers }) };
+}
+
+/** Those of the references that the book has. The state decides that, so the answer is complete even where the file is not. */
+export async function readUsedReferences(source: Source, refs: readonly string[]): Promise<UsedReference[]> {
+  const { book, file } = source;
+  const id = idOfBook(source);
+  const found: UsedReference[] = [];
+  for await (const ref of inSlices(new Set(refs))) {
+    const used = await readReference(source, book, ref);
+    if (used === undefined) continue;
+    const index = entryOfReference(file, id, ref);
+    found.push({
+      ref,
+      ...used,
+      posting: index === undefined ? null : shownPosting(book, index, postingAt(file, index)),
+    });
+  }
+  return found;
 }

@@ -1,12 +1,14 @@
-/** The books of `std/books`: their list, balances, statements, and postings by reference. */
+/** The books of `std/books`: their list, balances, statements, journals, and postings by reference. */
 
 import { z } from "zod";
 import { hasName } from "../../../hopper/json/member-names.ts";
 import { booksModule } from "../../../sdk/books.ts";
 import { namedMembersOf } from "../../../sdk/named-members.ts";
-import type { Book, Statement } from "../../../sdk/types.ts";
+import type { Book, Journal, JournalPosting, Statement } from "../../../sdk/types.ts";
 import { principalOfJson } from "../../../state-machine/typed-call.ts";
-import { balancesCsv, statementCsv } from "../../books-csv.ts";
+import type { LogIndex } from "../../../wire/types.ts";
+import { balancesCsv, journalCsv, statementCsv } from "../../books-csv.ts";
+import { journalHledger } from "../../books-hledger.ts";
 import { problem } from "../../http/problems.ts";
 import { type Answer, json, type Route, route, type Values } from "../../http/route.ts";
 import {
@@ -14,25 +16,31 @@ import {
   balancesSchema,
   bookListSchema,
   foundPostingSchema,
+  journalSchema,
   problemAnswer,
   statementSchema,
+  usedReferenceSchema,
 } from "../../http/schemas.ts";
 import { withList } from "../../http/with-list.ts";
 import { eachInSlices } from "../../in-slices.ts";
-import { atLeastMs, linesPerPageMax, statementTimeMs } from "../../limits.ts";
+import { atLeastMs, linesPerPageMax, rowsPerPageMax, statementTimeMs } from "../../limits.ts";
 import { openSnapshot, rangeOf } from "../books/books-file.ts";
 import { type BooksIndex, hasBooks, repairBooks } from "../books/books-index.ts";
-import { dayOfText, firstDayOf, monthOf } from "../books/days.ts";
+import { dayOfText, firstDayOf, monthOf, type Period, textsOfPeriod } from "../books/days.ts";
+import { journalCursorForm, readJournal } from "../books/journal.ts";
 import { type AccountRow, Refusal, readBook, readBooks } from "../books/read-state.ts";
 import {
   accountBalanceOn,
+  accountTurnover,
   cursorForm,
   indexOfCursor,
   readBalances,
   readPosting,
   readStatement,
+  readUsedReferences,
   type Source,
 } from "../books/reports.ts";
+import { signersIn } from "../books/signers.ts";
 import { type Freshness, waitForReplica, whenFresh } from "../fresh-reads.ts";
 import type { Replica } from "../replica.ts";
 import { Forgotten } from "../table-pages.ts";
@@ -54,15 +62,25 @@ const ofBook = {
   keeper: z
     .string()
     .optional()
-    .describe("If several keepers have a book of this name: @NAME, key:HASH, or a principal as JSON."),
+    .describe("Unless the book is the first of this name: @NAME, key:HASH, or a principal as JSON."),
   atLeast: atLeastParameter(),
 };
 const formats = {
   format: z.enum(["json", "csv"]).default("json").describe("csv: a file for spreadsheets, instead of JSON."),
   bom: z.int().min(0).max(1).default(0).describe("1: the CSV starts with a byte order mark, for Excel."),
 };
+const period = {
+  month: z
+    .string()
+    .regex(/^[1-9]\d{3}-(0[1-9]|1[0-2])$/, "expected a month such as 2016-03")
+    .optional()
+    .describe("Instead of `from` and `to`."),
+  from: dayParameter("The first day."),
+  to: dayParameter("The last day."),
+};
 const balancesQuery = {
   ...ofBook,
+  ...period,
   at: dayParameter("The balances at the end of this day."),
   depth: z
     .int()
@@ -76,13 +94,7 @@ const balancesQuery = {
 const statementQuery = {
   ...ofBook,
   account: z.string().describe("The account's whole name."),
-  month: z
-    .string()
-    .regex(/^[1-9]\d{3}-(0[1-9]|1[0-2])$/, "expected a month such as 2016-03")
-    .optional()
-    .describe("Instead of `from` and `to`."),
-  from: dayParameter("The first day."),
-  to: dayParameter("The last day."),
+  ...period,
   limit: z
     .int()
     .min(1)
@@ -103,9 +115,42 @@ const statementQuery = {
   ...formats,
 };
 
+const journalQuery = {
+  ...ofBook,
+  ...period,
+  search: z.string().default("").describe("Only postings whose reference or memo contains this text, in any case."),
+  limit: statementQuery.limit.describe("The most postings of a page."),
+  after: z
+    .string()
+    .regex(journalCursorForm, "expected the `next` of a page")
+    .optional()
+    .describe("The `next` of the previous page."),
+  timed: statementQuery.timed,
+  ...formats,
+  format: z.enum(["json", "csv", "hledger"]).default("json").describe("csv or hledger: one file, instead of pages."),
+};
+const referencesQuery = {
+  ...ofBook,
+  refs: z
+    .string()
+    .refine((text) => text.split("\n").length <= rowsPerPageMax, `expected at most ${rowsPerPageMax} references`)
+    .describe("References, with line feeds between them."),
+};
+
+function periodOf({ month, from, to }: Values<typeof period>): Period {
+  if (month === undefined) {
+    if (from !== undefined && to !== undefined && to < from) throw new Refusal("malformed", "`to` is before `from`");
+    return { from: from === undefined ? from : dayOfText(from), to: to === undefined ? to : dayOfText(to) };
+  }
+  if ((from ?? to) !== undefined) throw new Refusal("malformed", "give either `month`, or `from` and `to`");
+  const first = dayOfText(`${month}-01`);
+  return { from: first, to: firstDayOf(monthOf(first) + 1) - 1 };
+}
+
+const reading = { method: "GET", scope: ["read"] } as const;
+const gone = problemAnswer("The answer needs entries before `first`, which this gateway lacks.");
+
 export function booksRoutes(parts: Parts): readonly Route[] {
-  const reading = { method: "GET", scope: ["read"] } as const;
-  const gone = problemAnswer("The answer needs entries before `first`, which this gateway lacks.");
   return [
     route({
       ...reading,
@@ -127,6 +172,7 @@ export function booksRoutes(parts: Parts): readonly Route[] {
       id: "getBalances",
       path: "/v1/books/{book}/balances",
       summary: "The balances of a book's accounts",
+      about: "With `month`, `from` or `to`, each account also has its opening balance, debits and credits.",
       params,
       query: balancesQuery,
       answers: { 200: { about: "The balances, by name.", schema: balancesSchema }, 410: gone },
@@ -147,6 +193,51 @@ export function booksRoutes(parts: Parts): readonly Route[] {
           statementAnswer(parts, { name, keeper: query.keeper, signal }, query),
         ),
     }),
+    ...postingRoutes(parts),
+  ];
+}
+
+function postingRoutes(parts: Parts): readonly Route[] {
+  return [
+    route({
+      ...reading,
+      id: "getJournal",
+      path: "/v1/books/{book}/journal",
+      summary: "The postings of a book, with their signers and times",
+      about: "Postings are sorted by day, then by log index. A page can be empty although more follow.",
+      params,
+      query: journalQuery,
+      answers: { 200: { about: "A page of the journal.", schema: journalSchema }, 410: gone },
+      handle: ({ params: { book: name }, query, signal }) =>
+        answer(parts, { signal, atLeast: Math.max(query.atLeast, indexOfCursor(query.after)) }, () =>
+          journalAnswer(parts, { name, keeper: query.keeper, signal }, query),
+        ),
+    }),
+    route({
+      ...reading,
+      id: "getReferences",
+      path: "/v1/books/{book}/references",
+      summary: "Which of some references a book has",
+      params,
+      query: referencesQuery,
+      answers: {
+        200: {
+          about: "Those that are used.",
+          schema: z.object({ index: z.int(), used: z.array(usedReferenceSchema) }),
+        },
+      },
+      handle: ({ params: { book: name }, query: { keeper, atLeast, refs }, signal }) =>
+        answer(parts, { signal, atLeast }, () =>
+          withLines(parts, { name, keeper, signal }, async (source) =>
+            withList(
+              json({ index: source.at }),
+              "used",
+              await readUsedReferences(source, refs.split("\n")),
+              JSON.stringify,
+            ),
+          ),
+        ),
+    }),
     route({
       ...reading,
       id: "getPosting",
@@ -157,7 +248,9 @@ export function booksRoutes(parts: Parts): readonly Route[] {
       answers: { 200: { about: "The posting.", schema: foundPostingSchema }, 410: gone },
       handle: ({ params: { book: name }, query: { keeper, atLeast, ref }, signal }) =>
         answer(parts, { signal, atLeast }, async () =>
-          json(await withLines(parts, { name, keeper, signal }, (source) => readPosting(source, ref))),
+          json(
+            withRecord(parts, await withLines(parts, { name, keeper, signal }, (source) => readPosting(source, ref))),
+          ),
         ),
     }),
   ];
@@ -216,15 +309,27 @@ async function withLines<T>(parts: Parts, wanted: Wanted, read: (source: Source)
 
 async function balancesAnswer(parts: Parts, wanted: Wanted, query: Values<typeof balancesQuery>): Promise<Answer> {
   const { depth, search, at: day = null, format, bom } = query;
+  const period = periodOf(query);
+  const { from, to } = textsOfPeriod(period);
+  const hasPeriod = (from ?? to) !== null;
+  if (hasPeriod && day !== null) throw new Refusal("malformed", "give either `at`, or a period");
   const write = async (source: Pick<Source, "state" | "at" | "book">, more = {}): Promise<Answer> => {
     const { at: index, book } = source;
     const balances = await readBalances(source, book, { depth, search, ...more });
-    if (format === "csv") return csvAnswer([book.name, "balances", day], index, balancesCsv(balances, bom === 1));
-    return withList(json({ index, book, at: day }), "balances", balances, JSON.stringify);
+    const head = { index, book, ...(hasPeriod && { from }), at: day ?? to };
+    if (format === "json") return withList(json(head), "balances", balances, JSON.stringify);
+    return fileAnswer([book.name, "balances", from, head.at], index, balancesCsv({ ...head, balances }, bom === 1));
   };
+  if (hasPeriod) {
+    return withLines(parts, wanted, (source) =>
+      write(source, { figuresOf: (row: AccountRow) => accountTurnover(source, row, period) }),
+    );
+  }
   if (day !== null) {
     return withLines(parts, wanted, (source) =>
-      write(source, { balanceOf: (row: AccountRow) => accountBalanceOn(source, row, dayOfText(day)) }),
+      write(source, {
+        figuresOf: async (row: AccountRow) => ({ balance: await accountBalanceOn(source, row, dayOfText(day)) }),
+      }),
     );
   }
   requireModule(parts, wanted);
@@ -232,65 +337,104 @@ async function balancesAnswer(parts: Parts, wanted: Wanted, query: Values<typeof
   return write({ state: parts.state, at, book: await bookAt(parts, at, wanted) });
 }
 
-function periodOf({ month, from, to }: Values<typeof statementQuery>): Record<"from" | "to", number | undefined> {
-  if (month === undefined) {
-    if (from !== undefined && to !== undefined && to < from) throw new Refusal("malformed", "`to` is before `from`");
-    return { from: from === undefined ? from : dayOfText(from), to: to === undefined ? to : dayOfText(to) };
-  }
-  if ((from ?? to) !== undefined) throw new Refusal("malformed", "give either `month`, or `from` and `to`");
-  const first = dayOfText(`${month}-01`);
-  return { from: first, to: firstDayOf(monthOf(first) + 1) - 1 };
-}
-
 async function statementAnswer(parts: Parts, wanted: Wanted, query: Values<typeof statementQuery>): Promise<Answer> {
   const request = { ...query, ...periodOf(query) };
-  const waitMs = query.timed === 1 || query.format === "csv" ? statementTimeMs : 0;
-  const until = performance.now() + waitMs;
-  const pageAfter = async (after: string | undefined, of = wanted): Promise<Statement> => {
+  const complete = recordsFor(parts, wanted, query);
+  const pageAfter = async (after: string | undefined, of: Wanted): Promise<Statement> => {
     const page = await withLines(parts, of, (source) => readStatement(source, { ...request, after }));
-    const last = page.lines.reduce((most, { index }) => Math.max(most, index), 0);
-    const leftMs = until - performance.now();
-    if (leftMs > 0) await waitForReplica(parts, () => last <= parts.results.timedUpTo, leftMs, wanted.signal);
-    return withTimes(parts, page);
+    return { ...page, lines: await complete(page.lines) };
   };
-  const first = await pageAfter(query.after);
+  const first = await pageAfter(query.after, wanted);
   const { lines, ...head } = first;
   if (query.format === "json") return withList(json(head), "lines", lines, JSON.stringify);
-  const { keeper } = first.book;
-  async function* pieces(): AsyncGenerator<string> {
-    let page = first;
-    yield statementCsv(page, query.after === undefined, query.bom === 1);
-    while (page.next !== null) {
-      page = await pageAfter(page.next, {
-        ...wanted,
-        keeper: typeof keeper === "string" ? keeper : JSON.stringify(keeper),
-      });
-      yield statementCsv(page, false, false);
-    }
-  }
-  return csvAnswer([first.book.name, query.account, first.from, first.to], first.index, pieces());
+  const members = namedMembersOf(parts.newest().configuration);
+  const pieces = piecesOf(first, wanted, pageAfter, (page) =>
+    statementCsv(page, members, page === first && query.after === undefined, query.bom === 1),
+  );
+  return fileAnswer([first.book.name, query.account, first.from, first.to], first.index, pieces);
 }
 
-/** A line has no time while too few validators have reported, or after the gateway has pruned its entry. */
-async function withTimes({ results }: Parts, page: Statement): Promise<Statement> {
-  const lines: Statement["lines"][number][] = [];
-  await eachInSlices(page.lines, (line) => {
-    const ms = line.index < results.first ? undefined : results.timeOf(line.index);
-    lines.push(ms === undefined ? line : { ...line, time: new Date(ms).toISOString() });
-  });
-  return { ...page, lines };
+async function journalAnswer(parts: Parts, wanted: Wanted, query: Values<typeof journalQuery>): Promise<Answer> {
+  const request = { ...query, ...periodOf(query) };
+  const complete = recordsFor(parts, wanted, query);
+  const pageAfter = async (after: string | undefined, of: Wanted): Promise<Journal> => {
+    const page = await withLines(parts, of, (source) => readJournal(source, { ...request, after }));
+    return { ...page, postings: await complete(page.postings) };
+  };
+  const first = await pageAfter(query.after, wanted);
+  const { postings, ...head } = first;
+  if (query.format === "json") return withList(json(head), "postings", postings, JSON.stringify);
+  const members = namedMembersOf(parts.newest().configuration);
+  const write = query.format === "csv" ? journalCsv : journalHledger;
+  const pieces = piecesOf(first, wanted, pageAfter, (page) =>
+    write(page, members, page === first && query.after === undefined, query.bom === 1),
+  );
+  return fileAnswer([first.book.name, "journal", first.from, first.to], first.index, pieces, query.format);
+}
+
+/** Reads each further page when the caller has taken the one before. */
+async function* piecesOf<Page extends Statement | Journal>(
+  first: Page,
+  wanted: Wanted,
+  pageAfter: (after: string, of: Wanted) => Promise<Page>,
+  write: (page: Page) => string,
+): AsyncGenerator<string> {
+  const { keeper } = first.book;
+  const same = { ...wanted, keeper: typeof keeper === "string" ? keeper : JSON.stringify(keeper) };
+  for (let page = first; ; page = await pageAfter(page.next, same)) {
+    yield write(page);
+    if (page.next === null) return;
+  }
+}
+
+type Recorded = Pick<JournalPosting, "index" | "time" | "signers">;
+
+/** Returns `withRecord` for the items of a page. All pages of a request share one brief wait for the newest times. */
+function recordsFor(
+  parts: Parts,
+  { signal }: Wanted,
+  { timed, format }: { readonly timed: number; readonly format: string },
+) {
+  const until = performance.now() + (timed === 1 || format !== "json" ? statementTimeMs : 0);
+  return async <Item extends Recorded>(items: readonly Item[]): Promise<Item[]> => {
+    const last = items.reduce((most, { index }) => Math.max(most, index), 0);
+    const leftMs = until - performance.now();
+    if (leftMs > 0) await waitForReplica(parts, () => last <= parts.results.timedUpTo, leftMs, signal);
+    const completed: Item[] = [];
+    await eachInSlices(items, (item) => completed.push(withRecord(parts, item)));
+    return completed;
+  };
+}
+
+/** Adds the time, once enough validators have reported, and the signers of a posting that version 0.4 has stored. Both need its entry. */
+function withRecord<Item extends Recorded>(parts: Parts, item: Item): Item {
+  const { results } = parts;
+  if (item.index < results.first) return item;
+  const ms = results.timeOf(item.index);
+  const chunk = item.signers === undefined ? results.chunkAt(item.index as LogIndex) : undefined;
+  return {
+    ...item,
+    ...(ms !== undefined && { time: new Date(ms).toISOString() }),
+    ...(chunk !== undefined && { signers: signersIn(parts)(chunk, item.index) }),
+  };
 }
 
 /** The file's name has only harmless characters, since users choose the names of books and accounts. */
-function csvAnswer(nameParts: readonly (string | null)[], index: number, content: Answer["content"]): Answer {
+function fileAnswer(
+  nameParts: readonly (string | null)[],
+  index: number,
+  content: Answer["content"],
+  format: "csv" | "hledger" = "csv",
+): Answer {
+  const [ending, type] = format === "csv" ? ["csv", "text/csv"] : ["journal", "text/plain"];
   const name = nameParts
     .join("-")
     .replaceAll(/[^A-Za-z\d]+/g, "-")
     .replaceAll(/^-|-$/g, "")
     .slice(0, 120);
   const headers = {
-    "Content-Disposition": `attachment; filename="${name || "books"}.csv"`,
+    "Content-Disposition": `attachment; filename="${name || "books"}.${ending}"`,
     "Juno-Index": String(index),
   };
-  return { status: 200, type: "text/csv; charset=utf-8", headers, content };
+  return { status: 200, type: `${type}; charset=utf-8`, headers, content };
 }

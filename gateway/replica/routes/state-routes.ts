@@ -7,6 +7,7 @@ import { showOutcome } from "../../../client/shown-outcome.ts";
 import { showType } from "../../../hopper/core/type.ts";
 import { resolveNames, warningsOfNames } from "../../../hopper/json/member-names.ts";
 import { type Machine, moduleNamed } from "../../../hopper/run/machine.ts";
+import { useOf } from "../../../hopper/run/quota.ts";
 import type { List, Rat, Value } from "../../../hopper/run/value.ts";
 import { namedMembersOf } from "../../../sdk/named-members.ts";
 import { demoPath } from "../../../state-machine/demo/front.ts";
@@ -123,14 +124,20 @@ function lastRequestRoute(replica: Replica & Freshness): Route {
     method: "GET",
     path: "/v1/clients/{client}",
     scope: signerScopes,
-    summary: "The highest request number that a client has used",
+    summary: "The highest request number that a client has used, and its quota",
     about: "As far as this gateway has read the log. A program that signs its commands numbers them above it.",
     params: { client: z.int().min(0) },
-    answers: { 200: { about: "0 if it has used none.", schema: z.object({ request: z.int() }) } },
+    answers: {
+      200: {
+        about: "`request` is 0 if it has used none.",
+        schema: z.object({ request: z.int(), usedBytes: z.int(), quotaBytes: z.number() }),
+      },
+    },
     handle: async ({ params }) => {
       // No 503 after the wait: an outdated number is still a useful hint.
       await waitForEntry(replica, replica.written.index);
-      return json({ request: replica.state.highestRequest(params.client as ClientId) });
+      const { usedBytes, quotaBytes } = useOf(replica.state.machine.contracts.machine, params.client);
+      return json({ request: replica.state.highestRequest(params.client as ClientId), usedBytes, quotaBytes });
     },
   });
 }

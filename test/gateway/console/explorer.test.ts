@@ -121,7 +121,7 @@ run("an account has a statement in pages, a chart and a CSV file, and Back and r
   const csv = await download("Download CSV");
   t.regex(
     csv,
-    /Opening balance.*,101.00\r?\n2016-03-01,PAY-1,"'=1\+1 .*,1234.50,1335.50\r?\n.*Closing balance.*,1335.50\s*$/,
+    /Opening balance.*,101.00,\r?\n2016-03-01,PAY-1,"'=1\+1 .*,1234.50,1335.50,client0\r?\n.*Closing balance.*,1335.50,\s*$/,
   );
   await page.goBack();
   await page.getByRole("link", { name: "First lines" }).waitFor();

@@ -63,7 +63,7 @@ export function bookkeepingActivities(user: User): Record<string, Activity> {
           ...period,
           atLeast,
         });
-        const lines = timed.map(({ time: _, ...line }) => line);
+        const lines = timed.map(({ time: _, signers: __, ...line }) => line);
         record({ kind: "statement", via: "balancer", account, ...period, index, atLeast, opening, lines, closing });
         return true;
       },
