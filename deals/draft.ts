@@ -30,7 +30,8 @@ export type Draft = {
 
 const noCall: CallResult = { outcome: new Uint8Array(0), payments: noPayments };
 
-export const staleText = "Fault Stale: another step of this deal came first; read it, and call again";
+export const staleText =
+  "Fault Stale: another step of this deal came first; read it, and call again with a new key, or with its number as `after`";
 
 /** The payments always follow from this party's own run of the call. So does the item with the outcome, if the step is its own. */
 export function draftStep(own: Surroundings, by: string, proposal: Proposal, view: View): Decided<Draft> {
@@ -116,15 +117,12 @@ function runAction(
   const contract = deal === undefined ? decodeContract(action) : deal.contract;
   if (contract === undefined)
     return refusal("malformed", deal === undefined ? "the contract is malformed" : "this deal has no contract");
-  if (!own.allows(contract.hash))
+  if (!own.allows(contract))
     return refusal(
       "refused",
       `the contract ${contract.hash.slice(0, 16)} is not allowed; allow it with juno deal allow`,
     );
-  if (deal === undefined) {
-    const flaw = own.flawOfContract(action);
-    return flaw === undefined ? { ok: true, value: noCall } : refusal("refused", flaw);
-  }
+  if (deal === undefined) return { ok: true, value: noCall };
   const ran = own.tryCall(deal, { payload: action, by, time });
   return ran.ok ? ran : refusal("refused", ran.reason);
 }

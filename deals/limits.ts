@@ -28,5 +28,8 @@ export const pendingBytesMax: number = 8 * stepBytesMax;
 /** All steps that one partner has taken, unless `juno deal partner --gib` allows more. */
 export const storedGibDefault = 4;
 
+/** The file of a disclosure, for its writer and for `juno verify`. */
+export const disclosureFileBytesMax: number = 16 * stepBytesMax;
+
 /** Log entries for which a step's signed command stays valid. Its time is over much earlier. */
 export const validEntries = 1_000_000;

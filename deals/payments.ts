@@ -37,14 +37,16 @@ export function flawOfPayEvent(events: readonly IrEvent[], shapes: readonly Name
     : "the event Pay has to be { u : Unit, from, to : Account, n : Nat }, with the types of std/money";
 }
 
-/** Only the events of the contract's own module pay, and only from accounts of the party `by`. */
-export function paymentsOf(events: readonly Emitted[], contractHash: string, by: string): Checked<string> {
+/** The events of every module pay, but only from accounts of the party `by`. */
+export function paymentsOf(events: readonly Emitted[], by: string): Checked<string> {
   const payments: Data[] = [];
   for (const { module, event, fields } of events) {
-    if (module.ir.hash !== contractHash || module.ir.events[event]?.name !== payEvent) continue;
-    // `flawOfPayEvent` has checked the form.
+    if (module.ir.events[event]?.name !== payEvent) continue;
+    const flaw = flawOfPayEvent(module.ir.events, module.ir.shapes);
+    if (flaw !== undefined) return { ok: false, reason: `${module.ir.path}: ${flaw}` };
     const [unit, [, owner, name], to, amount] = fields as [Data, [number, Data, string], Data, Int];
-    if (principalText(owner) !== by) return { ok: false, reason: "a call can pay only from accounts of its caller" };
+    if (principalText(owner) !== by)
+      return { ok: false, reason: "a call can pay only from accounts of its caller, such as main(@NAME-gateway)" };
     payments.push([0, unit, name, to, amount]);
   }
   const hex = payments.length > paymentsMax ? undefined : encodePayments(payments);

@@ -56,6 +56,13 @@ export function encodeContract({ rules, path, hash, modules }: DealContract): Ui
   return utf8ToBytes(JSON.stringify({ rules, path, hash, modules }));
 }
 
+/** The item that others get. The hash does not cover comments, which may be meant for someone else. */
+export function withoutComments(contract: DealContract): Uint8Array {
+  const strip = (source: string): string => source.replaceAll(/("(?:[^"\\]|\\.)*"?)|--[^\n]*/gs, "$1");
+  const modules = contract.modules.map(({ path, source }) => ({ path, source: strip(source) }));
+  return encodeContract({ ...contract, modules });
+}
+
 /** Checks the form alone. `openMachine` checks that the sources have this hash. */
 export function decodeContract(bytes: Uint8Array): DealContract | undefined {
   const text = bytes.length > contractBytesMax ? undefined : decodeUtf8(bytes);
@@ -108,22 +115,17 @@ function bytesOfRow({ table, bytes }: Pick<Change, "table" | "bytes">, value: Va
   return value === undefined ? 0 : bytes.length + table.valueBytes(value).length;
 }
 
-/** Runs a call, and takes its changes back: only the ledger decides whether it takes effect. */
-export function tryCall(machine: PrivateMachine, call: PrivateCall): Checked<CallResult> {
-  return run(machine, call, () => false);
-}
-
 /** Applies a call that all parties have signed. Returns false, and changes nothing, if it does not have this outcome. */
 export function applyCall(machine: PrivateMachine, call: PrivateCall, outcome: Uint8Array): boolean {
-  const isSame = (result: CallResult): boolean => sameBytes(result.outcome, outcome);
-  const ran = run(machine, call, isSame);
-  return ran.ok && isSame(ran.value);
+  const ran = tryCall(machine, call, { importsPay: false, keepIf: outcome });
+  return ran.ok && sameBytes(ran.value.outcome, outcome);
 }
 
-function run(
+/** Runs a call, and takes its changes back unless its outcome is `keepIf`. In steps that version 0.4 took, imports did not pay. */
+export function tryCall(
   machine: PrivateMachine,
   { payload, by, time }: PrivateCall,
-  mayKeep: (result: CallResult) => boolean,
+  { importsPay = true, keepIf }: { readonly importsPay?: boolean; readonly keepIf?: Uint8Array } = {},
 ): Checked<CallResult> {
   const { contracts, module } = machine;
   const command = payload.length > payloadBytesMax ? undefined : decodeContractCommand(payload);
@@ -137,14 +139,15 @@ function run(
   const outcome = outcomeOf(contracts.machine, applied);
   const { changes, events } = applied;
   const growth = changes.reduce((sum, one) => sum + bytesOfRow(one, one.after) - bytesOfRow(one, one.before), 0);
-  const payments = paymentsOf(events, module.hash, by);
+  const paying = events.filter((one) => importsPay || one.module.ir.hash === module.hash);
+  const payments = paymentsOf(paying, by);
   let result: Checked<CallResult> = payments.ok
     ? { ok: true, value: { outcome: encodeOutcome(outcome), payments: payments.value } }
     : payments;
   if (machine.stateBytes + growth > stateBytesMax) result = refuse(`a deal has at most ${stateBytesMax} bytes of rows`);
   // The parties compare outcomes, and a disclosure shows them, so each has to be whole.
   else if (typedOutcome({ ...outcome, changes: outcome.diff }).cut) result = refuse("the call's outcome is too large");
-  if (result.ok && mayKeep(result.value)) machine.stateBytes += growth;
+  if (result.ok && keepIf && sameBytes(result.value.outcome, keepIf)) machine.stateBytes += growth;
   else for (const change of changes) undo(change);
   return result;
 }

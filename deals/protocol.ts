@@ -83,9 +83,7 @@ export type Surroundings = {
   readonly disk: Disk;
   /** Undefined unless this party has accepted that one's card. */
   readonly partner: (party: string) => { readonly name: string; readonly bytesMax: number } | undefined;
-  readonly allows: (contractHash: string) => boolean;
-  /** Why an opening's contract does not compile. */
-  readonly flawOfContract: (item: Uint8Array) => string | undefined;
+  readonly allows: (contract: NonNullable<Deal["contract"]>) => boolean;
   /** Runs a call on the state at the deal's head. */
   readonly tryCall: (deal: Deal, call: PrivateCall) => Checked<CallResult>;
 };
@@ -129,6 +127,8 @@ export type Request = {
   /** The hash of the idempotency key, in hex. */
   readonly key: string;
   readonly target: { readonly parties: readonly string[] } | { readonly deal: string };
+  /** The head of the last step that the caller knows. Only this party's own steps may have followed it. */
+  readonly after: string | undefined;
   /** The contract of an opening, or the call of a later step; may be empty. */
   readonly action: Uint8Array;
   readonly documents: readonly Uint8Array[];

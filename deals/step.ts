@@ -78,6 +78,10 @@ function onRequest(party: Party, own: Surroundings, request: Request, view: View
     const verdict = mayKnowAll ? verdictOf(refused, deal, view.now) : ({ ...refused, effect: "unknown" } as const);
     return [{ kind: "answer", key, verdict }];
   };
+  let last = own.disk.held(deal?.head ?? "");
+  const { after = last?.head } = request;
+  while (last?.by === own.me && last.head !== after) last = own.disk.held(last.before ?? "");
+  if (last?.head !== after) return refuse(refusal("stale", staleText));
   const draft = draftStep(own, own.me, proposal, view);
   if (!draft.ok) return refuse(draft);
   const { head, payments } = draft.value.step;

@@ -1,5 +1,5 @@
 /**
- * Checks a disclosure: items of a private deal, with the proof that all its parties have signed them. It needs the genesis, and no network.
+ * Checks a disclosure: items of a private deal, with the proof of who submitted them and who received them. It needs the genesis, and no network.
  *
  *     const checked = checkDisclosure(genesis, JSON.parse(await readFile("proof.json", "utf8")));
  *     if (checked.ok) for (const { name, content } of checked.value.steps[0].documents) console.log(name, content.length);
@@ -43,10 +43,13 @@ export type Disclosure = {
     readonly payments: string;
     readonly items?: readonly { readonly seal: string; readonly salt?: string; readonly content?: string }[];
   }[];
+  /** The discloser's copy of the contract. Nobody has signed it: `juno verify` compares its hash with that in the opening. */
+  readonly sources?: string;
 };
 
 export type DisclosedStep = {
   readonly step: number;
+  /** The party that submitted it. The others have only confirmed that they received it. */
   readonly by: string;
   /** Milliseconds since 1970. The ledger accepted the step within two minutes after it. */
   readonly time: number;
@@ -104,7 +107,8 @@ function isOfForm(form: RegExp, text: unknown): boolean {
 export function checkDisclosure(genesis: GenesisFile, disclosure: Disclosure): Checked<Disclosed> {
   try {
     must(disclosure.disclosure === 1, "not a disclosure of version 1");
-    mustHaveOnly(disclosure, ["disclosure", "deal", "receipt", "before", "steps"]);
+    mustHaveOnly(disclosure, ["disclosure", "deal", "receipt", "before", "steps", "sources"]);
+    exactBytes(disclosure.sources ?? "");
     const { deal, before, steps } = disclosure;
     must(isOfForm(hashForm, deal) && (before === null || isOfForm(hashForm, before)), "a hash is malformed");
     const shown = steps.map((step, i) => readStep(step, before === null && i === 0));

@@ -20,9 +20,13 @@ import type { Fits, Names } from "./unknown-names.ts";
 /** A text is attached as UTF-8. Default type: `application/octet-stream`, or `text/plain` for a text. */
 export type Attachment = { readonly name: string; readonly type?: string; readonly content: Uint8Array | string };
 
-export type StepOptions = Pick<SendOptions, "key" | "signal"> & { readonly attach?: readonly Attachment[] };
+export type StepOptions = Pick<SendOptions, "key" | "signal"> & {
+  readonly attach?: readonly Attachment[];
+  /** The number or head of the last step that you have read. After a partner's later step, yours is `stale`. */
+  readonly after?: number | string | undefined;
+};
 /** `with` has the names of the other parties. */
-export type OpenOptions = StepOptions & { readonly with?: readonly string[] };
+export type OpenOptions = Omit<StepOptions, "after"> & { readonly with?: readonly string[] };
 /** A call that pays needs an `expect` for each account that pays. */
 export type DealCallOptions = StepOptions & Pick<Call, "gas" | "expect">;
 
@@ -70,10 +74,10 @@ export type Deals = {
 };
 
 const { text, number, object } = kinds;
-const ofSending = { key: text, signal: object };
-const attachNames: Names = { known: ofSending, guarded: commandGuards };
+const ofSending = { key: text, signal: object, after: (value: unknown) => number(value) || text(value) };
+const attachNames: Names = { known: ofSending, guarded: commandGuards, strict: ["after"] };
 const ofStep = { ...ofSending, attach: object } satisfies Record<keyof StepOptions, Fits>;
-const stepNames: Names = { known: ofStep, guarded: commandGuards, strict: ["attach"] };
+const stepNames: Names = { known: ofStep, guarded: commandGuards, strict: ["attach", "after"] };
 const openNames: Names = { ...stepNames, known: { ...ofStep, with: object }, strict: ["attach", "with"] };
 const callNames: Names = { ...stepNames, known: { ...ofStep, gas: number, expect: object } };
 const askNames: Names = { ...queryNames, known: { atLeast: number, signal: object } };
@@ -135,7 +139,7 @@ export function dealOf(gateway: Gateway, id: string, contract?: ModuleInterface)
     steps: async function* (from = 0) {
       for (let next: number | null = from; next !== null; ) {
         const page: Api.DealStepPage = await json(`${path}/steps?from=${next}`);
-        yield* page.steps;
+        yield* page.steps.map((step) => warned(step, page.warnings ?? []));
         next = page.next;
       }
     },
@@ -176,5 +180,8 @@ async function takeStep(
       : { name, type, content: base64Of(content) };
   });
   const sending = beginSending({ key: options.key, ...(options.signal && { signal: options.signal }) });
-  return warned(await sendOnce<Api.DealStep>(gateway, path, { ...body, attach }, sending), warnings);
+  return warned(
+    await sendOnce<Api.DealStep>(gateway, path, { ...body, after: options.after, attach }, sending),
+    warnings,
+  );
 }

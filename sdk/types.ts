@@ -474,6 +474,7 @@ export type DealPage = {
   readonly deals: readonly DealState[];
   /** The next request's `after`; null if this page is empty. */
   readonly next: number | null;
+  readonly warnings?: readonly string[];
 };
 
 /** A private deal. */
@@ -491,6 +492,11 @@ export type DealState = {
   readonly head: string | null;
   /** When this gateway last changed its copy, in milliseconds since 1970. */
   readonly changed: number;
+  /** How recent this is, by the ledger. */
+  readonly asOf?: {
+    readonly index: number;
+    readonly time: string;
+  };
   /** The parties' declarations. The deal's id as `seal` stands for the whole deal. */
   readonly erasures: readonly {
     readonly by: DealParty;
@@ -508,6 +514,10 @@ export type DealRestoration = {
     readonly steps: number;
     /** The documents that no partner has sent. */
     readonly missingDocuments: number;
+    /** The other parties, if all have erased what is missing. */
+    readonly erasedBy?: readonly DealParty[];
+    /** Stored seals that this party has declared erased. */
+    readonly eraseAgain?: readonly string[];
   }[];
 };
 
@@ -516,6 +526,7 @@ export type DealStepPage = {
   readonly steps: readonly DealStep[];
   /** The next page's `from`; null at the end. */
   readonly next: number | null;
+  readonly warnings?: readonly string[];
 };
 
 /** A step of a private deal that the ledger has accepted. */

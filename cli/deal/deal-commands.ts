@@ -35,6 +35,11 @@ const stepping = {
   timeout: { ...timeoutFlag, brief: "Seconds to wait for the step; 0 waits forever" },
 };
 const attachFlag = repeated(pathOf, "file", "A document for this step");
+const after = flag(
+  wholeNumberIn(0, 2 ** 31),
+  "step",
+  "The last step that you have read; refused if a partner's follows it",
+);
 const aliases = { o: "output" } as const;
 const id = argument("id", "The deal's id, or at least its first 8 digits");
 const document = argument("document", "A document's name or seal");
@@ -133,6 +138,7 @@ const call = buildCommand<CallFlags, [string, string], Context>({
       gas: flag(wholeNumberIn(1, Number.MAX_SAFE_INTEGER), "count", "The most gas that the call may use"),
       expect: repeated(textOf, "limit", "As in 'purse[UNIT, ACCOUNT] >= -30', for each account that pays"),
       attach: attachFlag,
+      after,
     },
     aliases,
     positional: {
@@ -159,7 +165,7 @@ const call = buildCommand<CallFlags, [string, string], Context>({
 const attach = buildCommand<Omit<StepFlags, "attach">, string[], Context>({
   loader: async () => (await useDeal()).attach,
   parameters: {
-    flags: stepping,
+    flags: { ...stepping, after },
     aliases,
     positional: {
       kind: "array",

@@ -15,6 +15,7 @@ import type { Checked, Configuration } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { gatewayOf } from "../mirror/gateway-flags.ts";
+import { visible } from "../print-data.ts";
 
 /** `config` is the gateway's config.toml; by default that in `dir`. */
 export type PartyFlags = { readonly dir: string; readonly config?: string };
@@ -104,7 +105,14 @@ export function writeInFolder({ path }: DealFolder, name: string, text: string |
 
 /** Without `--gateway`, it uses the party's own gateway, with the token that `juno deal card` has made. */
 export function dealGateway(context: Context, flags: RemoteFlags): Gateway {
-  const { request } = must(gatewayOf(flags.gateway === undefined ? ownGateway(context, flags) : flags));
+  const gateway = must(gatewayOf(flags.gateway === undefined ? ownGateway(context, flags) : flags));
+  const shown = new Set<string>();
+  const request: Gateway["request"] = async (path, options) => {
+    const response = await gateway.request(path, options);
+    for (const text of JSON.parse(response.headers.get("Juno-Warnings") ?? "[]"))
+      if (!shown.has(text) && shown.add(text)) context.process.stderr.write(`warning: ${visible(text)}\n`);
+    return response;
+  };
   // The `json` of `gatewayOf` only reads.
   return {
     request,

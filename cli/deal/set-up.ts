@@ -231,8 +231,7 @@ export const allow: Verb<AllowFlags, string[]> = verb(async (context, flags, ...
 });
 
 export function allowContract({ process }: Context, folder: DealFolder, contract: DealContract): void {
-  if (!folder.contracts().some(({ hash }) => hash === contract.hash))
-    writeInFolder(folder, `contracts/${contract.hash}.json`, encodeContract(contract));
+  writeInFolder(folder, `contracts/${contract.hash}.json`, encodeContract(contract));
   process.stderr.write(`Allowed ${contract.path}, version ${contract.hash.slice(0, 16)}\n`);
 }
 

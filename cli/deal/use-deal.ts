@@ -1,9 +1,8 @@
 /** The verbs of `juno deal` that ask the party's gateway. */
 
-import { readFileSync, statSync } from "node:fs";
 import { basename, extname } from "node:path";
 import { unreadable } from "../../config/files/because.ts";
-import { readTextFile } from "../../config/files/text-file.ts";
+import { readFileUpTo, readTextFile } from "../../config/files/text-file.ts";
 import { hashForm } from "../../deals/items.ts";
 import { stepBytesMax } from "../../deals/limits.ts";
 import { parseExactJson } from "../../hopper/json/exact-json.ts";
@@ -20,6 +19,7 @@ import { dealGateway, Failed, partyFiles, type RemoteFlags, type Verb, verb } fr
 export type ReadFlags = RemoteFlags & { readonly output: OutputForm };
 export type StepFlags = ReadFlags & {
   readonly key?: string;
+  readonly after?: number;
   readonly timeout: number;
   readonly attach?: readonly string[];
 };
@@ -36,17 +36,18 @@ const mediaTypes: ReadonlyMap<string, string> = new Map([
 
 function readAttachment(file: string): Attachment {
   try {
-    if (statSync(file).size > stepBytesMax) throw new Failed(`${file}: a step has at most ${stepBytesMax} bytes`);
+    const content = readFileUpTo(file, stepBytesMax);
+    if (content === undefined) throw new Failed(`${file}: a step has at most ${stepBytesMax} bytes`);
     const type = mediaTypes.get(extname(file).toLowerCase()) ?? "application/octet-stream";
-    return { name: basename(file), type, content: readFileSync(file) };
+    return { name: basename(file), type, content };
   } catch (error) {
     throw error instanceof Failed ? error : new Failed(unreadable(error, file, "correct the path"));
   }
 }
 
-function optionsOf({ key, timeout, attach = [] }: StepFlags): StepOptions {
+function optionsOf({ key, after, timeout, attach = [] }: StepFlags): StepOptions {
   const signal = timeout === 0 ? new AbortController().signal : AbortSignal.timeout(timeout * 1000);
-  return { key, signal, attach: attach.map(readAttachment) };
+  return { key, after, signal, attach: attach.map(readAttachment) };
 }
 
 /** `id` may be the start of a deal's id. It asks the gateway in any case, so that a stopped one is reported before a step is sent. */
@@ -105,7 +106,7 @@ function print<Item>(
   process.stdout.write(renderItems(output, items, (all) => all.flatMap(linesOf).map(visible).join("\n")));
 }
 
-export type OpenFlags = StepFlags & { readonly with?: readonly string[] };
+export type OpenFlags = Omit<StepFlags, "after"> & { readonly with?: readonly string[] };
 
 export const open: Verb<OpenFlags, [string?]> = verb(async (context, flags, file) => {
   const gateway = dealGateway(context, flags);
@@ -174,7 +175,8 @@ export const show: Verb<ShowFlags, [string]> = verb(async (context, flags, id) =
   const deal = await findDeal(gateway, id);
   const state = await deal.state();
   const history: DealStep[] = [];
-  if (state.state === "open") for await (const step of deal.steps(flags.from)) history.push(step);
+  if (state.state === "open" || (state.state === "behind" && state.changed > 0))
+    for await (const step of deal.steps(flags.from)) history.push(step);
   for (let from = state.state === "erased" ? null : (flags.from ?? 0); from !== null; ) {
     const page: DealStepPage = await gateway.json(`/v1/deals/${deal.id}/steps?lost=1&from=${from}`);
     history.push(...page.steps);
@@ -256,20 +258,22 @@ export const erase: Verb<EraseFlags, [string, string?]> = verb(async (context, f
 
 export const restore: Verb<ReadFlags, []> = verb(async (context, flags) => {
   const { deals } = await dealsOf(dealGateway(context, flags)).restore();
-  const states = {
-    open: "complete",
-    behind: "INCOMPLETE: no partner has sent its steps",
-    erased: "erased",
-    lost: "lost",
-  };
-  print(context, flags, deals, ({ id, state, steps, missingDocuments }) => [
-    `${id}  last step ${steps}  ${missingDocuments > 0 ? `INCOMPLETE: no partner has sent ${missingDocuments} of its documents` : states[state]}`,
-  ]);
-  const lacking = deals.filter(({ state, missingDocuments }) => state === "behind" || missingDocuments > 0).length;
-  if (lacking > 0)
-    throw new Failed(
-      `${lacking} of ${deals.length} deals are incomplete; accept the cards of their parties, and try again when those parties are online`,
-      exitCodes.failed,
-    );
+  const lacking = deals.filter(({ state, missingDocuments }) => state === "behind" || missingDocuments > 0);
+  print(context, flags, deals, ({ id, state, steps, missingDocuments, erasedBy = [], eraseAgain = [] }) => {
+    const missing = state === "behind" ? "its steps" : missingDocuments > 0 && `${missingDocuments} of its documents`;
+    const why =
+      erasedBy.length > 0
+        ? `${erasedBy.map(nameOf).join(" and ")} ${erasedBy.length > 1 ? "have" : "has"} erased`
+        : "no partner has sent";
+    const again = (seal: string): string =>
+      `  declared as erased by this party, but stored here; to erase it: juno deal erase ${id} ${seal === id ? "--all" : seal}`;
+    const standing = missing ? `INCOMPLETE: ${why} ${missing}` : state === "open" ? "complete" : state;
+    return [`${id}  last step ${steps}  ${standing}`, ...eraseAgain.map(again)];
+  });
+  const advice = lacking.every(({ erasedBy }) => erasedBy !== undefined)
+    ? "only a backup can have what is missing"
+    : "accept the cards of their parties, and try again when those parties are online";
+  if (lacking.length > 0)
+    throw new Failed(`${lacking.length} of ${deals.length} deals are incomplete; ${advice}`, exitCodes.failed);
   if (deals.length === 0) context.process.stderr.write("The ledger lists no deal for this party.\n");
 });

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { interfaceOfModule } from "../../client/contracts/written-call.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { because } from "../../config/files/because.ts";
-import { applyCall, openMachine, type PrivateMachine, tryCall } from "../../deals/private-machine.ts";
+import { applyCall, decodeContract, openMachine, type PrivateMachine, tryCall } from "../../deals/private-machine.ts";
 import { jsonOfPayments } from "../../deals/public-step.ts";
 import { principalOfClient } from "../../gateway/deals/cards.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
@@ -44,17 +44,22 @@ function flawOrPrint(context: Context, disclosure: Disclosure, options: Options)
   const { steps, trust, ...deal } = checked.value;
   if (strict && !trust.hasEnoughSigners) return `signed by ${trust.signedText}, but --strict requires a quorum`;
   const contract = steps[0]?.step === 0 ? steps[0].action : undefined;
-  const opened = contract === undefined || contract.length === 0 ? undefined : openMachine(sha256, contract);
+  const sources = disclosure.sources === undefined ? contract : Buffer.from(disclosure.sources, "base64");
+  const opened = sources === undefined || sources.length === 0 ? undefined : openMachine(sha256, sources);
   if (opened?.ok === false) return `its contract does not compile: ${opened.reason}`;
+  if (opened?.value.module.hash !== (contract && decodeContract(contract)?.hash))
+    return "its sources are not those of the deal's contract";
   const isReplayed = opened !== undefined && hasAllCalls(checked.value);
   const wrong = isReplayed ? steps.slice(1).find((step) => !replays(opened.value, step)) : undefined;
-  if (wrong !== undefined)
-    return `all parties have signed step ${wrong.step}, but replaying its call gives a different result`;
+  if (wrong !== undefined) return `replaying the call of step ${wrong.step} gives a different result`;
   const called = opened === undefined ? options.called : interfaceOfModule(opened.value.module);
   const nameOf = namesIn(genesis, disclosure);
   const members = membersAfter(genesis, disclosure.receipt.changes);
   const reader = { members, find: (path: string) => (path === called?.path ? called : undefined) };
-  const shown = steps.map((step) => showStep(step, called));
+  const shown = steps.map((step) => ({
+    ...showStep(step, called),
+    receivedBy: deal.parties.filter((one) => one !== step.by),
+  }));
   const version = opened && { path: opened.value.module.path, hash: opened.value.module.hash };
   const lines = [
     `Valid: deal ${deal.deal} of cluster ${genesis.name} at index ${deal.index}, signed by ${trust.signedText}`,
@@ -65,8 +70,9 @@ function flawOrPrint(context: Context, disclosure: Disclosure, options: Options)
           `contract  ${version.path}, version ${version.hash.slice(0, 16)}${isReplayed ? "; all calls replay to their results" : ""}`,
         ]
       : []),
-    ...shown.flatMap(({ step, by, time, call, text, payments, documents }) => [
-      `step ${step} of ${deal.lastStep} by ${nameOf(by)} at ${time}, signed by all parties`,
+    ...shown.flatMap(({ step, by, receivedBy, time, call, text, payments, documents }) => [
+      `step ${step} of ${deal.lastStep} by ${nameOf(by)} at ${time}`,
+      `  submitted by ${nameOf(by)} alone${receivedBy.length > 0 ? `; only received by ${receivedBy.map(nameOf).join(", ")}` : ""}`,
       ...(call === undefined
         ? []
         : [`  call      ${call.module}.${call.command} ${JSON.stringify(readableArguments(reader, call))}`]),
@@ -95,12 +101,11 @@ function replays(machine: PrivateMachine, { action, outcome, by, time, payments 
   if (action === undefined || outcome === undefined || action.length === 0)
     return payments.length === 0 && outcome?.length === 0;
   const call = { payload: action, by, time };
-  const tried = tryCall(machine, call);
-  return (
-    tried.ok &&
-    JSON.stringify(jsonOfPayments(tried.value.payments)) === JSON.stringify(payments) &&
-    applyCall(machine, call, outcome)
-  );
+  const paysSo = (importsPay: boolean): boolean => {
+    const tried = tryCall(machine, call, { importsPay });
+    return tried.ok && JSON.stringify(jsonOfPayments(tried.value.payments)) === JSON.stringify(payments);
+  };
+  return [true, false].some(paysSo) && applyCall(machine, call, outcome);
 }
 
 /** The names of clients come from the genesis and the proven changes, never from a card. */

@@ -5,6 +5,7 @@ import { interfaceOfModule } from "../../client/contracts/written-call.ts";
 import { readSource, standardSource } from "../../client/find-source.ts";
 import { unreadable } from "../../config/files/because.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
+import { disclosureFileBytesMax } from "../../deals/limits.ts";
 import { LossyJson, parseExactJson } from "../../hopper/json/exact-json.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
 import { namesFor, withMemberNames } from "../../hopper/json/member-names.ts";
@@ -86,7 +87,7 @@ export async function verify(this: Context, flags: VerifyFlags, file: string): P
 /** Also accepts a gateway's whole answer, which has the receipt as a member. Reports why there is none. */
 function readReceipt(context: Context, file: string): Receipt | EntryReceipt | Disclosure | undefined {
   try {
-    const read = parseExactJson(readTextFile(file));
+    const read = parseExactJson(readTextFile(file, disclosureFileBytesMax));
     return isDisclosure(read) ? read : (read?.receipt ?? read);
   } catch (error) {
     if (error instanceof LossyJson) fail(context, exitCodes.verification, `${file}: NOT VALID: ${error.message}`);

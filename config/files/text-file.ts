@@ -5,19 +5,26 @@ import { closeSync, openSync, readSync } from "node:fs";
 export const textBytesMax: number = 64 * 1024 * 1024;
 
 /** Reads a file. Throws the file system's error, or one line that names the size or the encoding as the cause. */
-export function readTextFile(path: string | number): string {
+export function readTextFile(path: string | number, bytesMax: number = textBytesMax): string {
+  const bytes = readFileUpTo(path, bytesMax);
+  if (bytes !== undefined) return decodeText(bytes);
+  throw new Error(`is larger than ${bytesMax / 2 ** 20} MiB, the limit of a text file; correct the path`);
+}
+
+/** Undefined if the file is longer. Throws the file system's error. */
+export function readFileUpTo(path: string | number, bytesMax: number): Uint8Array | undefined {
   const file = typeof path === "number" ? path : openSync(path, "r");
   try {
     // Read in pieces, since a pipe or a device reports no size.
     const pieces: Uint8Array[] = [];
     const piece = Buffer.allocUnsafe(64 * 1024);
-    for (let bytes = 0; bytes <= textBytesMax; ) {
+    for (let bytes = 0; bytes <= bytesMax; ) {
       const count = readSync(file, piece);
-      if (count === 0) return decodeText(Buffer.concat(pieces));
+      if (count === 0) return Buffer.concat(pieces);
       pieces.push(Buffer.copyBytesFrom(piece, 0, count));
       bytes += count;
     }
-    throw new Error(`is larger than ${textBytesMax / 2 ** 20} MiB, the limit of a text file; correct the path`);
+    return undefined;
   } finally {
     if (file !== path) closeSync(file);
   }

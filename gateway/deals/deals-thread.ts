@@ -8,7 +8,7 @@
 import { type MessagePort, workerData } from "node:worker_threads";
 import { expose, wrap } from "comlink";
 import { because } from "../../config/files/because.ts";
-import { openMachine, tryCall } from "../../deals/private-machine.ts";
+import { tryCall } from "../../deals/private-machine.ts";
 import type { Decided, Surroundings } from "../../deals/protocol.ts";
 import { createParty } from "../../deals/step.ts";
 import { explain } from "../../ledger/sqlite.ts";
@@ -36,6 +36,7 @@ import {
 import { partnerAnswers } from "./partner-answers.ts";
 import { closeDialer } from "./partner-dialer.ts";
 import { listenToPartners, type PartnerServer } from "./partner-server.ts";
+import { partyOf } from "./show.ts";
 import { dealsFileIn, openStore, type Store } from "./store.ts";
 import { type Asked, type Requests, type Taken, takeStep } from "./take-step.ts";
 
@@ -70,7 +71,7 @@ export type DealsService = {
 const boot: DealsBoot = workerData;
 const endpoint = endpointOf(boot.port);
 const ledger: Ledger = wrap<Ledger>(endpoint);
-const requests: Requests = { active: new Map(), queues: new Map(), bytes: 0 };
+const requests: Requests = { active: new Map(), queues: new Map() };
 /** `oldest` is the fingerprint of the oldest own card. `failure` is why the gateway cannot listen at `bind`. */
 let listening:
   | {
@@ -100,17 +101,12 @@ async function open(): Promise<Checked<void>> {
     return { ok: false, reason: isDamage(error) ? `${file} is damaged; ${damageAdvice}` : explain(error, file) };
   }
   const machines: Machines = new Map();
+  store.allowed = (hash) => folder.contracts().find((one) => one.hash === hash);
+  const own = await surroundingsOf(me, folder, store, machines);
   const host: Host = {
-    ...{
-      own: await surroundingsOf(me, folder, store, machines),
-      party: createParty(),
-      store,
-      folder,
-      machines,
-      ledger,
-    },
+    ...{ own, party: createParty(), store, folder, machines, ledger },
     dialer: { folder, lines: new Map() },
-    ...{ waiting: new Map(), jobs: new Map(), pauses: new Map(), compared: new Set(), fetched: new Set() },
+    ...{ waiting: new Map(), jobs: new Map(), pauses: new Map(), unproven: new Set(), fetched: new Set() },
     isClosed: false,
   };
   current = host;
@@ -134,11 +130,7 @@ async function surroundingsOf(me: string, folder: DealFolder, store: Store, mach
       const found = folder.partners().find(({ card }) => card.principal === party);
       return found && { name: found.card.name, bytesMax: Math.floor(found.gib * 2 ** 30) };
     },
-    allows: (hash) => folder.contracts().some((one) => one.hash === hash),
-    flawOfContract: (item) => {
-      const machine = openMachine(sha256, item);
-      return machine.ok ? undefined : machine.reason;
-    },
+    allows: ({ path, hash }) => store.allowed(hash)?.path === path,
     tryCall: (deal, call) => tryCall(machineAt(machines, store, deal), call),
   };
 }
@@ -185,17 +177,12 @@ function listen(host: Host): Promise<void> {
 async function party(): ReturnType<DealsService["party"]> {
   const host = opened();
   await listen(host);
-  const nameOf = ({ card: { name, principal } }: { readonly card: Api.DealParty }): Api.DealParty => ({
-    name,
-    principal,
-  });
-  const partners = new Map(host.folder.partners().map((one) => [one.card.principal, nameOf(one)]));
+  const partners = new Set(host.folder.partners().map(({ card }) => card.principal));
   return {
     ok: true,
     value: {
-      name: host.folder.own()[0]?.card.name ?? null,
-      principal: host.own.me,
-      partners: [...partners.values()],
+      ...partyOf(host, host.own.me),
+      partners: [...partners].map((one) => partyOf(host, one)),
       contracts: host.folder.contracts().map(({ path, hash }) => ({ path, hash })),
       ...(listening?.failure !== undefined && { failure: listening.failure }),
     },

@@ -1,8 +1,4 @@
-/**
- * Runs the protocol of deals (deals/step.ts) in a gateway: reads the ledger, performs the effects, and fetches what the party lacks.
- *
- * Rule  a party's own declarations of erasure are repeated here before it fetches or shows anything of a deal
- */
+/** Runs the protocol of deals (deals/step.ts) in a gateway: reads the ledger, performs the effects, and fetches what the party lacks. */
 import { because } from "../../config/files/because.ts";
 import { isAtHead } from "../../deals/draft.ts";
 import { sealOf } from "../../deals/items.ts";
@@ -10,6 +6,7 @@ import {
   type Decided,
   type Effect,
   type Event,
+  type Refusal,
   refusal,
   type Surroundings,
   type Verdict,
@@ -23,7 +20,6 @@ import { resultCodeOf } from "../../ledger/sqlite.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { Receipt } from "../../sdk/check-receipt.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
-import type { Checked } from "../../wire/types.ts";
 import type { DealFolder } from "./cards.ts";
 import { retryMs } from "./limits.ts";
 import { damageAdvice, isDamage, type Machines } from "./machines.ts";
@@ -33,12 +29,12 @@ import type { Report } from "./start-deals.ts";
 import {
   addDocument,
   dealsWithPendingSteps,
-  erase,
-  isErased,
   missingDocuments,
   partiesOf,
   purge,
+  receiptOf,
   type Store,
+  saveReceipt,
   setDeclared,
   undeclaredErasures,
   write,
@@ -52,10 +48,12 @@ export type Ledger = {
   readonly members: () => Promise<readonly NamedMember[]>;
   /** Sends a command as the gateway's client. Undefined if its result is unknown. */
   readonly send: (payload: Uint8Array) => Promise<{ index: number; ok: boolean; text: string } | undefined>;
+  /** The validators' receipt for a deal's row; undefined if they do not answer. */
   readonly prove: (
-    question: string,
+    deal: string,
     atLeast: number,
-  ) => Promise<Checked<{ index: number; text: string; receipt: Receipt }>>;
+  ) => Promise<{ index: number; head: string; receipt: Receipt } | undefined>;
+  readonly isConnected: () => Promise<boolean>;
   readonly onReport: (report: Report) => Promise<void>;
   readonly warn: (text: string) => Promise<void>;
 };
@@ -74,8 +72,8 @@ export type Host = {
   readonly jobs: Map<string, Promise<unknown>>;
   /** By the name of a job: when it may be tried again, by `performance.now`. */
   readonly pauses: Map<string, number>;
-  /** The deals whose erasures this process has compared with the ledger. */
-  readonly compared: Set<string>;
+  /** Deals whose last step has no stored receipt. */
+  readonly unproven: Set<string>;
   /** Deals whose steps are being fetched. Their documents follow once the steps are complete. */
   readonly fetched: Set<string>;
   /** Of the store, until this time by `performance.now`. */
@@ -106,6 +104,10 @@ export function inBackground(host: Host, work: Promise<unknown>): void {
   });
 }
 
+function startJob(host: Host, name: string, work: () => Promise<unknown>): void {
+  if (!host.jobs.has(name)) inBackground(host, job(host, name, work));
+}
+
 /** True at most once in `retryMs` for each name. */
 function isDue({ pauses }: Host, name: string): boolean {
   const now = performance.now();
@@ -121,11 +123,7 @@ export function handle(host: Host, event: Event): readonly Effect[] {
     if (effect.kind === "write") write(host.store, effect.write);
     else if (effect.kind === "answer") host.waiting.get(effect.key)?.resolve(effect.verdict);
     else if (effect.kind === "propose") inBackground(host, propose(host, effect));
-    else if (effect.kind === "submit")
-      inBackground(
-        host,
-        job(host, `submit ${effect.head}`, () => submit(host, effect)),
-      );
+    else if (effect.kind === "submit") startJob(host, `submit ${effect.head}`, () => submit(host, effect));
   }
   return effects;
 }
@@ -154,40 +152,53 @@ async function submit(host: Host, { deal, head, command }: Extract<Effect, { kin
     await new Promise((resolve) => setTimeout(resolve, retryMs).unref());
 }
 
-export type Following = Partial<Pick<RowQuestion, "atLeast" | "isClaimed" | "withErasures">> & {
+export type Following = Partial<Pick<RowQuestion, "atLeast" | "waitMs" | "withErasures">> & {
   readonly mayFetch?: boolean;
 };
 
 /** Reads the deal's row, and brings the store to its head if that is possible. Use the view before anything else is awaited. */
-export async function followDeal(host: Host, id: string, options: Following = {}): Promise<Decided<View & PublicRows>> {
-  const { store, own, compared } = host;
+export async function followDeal(host: Host, id: string, options: Following = {}): Promise<Decided<PublicRows>> {
+  const { store } = host;
   const { mayFetch = true, ...asked } = options;
   for (let isStuck = false; ; ) {
     const atLeast = Math.max(asked.atLeast ?? 0, store.deal(id)?.index ?? 0);
-    const withErasures = asked.withErasures === true || !compared.has(id);
-    const read = await host.ledger.readRows({ ...asked, atLeast, deal: id, withErasures });
+    const read = await host.ledger.readRows({ ...asked, atLeast, deal: id });
     if (!read.ok) return read;
     const view = read.value;
     if (view.index < (store.deal(id)?.index ?? 0)) continue;
-    if (withErasures && view.row?.parties.includes(own.me)) repeatErasures(host, id, view.row.parties, view);
     const effects = handle(host, { kind: "follow", deal: id, view });
     const wanted = effects.find((effect) => effect.kind === "fetch")?.wanted;
     if (wanted === undefined && host.fetched.delete(id)) inBackground(host, fetchDocuments(host, id));
+    const { step: proven, isFormer } = receiptOf(store, id) ?? {};
+    if (store.held(view.row?.head ?? "")?.state === "done" && (isFormer || proven !== view.row?.steps)) {
+      host.unproven.add(id);
+      proveAll(host);
+    }
     if (wanted === undefined || isStuck || !mayFetch) return read;
     isStuck = !(await job(host, `fetch ${id}`, () => fetchSteps(host, wanted)));
   }
 }
 
-function repeatErasures(host: Host, id: string, parties: readonly string[], { erasures }: PublicRows): void {
-  const { store, own } = host;
-  for (const { party, seal } of erasures)
-    if (party === own.me && !isErased(store, id, seal)) eraseHere(host, { id, parties }, seal, true);
-  host.compared.add(id);
+/** Stores a new receipt, so that the party can disclose without the cluster. False if the validators do not answer. */
+export async function proveDeal(host: Host, id: string): Promise<boolean> {
+  const { store, ledger } = host;
+  const proven = await ledger.prove(id, store.deal(id)?.index ?? 0);
+  if (proven === undefined) return false;
+  // The validators may have answered after a further step.
+  if (store.held(proven.head)?.state === "pending")
+    await followDeal(host, id, { atLeast: proven.index, mayFetch: false });
+  saveReceipt(store, proven.head, JSON.stringify(proven.receipt));
+  return true;
 }
 
-export function eraseHere(host: Host, deal: Parameters<typeof erase>[1], seal: string, isDeclared: boolean): void {
-  erase(host.store, deal, seal, isDeclared);
-  if (seal === deal.id) host.machines.delete(deal.id);
+function proveAll(host: Host): void {
+  const work = async (): Promise<void> => {
+    for (const id of host.unproven) {
+      host.unproven.delete(id);
+      if (!(await proveDeal(host, id))) return void host.unproven.add(id);
+    }
+  };
+  startJob(host, "prove", work);
 }
 
 /** Goes back until it meets a step that the party has. False if no partner sends the next one. */
@@ -208,8 +219,8 @@ async function fetchSteps(host: Host, first: Wanted): Promise<boolean> {
   return false;
 }
 
-/** Asks each partner for the documents that the party has neither stored nor erased. Returns the number of those that nobody has sent. */
-export function fetchDocuments(host: Host, deal: string): Promise<number> {
+/** Asks each partner for the documents that the party has neither stored nor erased. */
+export function fetchDocuments(host: Host, deal: string): Promise<void> {
   const { store, own, dialer } = host;
   return job(host, `documents ${deal}`, async () => {
     for (const source of partiesOf(store, deal).filter((one) => one !== own.me)) {
@@ -220,12 +231,11 @@ export function fetchDocuments(host: Host, deal: string): Promise<number> {
         else if (answer.ok || answer.code === "no-partner") break;
       }
     }
-    return missingDocuments(store, deal).length;
   });
 }
 
 /** Fails unless the party has the whole deal at this view. */
-export function flawOfStanding({ store, own }: Host, id: string, view: View): Decided<never> | undefined {
+export function flawOfStanding({ store, own }: Host, id: string, view: View): Refusal | undefined {
   const deal = store.deal(id);
   if (deal?.isErased) return refusal("gone", "this party has erased the deal");
   if (!view.row?.parties.includes(own.me))
@@ -250,16 +260,12 @@ export function declare(host: Host, deal: string, seal: string): Promise<string 
   });
 }
 
-/** Goes on with all that no request waits for: pending steps, declarations, and the emptying of the write-ahead log. */
+/** Goes on with all that no request waits for: pending steps, receipts, declarations, and the emptying of the write-ahead log. */
 export async function tick(host: Host): Promise<void> {
-  const { store, pauses, jobs } = host;
-  for (const id of dealsWithPendingSteps(store)) {
-    if (jobs.has(`follow ${id}`)) continue;
-    inBackground(
-      host,
-      job(host, `follow ${id}`, () => followDeal(host, id, { mayFetch: isDue(host, `fetch ${id}`) })),
-    );
-  }
+  const { store, pauses } = host;
+  for (const id of dealsWithPendingSteps(store))
+    startJob(host, `follow ${id}`, () => followDeal(host, id, { mayFetch: isDue(host, `fetch ${id}`) }));
+  proveAll(host);
   for (const { deal, seal } of undeclaredErasures(store))
     if (isDue(host, `declare ${deal} ${seal}`)) inBackground(host, declare(host, deal, seal));
   for (const [name, until] of pauses) if (until < performance.now()) pauses.delete(name);

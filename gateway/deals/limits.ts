@@ -1,5 +1,5 @@
 /** Limits of a gateway's deals that are no part of the protocol; deals/limits.ts has those. */
-import { stepBytesMax } from "../../deals/limits.ts";
+import { stepBytesMax, stepLifeMs } from "../../deals/limits.ts";
 import { dealBodyBytesMax } from "../limits.ts";
 
 /** The JSON of a message between partners, without its byte strings. A proposal has less than a tenth of it. */
@@ -23,9 +23,11 @@ export const refusedBurstMs = 1_000;
 /** How long a done step's answer waits for the partners to see it too. */
 export const noticeMs = 1_000;
 
-/** Requests of the gateway's own callers that have no end yet. */
+/** Requests of the gateway's own callers that have no end yet, for each set of parties. */
 export const requestsMax = 256;
 export const requestBytesMax: number = 16 * stepBytesMax;
+/** The longest wait behind other steps of a deal. Half of a step's two minutes remain for its partners and the ledger. */
+export const queueMs: number = stepLifeMs / 2;
 export const disclosureBytesMax: number = 8 * stepBytesMax;
 
 /** How often deals with pending steps are compared with the ledger. */

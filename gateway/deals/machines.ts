@@ -1,12 +1,12 @@
 /** Keeps the private machines of the deals that were used last. A machine is only a cache: the deal's steps rebuild it. */
 import { positions } from "../../deals/items.ts";
-import { applyCall, openMachine, type PrivateMachine } from "../../deals/private-machine.ts";
-import type { Deal } from "../../deals/protocol.ts";
+import { applyCall, encodeContract, openMachine, type PrivateMachine } from "../../deals/private-machine.ts";
+import { type Deal, type Decided, refusal } from "../../deals/protocol.ts";
 import { resultCodeOf } from "../../ledger/sqlite.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { exportContracts } from "../../state-machine/contracts.ts";
 import { machinesMax, snapshotSteps } from "./limits.ts";
-import { contentOf, type Store, saveSnapshot, snapshotOf, stepsFrom } from "./store.ts";
+import { contentOf, type Store, saveSnapshot, snapshotOf, sourcesOf, stepsFrom } from "./store.ts";
 
 /** `head` and `number` are of the last step that the machine has applied. */
 type Loaded = { readonly machine: PrivateMachine; head: string; number: number; savedNumber: number };
@@ -14,7 +14,7 @@ type Loaded = { readonly machine: PrivateMachine; head: string; number: number; 
 /** By deal, the least recently used first. */
 export type Machines = Map<string, Loaded>;
 
-/** The machine at the deal's head, valid until the next call. The deal has to have a contract. Throws if the store is damaged. */
+/** The machine at the deal's head, valid until the next call. The party has to have its contract. Throws if the store is damaged. */
 export function machineAt(machines: Machines, store: Store, { id, steps }: Deal): PrivateMachine {
   const cached = machines.get(id);
   machines.delete(id);
@@ -34,8 +34,21 @@ export function machineAt(machines: Machines, store: Store, { id, steps }: Deal)
   return loaded.machine;
 }
 
+/** The same for a caller, who may name a deal without a contract. */
+export function machineOf(
+  { machines, store }: { machines: Machines; store: Store },
+  id: string,
+): Decided<PrivateMachine> {
+  const deal = store.deal(id);
+  if (deal?.contract === undefined) return refusal("malformed", "this deal has no contract, and only holds documents");
+  if (machines.has(id) || sourcesOf(store, id)) return { ok: true, value: machineAt(machines, store, deal) };
+  return refusal("refused", "this gateway has no copy of the deal's contract; allow it with juno deal allow");
+}
+
 function load(store: Store, id: string): Loaded {
-  const contract = contentOf(store, id, positions.action);
+  const sources = sourcesOf(store, id);
+  if (sources === undefined) throw damaged(id, 0);
+  const contract = encodeContract(sources);
   const snapshot = snapshotOf(store, id);
   const step = snapshot && store.held(snapshot.head);
   const restored = step?.state === "done" ? openMachine(sha256, contract, snapshot?.state) : undefined;

@@ -1,59 +1,73 @@
 /** What the gateway's callers do with deals, apart from taking steps and disclosing: reading, erasing and restoring. */
 import { type Document, decodeDocument, sealOf } from "../../deals/items.ts";
+import { stepLifeMs } from "../../deals/limits.ts";
 import { type Decided, refusal } from "../../deals/protocol.ts";
 import { resolveNames } from "../../hopper/json/member-names.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { DealErasure, DealPage, DealRestoration, DealState, DealStepPage, QueryResult } from "../../sdk/types.ts";
 import { answerQuestion } from "../../state-machine/query.ts";
 import { typedAnswer } from "../../state-machine/typed-outcome.ts";
-import { pageBytesMax } from "../limits.ts";
+import { lagMs, pageBytesMax } from "../limits.ts";
 import { waitFor } from "../wait-for.ts";
-import { declare, eraseHere, fetchDocuments, flawOfStanding, followDeal, type Host } from "./host.ts";
-import { damaged, machineAt } from "./machines.ts";
+import { declare, fetchDocuments, flawOfStanding, followDeal, type Host } from "./host.ts";
+import { damaged, machineOf } from "./machines.ts";
 import { namesForInput } from "./names.ts";
 import type { PublicRows } from "./public-rows.ts";
 import { showDeal, showStep } from "./show.ts";
-import { dealsAfter, isErased, openedAt, placesOf, purge, stepsFrom } from "./store.ts";
+import { dealsAfter, erase, isErased, missingDocuments, openedAt, placesOf, purge, stepsFrom } from "./store.ts";
 
-/** Also accepts a deal that the party has only in part, or has erased. */
-async function viewOf(host: Host, id: string, atLeast: number, withErasures = false): Promise<Decided<PublicRows>> {
-  const view = await followDeal(host, id, { atLeast, withErasures });
-  const flaw = view.ok ? flawOfStanding(host, id, view.value) : undefined;
-  return flaw?.ok === false && flaw.code === "not-found" ? flaw : view;
+/** With a `warning`, the answer comes from a copy that may be out of date. */
+export type Read<T> = Decided<T> & { readonly warning?: string | undefined };
+
+/** The deal's public row; without the ledger, the row as the party last saw it. Also accepts a partial, lost or erased deal. */
+async function viewOf(host: Host, id: string, atLeast = 0, mayWait = true): Promise<Read<PublicRows>> {
+  const isConnected = await host.ledger.isConnected();
+  const isEnough = atLeast <= (host.store.deal(id)?.index ?? -1);
+  const patience = isEnough && { waitMs: isConnected && mayWait ? lagMs : 0 };
+  const view = await followDeal(host, id, { atLeast, withErasures: true, mayFetch: mayWait, ...patience });
+  const deal = host.store.deal(id);
+  const flaw = view.ok ? flawOfStanding(host, id, view.value) : view;
+  if (deal === undefined) return flaw?.code === "not-found" ? flaw : view;
+  if (view.ok && isConnected && flaw?.code !== "behind") return view;
+  if (flaw !== undefined && !isEnough) return flaw;
+  const { parties, steps, head, index, time: now } = deal;
+  const why = isConnected ? flaw?.reason : "the cluster does not answer";
+  const warning = `this party's copy of ${id.slice(0, 8)} ends with step ${steps} of ${new Date(now).toISOString()}, and may be out of date: ${why}`;
+  const row = head === undefined ? undefined : { parties, steps, head };
+  return { ok: true, value: view.ok ? view.value : { index, now, row, erasures: [] }, warning };
 }
 
-export async function listDeals(host: Host, after: number, limit: number): Promise<Decided<DealPage>> {
-  const ready = await host.ledger.readRows({ atLeast: 0 });
-  if (!ready.ok) return ready;
+/** The same for a deal of which the party has steps. */
+export async function readCopy(host: Host, id: string, atLeast = 0): Promise<Read<PublicRows>> {
+  const view = await viewOf(host, id, atLeast);
+  return !view.ok || host.store.held(id)?.state === "done" ? view : (flawOfStanding(host, id, view.value) ?? view);
+}
+
+export async function listDeals(host: Host, after: number, limit: number): Promise<Read<DealPage>> {
   const listed = dealsAfter(host.store, after, limit);
   const deals: DealState[] = [];
+  let warning: string | undefined;
   for (const { id, changed } of listed) {
-    const view = await followDeal(host, id, { withErasures: true, mayFetch: false });
+    const view = await viewOf(host, id, 0, false);
     if (!view.ok) return view;
+    warning = view.warning ?? warning;
     // A deal that has changed meanwhile is listed again on a later page.
     deals.push({ ...showDeal(host, id, view.value), changed });
   }
-  return { ok: true, value: { deals, next: listed.at(-1)?.changed ?? null } };
+  return { ok: true, value: { deals, next: listed.at(-1)?.changed ?? null }, warning };
 }
 
-export async function getDeal(host: Host, id: string, atLeast: number): Promise<Decided<DealState>> {
-  const view = await viewOf(host, id, atLeast, true);
-  return view.ok ? { ok: true, value: showDeal(host, id, view.value) } : view;
-}
-
-export type StepRange = {
-  readonly from: number;
-  readonly limit: number;
-  readonly atLeast: number;
-  readonly lost: boolean;
-};
-
-export async function listSteps(host: Host, id: string, range: StepRange): Promise<Decided<DealStepPage>> {
-  const { from, limit, atLeast, lost } = range;
+export async function getDeal(host: Host, id: string, atLeast: number): Promise<Read<DealState>> {
   const view = await viewOf(host, id, atLeast);
+  return view.ok ? { ...view, value: showDeal(host, id, view.value) } : view;
+}
+
+type StepRange = { readonly from: number; readonly limit: number; readonly atLeast: number; readonly lost: boolean };
+
+export async function listSteps(host: Host, id: string, range: StepRange): Promise<Read<DealStepPage>> {
+  const { from, limit, atLeast, lost } = range;
+  const view = await (lost && !host.store.deal(id)?.isErased ? viewOf : readCopy)(host, id, atLeast);
   if (!view.ok) return view;
-  const flaw = flawOfStanding(host, id, view.value);
-  if (flaw !== undefined && (!lost || host.store.deal(id)?.isErased)) return flaw;
   const stored = stepsFrom(host.store, id, lost ? "lost" : "done", from, limit + 1);
   const steps = [];
   let bytes = 0;
@@ -63,7 +77,7 @@ export async function listSteps(host: Host, id: string, range: StepRange): Promi
     bytes += JSON.stringify(step).length;
     if (bytes > pageBytesMax) break;
   }
-  return { ok: true, value: { steps, next: stored[steps.length]?.number ?? null } };
+  return { ...view, value: { steps, next: stored[steps.length]?.number ?? null } };
 }
 
 export async function queryDeal(
@@ -71,21 +85,20 @@ export async function queryDeal(
   id: string,
   expression: string,
   atLeast: number,
-): Promise<Decided<QueryResult>> {
+): Promise<Read<QueryResult>> {
   const named = resolveNames(await namesForInput(host, expression), expression);
   if (!named.ok) return refusal("malformed", named.reason);
-  const view = await followDeal(host, id, { atLeast });
+  const view = await readCopy(host, id, atLeast);
   if (!view.ok) return view;
-  const deal = host.store.deal(id);
-  const flaw = flawOfStanding(host, id, view.value);
-  if (flaw !== undefined) return flaw;
-  if (deal?.contract === undefined) return refusal("malformed", "this deal has no contract, and only holds documents");
-  const { contracts, module } = machineAt(host.machines, host.store, deal);
+  const machine = machineOf(host, id);
+  if (!machine.ok) return machine;
+  const { contracts, module } = machine.value;
+  const { index } = (view.warning && host.store.deal(id)) || view.value;
   const { ok, text } = answerQuestion(contracts, { module: module.path, expression: named.value }, view.value.now);
-  return { ok: true, value: { index: view.value.index, ok, text, ...typedAnswer({ ok, text }) } };
+  return { ...view, value: { index, ok, text, ...typedAnswer({ ok, text }) } };
 }
 
-export async function getDocument(host: Host, id: string, seal: string): Promise<Decided<Document>> {
+export async function getDocument(host: Host, id: string, seal: string): Promise<Read<Document>> {
   const { store } = host;
   const view = await viewOf(host, id, 0);
   if (!view.ok) return view;
@@ -94,11 +107,11 @@ export async function getDocument(host: Host, id: string, seal: string): Promise
   if (place === undefined)
     return flawOfStanding(host, id, view.value) ?? refusal("not-found", "the deal has no such document");
   const opened = openedAt(store, place.head, place.position);
-  if (opened === undefined) return refusal("gone", "no partner has sent this document; juno deal restore asks again");
+  if (opened === undefined) return refusal("gone", "no partner has sent this document; juno deal restore says why");
   const document = decodeDocument(opened.content);
   if (document === undefined || sealOf(sha256, "document", opened) !== seal)
     throw damaged(id, store.held(place.head)?.number ?? 0);
-  return { ok: true, value: document };
+  return { ...view, value: document };
 }
 
 /** `seal` is the deal's id for the whole deal. A party that has the deal erases at once, even while the cluster is down. */
@@ -111,23 +124,20 @@ export async function eraseItem(host: Host, id: string, seal: string, waitMs: nu
   const parties = store.deal(id)?.parties ?? view?.value.row?.parties ?? [];
   if (view !== undefined && seal !== id && !isHere())
     return flawOfStanding(host, id, view.value) ?? refusal("not-found", "the deal has no such document");
-  if (seal === id && store.pending(id).some(({ key }) => key !== undefined))
-    return refusal("busy", "a step of this party is under way; erase the deal when that step has finished");
-  eraseHere(host, { id, parties }, seal, false);
+  const pending = seal === id ? store.pending(id) : [];
+  if (pending.some(({ key, time }) => key !== undefined && Date.now() < time + stepLifeMs))
+    return refusal("busy", "a step of this party is under way; erase the deal in two minutes");
+  erase(store, { id, parties }, seal);
+  if (seal === id) host.machines.delete(id);
+  for (const { key = "" } of pending)
+    host.waiting.get(key)?.resolve({ ...refusal("gone", "this party has erased the deal"), effect: "unknown" });
   if (!purge(store))
     return refusal("busy", "another program reads deals.sqlite, so the erased bytes are still in its files; ask again");
-  let undeclared: string | undefined = "the cluster has not answered yet";
-  const declaring = declare(host, id, seal).then((reason) => {
-    undeclared = reason;
-  });
-  await waitFor(
-    declaring.catch(() => undefined),
-    waitMs,
-  );
-  return {
-    ok: true,
-    value: { deal: id, seal, declared: undeclared === undefined, ...(undeclared && { reason: undeclared }) },
-  };
+  const patienceMs = (await host.ledger.isConnected()) ? waitMs : 0;
+  const declaring = declare(host, id, seal);
+  await waitFor(declaring, patienceMs);
+  const reason = await Promise.race([declaring, "the cluster has not answered yet"]);
+  return { ok: true, value: { deal: id, seal, declared: reason === undefined, ...(reason && { reason }) } };
 }
 
 /** Finds the party's deals in the public table, and fetches all that the party lacks. */
@@ -136,20 +146,40 @@ export async function restoreDeals(host: Host): Promise<Decided<DealRestoration>
   for (let from: string | undefined = ""; from !== undefined; ) {
     const page: Decided<PublicRows> = await host.ledger.readRows({ atLeast: 0, search: { party: host.own.me, from } });
     if (!page.ok) return page;
-    for (const id of page.value.found) {
+    for (const id of page.value.found ?? []) {
       const view = await followDeal(host, id, { withErasures: true });
       if (!view.ok) return view;
-      const { state, steps } = showDeal(host, id, view.value);
-      deals.push({ id, state, steps, missingDocuments: state === "open" ? await fetchDocuments(host, id) : 0 });
+      await fetchDocuments(host, id);
+      deals.push(restorationOf(host, showDeal(host, id, view.value)));
     }
     from = page.value.next;
   }
   return { ok: true, value: { deals } };
 }
 
-/** After a start: a store from a backup may lack steps and erasures, and a recovery may have undone steps. False if it has to be repeated. */
+function restorationOf({ store, own }: Host, deal: DealState): DealRestoration["deals"][number] {
+  const { id, steps, parties, erasures } = deal;
+  const declared = new Set(erasures.map(({ by, seal }) => by.principal + seal));
+  const others = parties.filter(({ principal }) => principal !== own.me);
+  const isGone = (seal: string): boolean =>
+    others.every(({ principal }) => declared.has(principal + seal) || declared.has(principal + id));
+  const absent = deal.state === "behind" ? [id] : missingDocuments(store, id);
+  // An item that all parties have erased is not missing.
+  const missing = absent.filter((seal) => !(isGone(seal) && declared.has(own.me + seal)));
+  const state = missing.length === 0 && store.deal(id) === undefined ? "erased" : deal.state;
+  const isBack = (seal: string): boolean =>
+    !isErased(store, id, seal) &&
+    (seal === id ? store.deal(id) !== undefined : !absent.includes(seal) && placesOf(store, id, seal).length > 0);
+  return {
+    ...{ id, state, steps, missingDocuments: state === "open" ? missing.length : 0 },
+    ...(missing.length > 0 && missing.every(isGone) && { erasedBy: others }),
+    eraseAgain: erasures.filter(({ by, seal }) => by.principal === own.me && isBack(seal)).map(({ seal }) => seal),
+  };
+}
+
+/** After a start: a store from a backup may lack steps and receipts, and a recovery may have undone steps. False if it has to be repeated. */
 export async function followAll(host: Host): Promise<boolean> {
   for (const { id } of dealsAfter(host.store, 0, Number.MAX_SAFE_INTEGER))
-    if (!host.compared.has(id) && !(await followDeal(host, id)).ok) return false;
+    if (!(await followDeal(host, id)).ok) return false;
   return true;
 }

@@ -2,6 +2,7 @@
 import { bytesOfItems, positions } from "../../deals/items.ts";
 import { stepBytesMax } from "../../deals/limits.ts";
 import { type Decided, type FetchedStep, type Proposal, type Refusal, refusal } from "../../deals/protocol.ts";
+import { lagMs } from "../limits.ts";
 import { followDeal, type Host, handle } from "./host.ts";
 import { headerBytesMax, refusedBurstMs, refusedShare } from "./limits.ts";
 import type { Answers } from "./partner-server.ts";
@@ -18,16 +19,13 @@ export function partnerAnswers(host: Host): Answers {
     propose: (from, proposal) => answerProposal(host, restedAt, from, proposal),
     settled: async (from, { deal, index }) => {
       if (!isParty(from, deal)) return noDeal;
-      await followDeal(host, deal, { atLeast: index, isClaimed: true, mayFetch: false });
+      await followDeal(host, deal, { atLeast: index, waitMs: lagMs, mayFetch: false });
       return { ok: true, value: null };
     },
     steps: async (from, { deal, head }) =>
       isParty(from, deal) ? { ok: true, value: stepsBefore(store, deal, head) } : noDeal,
     document: async (from, { deal, seal }) => {
       if (!isParty(from, deal)) return noDeal;
-      // A store from a backup may still have what the party has erased since.
-      const view = host.compared.has(deal) ? undefined : await followDeal(host, deal, { mayFetch: false });
-      if (view?.ok === false) return view;
       const [place] = placesOf(store, deal, seal);
       const opened = place && openedAt(store, place.head, place.position);
       return opened === undefined ? refusal("gone", "it does not have this document") : { ok: true, value: opened };
@@ -42,7 +40,7 @@ async function answerProposal(
   proposal: Proposal,
 ): Promise<Decided<Uint8Array>> {
   const { target, index: atLeast } = proposal;
-  const asked = { atLeast, isClaimed: true };
+  const asked = { atLeast, waitMs: lagMs };
   const view = await ("deal" in target ? followDeal(host, target.deal, asked) : host.ledger.readRows(asked));
   if (!view.ok) return view;
   // A signed step counts against the partner's pending steps. A refused one would cost it nothing.

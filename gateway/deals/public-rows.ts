@@ -1,5 +1,5 @@
 /** Reads the rows of std/deal. It runs on the replica's thread. */
-import { type Decided, type PublicRow, refusal } from "../../deals/protocol.ts";
+import { type Decided, type PublicRow, refusal, type View } from "../../deals/protocol.ts";
 import { bytesValue, dealModuleHash, principalText } from "../../deals/public-step.ts";
 import { bytesOfHex } from "../../hopper/run/codec/canonical.ts";
 import type { Machine } from "../../hopper/run/machine.ts";
@@ -13,8 +13,8 @@ import type { Replica } from "../replica/replica.ts";
 
 export type RowQuestion = {
   readonly atLeast: number;
-  /** The index is a partner's, and may not exist. */
-  readonly isClaimed?: boolean;
+  /** Shortens the wait for that index, as when a partner claims it. */
+  readonly waitMs?: number;
   readonly deal?: string | undefined;
   readonly withErasures?: boolean;
   /** Looks for this party's deals among the next rows. `from` is the `next` of the last answer, or empty. */
@@ -24,13 +24,10 @@ export type RowQuestion = {
 export type Declaration = { readonly party: string; readonly seal: string; readonly time: number };
 
 /** All of one log index. */
-export type PublicRows = {
-  readonly index: number;
-  readonly now: number;
-  readonly row: PublicRow | undefined;
+export type PublicRows = View & {
   readonly erasures: readonly Declaration[];
-  readonly found: readonly string[];
-  readonly next: string | undefined;
+  readonly found?: readonly string[];
+  readonly next?: string | undefined;
 };
 
 /** The CBOR heads of an array of three items, and of 32 bytes. */
@@ -45,12 +42,12 @@ export async function readPublicRows(
   question: RowQuestion,
   signal: AbortSignal,
 ): Promise<Decided<PublicRows>> {
-  const { isClaimed, deal, withErasures, search } = question;
+  const { waitMs, deal, withErasures, search } = question;
   const atLeast = Math.max(question.atLeast, replica.written.index);
   const { state } = replica;
   const { machine } = state.machine.contracts;
   const isFresh = (): boolean => replica.progress().isReady && state.appliedIndex() >= atLeast;
-  if (!(await waitForReplica(replica, isFresh, isClaimed || atLeast === 0 ? lagMs : atLeastMs, signal)))
+  if (!(await waitForReplica(replica, isFresh, waitMs ?? (atLeast === 0 ? lagMs : atLeastMs), signal)))
     return refusal("behind", `the gateway's copy of the ledger is behind: ${detailOfProgress(replica.progress())}`);
   await waitForReplica(replica, () => machine.modules.has(dealModuleHash), lagMs, signal);
   const [deals, erased] = [tableOf(machine, "deals"), tableOf(machine, "erased")];
@@ -67,7 +64,7 @@ export async function readPublicRows(
       now: state.machine.now(),
       row: value === undefined ? undefined : rowOf(value),
       erasures: withErasures && deal !== undefined ? erasuresOf(erased, deal) : [],
-      ...(search === undefined ? { found: [], next: undefined } : searchDeals(deals, search)),
+      ...(search && searchDeals(deals, search)),
     },
   };
 }

@@ -8,17 +8,17 @@ import { decodeContractCommand } from "../../state-machine/contract-command.ts";
 import { showTypedCall } from "../../state-machine/typed-call.ts";
 import { typedOutcome } from "../../state-machine/typed-outcome.ts";
 import type { Host } from "./host.ts";
-import { machineAt } from "./machines.ts";
+import { machineOf } from "./machines.ts";
 import type { PublicRows } from "./public-rows.ts";
-import { changedAt, contentOf, documentsOf, isErased, type StoredStep } from "./store.ts";
+import { contentOf, documentsOf, isErased, type StoredStep } from "./store.ts";
 
-function partyOf({ folder }: Host, principal: string): DealParty {
+export function partyOf({ folder }: Host, principal: string): DealParty {
   const { card } = [...folder.own(), ...folder.partners()].find((one) => one.card.principal === principal) ?? {};
   return { name: card?.name ?? null, principal };
 }
 
 /** The deal has to be in the store, or the view has to have its row. */
-export function showDeal(host: Host, id: string, { row, erasures }: PublicRows): DealState {
+export function showDeal(host: Host, id: string, { row, erasures, index, now }: PublicRows): DealState {
   const deal = host.store.deal(id);
   const standing = row === undefined ? "lost" : row.head === deal?.head ? "open" : "behind";
   return {
@@ -28,7 +28,8 @@ export function showDeal(host: Host, id: string, { row, erasures }: PublicRows):
     state: deal?.isErased ? "erased" : standing,
     steps: row?.steps ?? 0,
     head: row?.head ?? null,
-    changed: changedAt(host.store, id),
+    changed: deal?.changed ?? 0,
+    asOf: { index, time: new Date(now).toISOString() },
     erasures: erasures.map(({ party, seal, time }) => ({
       by: partyOf(host, party),
       seal,
@@ -62,10 +63,12 @@ export function showStep(host: Host, stored: StoredStep): DealStep {
 
 function callOf({ store, machines }: Host, { deal: id, number, head }: StoredStep): Partial<DealStep> {
   const command = number === 0 ? undefined : decodeContractCommand(contentOf(store, head, positions.action));
-  const deal = store.deal(id);
-  if (command?.kind !== "call" || deal === undefined) return {};
-  const module = machines.get(id)?.machine.module ?? machineAt(machines, store, deal).module;
-  const { command: name, args } = showTypedCall(command, interfaceOfModule(module));
+  if (command?.kind !== "call") return {};
+  const machine = machineOf({ store, machines }, id);
+  const { command: name, args } = showTypedCall(
+    command,
+    machine.ok ? interfaceOfModule(machine.value.module) : undefined,
+  );
   const { ok, text, diff: changes } = showOutcome(contentOf(store, head, positions.outcome));
   const { gas = 0, value = [], events = [], rows = [] } = typedOutcome({ ok, text, changes });
   return { call: { command: name, args }, text, gas, value, events, rows };

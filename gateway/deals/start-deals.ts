@@ -10,11 +10,15 @@ import { stuckMs } from "../../cluster/http/limits.ts";
 import { stuckText } from "../../cluster/http/readiness.ts";
 import { because } from "../../config/files/because.ts";
 import { renderGenesis } from "../../config/files/genesis-file.ts";
+import { rowQuestion } from "../../deals/public-step.ts";
+import { memberOf } from "../../hopper/json/interface.ts";
 import { endpointOf } from "../../pools/endpoint.ts";
 import { threadMemory } from "../../pools/thread-memory.ts";
 import { signedChanges } from "../../sdk/check-disclosure.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
 import { namedMembersOf } from "../../sdk/named-members.ts";
+import { typedAnswer } from "../../state-machine/typed-outcome.ts";
+import { quorumOf } from "../../wire/quorum.ts";
 import type { Checked } from "../../wire/types.ts";
 import { createSubmission, sendPayloads } from "../commands/commands.ts";
 import type { DealParts } from "../deals-link.ts";
@@ -65,7 +69,12 @@ export async function startDeals(folder: string, parts: DealParts): Promise<Chec
 
 function ledgerOf({ commands, replica, identity, warn }: DealParts): Omit<Ledger, "onReport"> {
   const genesis: GenesisFile = JSON.parse(renderGenesis(identity.genesis));
+  const isConnected = async (): Promise<boolean> => {
+    const { validators } = commands.client.status();
+    return validators.filter((one) => one.connected).length > validators.length - quorumOf(validators.length);
+  };
   return {
+    isConnected,
     readRows: replica.readDeals,
     presentKeys: async (ids) => {
       const { clients } = replica.newest().configuration;
@@ -83,20 +92,17 @@ function ledgerOf({ commands, replica, identity, warn }: DealParts): Omit<Ledger
       const { ok, text } = showOutcome(receipt.outcome);
       return { index: receipt.index, ok, text };
     },
-    prove: async (question, atLeast) => {
+    prove: async (deal, atLeast) => {
+      if (!(await isConnected())) return undefined;
       const prover = { query: commands.client.query, completeReceipt: replica.completeReceipt };
-      try {
-        const answer = await queryWithReceipt(prover, question, { atLeast, signal: AbortSignal.timeout(atLeastMs) });
-        const { index, outcome, receipt, noReceipt = "" } = answer;
-        const { ok, text } = showOutcome(outcome);
-        if (!receipt || !ok) return { ok: false, reason: noReceipt || text };
-        return {
-          ok,
-          value: { index, text, receipt: { ...receipt, changes: signedChanges(genesis, receipt.changes) } },
-        };
-      } catch (error) {
-        return { ok: false, reason: because(error) };
-      }
+      const [{ module, expression }, signal] = [rowQuestion(deal), AbortSignal.timeout(atLeastMs)];
+      const answer = await queryWithReceipt(prover, `${module}\n${expression}`, { atLeast, signal }).catch(
+        () => undefined,
+      );
+      if (!answer?.receipt) return undefined;
+      const { index, outcome, receipt } = answer;
+      const head = String(memberOf(memberOf(typedAnswer(showOutcome(outcome)).value, "1"), "head")).slice("0x".length);
+      return { index, head, receipt: { ...receipt, changes: signedChanges(genesis, receipt.changes) } };
     },
     warn: async (text) => warn(text),
   };

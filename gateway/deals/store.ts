@@ -5,9 +5,9 @@
  */
 import { closeSync, fsyncSync, openSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { decodeDocument, type Item, type Label, type Opened, positions } from "../../deals/items.ts";
+import { contentAt, decodeDocument, type Item, type Label, type Opened, positions } from "../../deals/items.ts";
 import { stepLifeMs } from "../../deals/limits.ts";
-import { decodeContract } from "../../deals/private-machine.ts";
+import { type DealContract, decodeContract, encodeContract } from "../../deals/private-machine.ts";
 import type { Deal, Disk, Held, Write } from "../../deals/protocol.ts";
 import {
   bytesOf,
@@ -20,11 +20,15 @@ import {
   type Value,
 } from "../../ledger/sqlite.ts";
 
-export type Store = Disk & {
+export type Store = Omit<Disk, "deal" | "held"> & {
+  readonly deal: (id: string) => (Deal & { readonly changed: number }) | undefined;
+  readonly held: (head: string) => StoredStep | undefined;
   readonly db: Database;
   readonly statements: Map<string, Statement>;
   /** By deal. Read from the opening's item, so that an erasure leaves no copy in another row. */
   readonly contracts: Map<string, Deal["contract"]>;
+  /** The copy of a contract that this party allows now. */
+  allowed: (hash: string) => DealContract | undefined;
   /** Deleted bytes may be in the write-ahead log. */
   needsPurge: boolean;
 };
@@ -70,6 +74,13 @@ const schema = `
     UPDATE usage SET bytes = bytes - old.bytes WHERE taker = old.taker; END;
   PRAGMA user_version = ${format}`;
 
+/** Version 0.4 lacks these tables, and ignores them. It compiled the sources of each opening, so they become the party's own copies. */
+const additions = `
+  CREATE TABLE arrival (deal TEXT REFERENCES step ON DELETE CASCADE, key TEXT, head TEXT, PRIMARY KEY (deal, key)) STRICT;
+  CREATE TABLE receipt (deal TEXT REFERENCES step ON DELETE CASCADE, cluster TEXT, head TEXT, json TEXT, PRIMARY KEY (deal, cluster)) STRICT;
+  CREATE TABLE contract (deal TEXT PRIMARY KEY REFERENCES step ON DELETE CASCADE, padding BLOB, content BLOB) STRICT;
+  INSERT INTO contract SELECT head, padding, content FROM step JOIN item USING (head) WHERE number = 0 AND position = ${positions.action}`;
+
 /** What an item takes on disk apart from its content. */
 const itemOverheadBytes = 2 * pageBytes;
 
@@ -93,6 +104,7 @@ export function openStore(file: string, party: string, cluster: string, mode: "w
     db,
     statements: new Map(),
     contracts: new Map(),
+    allowed: () => undefined,
     needsPurge: true,
     deal: (id) => all(store, "SELECT * FROM deal WHERE id = ?", id).map((row) => readDeal(store, row))[0],
     held: (head) => stepsWhere(store, "head = ?", head)[0],
@@ -113,6 +125,7 @@ function adopt(store: Store, party: string, cluster: string): void {
   } else if (version !== format) throw new Error("a newer version of Juno has written it; use that version");
   const [owner] = all(store, "SELECT * FROM owner");
   if (owner?.party !== party) throw new Error(`it has the deals of another party, ${owner?.party}; move it away`);
+  if (all(store, "SELECT 1 FROM sqlite_schema WHERE name = 'receipt'").length === 0) store.db.exec(additions);
   // The log of a recovered cluster may end before these indexes, and lack these declarations.
   if (owner.cluster !== cluster) store.db.exec("UPDATE deal SET log_index = 0; UPDATE erasure SET is_declared = 0");
   if (Number(owner.is_backup) === 1) run(store, "UPDATE deal SET doubt_until = ?", Date.now() + stepLifeMs);
@@ -186,6 +199,33 @@ function contractOf(store: Store, id: string): Deal["contract"] {
   return store.contracts.get(id);
 }
 
+/** The party's own copy of a deal's contract: the one that it allows, or else the one that it allowed at the opening. */
+export function sourcesOf(store: Store, id: string): DealContract | undefined {
+  const kept = (): Uint8Array | undefined =>
+    bytesOf(all(store, "SELECT * FROM contract WHERE deal = ?", id)[0]?.content);
+  return store.allowed(contractOf(store, id)?.hash ?? "") ?? decodeContract(kept() ?? new Uint8Array(0));
+}
+
+/** The deal's head when a call with this key first arrived. It outlasts refusals and restarts. */
+export function headAtArrival(store: Store, deal: string, key: string): string | undefined {
+  run(store, "INSERT OR IGNORE INTO arrival SELECT id, ?, head FROM deal WHERE id = ? AND NOT is_erased", key, deal);
+  return textOf(all(store, "SELECT head FROM arrival WHERE deal = ? AND key = ?", deal, key)[0]?.head);
+}
+
+/** Keeps the validators' receipt for this head, if the party has all steps up to it. */
+export function saveReceipt(store: Store, head: string, json: string): void {
+  const sql = "REPLACE INTO receipt SELECT deal, cluster, head, ? FROM step, owner WHERE head = ? AND state = 'done'";
+  run(store, sql, json, head);
+}
+
+/** The newest one, and the step that it proves. `isFormer`: it is from before a recovery of the cluster. */
+export function receiptOf(store: Store, deal: string): { step: number; json: string; isFormer: boolean } | undefined {
+  const sql = `SELECT number, json, r.cluster != owner.cluster AS former FROM receipt r CROSS JOIN step USING (head), owner
+    WHERE r.deal = ? AND state = 'done' ORDER BY former, number DESC`;
+  const [row] = all(store, sql, deal);
+  return row && { step: Number(row.number), json: String(row.json), isFormer: Number(row.former) === 1 };
+}
+
 function stepsWhere(store: Store, condition: string, ...values: Value[]): StoredStep[] {
   return all(store, `SELECT * FROM step WHERE ${condition}`, ...values).map((row) => ({
     deal: String(row.deal),
@@ -204,12 +244,9 @@ function stepsWhere(store: Store, condition: string, ...values: Value[]): Stored
 }
 
 function usageOf(store: Store, party: string): ReturnType<Disk["usage"]> {
-  const [row] = all(
-    store,
-    `SELECT count(*) AS count, total(bytes) AS pending, (SELECT bytes FROM usage WHERE taker = ?1) AS stored
-      FROM step WHERE taker = ?1 AND state = 'pending'`,
-    party,
-  );
+  const sql = `SELECT count(*) AS count, total(bytes) AS pending, (SELECT bytes FROM usage WHERE taker = ?) AS stored
+    FROM step WHERE taker = ? AND state = 'pending'`;
+  const [row] = all(store, sql, party, party);
   return { bytes: Number(row?.stored), pending: Number(row?.count), pendingBytes: Number(row?.pending) };
 }
 
@@ -217,10 +254,6 @@ function usageOf(store: Store, party: string): ReturnType<Disk["usage"]> {
 export function dealsAfter(store: Store, changed: number, limit: number): (Deal & { readonly changed: number })[] {
   const rows = all(store, "SELECT * FROM deal WHERE changed > ? ORDER BY changed LIMIT ?", changed, limit);
   return rows.map((row) => readDeal(store, row));
-}
-
-export function changedAt(store: Store, id: string): number {
-  return Number(all(store, "SELECT changed FROM deal WHERE id = ?", id)[0]?.changed ?? 0);
 }
 
 export function dealsWithPendingSteps(store: Store): string[] {
@@ -241,10 +274,6 @@ export function stepsFrom(
   limit: number,
 ): StoredStep[] {
   return stepsWhere(store, "deal = ? AND state = ? AND number >= ? ORDER BY number LIMIT ?", deal, state, from, limit);
-}
-
-export function storedStep(store: Store, head: string): StoredStep | undefined {
-  return stepsWhere(store, "head = ?", head)[0];
 }
 
 /** Undefined if the item is erased, or not fetched yet. */
@@ -292,8 +321,8 @@ export function placesOf(
 
 /** The seals of the documents that this party has neither stored nor erased. */
 export function missingDocuments(store: Store, deal: string): string[] {
-  const sql = `SELECT DISTINCT seal FROM step CROSS JOIN item USING (head) WHERE deal = ?1 AND state = 'done' AND padding IS NULL
-    AND seal NOT IN (SELECT seal FROM erasure WHERE deal = ?1)`;
+  const sql = `SELECT DISTINCT seal FROM step CROSS JOIN item USING (head) WHERE deal = ? AND state = 'done' AND padding IS NULL
+    AND seal NOT IN (SELECT seal FROM erasure WHERE deal = step.deal)`;
   return all(store, sql, deal).map(({ seal }) => String(seal));
 }
 
@@ -310,32 +339,17 @@ function deleteSteps(store: Store, condition: string, value: string): void {
 }
 
 function hold(store: Store, parties: readonly string[], step: Held & { readonly items: readonly Item[] }): void {
-  const {
-    head,
-    deal,
-    number,
-    state,
-    before = null,
-    by,
-    time,
-    root,
-    payments,
-    key = null,
-    command = null,
-    items,
-  } = step;
+  const { head, deal, number, state, before, by, time, root, payments, key, command, items } = step;
   if (store.held(head) !== undefined) {
     run(store, "UPDATE step SET state = ? WHERE head = ? AND state = 'lost'", state, head);
     return;
   }
   const listed = number === 0 ? parties.join(" ") : null;
   const values = [head, deal, number, state, before, by, time, root, payments, listed, key, command];
-  run(
-    store,
-    "INSERT INTO step VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, NULL)",
-    ...values,
-    items.length * itemOverheadBytes,
-  );
+  const sql = "INSERT INTO step VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, NULL)";
+  run(store, sql, ...values.map((one) => one ?? null), items.length * itemOverheadBytes);
+  const own = number === 0 && store.allowed(decodeContract(contentAt(items, positions.action))?.hash ?? "");
+  if (own) run(store, `INSERT INTO contract VALUES (?, ${padding}, ?)`, head, encodeContract(own));
   for (const [position, { seal, opened }] of items.entries()) {
     run(store, "INSERT INTO item (head, position, seal) VALUES (?, ?, ?)", head, position, seal);
     const isDocument = position >= positions.documents;
@@ -375,41 +389,26 @@ function advance(store: Store, { deal, view, kept, heads, doubtUntil }: Extract<
 
 /** The deal's id stands for all its items. */
 export function isErased(store: Store, deal: string, seal: string): boolean {
-  return all(store, "SELECT 1 FROM erasure WHERE deal = ?1 AND seal IN (?1, ?2)", deal, seal).length > 0;
+  return all(store, "SELECT 1 FROM erasure WHERE deal = ? AND seal IN (deal, ?)", deal, seal).length > 0;
 }
 
 /** Deletes a document's salt and content, or with the deal's id as `seal`, all but the deal's id and parties. Call `purge` afterwards. */
-export function erase(store: Store, deal: Pick<Deal, "id" | "parties">, seal: string, isDeclared: boolean): void {
+export function erase(store: Store, deal: Pick<Deal, "id" | "parties">, seal: string): void {
   const { id, parties } = deal;
   store.needsPurge = true;
   transaction(store, () => {
-    const sql = "INSERT INTO erasure VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET is_declared = max(is_declared, ?3)";
-    run(store, sql, id, seal, Number(isDeclared));
+    run(store, "INSERT OR IGNORE INTO erasure VALUES (?, ?, 0)", id, seal);
     for (const { head, position } of placesOf(store, id, seal)) {
-      const place = "head = ?1 AND position = ?2";
-      run(
-        store,
-        `UPDATE step SET bytes = bytes - (SELECT coalesce(length(content), 0) FROM item WHERE ${place}) WHERE head = ?1`,
-        head,
-        position,
-      );
-      run(
-        store,
-        `UPDATE item SET padding = NULL, label = NULL, salt = NULL, content = NULL WHERE ${place}`,
-        head,
-        position,
-      );
+      const size = "(SELECT coalesce(length(content), 0) FROM item WHERE head = step.head AND position = ?)";
+      run(store, `UPDATE step SET bytes = bytes - ${size} WHERE head = ?`, position, head);
+      const emptied = "padding = NULL, label = NULL, salt = NULL, content = NULL";
+      run(store, `UPDATE item SET ${emptied} WHERE head = ? AND position = ?`, head, position);
     }
     if (seal === id) {
       deleteSteps(store, "deal = ?", id);
       run(store, "DELETE FROM snapshot WHERE deal = ?", id);
-      run(
-        store,
-        `INSERT INTO deal VALUES (?, ?, 0, NULL, 0, 0, 1, -1, ${nextChange}) ON CONFLICT (id) DO UPDATE SET is_erased = 1`,
-        id,
-        parties.join(" "),
-        Date.now(),
-      );
+      const sql = `INSERT INTO deal VALUES (?, ?, 0, NULL, 0, 0, 1, -1, ${nextChange}) ON CONFLICT (id) DO UPDATE SET is_erased = 1`;
+      run(store, sql, id, parties.join(" "), Date.now());
       store.contracts.delete(id);
     }
     run(store, `UPDATE deal SET changed = ${nextChange} WHERE id = ?`, Date.now(), id);

@@ -3,6 +3,7 @@
  *
  * Rule  the steps of one deal go one at a time, so that the gateway's own callers never compete
  * Rule  requests with one key share one attempt
+ * Rule  a call is bound to the step at which it first arrived, however long it waits and however often it is repeated
  */
 import { hash, randomBytes } from "node:crypto";
 import { encodeCall, moduleOfExpectation, readAsTyped } from "../../client/contracts/encode-call.ts";
@@ -16,7 +17,7 @@ import {
   positions,
   saltBytes,
 } from "../../deals/items.ts";
-import { encodeContract } from "../../deals/private-machine.ts";
+import { decodeContract, withoutComments } from "../../deals/private-machine.ts";
 import { type Decided, type Held, type Refusal, type Request, refusal, type Verdict } from "../../deals/protocol.ts";
 import type { NamedMember } from "../../hopper/json/member-names.ts";
 import type { Call, DealStep, Effect } from "../../sdk/types.ts";
@@ -27,11 +28,11 @@ import { argumentGasMax, callCharactersMax } from "../limits.ts";
 import { standardModule } from "../replica/published-sources.ts";
 import { waitFor } from "../wait-for.ts";
 import { flawOfStanding, followDeal, type Host, handle } from "./host.ts";
-import { noticeMs, requestBytesMax, requestsMax } from "./limits.ts";
-import { machineAt } from "./machines.ts";
+import { noticeMs, queueMs, requestBytesMax, requestsMax } from "./limits.ts";
+import { machineOf } from "./machines.ts";
 import { namesForInput } from "./names.ts";
 import { showStep } from "./show.ts";
-import { itemsOf, partiesOf, storedStep } from "./store.ts";
+import { headAtArrival, itemsOf, partiesOf, stepsFrom } from "./store.ts";
 
 /** Without `deal`, it opens one. */
 export type Asked = {
@@ -40,6 +41,8 @@ export type Asked = {
   readonly with?: readonly string[];
   readonly contract?: string;
   readonly call?: Omit<Call, "module">;
+  /** The number or the head of the last step that the caller has read. */
+  readonly after?: number | string;
   readonly documents: readonly Document[];
   /** The caller's name and its idempotency key, if it gave one. */
   readonly key: readonly [string, string] | undefined;
@@ -47,106 +50,116 @@ export type Asked = {
   readonly fingerprint: string;
 };
 
-export type Taken =
-  | { readonly ok: true; readonly value: DealStep }
-  | (Omit<Refusal, "code"> & { readonly code: Refusal["code"] | "key-reused"; readonly effect: Effect });
+type Refused = Omit<Refusal, "code"> & { readonly code: Refusal["code"] | "key-reused" };
+export type Taken = { readonly ok: true; readonly value: DealStep } | (Refused & { readonly effect: Effect });
+
+/** `group` names the parties. Each group has limits of its own, so that a silent partner delays only its own deals. */
+type Active = {
+  readonly fingerprint: string;
+  readonly group: string;
+  readonly bytes: number;
+  readonly taken: Promise<Taken>;
+};
 
 export type Requests = {
   /** By key. */
-  readonly active: Map<string, { readonly fingerprint: string; readonly taken: Promise<Taken> }>;
-  /** By deal: the last request in its queue. */
-  readonly queues: Map<string, Promise<unknown>>;
-  bytes: number;
+  readonly active: Map<string, Active>;
+  /** By deal: the end of the last request in its queue, once all before it have ended too. */
+  readonly queues: Map<string, Promise<Taken | undefined>>;
 };
 
+const full = refusal(
+  "busy",
+  `at most ${requestsMax} steps, of ${requestBytesMax} bytes, can be under way with the same parties`,
+);
+const late = refusal("busy", `the step has waited ${queueMs / 1000} s for earlier steps of its deal`);
 const reused = {
   ok: false,
   code: "key-reused",
   reason: "this key belongs to another step; use a new key for each",
 } as const;
 
-export function takeStep(host: Host, requests: Requests, asked: Asked): Promise<Taken> {
-  const { active, queues } = requests;
+export async function takeStep(host: Host, { active, queues }: Requests, asked: Asked): Promise<Taken> {
+  const { store } = host;
+  const { deal: id, fingerprint } = asked;
+  if (id !== undefined && store.deal(id) === undefined) await followDeal(host, id);
   const key = hash("sha256", asked.key === undefined ? randomBytes(32) : JSON.stringify(asked.key));
   const running = active.get(key);
   if (running !== undefined)
-    return running.fingerprint === asked.fingerprint
-      ? running.taken
-      : Promise.resolve({ ...reused, effect: "unknown" });
-  const bytes = bytesOfItems(asked.documents.map(({ content }) => content));
-  if (active.size >= requestsMax || requests.bytes + bytes > requestBytesMax) {
-    const full = refusal("busy", `at most ${requestsMax} steps, of ${requestBytesMax} bytes, can be under way`);
-    return Promise.resolve({ ...full, effect: asked.key === undefined ? "never" : "unknown" });
-  }
-  const queue = asked.deal ?? key;
-  const run = (): Promise<Taken> => takeNow(host, key, asked);
-  const taken = (queues.get(queue) ?? Promise.resolve()).then(run, run).finally(() => {
-    active.delete(key);
-    requests.bytes -= bytes;
-    if (queues.get(queue) === taken) queues.delete(queue);
+    return running.fingerprint === fingerprint ? running.taken : { ...reused, effect: "unknown" };
+  const parties =
+    id === undefined ? partiesNamed(host, asked.with ?? []) : ({ ok: true, value: partiesOf(store, id) } as const);
+  if (!parties.ok) return refuse(host, key, asked, parties);
+  const bound = { key, parties: parties.value, after: headBefore(host, key, asked) };
+  const [group, bytes] = [parties.value.toSorted().join(), bytesOfItems(asked.documents.map(({ content }) => content))];
+  const others = [...active.values()].filter((one) => one.group === group);
+  if (others.length >= requestsMax || others.reduce((sum, one) => sum + one.bytes, bytes) > requestBytesMax)
+    return { ...full, effect: asked.key === undefined ? "never" : "unknown" };
+  const queue = id === undefined || store.stepOfKey(key)?.state === "done" ? key : id;
+  const previous = queues.get(queue) ?? Promise.resolve(undefined);
+  const taken = waitFor(previous, queueMs).then(async () => {
+    const end = await Promise.race([previous, late]);
+    // Each step in the queue would wait for the same silent partner in turn.
+    const isOver = end?.ok === false && (end === late || end.code === "no-partner");
+    return isOver ? refuse(host, key, asked, end) : takeNow(host, bound, asked);
   });
-  active.set(key, { fingerprint: asked.fingerprint, taken });
-  queues.set(queue, taken);
-  requests.bytes += bytes;
-  return taken;
+  const last = previous.then(() => taken).catch(() => undefined);
+  active.set(key, { fingerprint, group, bytes, taken });
+  queues.set(queue, last);
+  void last.then(() => queues.get(queue) === last && queues.delete(queue));
+  return taken.finally(() => active.delete(key));
 }
 
-async function takeNow(host: Host, key: string, asked: Asked): Promise<Taken> {
-  const { store, waiting } = host;
-  const prepared = await prepare(host, key, asked);
+/** The `after` of the protocol. Documents alone are bound only if their caller names a step. */
+function headBefore({ store }: Host, key: string, { deal = "", after, call, key: given }: Asked): string | undefined {
+  if (typeof after === "number") return stepsFrom(store, deal, "done", after, 1)[0]?.head ?? "";
+  if (after !== undefined || call === undefined) return after;
+  return (given === undefined ? store.deal(deal)?.head : headAtArrival(store, deal, key)) ?? "";
+}
+
+/** `now` is the agreed time at which the party had all steps, or -1 if it lacks some: one of those could have this key. */
+function refuse({ store }: Host, key: string, asked: Asked, refused: Refused, now = Date.now()): Taken {
   const earlier = store.stepOfKey(key);
-  if (!prepared.ok) {
-    const isNew = asked.key === undefined || (earlier === undefined && prepared.knowsAll);
-    return { ...prepared.refused, effect: earlier?.state === "done" ? "done" : isNew ? "never" : "unknown" };
-  }
-  if (earlier !== undefined && !isSameStep(host, earlier, prepared.event.request))
+  const knowsAll = asked.deal === undefined || now > (store.deal(asked.deal)?.doubtUntil ?? -1);
+  const isNew = asked.key === undefined || (earlier === undefined && knowsAll);
+  return { ...refused, effect: earlier?.state === "done" ? "done" : isNew ? "never" : "unknown" };
+}
+
+type Bound = Pick<Request, "key" | "after"> & { readonly parties: readonly string[] };
+
+async function takeNow(host: Host, { key, after, parties }: Bound, asked: Asked): Promise<Taken> {
+  const { store, ledger, waiting } = host;
+  const id = asked.deal;
+  const keys = await keysOf(host, parties);
+  const names = await namesForInput(host, asked.call);
+  const view = await (id === undefined ? ledger.readRows({ atLeast: 0 }) : followDeal(host, id));
+  if (!view.ok) return refuse(host, key, asked, view, -1);
+  const flaw = id === undefined ? undefined : flawOfStanding(host, id, view.value);
+  if (flaw !== undefined) return refuse(host, key, asked, flaw, flaw.code === "not-found" ? view.value.now : -1);
+  const contents = contentsOf(host, asked, names);
+  if (!contents.ok) return refuse(host, key, asked, contents, view.value.now);
+  if (!keys.ok) return refuse(host, key, asked, keys, view.value.now);
+  const length = positions.documents + asked.documents.length;
+  const salts = Array.from({ length }, () => new Uint8Array(randomBytes(saltBytes)));
+  const target = id === undefined ? { parties } : { deal: id };
+  const request = { key, after, target, ...contents.value, salts, keys: keys.value };
+  const earlier = store.stepOfKey(key);
+  if (earlier !== undefined && !isSameStep(host, earlier, request))
     return { ...reused, effect: earlier.state === "done" ? "done" : "unknown" };
   const ended = Promise.withResolvers<Verdict>();
   waiting.set(key, ended);
   try {
-    handle(host, prepared.event);
+    handle(host, { kind: "request", request, view: view.value });
     const verdict = await ended.promise;
     if (verdict.effect !== "done") return asked.key === undefined ? { ...verdict, effect: "never" } : verdict;
-    const step = storedStep(store, verdict.head);
+    const step = store.held(verdict.head);
     if (step === undefined) return { ...refusal("gone", "this party has erased the deal"), effect: "done" };
     const value = showStep(host, step);
-    await waitFor(host.jobs.get(`submit ${step.head}`)?.catch(() => undefined) ?? Promise.resolve(), noticeMs);
+    await waitFor(host.jobs.get(`submit ${step.head}`) ?? Promise.resolve(), noticeMs);
     return { ok: true, value };
   } finally {
     waiting.delete(key);
   }
-}
-
-/** `knowsAll`: no step that the party lacks can have this key. */
-type Prepared =
-  | { readonly ok: true; readonly event: Extract<Parameters<typeof handle>[1], { kind: "request" }> }
-  | { readonly ok: false; readonly refused: Refusal; readonly knowsAll: boolean };
-
-async function prepare(host: Host, key: string, asked: Asked): Promise<Prepared> {
-  const { store, ledger } = host;
-  const id = asked.deal;
-  const refuse = (refused: Refusal, knowsAll: boolean): Prepared => ({ ok: false, refused, knowsAll });
-  if (id !== undefined && store.deal(id) === undefined) await followDeal(host, id);
-  const parties: Decided<readonly string[]> =
-    id === undefined ? partiesNamed(host, asked.with ?? []) : { ok: true, value: store.deal(id)?.parties ?? [] };
-  if (!parties.ok) return refuse(parties, true);
-  const keys = await keysOf(host, parties.value);
-  const names = await namesForInput(host, asked.call);
-  const view = await (id === undefined ? ledger.readRows({ atLeast: 0 }) : followDeal(host, id));
-  if (!view.ok) return refuse(view, id === undefined);
-  const flaw = id === undefined ? undefined : flawOfStanding(host, id, view.value);
-  if (flaw?.ok === false) return refuse(flaw, flaw.code === "not-found");
-  const knowsAll = id === undefined || view.value.now > (store.deal(id)?.doubtUntil ?? -1);
-  const contents = contentsOf(host, asked, names);
-  if (!contents.ok) return refuse(contents, knowsAll);
-  if (!keys.ok) return refuse(keys, knowsAll);
-  const salts = Array.from(
-    { length: positions.documents + asked.documents.length },
-    () => new Uint8Array(randomBytes(saltBytes)),
-  );
-  const target = id === undefined ? { parties: parties.value } : { deal: id };
-  const request = { key, target, ...contents.value, salts, keys: keys.value };
-  return { ok: true, event: { kind: "request", request, view: view.value } };
 }
 
 function partiesNamed({ folder, own }: Host, names: readonly string[]): Decided<readonly string[]> {
@@ -157,7 +170,7 @@ function partiesNamed({ folder, own }: Host, names: readonly string[]): Decided<
     if (found === undefined)
       return refusal(
         "malformed",
-        `with: ${JSON.stringify(name)} is not a partner; accept its card with juno deal partner`,
+        `with: ${JSON.stringify(name.slice(0, 100))} is not a partner; accept its card with juno deal partner`,
       );
     parties.push(found.card.principal);
   }
@@ -204,23 +217,17 @@ function contractOf({ folder }: Host, name: string | undefined): Decided<Uint8Ar
     return refusal("refused", "this gateway does not allow that contract; allow it with juno deal allow");
   if (other !== undefined)
     return refusal("malformed", "contract: several versions of it are allowed; give the hash of one");
-  return { ok: true, value: encodeContract(found) };
+  return { ok: true, value: withoutComments(found) };
 }
 
-function callOf(
-  { store, machines }: Host,
-  id: string,
-  call: Asked["call"],
-  names: readonly NamedMember[],
-): Decided<Uint8Array> {
-  const deal = store.deal(id);
+function callOf(host: Host, id: string, call: Asked["call"], names: readonly NamedMember[]): Decided<Uint8Array> {
   if (call === undefined) return { ok: true, value: new Uint8Array(0) };
-  if (deal?.contract === undefined)
-    return refusal("malformed", "call: this deal has no contract, and only holds documents");
+  const machine = machineOf(host, id);
+  if (!machine.ok) return machine;
   const { expect = [], ...rest } = call;
   if ([call.command, ...expect.filter((one) => typeof one === "string")].join("").length > callCharactersMax)
     return refusal("malformed", `a call has at most ${callCharactersMax} characters`);
-  const { module } = machineAt(machines, store, deal);
+  const { module } = machine.value;
   const encoded = encodeCall({ ...rest, module: module.path }, () => module, argumentGasMax, names);
   return encoded.ok ? { ok: true, value: encodeContractCommand(encoded.value) } : refusal("malformed", encoded.reason);
 }
@@ -251,12 +258,13 @@ function isSameStep({ store }: Host, earlier: Held, { target, action, documents 
       ? earlier.deal === target.deal && earlier.number > 0
       : earlier.number === 0 && partiesOf(store, earlier.deal).join() === target.parties.join();
   const [, stored, , ...others] = itemsOf(store, earlier.head, () => true);
+  const hashOf = (item?: Uint8Array): string | undefined => item && decodeContract(item)?.hash;
   const isEqual = (content: Uint8Array, item: typeof stored): boolean =>
     sameBytes(item?.opened?.content ?? content, content);
   return (
     isSameTarget &&
     others.length === documents.length &&
-    isEqual(action, stored) &&
+    ("deal" in target ? isEqual(action, stored) : hashOf(action) === hashOf(stored?.opened?.content)) &&
     documents.every((one, i) => isEqual(one, others[i]))
   );
 }

@@ -33,6 +33,7 @@ export const dealStateSchema: z.ZodType<Api.DealState> = z
     steps: z.int().describe("The number of the last step. The opening is step 0."),
     head: z.string().nullable(),
     changed: z.int().describe("When this gateway last changed its copy, in milliseconds since 1970."),
+    asOf: z.object({ index: z.int(), time: z.string() }).exactOptional().describe("How recent this is, by the ledger."),
     erasures: z
       .array(z.object({ by: party, seal: z.string(), time: z.string() }))
       .describe("The parties' declarations. The deal's id as `seal` stands for the whole deal."),
@@ -44,6 +45,7 @@ export const dealPageSchema: z.ZodType<Api.DealPage> = z
   .object({
     deals: z.array(dealStateSchema),
     next: z.int().nullable().describe("The next request's `after`; null if this page is empty."),
+    warnings,
   })
   .meta({ id: "DealPage", description: "Deals in the order of their last changes." });
 
@@ -83,6 +85,7 @@ export const dealStepPageSchema: z.ZodType<Api.DealStepPage> = z
   .object({
     steps: z.array(dealStepSchema),
     next: z.int().nullable().describe("The next page's `from`; null at the end."),
+    warnings,
   })
   .meta({ id: "DealStepPage", description: "Steps in their order." });
 
@@ -115,6 +118,8 @@ export const dealRestorationSchema: z.ZodType<Api.DealRestoration> = z
         state: z.enum(["open", "behind", "erased", "lost"]),
         steps: z.int(),
         missingDocuments: z.int().describe("The documents that no partner has sent."),
+        erasedBy: z.array(party).exactOptional().describe("The other parties, if all have erased what is missing."),
+        eraseAgain: z.array(z.string()).exactOptional().describe("Stored seals that this party has declared erased."),
       }),
     ),
   })

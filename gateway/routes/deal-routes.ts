@@ -42,11 +42,15 @@ async function serviceOf(link: DealsLink): Promise<{ readonly ok: true; readonly
 
 async function answerBy<T>(
   link: DealsLink,
-  ask: (service: Service) => Promise<{ readonly ok: true; readonly value: T } | Refused>,
+  warnings: string[],
+  ask: (
+    service: Service,
+  ) => Promise<{ readonly ok: true; readonly value: T; readonly warning?: string | undefined } | Refused>,
   show: (value: T) => Answer = json,
 ): Promise<Answer> {
   const service = await serviceOf(link);
   const result = service.ok ? await ask(service.value) : service;
+  if (result.ok && result.warning) warnings.push(result.warning);
   return result.ok ? show(result.value) : problem(result.code, result.reason);
 }
 
@@ -63,7 +67,7 @@ function partyRoutes(link: DealsLink): readonly Route[] {
       path: "/v1/deals/party",
       summary: "This gateway's principal, partners and allowed contracts",
       answers: { 200: { about: "The party.", schema: schemas.dealCardSchema } },
-      handle: () => answerBy(link, (deals) => deals.party()),
+      handle: () => answerBy(link, [], (deals) => deals.party()),
     }),
     route({
       ...posting,
@@ -81,7 +85,7 @@ function partyRoutes(link: DealsLink): readonly Route[] {
       handle: (call) =>
         answerInTime(
           call,
-          answerBy(link, (deals) => deals.restore()),
+          answerBy(link, [], (deals) => deals.restore()),
         ),
     }),
   ];
@@ -90,11 +94,7 @@ function partyRoutes(link: DealsLink): readonly Route[] {
 const pendingSchema = z.object({ pending: z.literal(true) });
 
 async function answerInTime({ query, signal }: Call<{ wait: number }>, answering: Promise<Answer>): Promise<Answer> {
-  await waitFor(
-    answering.catch(() => undefined),
-    query.wait * 1000,
-    signal,
-  );
+  await waitFor(answering, query.wait * 1000, signal);
   return Promise.race([answering, json({ pending: true }, 202)]);
 }
 
@@ -109,6 +109,12 @@ const callSchema = z.object({
   gas: z.int().min(1).exactOptional(),
   expect: expectSchema.exactOptional().describe("Limits on rows of std/money.purse. Each account that pays needs one."),
 });
+
+const afterSchema = z
+  .union([z.int().min(0), schemas.hashSchema])
+  .describe(
+    "The number or head of the last step that you have read. Default for a call: the last one when it first arrives.",
+  );
 
 function effectIfUnread(headers: IncomingHttpHeaders): Effect {
   return keyOf(headers) === undefined ? "never" : "unknown";
@@ -163,7 +169,11 @@ function stepRoutes(link: Taker): readonly Route[] {
       body: {
         about: "The step.",
         schema: z
-          .strictObject({ call: callSchema.exactOptional(), attach: documentsSchema })
+          .strictObject({
+            after: afterSchema.exactOptional(),
+            call: callSchema.exactOptional(),
+            attach: documentsSchema,
+          })
           .refine(({ call, attach }) => call !== undefined || attach.length > 0, "expected call, attach or both"),
       },
       handle: (call) => {
@@ -184,6 +194,8 @@ async function takeStep(
   const refuse = (code: ProblemCode, reason: string): Answer =>
     problem(code, reason, { effect: effectIfUnread(headers) });
   if (link.unsigned !== undefined) return refuse("unsigned", link.unsigned);
+  if (call.warnings.some((text) => /\bafter\b/.test(text)))
+    return refuse("malformed", "write after in the body, next to call");
   const key = keyOf(headers);
   if (key === "" || (key?.length ?? 0) > keyCharactersMax)
     return refuse("malformed", `an Idempotency-Key has 1 to ${keyCharactersMax} characters`);
@@ -232,7 +244,7 @@ function readRoutes(link: DealsLink): readonly Route[] {
         limit,
       },
       answers: { 200: { about: "A page.", schema: schemas.dealPageSchema } },
-      handle: ({ query }) => answerBy(link, (deals) => deals.list(query.after, query.limit)),
+      handle: ({ query, warnings }) => answerBy(link, warnings, (deals) => deals.list(query.after, query.limit)),
     }),
     route({
       ...reading,
@@ -242,7 +254,8 @@ function readRoutes(link: DealsLink): readonly Route[] {
       params,
       query: freshness,
       answers: { 200: { about: "The deal.", schema: schemas.dealStateSchema } },
-      handle: ({ params: { deal }, query }) => answerBy(link, (deals) => deals.get(deal, query.atLeast)),
+      handle: ({ params: { deal }, query, warnings }) =>
+        answerBy(link, warnings, (deals) => deals.get(deal, query.atLeast)),
     }),
     route({
       ...reading,
@@ -257,8 +270,8 @@ function readRoutes(link: DealsLink): readonly Route[] {
         ...freshness,
       },
       answers: { 200: { about: "A page.", schema: schemas.dealStepPageSchema } },
-      handle: ({ params: { deal }, query }) =>
-        answerBy(link, (deals) => deals.steps(deal, { ...query, lost: query.lost === 1 })),
+      handle: ({ params: { deal }, query, warnings }) =>
+        answerBy(link, warnings, (deals) => deals.steps(deal, { ...query, lost: query.lost === 1 })),
     }),
     route({
       ...reading,
@@ -273,8 +286,8 @@ function readRoutes(link: DealsLink): readonly Route[] {
         schema: z.object({ expression: z.string().max(questionBytesMax), ...freshness }),
       },
       answers: { 200: { about: "The value.", schema: queryResultSchema } },
-      handle: ({ params: { deal }, body }) =>
-        answerBy(link, (deals) => deals.query(deal, body.expression, body.atLeast)),
+      handle: ({ params: { deal }, body, warnings }) =>
+        answerBy(link, warnings, (deals) => deals.query(deal, body.expression, body.atLeast)),
     }),
   ];
 }
@@ -289,10 +302,11 @@ function itemRoutes(link: DealsLink): readonly Route[] {
       params: { ...params, seal: schemas.hashSchema },
       isFile: true,
       answers: {
-        200: { about: "With the media type and the name that its author gave.", type: "application/octet-stream" },
+        200: { about: "With the media type and the name that its author gave.", type: "*/*" },
         410: problemAnswer("This party has erased it, or no partner has sent it."),
       },
-      handle: ({ params: { deal, seal } }) => answerBy(link, (deals) => deals.document(deal, seal), downloadOf),
+      handle: ({ params: { deal, seal }, warnings }) =>
+        answerBy(link, warnings, (deals) => deals.document(deal, seal), downloadOf),
     }),
     route({
       ...posting,
@@ -301,15 +315,15 @@ function itemRoutes(link: DealsLink): readonly Route[] {
       scope: ["deal-disclose"],
       onlyReads: true,
       isFile: true,
-      summary: "Proves to a third party that all parties have signed some items",
+      summary: "Proves to a third party who submitted some items, and who received them",
       params,
       body: { about: "The items.", schema: schemas.dealChoiceSchema },
       answers: { 200: { about: "A file for `juno verify` and `checkDisclosure`.", schema: anyObject } },
-      handle: async ({ params: { deal }, body }) => {
+      handle: async ({ params: { deal }, body, warnings }) => {
         const { step, seals = [], call = false, all = false } = body;
         const isChosen = seals.length > 0 || call;
         return (all ? step === undefined && !isChosen : step !== undefined && isChosen)
-          ? answerBy(link, (deals) => deals.disclose(deal, body))
+          ? answerBy(link, warnings, (deals) => deals.disclose(deal, body))
           : problem("malformed", "give step with seals, call or both; or give all alone");
       },
     }),
@@ -335,6 +349,7 @@ function itemRoutes(link: DealsLink): readonly Route[] {
       handle: ({ params: { deal }, body, query }) =>
         answerBy(
           link,
+          [],
           (deals) => deals.erase(deal, body.seal, query.wait * 1000),
           (erased) => json(erased, erased.declared ? 200 : 202),
         ),

@@ -62,9 +62,7 @@ const folderOf = ({ dir, name }: Organisation) => openDealFolder(join(dir, `${na
 const principalOf = (one: Organisation): string => folderOf(one).own()[0]?.card.principal ?? "";
 const unit = () => ({ issuer: principalOf(east), code: "USD" });
 const accountOf = (one: Organisation) => ({ owner: principalOf(one), name: "main" });
-const limit = (least: number) => [
-  { table: "std/money.purse", unit: { issuer: "@east", code: "USD" }, account: accountOf(east), least },
-];
+const limit = (least: number) => [{ table: "std/money.purse", unit: unit(), account: accountOf(east), least }];
 const order = (price: number) => ({
   buyer: principalOf(east),
   seller: principalOf(north),
@@ -131,14 +129,19 @@ test.serial("two parties agree on a price, attach terms, and one pays once", asy
   await east.must("deal", "allow", contractFile);
   id = await north.must("deal", "open", contractFile, "--with", "east", "--key", `open ${mark}`);
   t.is(await north.must("deal", "open", contractFile, "--with", "east", "--key", `open ${mark}`), id);
-  const offer = JSON.stringify({ name: mark, order: { ...order(800), buyer: "@east", seller: "@north-gateway" } });
+  const offer = JSON.stringify({
+    name: mark,
+    order: { ...order(800), buyer: "@east-gateway", seller: "@north-gateway" },
+  });
   t.regex(
     await north.must("deal", "call", id, "offer", "--args", offer, "--attach", terms),
     /^step 1 by north.*document {2}terms-/s,
   );
   [seller, buyer] = [await north.ledger().deals.get(id, supply), await east.ledger().deals.get(id, supply)];
   t.is((await buyer.query(`get orders["${mark}"].price or 0`)).value, "800");
-  t.is((await buyer.query(`get orders["${mark}"].seller == @north`)).value, true);
+  t.is((await buyer.query(`get orders["${mark}"].seller == @north-gateway`)).value, true);
+  for (const name of ["@east", "@west", "@west-gateway", "@north-client"])
+    t.deepEqual((await buyer.query(name)).value, (await openLedger(east.url).query("std/money", name)).value, name);
   t.is(await failureOf(buyer.send({ command: 'buy("tea", @south, 1)' })), "400 malformed never");
   const buy = (count: number, options: object) =>
     buyer.call.buy?.({ name: mark, buyer: principalOf(east), count }, options) as Promise<DealStep>;
@@ -156,7 +159,7 @@ test.serial("two parties agree on a price, attach terms, and one pays once", asy
     buy(30, { expect: limit(-24_000), key }),
   ]);
   t.like(paid, { step: 2, payments: [{ from: "main", n: "24000" }] });
-  const written = 'purse[Unit(@east, "USD"), main(@east)] >= -24000';
+  const written = 'purse[Unit(@east-gateway, "USD"), main(@east-gateway)] >= -24000';
   t.deepEqual([again, await buy(30, { expect: [written], key })], [paid, paid]);
   t.is(await failureOf(buy(1, { expect: limit(-800), key })), "409 key-reused done");
   t.deepEqual([await balanceOf(east), await balanceOf(north)], ["6000", "24000"]);
@@ -394,7 +397,13 @@ test.serial("an offline party stops only its own deals, and gets them back after
   const data = join(east.dir, "gateway/data");
   rmSync(data, { recursive: true });
   await east.start();
-  t.regex(await east.must("deal", "restore"), new RegExp(`^${id}  last step ${history.length - 1}  complete$`, "m"));
+  const restoreAndErase = async () => {
+    const printed = await east.must("deal", "restore");
+    const advised = new RegExp(`^${id}  last step ${history.length - 1}  complete\n.*to erase it: juno (.*)$`, "m");
+    t.regex(printed, advised);
+    await east.must(...(advised.exec(printed)?.[1] ?? "").split(" "));
+  };
+  await restoreAndErase();
   t.deepEqual(await historyOf(buyer), history);
   t.deepEqual(filesWith(east.dir, erased), []);
   t.like(
@@ -411,8 +420,8 @@ test.serial("an offline party stops only its own deals, and gets them back after
   copyFileSync(join(root, "monday.deals.sqlite"), join(data, "deals.sqlite"));
   t.notDeepEqual(filesWith(data, erased), []);
   await east.start();
-  await eventually("the erasure", async () => filesWith(data, erased).length === 0 || undefined);
-  await east.must("deal", "restore");
+  await restoreAndErase();
+  t.deepEqual(filesWith(data, erased), []);
   t.deepEqual(await historyOf(buyer), history);
   await sell("restored");
 });

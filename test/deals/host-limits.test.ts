@@ -109,10 +109,10 @@ test.serial("a partner's 17th connection closes its oldest one, and none of anot
 /** Ann's gateway, whose ledger has this row. */
 function hostOf({ own, store, machines }: PartyDisk, row?: { parties: string[]; steps: number; head: string }): Host {
   const view = { index: 5, now: 1_000_000, row, erasures: [], found: [], next: undefined };
-  const text = `(0, Deal { steps = ${row?.steps} }) for 1 gas`;
   const ledger = {
     readRows: async () => ({ ok: true, value: view }),
-    prove: async () => ({ ok: true, value: { index: view.index, text, receipt: {} } }),
+    prove: async () => ({ index: view.index, head: row?.head, receipt: {} }),
+    isConnected: async () => true,
   };
   return {
     own,
@@ -120,7 +120,8 @@ function hostOf({ own, store, machines }: PartyDisk, row?: { parties: string[]; 
     machines,
     ledger,
     party: createParty(),
-    compared: new Set(),
+    unproven: new Set(),
+    jobs: new Map(),
     fetched: new Set(),
   } as unknown as Host;
 }
@@ -130,11 +131,11 @@ test.serial("a partner's refused proposals get a tenth of the time, and its sign
   const checkMs = 100;
   let [now, count, flaw] = [0, 0, undefined as string | undefined];
   mock.method(performance, "now", () => now);
-  const flawOfContract = () => {
+  const allows = () => {
     now += checkMs;
-    return flaw;
+    return flaw === undefined;
   };
-  const { propose } = partnerAnswers(hostOf({ ...party, own: { ...party.own, flawOfContract } }));
+  const { propose } = partnerAnswers(hostOf({ ...party, own: { ...party.own, allows } }));
   const answerTo = async (name: string) => {
     const items = [salt, tab.item, new Uint8Array(0)].map((content) => ({ salt, content }));
     const [parties, keys] = [[principalNamed(name), ann], [name, "ann"].map(publicKeyNamed)];
@@ -149,7 +150,7 @@ test.serial("a partner's refused proposals get a tenth of the time, and its sign
   };
   while (now < 2 * limits.refusedBurstMs) t.is(await answerTo("bob"), "signed");
 
-  flaw = "it does not compile";
+  flaw = "it is not allowed";
   const codes = [];
   for (let i = 0; i < 14; i++) codes.push(await answerTo("bob"));
   // The burst allows ten, time pays off one meanwhile, and the last one exceeds the limit.
@@ -202,6 +203,6 @@ test.serial("a disclosure has at most 64 MiB, and single steps of a larger deal 
   };
   t.is(await shownBytes({ all: true }), "too-large");
   t.is(await shownBytes({ step: 1, seals: ["seal 1"] }), sizes[1]);
-  erase(party.store, { id: deal, parties: [ann] }, "seal 8", false);
+  erase(party.store, { id: deal, parties: [ann] }, "seal 8");
   t.is(await shownBytes({ all: true }), limits.disclosureBytesMax);
 });

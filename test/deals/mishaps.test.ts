@@ -1,14 +1,17 @@
 /** Two real gateways of one validator, whose files, partner and cluster fail. North sells, and east buys. */
 import { once } from "node:events";
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import test from "ava";
-import { addressOf } from "../../gateway/deals/cards.ts";
+import { addressOf, openDealFolder } from "../../gateway/deals/cards.ts";
+import { requestsMax } from "../../gateway/deals/limits.ts";
+import { type Deal, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { eventually } from "../e2e/cluster-processes.ts";
 import { askAt } from "../gateway/configured-gateway.ts";
-import { initParties, type Organisation, type Parties } from "./three-parties.ts";
+import { filesWith, initParties, type Organisation, type Parties } from "./three-parties.ts";
 
 let parties: Parties;
 let east: Organisation;
@@ -50,4 +53,154 @@ test.serial("a damaged store and a taken port make the gateway sick, until they 
   t.regex(await metricsWith("partners", "ok"), /^juno_sick 0$.*certificate="card of north"\} \d{10}$/ms);
   await runJunoHere(["backup", "gateway", pathOf("empty.sqlite"), "--config", join(east.dir, "gateway/config.toml")]);
   t.true(existsSync(pathOf("empty.deals.sqlite")));
+});
+
+const saved = (name: string, content: string): string => {
+  writeFileSync(pathOf(name), content);
+  return pathOf(name);
+};
+const billing = `module billing
+use std/money (Unit, Account, main)
+event Pay { u : Unit, from, to : Account, n : Nat }
+pub proc settle (a, b : Principal, n : Nat) -> () = emit Pay { u = Unit(a, "U--D"), from = main(a), to = main(b), n }
+`;
+const sale = `module sale
+use billing (settle)
+command buy (a, b : Principal, n : Nat) signed by a = settle(a, b, n)
+`;
+const buy = { command: "buy(@east, @north-gateway, 5)", expect: ['purse[Unit(@east, "U--D"), main(@client0)] >= -5'] };
+const earned = async () =>
+  Number(
+    (await openLedger(east.url).query("std/money", 'get purse[Unit(@client0, "U--D"), main(@client1)].amount or 0'))
+      .value,
+  );
+const post = (path: string, body: object, key = "") =>
+  askAt(`${east.url}/v1/deals${path}`, { token: east.token(), body, key });
+const verify = (proof: string) => inCluster("verify", saved("proof.json", proof));
+let id = "";
+let seller: Deal;
+let buyer: Deal;
+
+test.serial("a partner gets no comment, and an imported module pays", async (t) => {
+  saved("billing.hop", billing);
+  await openLedger(east.url).send({
+    module: "std/money",
+    command: 'issue(Unit(@client0, "U--D"), main(@client0), 9000)',
+  });
+  await east.must("deal", "allow", saved("sale.hop", sale));
+  await north.must("deal", "allow", saved("sale.hop", `${sale}test "West gets a rebate" { check true }\n`));
+  const file = saved("sale.hop", `-- West gets a "rebate\n${sale}`);
+  id = await north.must("deal", "open", file, "--with", "east", "--attach", saved("terms.txt", "copper"));
+  t.deepEqual(filesWith(east.dir, "West gets a"), []);
+  [seller, buyer] = [await north.ledger().deals.get(id), await east.ledger().deals.get(id)];
+  await buyer.send(buy);
+  t.is(await earned(), 5);
+  const { stdout } = await verify(await north.must("deal", "disclose", id, "--all"));
+  t.regex(
+    stdout,
+    /all calls replay.*step 0 .*\n {2}submitted by client1 alone; only received by client0\n {2}document/s,
+  );
+  t.notRegex(stdout, /all parties/);
+});
+
+test.serial("a party runs and discloses its own copy of a contract, whatever sources the opening has", async (t) => {
+  const [allowed] = openDealFolder(pathOf("cluster/client1/deals"), t.fail).contracts();
+  const { file = "", modules = [] } = allowed ?? {};
+  const right = readFileSync(file);
+  writeFileSync(file, JSON.stringify({ ...allowed, modules: [{ path: "x", source: "no module" }, ...modules] }));
+  const body = { with: ["east"], contract: "sale" };
+  const { deal } = await askAt(`${north.url}/v1/deals`, { token: north.token(), body });
+  writeFileSync(file, right);
+  await east.must("deal", "allow", "--remove", "sale");
+  t.is(await east.must("deal", "query", deal, "1 + 1"), "2");
+  await east.must("deal", "allow", pathOf("sale.hop"));
+  t.like(await post(`/${deal}/steps`, { call: buy }), { step: 1 });
+  const proof = await east.must("deal", "disclose", deal, "--all");
+  t.regex((await verify(proof)).stdout, /all calls replay/);
+  t.is((await verify(JSON.stringify({ ...JSON.parse(proof), sources: "" }))).code, 5);
+});
+
+test.serial("a call follows the step that it names, and a party's own calls never make it stale", async (t) => {
+  const { step, head } = await seller.attach([{ name: "bill", content: "sand" }]);
+  for (const after of [step - 1, step + 1, id]) await t.throwsAsync(buyer.send(buy, { after }), { code: "stale" });
+  t.regex((await east.juno("deal", "call", id, buy.command, "--after", "0")).stderr, /Stale/);
+  t.like(await post(`/${id}/steps`, { call: { ...buy, after: 0 } }), { status: 400 });
+  t.like(await post(`/${id}/steps?after=0`, { call: buy }), { status: 400 });
+  const taken = await Promise.all([step, head, undefined].map((after) => buyer.send(buy, { after })));
+  t.deepEqual(taken.map((one) => one.step - step).toSorted(), [1, 2, 3]);
+  t.true((await post("", { with: ["x".repeat(100_000)] })).detail.length < 200);
+});
+
+test.serial("a silent partner delays only its own deals, and no old call runs on its next step", async (t) => {
+  const before = await earned();
+  north.signal("SIGSTOP");
+  const calls = Array.from({ length: requestsMax + 1 }, (_, i) =>
+    post(`/${id}/steps?wait=60`, { call: buy }, `old ${i}`),
+  );
+  t.like(await Promise.race(calls), { status: 429 });
+  t.like(await post("", {}), { status: 200 });
+  const ends = await Promise.all(calls);
+  t.is(ends.filter(({ code, effect }) => code === "no-partner" && effect === "never").length, requestsMax);
+  north.signal("SIGCONT");
+  await east.stop("SIGKILL");
+  await east.start();
+  await buyer.state();
+  const { step } = await seller.attach([{ name: "bill", content: "gravel" }]);
+  for (const i of [0, 100, requestsMax])
+    t.like(await post(`/${id}/steps`, { call: buy }, `old ${i}`), { code: "stale", effect: "never" });
+  t.is(await earned(), before);
+  t.like(await buyer.send(buy, { key: "old 0", after: step }), { step: step + 1 });
+});
+
+test.serial("a declaration on the ledger deletes nothing, and restore names a partner that has erased", async (t) => {
+  await openLedger(east.url).send({ module: "std/deal", command: `erase(0x"${id}", @client0, 0x"${id}")` });
+  t.like(await buyer.state(), { state: "open", erasures: [{ seal: id }] });
+  await seller.erase((await seller.attach([{ name: "address", content: "" }])).seals[0] ?? "");
+  await east.stop();
+  rmSync(storeOf(east));
+  await east.start();
+  const { stdout, stderr } = await east.juno("deal", "restore");
+  t.regex(stdout, /north has erased 1 of its documents/);
+  t.notRegex(stderr, /again/);
+  t.is(await east.must("deal", "get", id, "terms.txt"), "copper");
+});
+
+test.serial("a party keeps its evidence with an old backup, after its removal, and without the cluster", async (t) => {
+  const own = await east.must("deal", "open", "--attach", pathOf("terms.txt"));
+  using db = new DatabaseSync(storeOf(east), { readOnly: true, timeout: 10_000 });
+  await eventually("the receipt", async () => db.prepare("SELECT 1 FROM receipt WHERE deal = ?").get(own));
+  db.close();
+  await east.must("backup", "gateway", pathOf("monday.sqlite"));
+  await east.must("deal", "attach", own, saved("later.txt", ""));
+  const check = async (deal: string) => {
+    const got = await east.juno("deal", "get", deal, "terms.txt");
+    t.is(got.stdout, "copper", got.stderr);
+    t.regex(got.stderr, /ends with step \d+ of \d{4}-.*may be out of date/);
+    const disclosed = await east.juno("deal", "disclose", deal.slice(0, 8), "--all");
+    t.regex(disclosed.stderr, /stored receipt/);
+    t.regex((await verify(disclosed.stdout)).stdout, /^Valid.*terms.txt/s);
+  };
+  await east.stop();
+  copyFileSync(pathOf("monday.deals.sqlite"), storeOf(east));
+  await east.start();
+  await check(own);
+
+  t.like(await inCluster("client", "remove", "client0"), { code: 0 });
+  t.is((await verify(await east.must("deal", "disclose", id, "--all"))).code, 0);
+  await east.stop();
+  await east.start("/livez");
+  await check(id);
+
+  await Promise.all([east.stop(), parties.cluster.end(0, "SIGKILL")]);
+  await east.start("/livez");
+  await check(id);
+  t.regex(await east.must("deal", "show", id), /paid +5/);
+  t.regex((await east.juno("deal", "erase", id, "terms.txt")).stderr, /Erased the document/);
+  t.regex((await east.juno("deal", "get", id, "terms.txt")).stderr, /no stored document/);
+});
+
+test("an attachment without a size obeys the limit of files", async (t) => {
+  const { code, stderr } = await east.juno("deal", "open", "--attach", "/dev/zero");
+  t.is(code, 2);
+  t.regex(stderr, /at most 8388608 bytes/);
 });

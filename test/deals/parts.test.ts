@@ -363,7 +363,7 @@ test("no byte of an erased or dropped document stays in the files, wherever SQLi
       head = isDropped ? head : `step ${i}`;
     }
     for (const [text, seal] of [...stored].filter((_, i) => i % 3 > 0)) {
-      erase(store, { id: "deal", parties: [ann] }, seal, false);
+      erase(store, { id: "deal", parties: [ann] }, seal);
       stored.delete(text);
     }
     t.true(purge(store));
@@ -372,7 +372,7 @@ test("no byte of an erased or dropped document stays in the files, wherever SQLi
       [],
     );
     t.true(found().length > stored.size / 2 || head === "deal");
-    erase(store, { id: "deal", parties: [ann] }, "deal", false);
+    erase(store, { id: "deal", parties: [ann] }, "deal");
     t.true(purge(store));
     t.deepEqual([found(), store.usage(ann).bytes], [[], 0]);
   });
@@ -423,7 +423,7 @@ test("documents that are fetched in any order lie only in overflow pages, and le
     secretsIn(whole.subarray(Number(pgoffset), Number(pgoffset) + Number(pgsize))),
   );
   t.true(secretsIn(whole).length > documents.length / 2);
-  for (const { seal } of shuffled) erase(store, { id: "deal", parties: [ann] }, seal, false);
+  for (const { seal } of shuffled) erase(store, { id: "deal", parties: [ann] }, seal);
   t.true(purge(store));
   t.deepEqual(secretsIn(readFileSync(file)), ["secret 0;"], "only the snapshot is left");
   t.deepEqual(inTrees, []);

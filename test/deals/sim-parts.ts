@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { encodeCall } from "../../client/contracts/encode-call.ts";
 import { checkSource } from "../../client/contracts/known-modules.ts";
-import { encodeContract, openMachine, tryCall } from "../../deals/private-machine.ts";
+import { decodeContract, encodeContract, tryCall } from "../../deals/private-machine.ts";
 import type { PublicRow, Surroundings } from "../../deals/protocol.ts";
 import { bytesValue, dealModuleHash, principalText } from "../../deals/public-step.ts";
 import { type Machines, machineAt } from "../../gateway/deals/machines.ts";
@@ -127,6 +127,7 @@ export function openParty(name: string, isDurable = false): PartyDisk {
   const folder = mkdtempSync(join(tmpdir(), "juno-party-"));
   const [me, file] = [principalNamed(name), join(folder, "deals.sqlite")];
   const store = openStore(file, me, "09", isDurable ? "write" : "build");
+  store.allowed = () => decodeContract(tab.item);
   const machines: Machines = new Map();
   const own: Surroundings = {
     ...{ me, cluster, verify, sha256, disk: store },
@@ -134,8 +135,6 @@ export function openParty(name: string, isDurable = false): PartyDisk {
     sign: (message) => sign(message, seedOf(name)),
     partner: (party) => ({ name: party, bytesMax: 2 ** 30 }),
     allows: () => true,
-    flawOfContract: (item) =>
-      Buffer.from(item).equals(tab.item) || openMachine(sha256, item).ok ? undefined : "it does not compile",
     tryCall: (deal, call) => tryCall(machineAt(machines, store, deal), call),
   };
   const dispose = () => {

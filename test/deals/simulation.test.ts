@@ -7,7 +7,7 @@ import { simulate } from "./simulation.ts";
 
 test.serial("all honest parties reach the public head, each key pays once, and every answer is true", (t) => {
   const seen = new Set<string>();
-  for (let seed = searchSeed; seed < searchSeed + cases(30); seed++) {
+  for (let seed = searchSeed; seed < searchSeed + cases(45); seed++) {
     const report = simulate(seed);
     t.is(report.failure, undefined, `seed ${seed}`);
     for (const one of report.seen) seen.add(one);
@@ -42,7 +42,7 @@ const mutants: readonly (Mutant & { readonly seed: number })[] = [
     file: "deals/step.ts",
     find: "return [write, reply({ ok: true, value: own.sign(signingBytes(own.cluster, command)) })];",
     replace: "return [reply({ ok: true, value: own.sign(signingBytes(own.cluster, command)) }), write];",
-    seed: 2,
+    seed: 3,
   },
   {
     name: "skip comparing the outcome",
@@ -83,6 +83,22 @@ const mutants: readonly (Mutant & { readonly seed: number })[] = [
     find: "? position >= positions.documents",
     replace: "? position > 0",
     seed: 10,
+  },
+  {
+    name: "run a call after a partner's later step",
+    breaks: "a call runs on a step that its caller has not seen",
+    file: "deals/step.ts",
+    find: "last?.by === own.me && ",
+    replace: "last !== undefined && ",
+    seed: 3,
+  },
+  {
+    name: "bind a repeated call again",
+    breaks: "a call runs on a step that its caller has not seen",
+    file: "gateway/deals/store.ts",
+    find: "INSERT OR IGNORE INTO arrival",
+    replace: "REPLACE INTO arrival",
+    seed: 3,
   },
 ];
 

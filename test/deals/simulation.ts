@@ -19,7 +19,7 @@ import {
 import { createParty, type Party, step } from "../../deals/step.ts";
 import { machineAt } from "../../gateway/deals/machines.ts";
 import { stepsBefore } from "../../gateway/deals/partner-answers.ts";
-import { dealsWithPendingSteps, write } from "../../gateway/deals/store.ts";
+import { dealsWithPendingSteps, headAtArrival, write } from "../../gateway/deals/store.ts";
 import { standardModule } from "../../gateway/replica/published-sources.ts";
 import { answerQuestion } from "../../state-machine/query.ts";
 import { encodeExpectation } from "../../state-machine/typed-call.ts";
@@ -50,6 +50,8 @@ type Wish = {
   readonly pays?: { readonly to: Member; readonly n: number };
   isVoid: boolean;
   head?: string;
+  /** The number of the last step that its party had when it first asked. */
+  read?: number | undefined;
 };
 
 type World = {
@@ -63,6 +65,8 @@ type World = {
   /** Messages and commands on their way. A lost one calls `onLoss`. */
   readonly flying: { readonly arrive: () => void; readonly onLoss?: () => void; readonly notBefore: number }[];
   readonly seen: Set<string>;
+  /** By the number of each accepted step. */
+  readonly takers: Member[];
   deal: string | undefined;
   isHealed: boolean;
 };
@@ -109,6 +113,7 @@ export function simulate(seed: number): Report {
     keys: new Map(),
     log,
     flying: [],
+    takers: [],
     seen: new Set(),
     deal: undefined,
     isHealed: false,
@@ -186,6 +191,7 @@ function loseDisk(world: World, member: Member): void {
   )
     return;
   member.disk[Symbol.dispose]();
+  for (const wish of world.wishes.values()) if (wish.by === member) wish.read = Number.POSITIVE_INFINITY;
   Object.assign(member, { disk: openParty(member.name), hasLostDisk: true, seen: tip(world).index });
   crash(world, member);
 }
@@ -233,6 +239,7 @@ function request(world: World, wish: Wish): void {
   const limit = { table: "purse", unit: usd, account: { owner: by.id, name: "main" }, least: -(pays?.n ?? 0) };
   const asked: Request = {
     key,
+    after: pays && (headAtArrival(by.disk.store, deal, key) ?? ""),
     target: pays === undefined ? { parties: members.map(({ id }) => id) } : { deal },
     action: pays === undefined ? tab.item : tab.call("give", { u: usd, by: by.id, to: pays.to.id, n: pays.n }),
     documents: [encodeDocument({ name: "note", type: "text/plain", content: Buffer.from(key) })],
@@ -240,6 +247,7 @@ function request(world: World, wish: Wish): void {
     salts: [1, 2, 3, 4].map(() => randomBytes(world)),
     keys: members.map(({ name }) => publicKeyNamed(name)),
   };
+  wish.read ??= pays && by.disk.store.deal(deal)?.steps;
   wish.isVoid = false;
   by.waiting.add(key);
   handle(world, by, { kind: "request", request: asked, view: viewOf(world, by, pays && deal) });
@@ -383,6 +391,12 @@ function checkAccepted(world: World, deal: string, head: string): void {
   const wish = world.wishes.get(world.keys.get(head) ?? "") as Wish;
   must(wish.head === undefined, "one key takes effect twice");
   must(!wish.isVoid, "a step takes effect after the answer never");
+  const since = world.takers.slice((wish.read ?? 0) + 1);
+  must(
+    since.every((one) => one === wish.by),
+    "a call runs on a step that its caller has not seen",
+  );
+  world.takers.push(wish.by);
   wish.head = head;
 }
 

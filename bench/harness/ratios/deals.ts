@@ -93,7 +93,7 @@ async function startParties(
   for (const file of [buyer, seller]) {
     const deadline = performance.now() + startWithinMs;
     const mayRetry = (error: unknown) => (performance.now() < deadline ? undefined : Promise.reject(error));
-    while ((await juno("deal", "list", "--config", file).catch(mayRetry)) === undefined) await sleep(100);
+    while ((await juno("deal", "restore", "--config", file).catch(mayRetry)) === undefined) await sleep(100);
   }
   const token = readFileSync(join(dealFolderOf(config.gateway.client), "token"), "utf8");
   return {
