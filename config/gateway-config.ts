@@ -25,6 +25,10 @@ export type OidcConfig = {
   readonly audience: string;
   readonly jwksUrl: string;
   readonly scopeClaim: string;
+  readonly scopePrefix?: string;
+  readonly audienceClaim?: string;
+  readonly requiredClaims?: readonly string[];
+  readonly refusedClaims?: readonly string[];
   readonly rate?: number;
 };
 
@@ -44,12 +48,17 @@ export type GatewayConfig = {
     readonly origins: readonly string[];
     readonly idleSeconds?: number;
     readonly accessLog?: boolean;
+    readonly relayCalls?: readonly string[];
+    readonly relayBytesMax?: number;
   };
   readonly node: readonly { readonly id: number; readonly http: string; readonly tokenFile?: string }[];
   readonly tls?: { readonly cert: string; readonly key: string };
   readonly oidc?: OidcConfig;
   readonly caller?: readonly CallerConfig[];
 };
+
+/** They mark ID tokens, and tokens that are bound to a key (RFC 7800), whose possession the gateway cannot check. */
+export const refusedClaimsDefault: readonly string[] = ["at_hash", "c_hash", "cnf"];
 
 /** Requests a second of one caller. */
 export const rateDefault = 1_000;
@@ -141,6 +150,21 @@ const sections: SectionsOf<GatewayConfig> = {
         sample: idleSecondsDefault,
         isOptional: true,
       },
+      relayCalls: {
+        ...optionalTexts("Of the commands that end users have signed, it relays only these.", ["std/money.transfer"]),
+        check: (calls) =>
+          calls.every((one) => kindOfScope(`call:${one}`))
+            ? undefined
+            : "each must be MODULE, MODULE.COMMAND or policy",
+      },
+      relayBytesMax: {
+        ...wholeNumber("The largest command of an end user that it relays, with its signatures.", {
+          min: 1,
+          max: 2 ** 20,
+        }),
+        sample: 1024,
+        isOptional: true,
+      },
       accessLog: {
         about: "Logs each request. By default it is on if the gateway has named callers or [oidc].",
         schema: { type: "boolean" },
@@ -181,9 +205,13 @@ const sections: SectionsOf<GatewayConfig> = {
         check: flawOfKeysUrl,
       },
       scopeClaim: {
-        ...text("The claim that has the scopes, as a list or separated by spaces.", ""),
+        ...text("The claims that have the scopes, separated by spaces; a.b is a nested claim.", ""),
         fallback: "scope",
       },
+      scopePrefix: { ...text("Stands before each scope; scopes without it are ignored.", "ledger/"), isOptional: true },
+      audienceClaim: { ...text("The claim that has the audience, instead of aud.", "client_id"), isOptional: true },
+      requiredClaims: optionalTexts("Tokens without one of these claims are refused.", ["azp"]),
+      refusedClaims: optionalTexts("Tokens with one of these claims are refused.", refusedClaimsDefault),
       rate,
     },
   },
@@ -210,6 +238,11 @@ const sections: SectionsOf<GatewayConfig> = {
 
 function text(about: string, sample: string): Setting<string> {
   return { about, schema: { type: "string", minLength: 1 }, expects: "a text", sample };
+}
+
+function optionalTexts(about: string, sample: readonly string[]): Setting<readonly string[]> {
+  const { schema, expects } = texts(about);
+  return { about, schema, expects, sample, isOptional: true };
 }
 
 /** Anyone who can replace the keys on their way can sign tokens. */

@@ -27,6 +27,8 @@ export const streamsMax = 256;
 export const callersLookMs = 250;
 /** The keys of an OIDC provider are fetched again after this time, so a key that it has withdrawn is accepted for at most as long. */
 export const providerKeysMs = 300_000;
+/** While the provider is down, its last keys stay in use up to this age. */
+export const providerOutageMs = 3_600_000;
 /** The least time between two fetches, and the longest that one may take. */
 export const providerPauseMs = 1_000;
 export const providerTimeoutMs = 5_000;

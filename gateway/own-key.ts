@@ -1,7 +1,7 @@
 /** Follows a rotation of the gateway's key: notices the new key, and settles the commands that the old one has signed. */
 import type { ClientConfig } from "../config/client-config.ts";
 import { readKeyFile } from "../config/files/key-file.ts";
-import { rememberConfiguration } from "../config/files/next-key.ts";
+import { nextKeyFile, rememberConfiguration } from "../config/files/next-key.ts";
 import { type Identity, readClientIdentity } from "../config/identity.ts";
 import { loadEngine } from "../pools/engine.ts";
 import { createCommandReader } from "../wire/command-reader.ts";
@@ -24,8 +24,10 @@ export function watchClientKey(
     const listed = newest().configuration.clients.find((one) => one.id === id)?.publicKey ?? own.publicKey;
     const isReplaced = !sameBytes(listed, own.publicKey);
     if (isReplaced) rememberConfiguration(key, own.clusterId, newest());
-    const inFile = readKeyFile(key, passphraseCommand);
-    if (!isReplaced && inFile.ok && sameBytes(inFile.value.publicKey, own.publicKey)) return;
+    const inFile = readKeyFile(key, passphraseCommand, false);
+    const next = readKeyFile(nextKeyFile(key), passphraseCommand, false);
+    // The identity is read only from keys that are decrypted already, so that no request waits for the command.
+    if (!inFile.ok || (sameBytes(inFile.value.publicKey, own.publicKey) && !(isReplaced && next.ok))) return;
     const identity = readClientIdentity(config);
     if (!identity.ok || sameBytes(identity.value.publicKey, own.publicKey)) return;
     clearInterval(timer);

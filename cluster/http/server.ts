@@ -84,6 +84,8 @@ type State = Options & {
 
 /** Time for the answers that handlers give when `drainMs` is over. */
 const lastAnswersMs = 500;
+/** The longest pause in the body of a refused request, as in nginx. */
+const lingerMs = 5_000;
 
 export function plainText(content: string, status = 200): Answer {
   return { status, type: "text/plain; charset=utf-8", content };
@@ -222,6 +224,12 @@ async function send(
     ...headers,
   });
   if (isWhole(content)) {
+    if (hasUnreadBody(response.req)) {
+      response.flushHeaders();
+      for (const piece of pieces) response.write(piece);
+      await skipBody(response.req, state.limits.requestMs, signal);
+      return void response.end();
+    }
     for (const piece of pieces.slice(0, -1)) response.write(piece);
     response.end(pieces.at(-1));
     return;
@@ -244,6 +252,19 @@ async function send(
   } finally {
     state.streams.delete(response);
   }
+}
+
+/** Closing a socket on which a body still arrives resets it, and the caller loses the answer (RFC 9112, 9.6). */
+async function skipBody(request: IncomingMessage, msMax: number, signal: AbortSignal): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<unknown>();
+  using silence = setTimeout(resolve, lingerMs);
+  using _limit = setTimeout(resolve, msMax);
+  using _abort = addAbortListener(signal, resolve);
+  request
+    .on("data", () => silence.refresh())
+    .once("close", resolve)
+    .resume();
+  await promise;
 }
 
 /** No further request can follow such a body. */

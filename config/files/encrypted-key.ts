@@ -9,7 +9,10 @@ const iterations = 600_000;
 
 /** Runs the command in the folder of the key. The passphrase is its output without the last line end. */
 export function readPassphrase(keyFile: string, command: string): Checked<Buffer> {
-  const printed = runCommand(command, { cwd: dirname(keyFile) });
+  return passphraseIn(keyFile, runCommand(command, { cwd: dirname(keyFile) }));
+}
+
+export function passphraseIn(keyFile: string, printed: Checked<Buffer>): Checked<Buffer> {
   const passphrase = Buffer.from(printed.ok ? printed.value.toString("latin1").replace(/\r?\n$/, "") : "", "latin1");
   if (passphrase.length > 0) return { ok: true, value: passphrase };
   const what = printed.ok ? "printed no passphrase" : printed.reason;

@@ -5,10 +5,13 @@
  * secrets recognise the file.
  */
 import { createPrivateKey, type KeyObject } from "node:crypto";
+import { dirname } from "node:path";
+import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 import { generateKeyPair, type KeyPair, publicKeyOf } from "../../pools/public-key.ts";
 import type { Checked } from "../../wire/types.ts";
-import { encryptKey, readPassphrase } from "./encrypted-key.ts";
+import { encryptKey, passphraseIn, readPassphrase } from "./encrypted-key.ts";
 import { readPrivateFile, writePrivateFile } from "./private-file.ts";
+import { runInBackground } from "./run-command.ts";
 
 /** The DER bytes before the 32 bytes of the seed: version 0, the algorithm Ed25519, an octet string in another. */
 const derHead = Buffer.from("302e020100300506032b657004220420", "hex");
@@ -38,15 +41,21 @@ export function writeKeyFile(
   return writePrivateFile(path, renderKey(secretSeed, owner, passphrase?.value));
 }
 
+type Decrypted = Map<string, { readonly from: string; readonly read: Checked<StoredKey>; readonly until: number }>;
+
 /** Nodes and gateways look at their key files every second. The command runs again only for another text, or after a failure's pause. */
-const decrypted = new Map<
-  string,
-  { readonly from: string; readonly read: Checked<StoredKey>; readonly until: number }
->();
+const decrypted = (getEnvironmentData("juno/keys") ?? new Map()) as Decrypted;
+// A new thread gets a copy, so that a gateway's own restart does not wait for the command.
+setEnvironmentData("juno/keys", decrypted);
+/** The files whose command runs in the background. */
+const running = new Set<string>();
 const failurePauseMs = 10_000;
 
-/** Reads a key file; refuses a file that others can read, or that holds anything but one Ed25519 key. */
-export function readKeyFile(path: string, passphraseCommand?: string): Checked<StoredKey> {
+/**
+ * Reads a key file; refuses a file that others can read, or that holds anything but one Ed25519 key. Without `mayBlock`, the command runs
+ * in the background, and reads fail until it has ended.
+ */
+export function readKeyFile(path: string, passphraseCommand?: string, mayBlock = true): Checked<StoredKey> {
   const text = readPrivateFile(path);
   if (!text.ok) return text;
   if (!/BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(text.value)) return parseKey(path, text.value);
@@ -58,11 +67,20 @@ export function readKeyFile(path: string, passphraseCommand?: string): Checked<S
   const from = `${passphraseCommand}\n${text.value}`;
   const known = decrypted.get(path);
   if (known?.from === from && performance.now() < known.until) return known.read;
-  const passphrase = readPassphrase(path, passphraseCommand);
-  const pair = passphrase.ok ? parseKey(path, text.value, passphrase.value) : passphrase;
-  const read: Checked<StoredKey> = pair.ok ? { ok: true, value: { ...pair.value, passphraseCommand } } : pair;
-  decrypted.set(path, { from, read, until: read.ok ? Number.POSITIVE_INFINITY : performance.now() + failurePauseMs });
-  return read;
+  const decrypt = (passphrase: Checked<Buffer>): Checked<StoredKey> => {
+    const pair = passphrase.ok ? parseKey(path, text.value, passphrase.value) : passphrase;
+    const read: Checked<StoredKey> = pair.ok ? { ok: true, value: { ...pair.value, passphraseCommand } } : pair;
+    decrypted.set(path, { from, read, until: read.ok ? Number.POSITIVE_INFINITY : performance.now() + failurePauseMs });
+    return read;
+  };
+  if (mayBlock) return decrypt(readPassphrase(path, passphraseCommand));
+  if (!running.has(path)) {
+    running.add(path);
+    void runInBackground(passphraseCommand, dirname(path))
+      .then((printed) => decrypt(passphraseIn(path, printed)))
+      .finally(() => running.delete(path));
+  }
+  return { ok: false, reason: `${path}: passphraseCommand has not ended yet` };
 }
 
 function renderKey(secretSeed: Uint8Array, owner: string, passphrase: Uint8Array | undefined): string {

@@ -22,11 +22,11 @@ export function adoptNextKey(keyFile: string): void {
   }
 }
 
-/** The function returns undefined while there is no next key. */
+/** The function returns undefined while there is no next key, or its passphrase is still being fetched. */
 export function nextKeySigner({ key, passphraseCommand }: KeyPlace): (message: Uint8Array) => Uint8Array | undefined {
   const file = nextKeyFile(key);
   return (message) => {
-    const pair = existsSync(file) ? readKeyFile(file, passphraseCommand) : undefined;
+    const pair = existsSync(file) ? readKeyFile(file, passphraseCommand, false) : undefined;
     return pair?.ok ? opensslEngine.sign(message, pair.value.secretSeed) : undefined;
   };
 }

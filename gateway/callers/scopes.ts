@@ -1,5 +1,5 @@
 /** Decides which scope a route or a command needs, and whether a caller has it. */
-import { kindOfScope } from "../../config/gateway-config.ts";
+import { type GatewayConfig, kindOfScope } from "../../config/gateway-config.ts";
 import { decodeContractCommand } from "../../state-machine/contract-command.ts";
 
 /** `call` stands for every `call:MODULE` and `call:MODULE.COMMAND`. */
@@ -31,6 +31,23 @@ export function flawOfScopes(scopes: Scopes, payload: Uint8Array, signer: "gatew
   if (scopes === "all") return undefined;
   const fitting = scopesFor(payload, signer);
   return fitting.some((one) => scopes.includes(one)) ? undefined : lackOf(fitting);
+}
+
+export type RelayLimits = Pick<GatewayConfig["gateway"], "relayCalls" | "relayBytesMax">;
+
+/** Why the gateway does not spend its client's quota on this command of an end user. */
+export function flawOfRelaying({ relayCalls, relayBytesMax }: RelayLimits, payload: Uint8Array): string | undefined {
+  const command = (relayCalls ?? relayBytesMax) === undefined ? undefined : decodeContractCommand(payload);
+  if (command?.kind !== "signed") return undefined;
+  if (relayBytesMax !== undefined && payload.length > relayBytesMax)
+    return `the command has ${payload.length} bytes, and this gateway relays at most ${relayBytesMax} (relayBytesMax)`;
+  const { inner } = command;
+  // Anyone could publish a module with the path `policy`.
+  const isNamed = (one: string): boolean =>
+    inner.kind === "call"
+      ? one !== "policy" && [inner.module, `${inner.module}.${inner.command}`].includes(one)
+      : one === inner.kind;
+  return (relayCalls?.some(isNamed) ?? true) ? undefined : "this gateway does not relay this command (relayCalls)";
 }
 
 export function lackOf(fitting: readonly string[]): string {

@@ -10,6 +10,7 @@ import type { JunoClient } from "../../client/client.ts";
 import { type AgreedResult, type OnSigned, TooOldToTell } from "../../client/job.ts";
 import { open } from "../../wire/envelope.ts";
 import type { ClientId, Digest, RequestId } from "../../wire/types.ts";
+import type { RelayLimits } from "../callers/scopes.ts";
 import { type Failure, failureOf, notSent, undecided } from "../http/command-answers.ts";
 import { inSlices } from "../in-slices.ts";
 import { resultsBytesMax, resultsMax } from "../limits.ts";
@@ -51,6 +52,7 @@ export type Submission = {
 };
 
 type Parts = {
+  readonly relayLimits?: RelayLimits;
   readonly client: JunoClient;
   readonly cluster: Digest;
   readonly keys: Keys;

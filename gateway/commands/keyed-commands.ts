@@ -11,7 +11,7 @@ import { sha256 } from "../../pools/sha256.ts";
 import type { Effect } from "../../sdk/types.ts";
 import { sameBytes } from "../../wire/types.ts";
 import type { Caller } from "../callers/callers.ts";
-import { flawOfScopes } from "../callers/scopes.ts";
+import { flawOfRelaying, flawOfScopes } from "../callers/scopes.ts";
 import { type Failure, noRoom, notSent, stopping, undecided } from "../http/command-answers.ts";
 import { recoverMs, signMs, slowMs, underWayMax } from "../limits.ts";
 import { waitForReplica } from "../replica/fresh-reads.ts";
@@ -169,7 +169,13 @@ async function prepare(sender: Sender, { given, signal, caller }: Request): Prom
     signal,
   );
   if (!isWritable) return notSent("read-only", new ReadOnly([], reason()).message);
-  return encodeCommands(sender, given, signal, (payload) => flawOfScopes(caller.scopes, payload, "gateway"));
+  return encodeCommands(
+    sender,
+    given,
+    signal,
+    (payload) =>
+      flawOfScopes(caller.scopes, payload, "gateway") ?? flawOfRelaying(sender.commands.relayLimits ?? {}, payload),
+  );
 }
 
 function lackOfRoom({ underWay, keys }: Commands, count: number, signal: AbortSignal): Failure | undefined {

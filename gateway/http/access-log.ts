@@ -11,6 +11,8 @@ export type Access = {
   readonly route: string;
   readonly status: number;
   readonly ms: number;
+  /** Why its token was refused. */
+  readonly refusal?: string;
   readonly traceparent?: string;
   /** The log index of its command, or the lowest one of a batch. */
   readonly index?: number;
@@ -22,7 +24,9 @@ export type Access = {
 
 /** Only a header of the standard's form (W3C Trace Context) is logged, so that no other text gets into the log. */
 export function traceOf({ traceparent }: IncomingHttpHeaders): Pick<Access, "traceparent"> {
-  const [valid] = /^[\da-f]{2}-[\da-f]{32}-[\da-f]{16}-[\da-f]{2}(?=$|-)/.exec(String(traceparent)) ?? [];
+  const [valid] =
+    /^(?!ff|00.{54})[\da-f]{2}-(?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16}-[\da-f]{2}(?=$|-)/.exec(String(traceparent)) ??
+    [];
   return valid === undefined ? {} : { traceparent: valid };
 }
 

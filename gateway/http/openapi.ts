@@ -32,7 +32,7 @@ export function openapiRoute(routes: readonly Route[], describeOthers: () => Pro
 export function describeRoutes(routes: readonly Route[]): ApiPart {
   const schemas: Components = {};
   const paths: ApiPart["paths"] = {};
-  const refusal = response(schemas, problemAnswer("The request was refused; `code` says why."));
+  const refusal = response(schemas, problemAnswer("The request was refused; `code` says why."), true);
   for (const one of routes) {
     const path = one.path.replace("*}", "}");
     paths[path] = { ...paths[path], [one.method.toLowerCase()]: operation(schemas, one, refusal) };
@@ -62,6 +62,13 @@ function openapi(others: ApiPart, own: ApiPart, version: string): object {
   };
 }
 
+/** By the value of a route's parameter `format`. */
+const fileTypes = { csv: "text/csv", hledger: "text/plain" };
+const warnings = { type: "array", items: { type: "string" } };
+const warningsHeader = {
+  "Juno-Warnings": { description: "The warnings, as a JSON array.", schema: { type: "string" } },
+};
+
 function operation(schemas: Components, described: Route, refusal: object): object {
   const { id, summary, about, params = {}, query = {}, headers = {}, body, answers, scope, needsToken } = described;
   const parameters = [
@@ -71,7 +78,12 @@ function operation(schemas: Components, described: Route, refusal: object): obje
       parameter(schemas, "header", name, z.string().optional().describe(text)),
     ),
   ];
-  const responses = Object.entries(answers).map(([code, answer]) => [code, response(schemas, answer)]);
+  const files = Object.entries(fileTypes).filter(([format]) => query.format?.safeParse(format).success);
+  const responses = Object.entries(answers).map(([code, answer]) => {
+    const { content, ...rest } = response(schemas, answer, !described.isFile);
+    const others = code === "200" ? files.map(([, type]) => [type, { schema: { type: "string" } }]) : [];
+    return [code, { ...rest, headers: warningsHeader, content: { ...content, ...Object.fromEntries(others) } }];
+  });
   return {
     operationId: id,
     summary,
@@ -96,8 +108,21 @@ function parameter(schemas: Components, place: string, name: string, form: z.Zod
   };
 }
 
-function response(schemas: Components, { about, schema = z.string(), type = "application/json" }: Content): object {
-  return { description: about, content: { [type]: { schema: convert(schemas, schema) } } };
+/** With `mayWarn`, an object gets the field that `withWarnings` adds. */
+function response(
+  schemas: Components,
+  { about, schema = z.string(), type = "application/json" }: Content,
+  mayWarn = false,
+): { readonly description: string; readonly content: object } {
+  const converted = convert(schemas, schema);
+  if (mayWarn) addWarnings(schemas, converted);
+  return { description: about, content: { [type]: { schema: converted } } };
+}
+
+function addWarnings(schemas: Components, schema: unknown): void {
+  const { $ref, properties, anyOf, oneOf } = Object(schema);
+  if (properties !== undefined) properties.warnings ??= warnings;
+  for (const one of $ref ? [schemas[$ref.split("/").at(-1)]] : (anyOf ?? oneOf ?? [])) addWarnings(schemas, one);
 }
 
 /** Moves the schemas that have an id to the components. */
@@ -107,6 +132,6 @@ function convert(schemas: Components, schema: z.ZodType): Record<string, unknown
     value?.type === "integer" ? { ...value, format: "int64" } : value,
   );
   const { $defs, items } = JSON.parse(text.replaceAll('"#/$defs/', '"#/components/schemas/'));
-  Object.assign(schemas, $defs);
+  for (const [id, one] of Object.entries($defs ?? {})) schemas[id] ??= one;
   return items;
 }

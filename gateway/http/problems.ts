@@ -51,6 +51,11 @@ const problems: Readonly<Record<ProblemCode, readonly [number, string]>> = {
   "no-partner": [503, "A party of the deal does not answer"],
 };
 
+/** By RFC 6750, section 3. A request without a token gets no error code. */
+export function challenge(error?: "invalid_token" | "insufficient_scope"): Readonly<Record<string, string>> {
+  return { "WWW-Authenticate": `Bearer realm="juno"${error === undefined ? "" : `, error="${error}"`}` };
+}
+
 /** `more` are further fields of the document. */
 export function problem(
   code: ProblemCode,
@@ -63,7 +68,11 @@ export function problem(
   return {
     status,
     type: "application/problem+json",
-    headers: { ...(isTransient ? { "Retry-After": "1" } : {}), ...headers },
+    headers: {
+      ...(code === "no-scope" && challenge("insufficient_scope")),
+      ...(isTransient ? { "Retry-After": "1" } : {}),
+      ...headers,
+    },
     content: `${JSON.stringify({ status, title, detail, code, ...more })}\n`,
   };
 }

@@ -1,5 +1,6 @@
 /** Serves the gateway's routes behind its guards. Each refusal is `application/problem+json`. */
 
+import { bearerOf } from "../../cluster/http/guards.ts";
 import { gatewayDrainMs } from "../../cluster/http/limits.ts";
 import { discard, type HttpRequest, type HttpServer, isWhole, listenHttp } from "../../cluster/http/server.ts";
 import { because } from "../../config/files/because.ts";
@@ -12,7 +13,7 @@ import { type Access, indexesOf, traceOf } from "./access-log.ts";
 import { forEventSource, serverSent } from "./event-stream.ts";
 import { corsHeaders, flawOfOrigin, type Guards } from "./guards.ts";
 import { createRouter, type Match, matchRoute } from "./match-route.ts";
-import { problem } from "./problems.ts";
+import { challenge, problem } from "./problems.ts";
 import { type Answer, plainText, type RawCall, type ServedRoute } from "./route.ts";
 
 export type { HttpServer };
@@ -33,7 +34,7 @@ export type ServerOptions = {
 };
 
 /** Collects what the access log says about a request. */
-type Visit = Pick<RawCall, "onIndexes"> & { caller: Caller | undefined };
+type Visit = Pick<RawCall, "onIndexes"> & { caller: Caller | undefined; refusal?: string };
 type Indexes = ReturnType<typeof indexesOf>;
 
 /** Resolves once it listens. */
@@ -66,6 +67,7 @@ export async function serve(options: ServerOptions): Promise<HttpServer> {
       method,
       ...answered,
       ms: Math.round(answered.ms),
+      ...(visit.refusal && { refusal: visit.refusal }),
       ...traceOf(headers),
     };
     if (route?.scope !== "open") onAccess({ ...access, ...found });
@@ -95,10 +97,19 @@ async function answerOf(
   }
   const allow = matched.kind === "method" ? { Allow: matched.allowed.join(", ") } : undefined;
   if (method === "OPTIONS") return { ...plainText("", 204), headers: allow ?? {} };
-  const unknown = ({ code, detail }: NoCaller): Answer =>
-    problem(code, detail, unread, code === "no-token" ? { "WWW-Authenticate": "Bearer" } : {});
+  const refuse = ({
+    code,
+    detail,
+  }: {
+    readonly code: NoCaller["code"] | "no-scope";
+    readonly detail: string;
+  }): Answer => {
+    const hasToken = bearerOf(headers) !== undefined;
+    visit.refusal = hasToken ? detail : "no token was sent";
+    return problem(code, detail, unread, code === "no-token" ? challenge(hasToken ? "invalid_token" : undefined) : {});
+  };
   const caller = route?.scope === "open" ? nobody : await identify(headers);
-  if ("code" in caller) return unknown(caller);
+  if ("code" in caller) return refuse(caller);
   visit.caller = caller;
   const seconds = caller.spend(1);
   if (seconds > 0)
@@ -109,13 +120,13 @@ async function answerOf(
   if (matched.kind === "method") return problem("method", `use ${matched.allowed[0]}`, {}, allow);
   const { scope, needsToken, bodyBytesMax: bytesMax = bodyBytesMax } = matched.route;
   if (needsToken && caller.name === anyone)
-    return unknown({ code: "no-token", detail: "this route always needs a token; make one with juno gateway token" });
+    return refuse({ code: "no-token", detail: "this route always needs a token; make one with juno gateway token" });
   if (scope !== "open" && !hasKind(caller.scopes, scope))
-    return problem("no-scope", lackOf(scope.map((kind) => (kind === "call" ? "call:MODULE" : kind))), unread);
+    return refuse({ code: "no-scope", detail: lackOf(scope.map((kind) => (kind === "call" ? "call:MODULE" : kind))) });
   const bytes = method === "POST" ? await request.readBody(bytesMax) : new Uint8Array(0);
   if (bytes === undefined) return problem("too-large", `a body has at most ${bytesMax} bytes; split it`, unread);
   // A caller can hold a body back until after its token is revoked or has expired.
-  if (hasEnded(caller)) return unknown({ code: "no-token", detail: "the token is no longer valid" });
+  if (hasEnded(caller)) return refuse({ code: "no-token", detail: "the token is no longer valid" });
   const { onIndexes } = visit;
   return matched.route.handle({ params: matched.params, search, headers, bytes, signal, caller, onIndexes });
 }

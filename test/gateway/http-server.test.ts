@@ -1,8 +1,11 @@
 /** Streams to readers that stop reading or go away, and requests that handlers fail at. */
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
+import { connect } from "node:net";
+import { promisify } from "node:util";
 import test, { type ExecutionContext } from "ava";
 import { nobody } from "../../gateway/callers/callers.ts";
+import { traceOf } from "../../gateway/http/access-log.ts";
 import { plainText, type Route } from "../../gateway/http/route.ts";
 import { type HttpServer, serve } from "../../gateway/http/server.ts";
 import { streamsMax } from "../../gateway/limits.ts";
@@ -100,4 +103,27 @@ test("more streams than the limit are refused; a handler that throws is a 500 an
   t.is(failures.length, 1);
   broken = false;
   t.is((await ask(failing)).statusCode, 200);
+});
+
+test("a caller that sends its whole body before it reads gets its refusal", async (t) => {
+  const { address } = await served(t, async () => plainText(""));
+  const socket = connect(address).on("error", () => undefined);
+  const body = "x".repeat(20_000_000);
+  await promisify<string>(socket.write.bind(socket))(
+    `POST /x HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n${body}`,
+  );
+  t.regex((await socket.toArray()).join(""), /^HTTP\/1.1 405.*"code":"method"/s);
+});
+
+test("only a valid traceparent is logged", (t) => {
+  const [trace, parent] = ["1".repeat(32), "2".repeat(16)];
+  const rest = `${trace}-${parent}-01`;
+  for (const traceparent of [
+    `ff-${rest}`,
+    `00-${rest}-more`,
+    `00-${"0".repeat(32)}-${parent}-01`,
+    `00-${trace}-${"0".repeat(16)}-01`,
+  ])
+    t.deepEqual(traceOf({ traceparent }), {}, traceparent);
+  t.deepEqual(traceOf({ traceparent: `01-${rest}-more` }), { traceparent: `01-${rest}` });
 });

@@ -4,11 +4,13 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
+import { mock } from "node:test";
 import test from "ava";
 import { decodeJwt, decodeProtectedHeader, SignJWT, UnsecuredJWT } from "jose";
 // @ts-expect-error The package has no types.
 import Provider from "oidc-provider";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
+import { providerKeysMs, providerOutageMs } from "../../gateway/limits.ts";
 import { temporaryFolder, writeClientFiles } from "../cli/juno-process.ts";
 import { startTestCluster } from "../client/test-cluster.ts";
 import { reasonOf } from "../cluster/reason-of.ts";
@@ -126,7 +128,7 @@ function signer(): (claims: object) => Promise<string> {
   return async (claims) => {
     const { kid = "" } = decodeProtectedHeader(await issue("read"));
     const token = new SignJWT({ iss: issuer, sub: "ann", aud: audience, ...claims });
-    return token.setExpirationTime("10m").setProtectedHeader({ alg: "ES256", kid }).sign(privateKey);
+    return token.setExpirationTime("2h").setProtectedHeader({ alg: "ES256", kid }).sign(privateKey);
   };
 }
 
@@ -166,6 +168,62 @@ test.serial("without its provider, a gateway uses the keys that it has, or answe
   t.is(gateway.notes.filter((text) => text.includes("cannot fetch the provider's keys")).length, 1);
   await once(server.listen(port, "127.0.0.1"), "listening");
   t.is((await read(token)).status, 200);
+});
+
+test.serial(
+  "the documented settings accept the tokens of common providers, and no ID token or bound one",
+  async (t) => {
+    const sign = signer();
+    const cognito = { aud: undefined, client_id: audience, token_use: "access", scope: "ledger/read" };
+    const marks = [{ at_hash: "x" }, { cnf: { jkt: "x" } }, { typ: "ID" }, { token_use: "id" }, { azp: undefined }];
+    const expected: Record<string, Record<number, object[]>> = {
+      'audienceClaim = "client_id"\nscopePrefix = "ledger/"': {
+        200: [cognito],
+        401: [{ ...cognito, client_id: "mail" }],
+        403: [{ ...cognito, scope: "read others/read" }],
+      },
+      [`scopeClaim = "scp roles resource_access.${audience}.roles"\nrequiredClaims = ["azp"]`]: {
+        200: [{ scp: "read" }, { roles: ["read"] }, { resource_access: { [audience]: { roles: ["read"] } } }],
+        401: marks.map((mark) => ({ roles: ["read"], ...mark })),
+        403: [{ scope: "read", resource_access: { mail: { roles: ["read"] } } }],
+      },
+    };
+    const errors: Record<string, string> = { 401: "invalid_token", 403: "insufficient_scope" };
+    for (const [settings, byStatus] of Object.entries(expected)) {
+      await gateway.stop();
+      gateway = await startConfigured(config(settings));
+      for (const [wanted, tokens] of Object.entries(byStatus))
+        for (const claims of tokens) {
+          const { status, headers, detail } = await read(await sign({ azp: "app", ...claims }));
+          t.is(`${status}`, wanted, JSON.stringify(claims));
+          t.is(
+            headers.get("WWW-Authenticate"),
+            status === 200 ? null : `Bearer realm="juno", error="${errors[wanted]}"`,
+          );
+          t.is(gateway.accesses.at(-1)?.refusal, detail);
+        }
+    }
+    t.is((await read()).headers.get("WWW-Authenticate"), 'Bearer realm="juno"');
+  },
+);
+
+test.serial("old keys serve through an outage of an hour, and no longer than the outage", async (t) => {
+  const token = await signer()({ azp: "app", scp: "read" });
+  t.is((await read(token)).status, 200);
+  const [start, working] = [Date.now(), answer];
+  t.teardown(() => mock.timers.reset());
+  mock.timers.enable({ apis: ["Date"], now: start });
+  const statusAfter = async (ms: number) => {
+    mock.timers.setTime(start + ms);
+    return (await read(token)).status;
+  };
+  answer = (_, response) => response.writeHead(502).end();
+  t.deepEqual([await statusAfter(providerKeysMs), await statusAfter(providerOutageMs - 60_000)], [200, 200]);
+  t.is(await statusAfter(providerOutageMs), 503);
+  answer = working;
+  t.is(await statusAfter(providerOutageMs), 200);
+  rotate();
+  t.is(await statusAfter(providerOutageMs + providerKeysMs), 401);
 });
 
 test("keys are not fetched in plain text from another machine", (t) => {
