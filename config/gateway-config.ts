@@ -152,7 +152,7 @@ const sections: SectionsOf<GatewayConfig> = {
       },
       relayCalls: {
         ...optionalTexts("Of the commands that end users have signed, it relays only these.", ["std/money.transfer"]),
-        check: (calls) =>
+        check: (calls = []) =>
           calls.every((one) => kindOfScope(`call:${one}`))
             ? undefined
             : "each must be MODULE, MODULE.COMMAND or policy",

@@ -53,7 +53,7 @@ export function draftStep(own: Surroundings, by: string, proposal: Proposal, vie
   const shown = { before: deal?.head, by, time, root: rootOf(own.sha256, seals), payments };
   const head = headOf(own.sha256, parties, shown);
   const step = { ...shown, deal: deal?.id ?? head, number: deal === undefined ? 0 : deal.steps + 1, head };
-  const inner = stepCommand(step.deal, parties, shown);
+  const inner = stepCommand(step.deal, parties, shown, view.module);
   const command = { kind: "signed", inner, until: index + validEntries, keys: keys.map(textOfBytes) } as const;
   return { ok: true, value: { step: { ...step, items: sealed }, parties, command, items, outcome } };
 }

@@ -15,7 +15,13 @@ import type { PublicStep } from "./public-step.ts";
 export type PublicRow = { readonly parties: readonly string[]; readonly steps: number; readonly head: string };
 
 /** The ledger at one log index: the agreed time, and the deal's row. */
-export type View = { readonly index: number; readonly now: number; readonly row: PublicRow | undefined };
+export type View = {
+  /** The hash of std/deal, which changes if the admins move it to a new std/money. Default: the standard one. */
+  readonly module?: string | undefined;
+  readonly index: number;
+  readonly now: number;
+  readonly row: PublicRow | undefined;
+};
 
 /** A deal as far as this party has followed it. */
 export type Deal = {

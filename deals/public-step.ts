@@ -9,7 +9,7 @@ import { type Bytes, type Data, type List, principal, type Value } from "../hopp
 import { type CallCommand, jsonOfBytes } from "../state-machine/typed-call.ts";
 import type { Sha256 } from "./items.ts";
 
-/** Of hopper/std/deal.hop. Gateways call the module by this hash, so other code under its path gets none of their signatures. */
+/** Of hopper/std/deal.hop. Gateways call only versions of this lineage, so other code under its path gets none of their signatures. */
 export const dealModuleHash = "88aa76a4acfab203d9d2f0bbe23bf73dfb198bc2c11786ec816574a2709b54e0";
 
 /** Hashes are in hex, and parties are principals such as `key:HASH`. */
@@ -104,23 +104,25 @@ export function headOf(sha256: Sha256, parties: readonly string[], step: PublicS
   return bytesToHex(sha256(bytesOfText(encodeFree([0, ...values]))));
 }
 
-function callOf(command: string, given: readonly Argument[]): CallCommand {
+function callOf(command: string, given: readonly Argument[], module = dealModuleHash): CallCommand {
   const args = given.map(([value, shape]) => encode(value, shape, dealShapes));
-  return { kind: "call", module: dealModuleHash, command, args, gasLimit, expect: [] };
+  return { kind: "call", module, command, args, gasLimit, expect: [] };
 }
 
 /** The command that all parties sign. */
-export function stepCommand(deal: string, parties: readonly string[], step: PublicStep): CallCommand {
+export function stepCommand(deal: string, parties: readonly string[], step: PublicStep, module?: string): CallCommand {
   const args = argumentsOf(parties, step);
-  return step.before === undefined ? callOf("open", args) : callOf("step", [[bytesValue(deal), forms.bytes], ...args]);
+  if (step.before === undefined) return callOf("open", args, module);
+  return callOf("step", [[bytesValue(deal), forms.bytes], ...args], module);
 }
 
-export function eraseCommand(deal: string, party: string, seal: string): CallCommand {
-  return callOf("erase", [
+export function eraseCommand(deal: string, party: string, seal: string, module?: string): CallCommand {
+  const args: Argument[] = [
     [bytesValue(deal), forms.bytes],
     [principalValue(party), forms.principal],
     [bytesValue(seal), forms.bytes],
-  ]);
+  ];
+  return callOf("erase", args, module);
 }
 
 /** The query whose receipt a disclosure has. `self` shows which code keeps the row. */

@@ -11,7 +11,14 @@ import type { Rules } from "../hopper/ir/rules.ts";
 import { lowerWithinBudget } from "../hopper/lower/lower-module.ts";
 import type { Circumstances } from "../hopper/run/execution.ts";
 import type { Machine, Published } from "../hopper/run/machine.ts";
-import { continueUpgrade, gasOfSource, type Publishing, publish, tryPermission } from "../hopper/run/publish.ts";
+import {
+  continueUpgrade,
+  gasOfSource,
+  isRebinding,
+  type Publishing,
+  publish,
+  tryPermission,
+} from "../hopper/run/publish.ts";
 import { decodeContractCommand, mayPublish, type PlainCommand } from "./contract-command.ts";
 import type { CommandContext, Contracts } from "./contracts.ts";
 import { givenUpText, rowsLeftText } from "./long-upgrade.ts";
@@ -117,7 +124,7 @@ export function applyPublish(contracts: Contracts, command: Publish, { signers, 
   if (same !== undefined) return publishedAlready(machine, command, same, checkGas);
   const current = machine.names.get(path)?.current;
   const before = current === undefined ? undefined : checked.get(current);
-  const [flaw] = before === undefined ? [] : checkUpgrade(before, module);
+  const [flaw] = before === undefined || isRebinding(machine, path, source) ? [] : checkUpgrade(before, module);
   if (flaw !== undefined) {
     return failed(
       `Error: module ${path} cannot follow its version before at ${placeOf(source, flaw.span.start)}: ${flaw.message}`,
@@ -155,7 +162,7 @@ function outcomeUnchecked(contracts: Contracts, command: Publish, circumstances:
     );
     if (isSame) return publishedAlready(machine, command, ir.hash);
   }
-  const tried = tryPermission(machine, path, circumstances);
+  const tried = tryPermission(machine, path, source, circumstances);
   return tried.failure === undefined ? undefined : failed(faultText(tried));
 }
 

@@ -7,6 +7,7 @@ import type { CheckedModule } from "../../hopper/check/checked-module.ts";
 import { checkModule } from "../../hopper/check/module.ts";
 import { hashesOfRules3, isSameModule } from "../../hopper/check/module-hash.ts";
 import { parseModule } from "../../hopper/check/reader/parse.ts";
+import { rebindsDeal } from "../../hopper/ir/rebinds-deal.ts";
 import { newestRules, rulesOf } from "../../hopper/ir/rules.ts";
 import { isStandard } from "../../hopper/ir/standard-versions.ts";
 import type { Use } from "../../hopper/syntax/tree.ts";
@@ -96,7 +97,8 @@ function pinOf(binder: Binder, user: ModuleFile, path: string, notes: string[]):
       notes.push(
         `${user.file}: there is no local file for ${path}, so it uses the cluster's version ${current.hash.slice(0, 16)}`,
       );
-    if (file === undefined || isImported(binder, current, file)) return { ok: true, value: current.hash };
+    if (file === undefined || isRebinding(binder, user) || isImported(binder, current, file))
+      return { ok: true, value: current.hash };
     const reason =
       `the cluster's ${path} is not ${file.file}, or has other imports. Publish that file first, under another path if this one is ` +
       `taken. To use the cluster's version, write: use ${path} #"${current.hash}"`;
@@ -113,6 +115,11 @@ function pinOf(binder: Binder, user: ModuleFile, path: string, notes: string[]):
   const { hash } = loaded.module.module;
   const older = hashesOfRules3([...loaded.imports, loaded.module].map(({ module }) => module));
   return { ok: true, value: binder.known.rules.number < 4 ? (older.get(hash) ?? hash) : hash };
+}
+
+export function isRebinding({ known, sources }: Binder, { path, text }: ModuleFile): boolean {
+  const first = sources.find((one) => one.path === path);
+  return rebindsDeal(known.rules.number, first, text);
 }
 
 /** A standard module of any release will do for the one that comes with this program. */

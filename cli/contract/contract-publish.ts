@@ -25,6 +25,7 @@ import {
   type Binder,
   bindImports,
   createBinder,
+  isRebinding,
   loadPaths,
   type ModuleFile,
   publishedVersion,
@@ -204,6 +205,7 @@ function checkNext(context: Context, binder: Binder, module: ModuleFile): Checke
   const result = checkModule(text, path, imports, known.rules.number);
   if (!result.ok) return { ok: false, reason: showDiagnostics(file, text, result.diagnostics) };
   const { hash } = result.module;
+  if (isRebinding(binder, module)) return { ok: true, value: "the admins can publish it on the cluster's std/money" };
   if (known.checked.has(hash))
     return {
       ok: false,

@@ -252,7 +252,11 @@ export function declare(host: Host, deal: string, seal: string): Promise<string 
   const name = `declare ${deal} ${seal}`;
   isDue(host, name);
   return job(host, name, async () => {
-    const result = await host.ledger.send(encodeContractCommand(eraseCommand(deal, host.own.me, seal)));
+    const view = await host.ledger.readRows({ atLeast: 0 });
+    if (!view.ok) return view.reason;
+    const result = await host.ledger.send(
+      encodeContractCommand(eraseCommand(deal, host.own.me, seal, view.value.module)),
+    );
     if (result === undefined) return "the cluster has not answered";
     if (!result.ok && !/^Fault (ErasedBefore|NoDeal)\b/.test(result.text)) return result.text;
     setDeclared(host.store, deal, seal);

@@ -56,10 +56,12 @@ export async function readPublicRows(
   // Validators begin to report their clocks when the module is published.
   if (!(await waitForReplica(replica, () => state.machine.now() > 0, atLeastMs, signal)))
     return refusal("behind", "the validators have not agreed on a time yet");
+  const name = machine.names.get("std/deal");
   const value = deal === undefined ? undefined : deals.row(bytesValue(deal))?.value;
   return {
     ok: true,
     value: {
+      module: name?.lineage === dealModuleHash ? name.current : undefined,
       index: state.appliedIndex(),
       now: state.machine.now(),
       row: value === undefined ? undefined : rowOf(value),

@@ -1,6 +1,7 @@
 /** Adds modules to a machine. A publisher (consortium.ts) signs the first version of a path; its `authority` has to sign later ones. */
 
 import type { IrModule } from "../ir/ir.ts";
+import { rebindsDeal } from "../ir/rebinds-deal.ts";
 import { imitatesStandard, isRenewable, renewsStandard } from "../ir/standard-versions.ts";
 import { consortium, hasClusterRole, hasNamedPublisher } from "./consortium.ts";
 import type { Circumstances, Execution, Linked } from "./execution.ts";
@@ -49,7 +50,7 @@ export function publish(machine: Machine, publication: Publication, circumstance
     execution.spend(gasOfSource(source) + checkGas);
     if (machine.modules.has(ir.hash)) fault("Exists", "ModuleExists");
     if (machine.upgrades.has(ir.path)) fault("Exists", "UpgradeUnderWay");
-    requirePermission(machine, ir.path, ir, execution);
+    requirePermission(machine, ir.path, source, ir, execution);
     // A first version founds a lineage, named by its hash.
     const lineage = machine.names.get(ir.path)?.lineage ?? ir.hash;
     const linked = link(machine, ir, lineage, imports);
@@ -66,11 +67,11 @@ export function gasOfSource(source: string): number {
   return Math.ceil(source.length / 4);
 }
 
-/** Fails if `publish` would refuse every module of this path from these signers. It changes nothing. */
-export function tryPermission(machine: Machine, path: string, circumstances: Circumstances): Outcome {
+/** Fails if `publish` would refuse this source, however it checks, from these signers. It changes nothing. */
+export function tryPermission(machine: Machine, path: string, source: string, circumstances: Circumstances): Outcome {
   return attempt(machine, circumstances, false, (execution) => {
     if (machine.upgrades.has(path)) fault("Exists", "UpgradeUnderWay");
-    requirePermission(machine, path, undefined, execution);
+    requirePermission(machine, path, source, undefined, execution);
     return [0];
   });
 }
@@ -111,8 +112,19 @@ function settle(machine: Machine, upgrade: Upgrade, more: readonly MigratedRow[]
   return { ...outcome, changes, ...(before === 0 ? {} : { upgrade: { rows, before, after: null } }) };
 }
 
+export function isRebinding({ rules, names, modules }: Machine, path: string, source: string): boolean {
+  const first = modules.get(names.get(path)?.lineage ?? "");
+  return rebindsDeal(rules.number, first && { ...first.linked.ir, source: first.source }, source);
+}
+
 /** A later version needs the signature of the current version's authority. `next` is undefined if the module is not checked yet. */
-function requirePermission(machine: Machine, path: string, next: IrModule | undefined, execution: Execution): void {
+function requirePermission(
+  machine: Machine,
+  path: string,
+  source: string,
+  next: IrModule | undefined,
+  execution: Execution,
+): void {
   const { number } = machine.rules;
   const before = machine.names.get(path);
   if (before === undefined) {
@@ -123,7 +135,10 @@ function requirePermission(machine: Machine, path: string, next: IrModule | unde
   }
   const old = machine.modules.get(before.current)?.linked;
   if (old === undefined) throw new Error("assert: a name points to a module");
-  if (!execution.hasSigned(authorityOf(machine, old, next, execution))) fault("NotSigned");
+  const authority = isRebinding(machine, path, source)
+    ? consortium(machine.sha256)
+    : authorityOf(machine, old, next, execution);
+  if (!execution.hasSigned(authority)) fault("NotSigned");
 }
 
 /**

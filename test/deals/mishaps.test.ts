@@ -1,16 +1,20 @@
 /** Two real gateways of one validator, whose files, partner and cluster fail. North sells, and east buys. */
 import { once } from "node:events";
-import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import test from "ava";
+import { dealModuleHash } from "../../deals/public-step.ts";
 import { addressOf, openDealFolder } from "../../gateway/deals/cards.ts";
 import { requestsMax } from "../../gateway/deals/limits.ts";
 import { type Deal, openLedger } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { eventually } from "../e2e/cluster-processes.ts";
 import { askAt } from "../gateway/configured-gateway.ts";
+import { hasNginx, startNginx } from "../gateway/nginx.ts";
+import { blocksOf } from "../package/follow-page.ts";
+import { standard } from "../state-machine/keyed-ledger.ts";
 import { filesWith, initParties, type Organisation, type Parties } from "./three-parties.ts";
 
 let parties: Parties;
@@ -150,6 +154,72 @@ test.serial("a silent partner delays only its own deals, and no old call runs on
     t.like(await post(`/${id}/steps`, { call: buy }, `old ${i}`), { code: "stale", effect: "never" });
   t.is(await earned(), before);
   t.like(await buyer.send(buy, { key: "old 0", after: step }), { step: step + 1 });
+});
+
+test.serial("after a migration of std/money, the admins alone make deals pay again", async (t) => {
+  const key = globSync(pathOf("cluster/admin*/key.pem"))[0] ?? "";
+  const keys = (await runJunoHere(["keys", "show", key])).stdout.trim();
+  const asAdmin = async (module: string) => {
+    const out = pathOf("signed.json");
+    rmSync(out, { force: true });
+    const { code, stderr } = await inCluster(
+      "contract",
+      "publish",
+      module,
+      "--keys",
+      keys,
+      "--until",
+      "99999",
+      "--out",
+      out,
+    );
+    t.is(code, 0, stderr);
+    await inCluster("contract", "sign", out, "--key", key);
+    return JSON.stringify(await inCluster("contract", "submit", out));
+  };
+  const migration = "\nmigrate table purse (old : Coin(u)) = old\n";
+  t.regex(await asAdmin(saved("money.hop", standard("std/money") + migration)), /Published/);
+  await t.throwsAsync(buyer.send(buy), { message: /TableMigrated/ });
+  t.regex(JSON.stringify(await inCluster("contract", "publish", "std/deal")), /NotSigned/);
+  const { hash } = await askAt(`${east.url}/v1/modules/std/money`);
+  const changed = standard("std/deal").replace("use std/money", `$& #"${hash}"`).replace("minutes(2)", "minutes(9)");
+  t.regex(await asAdmin(saved("deal.hop", changed)), /Frozen/);
+  t.regex(await asAdmin("std/deal"), /Published/);
+  for (const { url } of [east, north])
+    await eventually(
+      "the new version",
+      async () => (await askAt(`${url}/v1/modules/std/deal`)).hash !== dealModuleHash || undefined,
+    );
+  const before = await earned();
+  for (const deal of [id, await north.must("deal", "open", pathOf("sale.hop"), "--with", "east")]) {
+    t.like(await post(`/${deal}/steps`, { call: buy }), { status: 200 });
+    t.is((await verify(await east.must("deal", "disclose", deal, "--all"))).code, 0);
+  }
+  t.is(await earned(), before + 10);
+});
+
+(hasNginx ? test.serial : test.serial.skip)(
+  "the documented nginx passes large documents and encoded slashes (needs nginx)",
+  async (t) => {
+    const [recipe = ""] = blocksOf(join(import.meta.dirname, "../../docs/operating/deploying.md"), "nginx");
+    const location = /location.*(?=\})/s.exec(recipe)?.[0] ?? "";
+    const { url, stop } = await startNginx(parties.root, location.replace("http://127.0.0.1:10300", north.url));
+    t.teardown(stop);
+    await eventually("nginx", () => askAt(`${url}/juno/livez`).catch(() => undefined));
+    const path = "/v1/books/2025%2F26/balances?keeper=client0";
+    const { detail } = await askAt(north.url + path);
+    t.notRegex(detail, /no route/);
+    t.like(await askAt(`${url}/juno${path}`), { detail });
+    const attach = [{ name: "scan", content: new Uint8Array(7_300_000) }];
+    const deal = await openLedger(`${url}/juno`, { token: north.token }).deals.open(null, { attach });
+    t.like(deal.opening.documents, [{ bytes: 7_300_000 }]);
+  },
+);
+
+test.serial("a disclosure whose file has more than 64 MiB can be verified", async (t) => {
+  const [deal, scan] = [await north.must("deal", "open"), saved("scan", "x".repeat(7_300_000))];
+  for (let i = 0; i < 7; i++) await north.must("deal", "attach", deal, scan);
+  t.like(await verify(await north.must("deal", "disclose", deal, "--all")), { code: 0, stderr: "" });
 });
 
 test.serial("a declaration on the ledger deletes nothing, and restore names a partner that has erased", async (t) => {

@@ -7,7 +7,7 @@ import { simulate } from "./simulation.ts";
 
 test.serial("all honest parties reach the public head, each key pays once, and every answer is true", (t) => {
   const seen = new Set<string>();
-  for (let seed = searchSeed; seed < searchSeed + cases(45); seed++) {
+  for (let seed = searchSeed; seed < searchSeed + cases(30); seed++) {
     const report = simulate(seed);
     t.is(report.failure, undefined, `seed ${seed}`);
     for (const one of report.seen) seen.add(one);

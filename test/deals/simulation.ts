@@ -421,7 +421,7 @@ function heal(world: World): void {
     }
   };
   // Commands that are held back may arrive too late.
-  if (world.random.chance(0.3)) passTime(world, stepLifeMs);
+  if (world.random.chance(0.7)) passTime(world, stepLifeMs);
   settle();
   for (const _ of [1, 2]) {
     passTime(world, stepLifeMs + 1);

@@ -167,6 +167,34 @@ test.serial("a command needs its scope in every notation, and a batch is refused
   }
 });
 
+test.serial("a relay sends only the listed calls of end users, up to its size", async (t) => {
+  const limits = 'relayCalls = ["std/money.transfer"]\nrelayBytesMax = 1024';
+  const relay = await startConfigured(writeConfig(join(dir, "relay"), join(dir, "client0/config.toml"), limits));
+  t.teardown(relay.stop);
+  const money = await eventually("the replica", () =>
+    openLedger(relay.url)
+      .module("std/money")
+      .catch(() => undefined),
+  );
+  const send = async (call: Parameters<typeof signCall>[0]["call"]) => {
+    const signed = await signCall({ genesis, interface: money, call, keys: [user.pair], after: 0 });
+    return askAt(`${relay.url}/v1/commands`, { body: { signed } });
+  };
+  const args = { u: { issuer: user.principal, code: "X" }, to: { owner: user.principal, name: "a" }, n: 1 };
+  t.regex((await send({ module: "std/money", command: "issue", args })).detail, /relayCalls/);
+  const bytes = Number(/has (\d+) bytes/.exec((await send(pay(user.principal, "a".repeat(2000)))).detail)?.[1]);
+  const ofSize = (size: number) => send(pay(user.principal, "a".repeat(2000 - bytes + size)));
+  t.like([await ofSize(1024), await ofSize(1025)], [{ status: 200 }, { status: 403, effect: "never" }]);
+});
+
+test.serial("the description has the types of files, and the warnings of each answer", async (t) => {
+  const { paths, components } = await ask("/openapi.json");
+  const typesOf = (end: string) =>
+    Object.keys(paths[Object.keys(paths).find((path) => path.endsWith(end)) ?? ""].get.responses[200].content);
+  t.deepEqual([typesOf("/balances"), typesOf("{seal}")], [["application/json", "text/csv"], ["*/*"]]);
+  for (const id of ["DealCard", "Problem"]) t.truthy(components.schemas[id].properties.warnings, id);
+});
+
 test.serial("keys and results belong to their caller, also after a new token", async (t) => {
   const [ann, bob] = [await name("ann", "demo,relay"), await name("bob", "demo,relay")];
   const sent = { body: "ObserveAccounts", key: "same" };

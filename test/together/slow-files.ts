@@ -5,7 +5,7 @@ const long = [
   "actors/message-costs",
   "books/{organisation,routes,verbs}",
   "chaos/{abandoned-run,corruption,floods,http-flood,repeats,scenario}",
-  "deals/{gateways,simulation}",
+  "deals/{gateways,mishaps,simulation}",
   "e2e/*",
   "fuzz/targets",
   "gateway/{calls,exports,new-gateway,reads,tables}",
