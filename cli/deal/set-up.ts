@@ -2,7 +2,7 @@
 import { createPublicKey, randomBytes, X509Certificate } from "node:crypto";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { readSource, sourceFinder } from "../../client/find-source.ts";
+import { readSource, sourceFinder, standardSource } from "../../client/find-source.ts";
 import { generateTlsKey, issueCertificate } from "../../cluster/tls/issue-certificate.ts";
 import { unreadable } from "../../config/files/because.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
@@ -25,8 +25,9 @@ import {
 } from "../../gateway/deals/cards.ts";
 import { dealTokenStart } from "../../gateway/deals-link.ts";
 import { parseExactJson } from "../../hopper/json/exact-json.ts";
-import { createLibrary, loadModule } from "../../hopper/tools/load-modules.ts";
+import { createLibrary, type FindSource, loadModule } from "../../hopper/tools/load-modules.ts";
 import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
+import { standardForRules } from "../../hopper/tools/standard-for-rules.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { DealCard } from "../../sdk/types.ts";
@@ -236,14 +237,22 @@ export function allowContract({ process }: Context, folder: DealFolder, contract
 }
 
 /** A module with all its imports, which a private machine accepts. */
-export function readContract(file: string): DealContract {
-  const loaded = loadModule(createLibrary(sourceFinder()), must(readSource(file)));
+export function readContract(file: string, find: FindSource = sourceFinder()): DealContract {
+  const loaded = loadModule(createLibrary(find), must(readSource(file)));
   if (!loaded.ok)
     throw new Failed(loaded.broken.map((one) => showDiagnostics(one.file, one.text, one.diagnostics)).join("\n"));
   const { path, hash } = loaded.module.module;
   const modules = [...loaded.imports, loaded.module].map(({ module, text }) => ({ path: module.path, source: text }));
   const contract = { rules: dealRules, path, hash, modules };
   const machine = openMachine(sha256, encodeContract(contract));
-  if (!machine.ok) throw new Failed(`${file}: ${machine.reason}`);
-  return contract;
+  if (machine.ok) return contract;
+  if (find !== findStandardFirst && machine.reason.includes("PathOfStandardModule"))
+    return readContract(file, findStandardFirst);
+  throw new Failed(`${file}: ${machine.reason}`);
 }
+
+/** A private machine accepts only the standard modules of its rules, and not the cluster's own std/money in a file nearby. */
+const findStandardFirst: FindSource = (path, user) => {
+  const standard = standardSource(path);
+  return standard ? { ...standard, text: standardForRules(standard.text, dealRules) } : sourceFinder()(path, user);
+};

@@ -235,6 +235,31 @@ test.serial("a declaration on the ledger deletes nothing, and restore names a pa
   t.is(await east.must("deal", "get", id, "terms.txt"), "copper");
 });
 
+test.serial("a gateway answers while its passphraseCommand runs, and goes on with the new key", async (t) => {
+  const [config, key] = [pathOf("cluster/client1/config.toml"), pathOf("cluster/client1/key.pem")];
+  const command = "while [ -e ../../locked ]; do touch ../../waiting; sleep 0.2; done; echo secret";
+  writeFileSync(
+    config,
+    readFileSync(config, "utf8").replace(/^# passphraseCommand = .*/m, `passphraseCommand = "${command}"`),
+  );
+  await north.stop();
+  await north.start();
+  north.signal("SIGSTOP");
+  t.like(await runJunoHere(["keys", "encrypt", key]), { code: 0 });
+  saved("locked", "");
+  north.signal("SIGCONT");
+  await eventually("the command", async () => existsSync(pathOf("waiting")) || undefined);
+  t.true((await fetch(`${north.url}/v1/modules`, { signal: AbortSignal.timeout(20_000) })).ok);
+  rmSync(pathOf("locked"));
+  t.like(await inCluster("keys", "rotate", "client1"), { code: 0 });
+  await eventually("a step with the new key", () =>
+    north
+      .ledger()
+      .deals.open(null)
+      .catch(() => undefined),
+  );
+});
+
 test.serial("a party keeps its evidence with an old backup, after its removal, and without the cluster", async (t) => {
   const own = await east.must("deal", "open", "--attach", pathOf("terms.txt"));
   using db = new DatabaseSync(storeOf(east), { readOnly: true, timeout: 10_000 });

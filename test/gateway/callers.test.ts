@@ -171,10 +171,9 @@ test.serial("a relay sends only the listed calls of end users, up to its size", 
   const limits = 'relayCalls = ["std/money.transfer"]\nrelayBytesMax = 1024';
   const relay = await startConfigured(writeConfig(join(dir, "relay"), join(dir, "client0/config.toml"), limits));
   t.teardown(relay.stop);
-  const money = await eventually("the replica", () =>
-    openLedger(relay.url)
-      .module("std/money")
-      .catch(() => undefined),
+  const money = await eventually(
+    "the replica",
+    async () => (await askAt(`${relay.url}/v1/modules/std/money`)).interface,
   );
   const send = async (call: Parameters<typeof signCall>[0]["call"]) => {
     const signed = await signCall({ genesis, interface: money, call, keys: [user.pair], after: 0 });

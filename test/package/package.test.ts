@@ -32,7 +32,8 @@ const config = join(folder, "shop/juno-data/gateway/config.toml");
 const { PATH, TMPDIR, NODE_COMPILE_CACHE, TEST_OWNER } = process.env;
 const env = {
   ...mostlyIdle,
-  PATH,
+  // With this folder, the package runs on another version of Node than the test.
+  PATH: [process.env.PACKAGE_NODE_BIN, PATH].filter(Boolean).join(":"),
   TMPDIR,
   NODE_COMPILE_CACHE,
   TEST_OWNER,
