@@ -3,6 +3,7 @@ import { type JsonValue, keyColumnsOf, type ModuleInterface, memberOf } from "..
 import { type NamedMember, namesFor, withMemberNames } from "../hopper/json/member-names.ts";
 import {
   notationOfFields,
+  principalNotation,
   readableEvent,
   readableFields,
   readableItems,
@@ -14,7 +15,7 @@ import type { ShownCall } from "../state-machine/typed-call.ts";
 import type { TypedOutcome } from "../state-machine/typed-outcome.ts";
 import { booksModule, callHasAmounts } from "./books.ts";
 import { showAmount } from "./decimals.ts";
-import type { Entry } from "./types.ts";
+import type { Entry, Leg } from "./types.ts";
 
 export type Reader = {
   readonly members: readonly NamedMember[];
@@ -40,6 +41,39 @@ export function currencyIn({ events = [], cut }: Pick<TypedOutcome, "events" | "
   const [code, decimals] = [memberOf(fields, "code"), Number(memberOf(fields, "decimals"))];
   const isKnown = cut !== true && books.size === 1 && typeof code === "string" && decimals >= 0 && decimals <= 18;
   return isKnown ? { code, decimals } : undefined;
+}
+
+/** `facts` are pairs of a label and a text. */
+export type ReadablePosting = { readonly facts: readonly (readonly [string, string])[]; readonly legs: readonly Leg[] };
+
+/** Read from the signed events. Undefined unless they are one whole posting of `std/books`. */
+export function postingIn(
+  members: Reader["members"],
+  outcome: Pick<TypedOutcome, "events" | "cut">,
+): ReadablePosting | undefined {
+  const currency = currencyIn(outcome);
+  const [head, ...lines] = outcome.events ?? [];
+  const areLegs = lines.every(
+    ({ module, name, fields }) => module === booksModule && name === "Line" && /^-?\d+$/.test(String(fields.amount)),
+  );
+  if (currency === undefined || head?.name !== "Posted" || !areLegs) return undefined;
+  const { book, ref, day, memo, reverses } = head.fields;
+  const [keeper = "", reversed] = [memberOf(book, "keeper"), memberOf(reverses, "0")];
+  const keepers = namesFor(members)(keeper) ?? withMemberNames(members, principalNotation(keeper));
+  return {
+    facts: [
+      [
+        "Posting",
+        `${JSON.stringify(ref)} of ${new Date(Number(day)).toJSON()?.slice(0, 10)}${reversed === undefined ? "" : `, which reverses ${JSON.stringify(reversed)}`}`,
+      ],
+      ["Book", `${JSON.stringify(memberOf(book, "name"))}, kept by ${keepers}`],
+      ...(memo === "" ? [] : [["Memo", String(memo)] as const]),
+    ],
+    legs: lines.map(({ fields }) => ({
+      account: String(fields.account),
+      amount: `${showAmount(BigInt(String(fields.amount)), currency.decimals)} ${currency.code}`,
+    })),
+  };
 }
 
 /** As `shop.buy("Tea", 4)`. The arguments are those of the typed `call`, because the text in `command` shortens long ones. */

@@ -9,6 +9,7 @@ import { limits } from "./limits.ts";
 import type { BalancesFlags, ExportFlags, ListFlags, StatementFlags } from "./read-books.ts";
 import type { BooksFlags } from "./session.ts";
 import { type Role, roles } from "./sheet/roles.ts";
+import type { UndoFlags } from "./undo-import.ts";
 import type { AccountFlags, OpenFlags, PostFlags, ReverseFlags, WriteFlags } from "./write-books.ts";
 
 function dayOf(text: string): string {
@@ -21,6 +22,17 @@ function columnOf(text: string): Partial<Record<Role, string>> {
   const [, role = "", title] = /^(\w+)=(.+)$/s.exec(text) ?? [];
   if (roles.some((one) => one === role)) return { [role]: title };
   throw new RangeError(`must be a field and a column title, as in date=Booked; the fields are ${roles.join(", ")}`);
+}
+
+function entriesOf(text: string): NonNullable<UndoFlags["entries"]> {
+  const [first = 1, last = 0] = /^(\d{1,15})-(\d{1,15})$/.exec(text)?.slice(1).map(Number) ?? [];
+  if (first <= last) return { first, last };
+  throw new RangeError("must be two log indexes, as in 120-450");
+}
+
+function whoOf(text: string): string {
+  if (text === "anyone" || text === "owner") return text;
+  throw new RangeError("must be anyone or owner");
 }
 
 function encodingOf(text: string): string {
@@ -104,40 +116,73 @@ const open = buildCommand<OpenFlags, [string], Context>({
   },
 });
 
+const switchOf = (brief: string) => ({ kind: "boolean", brief, optional: true }) as const;
+const allowSimilar = switchOf("Accept postings that seem to be in the book under other references");
+
+const reading = {
+  check: { kind: "boolean", brief: "Show what would happen, and send nothing", default: false },
+  column: {
+    ...optional(
+      columnOf,
+      "meaning=title",
+      "Names a column by its title or number, as in date=Booked or reference=Journal+Number",
+    ),
+    variadic: true,
+  },
+  dates: {
+    kind: "enum",
+    values: ["dmy", "mdy", "ymd", "serial"],
+    brief: "How dates are written, if the file is ambiguous",
+    optional: true,
+  },
+  decimal: {
+    kind: "enum",
+    values: ["point", "comma"],
+    brief: "The decimal mark, if the file is ambiguous",
+    optional: true,
+  },
+  encoding: optional(encodingOf, "name", "The file's encoding, unless it is UTF-8, UTF-16 or Windows-1252"),
+  numberRows: optional(textOf, "prefix", "For payments without references: use this prefix and each row's number"),
+  keepReferences: {
+    kind: "boolean",
+    brief: "Accept references that look like reformatted numbers, such as 1.001",
+    optional: true,
+  },
+  deriveReferences: switchOf("For payments without references: derive them from each row's contents"),
+  prefix: optional(textOf, "text", "Put this before each reference, as for numbers that start again each year"),
+  account: optional(textOf, "name", "The one account that the file is about, as in a bank's export"),
+  counterpart: optional(textOf, "name", "With --account: the account of the opposite legs"),
+  moneyIn: {
+    kind: "enum",
+    values: ["positive", "negative", "credit", "debit"],
+    brief: "With --account: how the file marks money that comes in",
+    optional: true,
+  },
+  minus: {
+    kind: "enum",
+    values: ["ignore", "reverse"],
+    brief: "What a minus does where other columns give the direction",
+    optional: true,
+  },
+  split: optional(textOf, "account", "Post an entry with too many legs or days in parts, which this account balances"),
+  ignore: { ...optional(textOf, "title", "A column that does not matter, by its title or number"), variadic: true },
+  titlesLine: optional(wholeNumberIn(1, 1_000_000), "line", "The line of the titles; all above it is skipped"),
+  allowRepeats: switchOf("Accept rows that look like repeats within the file"),
+} as const;
+const file = argument("file", "A CSV file, or - for the standard input", pathOf);
+
 const importing = buildCommand<ImportFlags, [string, string], Context>({
   loader: async () => (await import("./import-postings.ts")).importPostings,
   parameters: {
     flags: {
-      check: { kind: "boolean", brief: "Only check the file, and send nothing", default: false },
-      column: {
-        ...optional(columnOf, "meaning=title", "Names a column by its title or number, as in date=Booked"),
-        variadic: true,
-      },
-      dates: {
-        kind: "enum",
-        values: ["dmy", "mdy", "ymd", "serial"],
-        brief: "How dates are written, if the file is ambiguous",
-        optional: true,
-      },
-      decimal: {
-        kind: "enum",
-        values: ["point", "comma"],
-        brief: "The decimal mark, if the file is ambiguous",
-        optional: true,
-      },
-      encoding: optional(encodingOf, "name", "The file's encoding, unless it is UTF-8, UTF-16 or Windows-1252"),
-      numberRows: optional(textOf, "prefix", "For payments without references: use this prefix and each row's number"),
-      keepReferences: {
-        kind: "boolean",
-        brief: "Accept references that look like reformatted numbers, such as 1.001",
-        optional: true,
-      },
+      ...reading,
+      allowSimilar,
       refused: optional(pathOf, "file", "A new file for refused postings; default: NAME.refused.csv next to the file"),
       ...sending,
     },
     positional: {
       kind: "tuple",
-      parameters: [book, argument("file", "A CSV file, or - for the standard input", pathOf)],
+      parameters: [book, file],
     },
   },
   docs: {
@@ -145,11 +190,35 @@ const importing = buildCommand<ImportFlags, [string, string], Context>({
     customUsage: [
       { input: "trade postings.csv", brief: "with the columns reference, date, account, amount and memo" },
       { input: "trade payments.csv --column from=Payer --column to=Payee", brief: "with a row for each payment" },
+      {
+        input: "trade bank.csv --account Assets:Bank --counterpart Unsorted --check",
+        brief: "previews a bank's export",
+      },
     ],
     fullDescription:
-      "Checks the whole file before it sends anything. A reference takes effect once, so an interrupted import can simply be run again.\n" +
+      "Checks the whole file, and compares it with the book, before it sends anything. A reference takes effect once, so an interrupted import can simply be run again.\n" +
       `The fields for --column are ${roles.join(", ")}.\n` +
-      "Exits with 1 if the ledger refuses postings, with 2 if the file has mistakes, and with 4 if the cluster does not answer.",
+      "Exits with 1 if the ledger refuses postings, with 2 if the file has mistakes or conflicts, and with 4 if the cluster does not answer.",
+  },
+});
+
+const undo = buildCommand<UndoFlags, [string, string], Context>({
+  loader: async () => (await import("./undo-import.ts")).undoImport,
+  parameters: {
+    flags: {
+      entries: optional(entriesOf, "first-last", "Only postings at these log indexes, which the import has printed"),
+      day: optional(dayOf, "day", "The day of all reversals; default: each posting's own"),
+      ...reading,
+      ...sending,
+    },
+    positional: { kind: "tuple", parameters: [book, file] },
+  },
+  docs: {
+    brief: "Reverse the postings of an imported file",
+    customUsage: [{ input: "trade postings.csv --check", brief: "shows how the balances would change" }],
+    fullDescription:
+      "Give the file and the flags of the import. An interrupted undo can be run again, and the corrected file can then be imported.\n" +
+      "Without --entries, it also reverses those of the file's postings that an earlier, overlapping file has brought.",
   },
 });
 
@@ -234,7 +303,7 @@ const receipt = buildCommand<BooksFlags, [string, string], Context>({
 const post = buildCommand<PostFlags, string[], Context>({
   loader: async () => (await import("./write-books.ts")).post,
   parameters: {
-    flags: { ...posting, ...writing },
+    flags: { ...posting, allowSimilar, ...writing },
     positional: {
       kind: "array",
       minimum: 4,
@@ -246,7 +315,8 @@ const post = buildCommand<PostFlags, string[], Context>({
     customUsage: [
       { input: "trade INV-17 Assets:Bank=12.50 Income:Sales=-12.50 --day 2016-03-31 --memo Tea", brief: "a sale" },
     ],
-    fullDescription: "Debits are positive, and the legs add up to 0. The owner of each credited account has to sign.",
+    fullDescription:
+      "Debits are positive, and the legs add up to 0. The owner of each account has to sign, except for debits that it has allowed.",
   },
 });
 
@@ -270,8 +340,9 @@ const account = buildCommand<AccountFlags, [string, string], Context>({
   loader: async () => (await import("./write-books.ts")).setAccount,
   parameters: {
     flags: {
-      owner: optional(textOf, "name,...", "The members who own the account, each of whom may credit it alone"),
+      owner: optional(textOf, "name,...", "The members who own the account, each of whom may sign for it alone"),
       floor: optional(textOf, "amount", "The lowest balance that is allowed, or none"),
+      allowSimilar: switchOf("Accept a name that differs from another only in case, spaces or leading zeros"),
       ...writing,
     },
     positional: { kind: "tuple", parameters: [book, argument("account", "The account's whole name")] },
@@ -286,6 +357,23 @@ const account = buildCommand<AccountFlags, [string, string], Context>({
       },
     ],
     fullDescription: "Creates or changes an account. The keeper signs, and so do the account's old and new owner.",
+  },
+});
+
+const debits = buildCommand<WriteFlags, [string, string, string], Context>({
+  loader: async () => (await import("./write-books.ts")).setDebits,
+  parameters: {
+    flags: writing,
+    positional: {
+      kind: "tuple",
+      parameters: [book, argument("account", "The account's whole name"), argument("who", "anyone or owner", whoOf)],
+    },
+  },
+  docs: {
+    brief: "Say who may debit an account",
+    customUsage: [{ input: "trade South anyone", brief: "others can pay into it without its owner's signature" }],
+    fullDescription:
+      "The account's owner signs. Allow this only for an account that holds money: in an account of debts, a debit is a charge.",
   },
 });
 
@@ -310,6 +398,7 @@ const list = buildCommand<ListFlags, [], Context>({
 const routes = {
   open,
   import: importing,
+  undo,
   export: exporting,
   balances,
   statement,
@@ -317,6 +406,7 @@ const routes = {
   post,
   reverse,
   account,
+  debits,
   close,
   list,
 };

@@ -1,137 +1,138 @@
 /**
- * `juno books import`: checks a whole CSV file, and then sends its postings in the file's order.
+ * `juno books import`: checks a whole CSV file, compares it with the book, and then sends the new postings in the file's order.
  *
- * Rule  it keeps no record of its progress: the ledger recognises each posting that an earlier run has sent
+ * Rule  it keeps no record of its progress: the book shows which postings an earlier run has sent
  */
 import { because } from "../../config/files/because.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { postingCall } from "../../sdk/books.ts";
-import { showAmount } from "../../sdk/decimals.ts";
-import type { Book } from "../../sdk/types.ts";
 import type { Context } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { openSpool, type Spool } from "../mirror/spool.ts";
 import { visible } from "../print-data.ts";
-import { createProgress, progressLine } from "../progress.ts";
-import { openSender, reasonOf, type Sender, type SenderFlags, type Sent, untilGatewayHas } from "./sender.ts";
-import { findBook, type Session, withSession } from "./session.ts";
-import { type CheckedFile, checkFile, type FileOptions } from "./sheet/check-file.ts";
+import { type Compared, compare, type Status, whyConflict } from "./compare.ts";
+import { type FileFlags, type FileJob, withFile, wordsOf } from "./file-job.ts";
+import { addToPlan, changesTable, requireRoom } from "./plan.ts";
+import { batchesOf, counted, sendAll, startProgress } from "./send-all.ts";
+import { reasonOf, type Sent } from "./sender.ts";
+import { addMistake, quoted, showMistakes } from "./sheet/mistakes.ts";
 import { appendRefused, createRefusedFile, refusedPathFor } from "./sheet/refused-file.ts";
-import { type CheckedPosting, openStaging } from "./sheet/staging.ts";
+import type { CheckedPosting } from "./sheet/staging.ts";
+import { openSimilarFinder, type Similar, whySimilar } from "./similar.ts";
 import { Stop } from "./stop.ts";
 
-export type ImportFlags = SenderFlags & FileOptions & { readonly check: boolean; readonly refused?: string };
+export type ImportFlags = FileFlags & { readonly refused?: string; readonly allowSimilar?: boolean };
 
-type Run = {
-  readonly checked: CheckedFile;
+type Counts = Record<Status, number>;
+
+type Run = Pick<FileJob, "checked"> & {
+  readonly counts: Counts;
   readonly refusedPath: string;
   /** How many postings were refused for each reason. */
   readonly refused: Map<string, number>;
-  posted: number;
-  repeated: number;
-  done: number;
-  lastIndex: number;
+  /** The log indexes of the first and the last new posting. */
+  entries?: readonly [number, number];
 };
 
-/** A batch stays far below the limits of a gateway's request. */
-const batchLimits = { postings: 500, legs: 2_000, characters: 100_000 } as const;
-/** Without a terminal, a line reports the progress this often. */
-const progressLineMs = 5_000;
-
 export function importPostings(this: Context, flags: ImportFlags, name: string, file: string): Promise<void> {
-  return withSession(this, flags, async (session) => {
-    const { stdout, stderr } = this.process;
-    const book = await findBook(session, name);
-    const { balances } = await session.books.balances(book.name, { keeper: book.keeper });
-    using staging = openStaging();
-    const checked = await checkFile(
-      staging,
-      file,
-      { ...book, accounts: balances.map(({ account }) => account) },
-      flags,
-    );
-    const { postings, firstDay, lastDay, debits, notes } = checked;
-    const summary = `${file} has ${counted(postings)} from ${firstDay} to ${lastDay}, with debits of ${showAmount(debits, book.decimals)} ${book.code}.`;
-    for (const note of notes) stderr.write(`${visible(note)}\n`);
-    if (flags.check) return void stdout.write(`${visible(summary)} Nothing was sent.\n`);
-    stderr.write(`${visible(summary)}\n`);
+  return withFile(this, flags, name, file, async (job) => {
+    const { session, book, checked, plan, mistakes, sender } = job;
+    using batches = openSpool<readonly CheckedPosting[]>();
+    const counts = await compareAll(job, flags, batches);
+    if (flags.check) {
+      const found = `${counts.new} new, ${counts.present + counts.unknown} already in the book, ${counts.reversed} reversed, ${counts.conflict} in conflict`;
+      this.process.stdout.write(`${changesTable(plan)}${counted(checked.postings)}: ${found}. Nothing was sent.\n`);
+    }
+    if (mistakes.count > 0) throw new Stop(showMistakes(file, mistakes));
+    await requireRoom(session, plan);
+    if (sender === undefined) return;
     const refusedPath = flags.refused ?? refusedPathFor(file);
-    const run: Run = { checked, refusedPath, refused: new Map(), posted: 0, repeated: 0, done: 0, lastIndex: 0 };
-    await using sender = await openSender(session, flags);
+    const run: Run = { checked, counts: { ...counts, new: 0 }, refusedPath, refused: new Map() };
     try {
-      await sendAll(session, sender, run, book, staging.postings());
-      await untilGatewayHas(session, run.lastIndex);
+      await sendAll(session, sender, {
+        batches: batches.values(),
+        count: counts.new + counts.unknown,
+        callOf: (posting) => postingCall(book, posting),
+        onResult: (posting, sent) => addResult(run, posting, sent),
+      });
     } finally {
-      report(this, run, [book.name, refusedPath, ...flagsToRepeat(flags)]);
+      report(this, run, flags, name, file);
     }
   });
 }
 
-function counted(postings: number): string {
-  return postings === 1 ? "1 posting" : `${postings.toLocaleString("en")} postings`;
-}
-
-function* batchesOf(postings: Iterable<CheckedPosting>): Generator<readonly CheckedPosting[]> {
-  let [batch, legs, characters]: [CheckedPosting[], number, number] = [[], 0, 0];
-  for (const posting of postings) {
-    batch.push(posting);
-    legs += posting.legs.length;
-    characters += posting.legs.reduce(
-      (sum, { account }) => sum + account.length,
-      posting.memo.length + posting.ref.length,
+/** Fills the job's plan and mistakes, and `batches` with the postings to send. */
+async function compareAll(
+  job: FileJob,
+  flags: ImportFlags,
+  batches: Spool<readonly CheckedPosting[]>,
+): Promise<Counts> {
+  const { session, staging, checked, plan, mistakes } = job;
+  const counts: Counts = { new: 0, present: 0, reversed: 0, conflict: 0, unknown: 0 };
+  const notes = new Map<string, { readonly first: CheckedPosting; readonly count: number }>();
+  using finder = openSimilarFinder({
+    ...job,
+    from: checked.firstDay,
+    to: checked.lastDay,
+    references: checked.references,
+  });
+  {
+    using progress = startProgress(session, "postings compared", checked.postings);
+    for (const batch of batchesOf(staging.postings())) {
+      const compared = await compare(job, batch);
+      const similar = await finder.find(flags.allowSimilar ? [] : compared.filter(({ status }) => status === "new"));
+      const sent: CheckedPosting[] = [];
+      for (const one of compared) {
+        const { posting, ref, status } = one;
+        const text = conflictOf(one, similar.get(one));
+        counts[text === undefined ? status : "conflict"]++;
+        if (text !== undefined) {
+          addMistake(mistakes, { line: posting.line, column: checked.referenceColumn, text });
+          continue;
+        }
+        const note = noteOn(job, one, similar.get(one));
+        if (note !== undefined)
+          notes.set(note, { first: posting, ...notes.get(note), count: 1 + (notes.get(note)?.count ?? 0) });
+        if (status === "new") addToPlan(plan, { ref, legs: posting.legs });
+        if (status === "new" || status === "unknown") sent.push({ ...posting, ref });
+      }
+      if (sent.length > 0) batches.add(sent);
+      progress.add(batch.length);
+    }
+  }
+  for (const [note, { first, count }] of notes)
+    session.context.process.stderr.write(
+      `${note}: ${counted(count)}, such as ${visible(quoted(first.ref))} in line ${first.line}.\n`,
     );
-    if (batch.length < batchLimits.postings && legs < batchLimits.legs && characters < batchLimits.characters) continue;
-    yield batch;
-    [batch, legs, characters] = [[], 0, 0];
-  }
-  if (batch.length > 0) yield batch;
+  return counts;
 }
 
-async function sendAll(
-  { context }: Session,
-  sender: Sender,
-  run: Run,
-  book: Book,
-  postings: Iterable<CheckedPosting>,
-): Promise<void> {
-  const { stderr, env } = context.process;
-  const progress = createProgress(stderr, "postings", env.NO_COLOR);
-  const startedAt = performance.now();
-  const sayProgress = (): void =>
-    progress.say(progressLine(run.done, run.checked.postings, "postings", (performance.now() - startedAt) / 1000));
-  const ticker = stderr.isTTY ? undefined : setInterval(sayProgress, progressLineMs);
-  const open: { readonly batch: readonly CheckedPosting[]; readonly results: Promise<readonly Sent[]> }[] = [];
-  const finishUpTo = async (left: number): Promise<void> => {
-    for (const { batch, results } of open.splice(0, Math.max(0, open.length - left))) {
-      addResults(run, batch, await results);
-      progress.update(run.done, run.checked.postings);
-    }
-  };
-  try {
-    for (const batch of batchesOf(postings)) {
-      const calls = batch.map((posting) => postingCall(book, posting));
-      await finishUpTo(sender.openMax - 1);
-      const results = sender.send(calls);
-      // The first failure ends the import, and the later batches then fail unobserved.
-      results.catch(() => undefined);
-      open.push({ batch, results });
-    }
-    await finishUpTo(0);
-  } finally {
-    clearInterval(ticker);
-    progress.finish();
-  }
+function conflictOf({ posting, status, found }: Compared, similar: Similar | undefined): string | undefined {
+  if (status === "conflict" && found !== undefined) return whyConflict(posting, found);
+  return similar?.isRepeat ? whySimilar(posting.ref, similar.ref) : undefined;
 }
 
-function addResults(run: Run, batch: readonly CheckedPosting[], results: readonly Sent[]): void {
-  for (const [i, posting] of batch.entries()) {
-    const sent = results[i];
-    if (sent === undefined) throw new Error("assert: each posting has a result");
-    if (sent.ok) run.posted++;
-    else if (sent.fault?.name === "AlreadyPosted") run.repeated++;
-    else addRefused(run, posting, reasonOf(sent));
-    run.done++;
-    run.lastIndex = Math.max(run.lastIndex, sent.index);
-  }
+function noteOn(
+  { book }: FileJob,
+  { posting, ref, status, found }: Compared,
+  similar: Similar | undefined,
+): string | undefined {
+  if (status === "unknown") return "In the book, but this gateway lacks the contents, so the ledger compares them";
+  if (status === "reversed") return "Reversed in the book, and not posted again";
+  if (status === "present")
+    return found?.memo === posting.memo ? undefined : "In the book with another memo, which stays";
+  if (posting.day <= (book.closed ?? "")) return `Will be refused, since the book is closed up to ${book.closed}`;
+  if (ref !== posting.ref) return "Replacing a reversed posting, with an ending such as ~2 after the reference";
+  return similar && "New, although the book has the same day and legs under another reference";
+}
+
+function addResult(run: Run, posting: CheckedPosting, sent: Sent): void {
+  if (sent.ok) {
+    run.counts.new++;
+    const [first = sent.index, last = sent.index] = run.entries ?? [];
+    run.entries = [Math.min(first, sent.index), Math.max(last, sent.index)];
+  } else if (sent.fault?.name === "AlreadyPosted") run.counts.present++;
+  else addRefused(run, posting, reasonOf(sent));
 }
 
 function addRefused({ refused, refusedPath, checked }: Run, posting: CheckedPosting, reason: string): void {
@@ -145,26 +146,41 @@ function addRefused({ refused, refusedPath, checked }: Run, posting: CheckedPost
   refused.set(reason, (refused.get(reason) ?? 0) + 1);
 }
 
-/** Without these, the corrected postings could go to another keeper's book of the same name, or to another cluster. */
-function flagsToRepeat(flags: ImportFlags): string[] {
-  const { dir, gateway, tokenFile, ca, keeper, client, config, decimal, viaGateway, keepReferences } = flags;
-  const values = { dir, gateway, "token-file": tokenFile, ca, keeper, client, config, decimal };
-  return [
-    ...Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, String(value)])),
-    ...(viaGateway ? ["--via-gateway"] : []),
-    ...(keepReferences ? ["--keep-references"] : []),
-  ];
-}
-
-/** `nextImport` has the arguments that import the refused postings. */
-function report({ process }: Context, run: Run, nextImport: readonly string[]): void {
-  const { posted, repeated, done, refused, refusedPath, checked } = run;
+function report({ process }: Context, run: Run, flags: ImportFlags, name: string, file: string): void {
+  const { counts, refused, refusedPath, checked, entries } = run;
+  const refusals = refused.values().reduce((sum, count) => sum + count, 0);
+  const done = counts.new + counts.present + counts.reversed + refusals;
+  const reversed = counts.reversed > 0 ? `, ${counts.reversed} reversed` : "";
   const open = done < checked.postings ? `, ${checked.postings - done} without a result` : "";
   process.stdout.write(
-    `${counted(done)}: ${posted} new, ${repeated} already in the book, ${done - posted - repeated} refused${open}.\n`,
+    `${counted(done)}: ${counts.new} new, ${counts.present} already in the book${reversed}, ${refusals} refused${open}.\n`,
   );
-  if (refused.size === 0) return;
+  if (entries !== undefined && open === "") {
+    const same = wordsOf({ ...flags, refused: undefined, allowSimilar: undefined, timeout: undefined });
+    process.stderr.write(
+      `To undo the new postings: ${commandLine("books", "undo", name, file, "--entries", entries.join("-"), ...same)}\n`,
+    );
+  }
+  if (refusals === 0) return;
   for (const [reason, count] of refused) process.stderr.write(`${counted(count)} refused with ${reason}\n`);
-  process.stderr.write(`Correct them in ${refusedPath}. Then: ${commandLine("books", "import", ...nextImport)}\n`);
+  // Without these, the corrected postings could go to another keeper's book of the same name, or to another cluster.
+  const { dir, gateway, tokenFile, ca, keeper, client, config, decimal, viaGateway, keepReferences, allowSimilar } =
+    flags;
+  const next = wordsOf({
+    dir,
+    gateway,
+    tokenFile,
+    ca,
+    keeper,
+    client,
+    config,
+    decimal,
+    viaGateway,
+    keepReferences,
+    allowSimilar,
+  });
+  process.stderr.write(
+    `Correct them in ${refusedPath}. Then: ${commandLine("books", "import", name, refusedPath, ...next)}\n`,
+  );
   process.exitCode = exitCodes.failed;
 }

@@ -6,6 +6,7 @@ import { ledgerOf } from "../../client/ledger.ts";
 import { openClient } from "../../client/open-client.ts";
 import { because } from "../../config/files/because.ts";
 import { commandLine } from "../../config/juno-command.ts";
+import { booksModule } from "../../sdk/books.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import { beginSending, sendOnce } from "../../sdk/send.ts";
 import type { Call, Result } from "../../sdk/types.ts";
@@ -13,10 +14,8 @@ import { exitCodes } from "../exit-codes.ts";
 import { plainReason } from "../plain-reason.ts";
 import { visible } from "../print-data.ts";
 import { waitingFor } from "../waiting-notice.ts";
-import type { BooksFlags, Session } from "./session.ts";
+import type { SenderFlags, Session } from "./session.ts";
 import { Stop } from "./stop.ts";
-
-export type SenderFlags = BooksFlags & { readonly viaGateway?: boolean };
 
 export type Sent = Pick<Result, "index" | "ok" | "text" | "fault">;
 
@@ -27,11 +26,13 @@ export type Sender = AsyncDisposable & {
   readonly openMax: number;
   /** Rejects with `Stop` if a command has no result within `--timeout`. */
   readonly send: (calls: readonly Call[]) => Promise<readonly Sent[]>;
+  /** A log index after all commands that have had a result. A gateway waits for its own commands without being asked. */
+  readonly newestIndex: () => Promise<number>;
 };
 
 const safeToRepeat = "Commands that were sent may still take effect. It is safe to run the same command again";
 
-export function timeoutSignal({ timeout }: BooksFlags): AbortSignal {
+export function timeoutSignal({ timeout }: SenderFlags): AbortSignal {
   return timeout > 0 ? AbortSignal.timeout(timeout * 1000) : new AbortController().signal;
 }
 
@@ -46,18 +47,33 @@ export async function openSender({ context, gateway }: Session, flags: SenderFla
       });
       return answer.results;
     };
-    return { client: undefined, openMax: 1, send, [Symbol.asyncDispose]: async () => undefined };
+    return {
+      client: undefined,
+      openMax: 1,
+      send,
+      newestIndex: async () => 0,
+      [Symbol.asyncDispose]: async () => undefined,
+    };
   }
   const opened = await openClient(flags, context.process.env);
   if (!opened.ok) throw new Stop(`${opened.reason}\nWithout a client's files, --via-gateway lets the gateway sign.`);
   const { client } = opened.value;
   const ledger = ledgerOf(client);
+  const stop = (error: unknown): never => {
+    if (!(error instanceof StillPending)) throw new Stop(visible(because(error)), exitCodes.failed);
+    throw new Stop(`no result in time: ${waitingFor(client.status())}. ${safeToRepeat}`, exitCodes.pending);
+  };
   const send: Sender["send"] = (calls) =>
-    ledger.sendAll(calls, { signal: timeoutSignal(flags), short: true }).catch((error: unknown) => {
-      if (!(error instanceof StillPending)) throw new Stop(visible(because(error)), exitCodes.failed);
-      throw new Stop(`no result in time: ${waitingFor(client.status())}. ${safeToRepeat}`, exitCodes.pending);
+    ledger.sendAll(calls, { signal: timeoutSignal(flags), short: true }).catch(stop);
+  const newestIndex = async (): Promise<number> => {
+    const signal = timeoutSignal(flags);
+    const answer = await client.query(`${booksModule}\n0`, { signal }).catch((error: unknown) => {
+      if (!signal.aborted) return stop(error);
+      throw new Stop(`no answer in time, and nothing was sent: ${waitingFor(client.status())}`, exitCodes.pending);
     });
-  return { client, openMax: 4, send, [Symbol.asyncDispose]: client.close };
+    return answer.index;
+  };
+  return { client, openMax: 4, send, newestIndex, [Symbol.asyncDispose]: client.close };
 }
 
 /** Later verbs read from the gateway, which learns of an entry a moment after the client. */
@@ -68,10 +84,12 @@ export async function untilGatewayHas({ books, context }: Session, index: number
 }
 
 const reasons: Readonly<Record<string, string>> = {
-  ReferenceTaken: "the book has another posting with this reference; use a new reference, or reverse the old posting",
+  ReferenceTaken: "the book has another posting with this reference; if this one corrects it, reverse that one first",
   PeriodClosed: "the book is closed up to this day or a later one; use a later day",
   NotOwner: "the owner of an account has not signed; see --client and --cosigner",
-  NotKeeper: "a posting whose legs are all 0 needs the keeper's signature",
+  NotKeeper: "only the keeper adds an account, or enters a posting that changes no balance",
+  NoAccount: "the book has no such account",
+  BeforePosting: "a reversal cannot be dated before its posting; use a later day",
   NotSigned: "the book's keeper has not signed; see --client and --cosigner",
   BelowFloor: "an account's balance would be below its floor",
   NoPosting: "the book has no posting with this reference",
@@ -80,6 +98,7 @@ const reasons: Readonly<Record<string, string>> = {
   LongMemo: "the memo is too long; shorten it",
   BadName: "a name is empty, too long, or has a control character",
   BadReference: "the reference is empty, too long, or has a control character",
+  NoSuchModule: `the cluster does not have std/books yet, and a gateway does not publish modules. On a machine with a client's files, run once: ${commandLine("contract", "publish", "std/books")}`,
   NotPublisher: `only the cluster's publishers may publish std/books; one of them runs: ${commandLine("contract", "publish", "std/books")}`,
 };
 

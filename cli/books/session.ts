@@ -9,7 +9,6 @@ import {
   anyOf,
   keysNamed,
   keysOfAnyOne,
-  type NamedMember,
   nameOfPrincipal,
   organisationOf,
   principalNamed,
@@ -17,6 +16,7 @@ import {
 import { type Books, booksOf } from "../../sdk/books.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import type { Gateway } from "../../sdk/http.ts";
+import type { ListedMember } from "../../sdk/named-members.ts";
 import { principalOf } from "../../sdk/sign-call.ts";
 import type { Book } from "../../sdk/types.ts";
 import { principalOfJson } from "../../state-machine/typed-call.ts";
@@ -29,29 +29,35 @@ import { visible } from "../print-data.ts";
 import { Stop } from "./stop.ts";
 
 export type BooksFlags = GatewayFlags & WhichClient & { readonly timeout: number; readonly keeper?: string };
+export type SenderFlags = BooksFlags & { readonly viaGateway?: boolean };
 
 export type Session = {
   readonly context: Context;
-  readonly flags: BooksFlags;
+  readonly flags: SenderFlags;
   /** Its `json` waits while the gateway is catching up. */
   readonly gateway: Gateway;
   readonly books: Books;
-  readonly members: readonly NamedMember[];
+  readonly members: readonly ListedMember[];
+  /** The gateway's client, if a flag refers to it. */
+  readonly gatewayClient: ListedMember | undefined;
 };
 
 const retryMs = 250;
 
 export async function withSession(
   context: Context,
-  flags: BooksFlags,
+  flags: SenderFlags & { readonly owner?: string },
   act: (session: Session) => Promise<void>,
 ): Promise<void> {
   const opened = gatewayOf(flags);
   if (!opened.ok) return fail(context, exitCodes.usage, opened.reason);
   const gateway = patient(opened.value, flags.timeout);
   try {
-    const { members } = await gateway.json<{ members: NamedMember[] }>("/v1/members");
-    await act({ context, flags, gateway, books: booksOf(gateway), members });
+    const { members } = await gateway.json<{ members: ListedMember[] }>("/v1/members");
+    const isMeant = flags.viaGateway || /(^|,)\s*@?gateway\s*(,|$)/.test(`${flags.keeper},${flags.owner}`);
+    const cluster = isMeant ? await gateway.json<{ gateway: { client: number } }>("/v1/cluster") : undefined;
+    const gatewayClient = members.find(({ role, id }) => role === "client" && id === cluster?.gateway.client);
+    await act({ context, flags, gateway, books: booksOf(gateway), members, gatewayClient });
   } catch (error) {
     if (error instanceof Stop) return fail(context, error.code, error.message);
     if (error instanceof GatewayError)
@@ -72,6 +78,9 @@ function patient(gateway: Gateway, seconds: number): Gateway {
       try {
         return await gateway.json<T>(path);
       } catch (error) {
+        // The book was found a moment ago, so it is the route that is missing.
+        if (error instanceof GatewayError && error.status === 404 && /\/(journal|references)\?/.test(path))
+          throw new Stop("this needs a gateway of version 0.5; upgrade it", exitCodes.failed);
         const cause = error instanceof Unavailable ? error.cause : undefined;
         const isTransient = cause instanceof GatewayError && cause.retryAfter !== undefined;
         if (!isTransient || (seconds > 0 && performance.now() > until)) throw error;
@@ -81,27 +90,33 @@ function patient(gateway: Gateway, seconds: number): Gateway {
   return { ...gateway, json };
 }
 
-/**
- * The organisation of the client that the flags name, or else its key. Undefined without the client's files, as on a machine that only
- * has a gateway's address.
- */
-export function ownPrincipal({ context, flags, members }: Session): JsonValue | undefined {
+/** The key that signs. Undefined without the client's files, as on a machine that only has a gateway's address. */
+export function ownKey({ context, flags, gatewayClient }: Session): string | undefined {
+  if (flags.viaGateway) return gatewayClient?.principal;
   const identity = readIdentity(flags, context.process.env);
-  if (!identity.ok) return undefined;
-  const key = principalOf(identity.value.publicKey);
+  return identity.ok ? principalOf(identity.value.publicKey) : undefined;
+}
+
+/** The organisation of the key that signs, or else that key. */
+export function ownPrincipal(session: Session): JsonValue | undefined {
+  const [{ members }, key] = [session, ownKey(session)];
+  if (key === undefined) return undefined;
   const organisation = organisationOf(members, nameOfPrincipal(members, key)?.name ?? "");
   const named = organisation === undefined ? undefined : principalNamed(members, organisation);
   return named?.ok ? named.value : key;
 }
 
-/** Reads a name, `key:HASH`, or JSON. Several, with commas between them, mean any one of them. */
-export function principalOfFlag({ members }: Session, flag: string, written: string): JsonValue {
+/** Reads a name, `gateway`, `key:HASH`, or JSON. Several, with commas between them, mean any one of them. */
+export function principalOfFlag({ members, gatewayClient }: Session, flag: string, written: string): JsonValue {
   const checked = <T>(read: Checked<T>): T => {
     if (read.ok) return read.value;
     throw new Stop(visible(`${flag}: ${read.reason}`));
   };
   if (written.startsWith("{")) return checked(principalOfJson(members, written));
-  const parts = written.split(",").map((part) => part.trim().replace(/^@/, ""));
+  const parts = written
+    .split(",")
+    .map((part) => part.trim().replace(/^@/, ""))
+    .map((name) => (name === "gateway" && !keysNamed(members, name).ok ? (gatewayClient?.principal ?? name) : name));
   return anyOf(parts.flatMap((name) => (/^key:[\da-f]{64}$/.test(name) ? name : checked(keysNamed(members, name)))));
 }
 
@@ -112,7 +127,7 @@ export function flagOfPrincipal(session: Session, principal: JsonValue): string 
   return named ?? listed?.sort().join(",") ?? (typeof principal === "string" ? principal : JSON.stringify(principal));
 }
 
-/** If several keepers use the name, the book is that of `--keeper`, or else this client's own. */
+/** If several keepers use the name, the book is that of `--keeper`, or else this client's own, or else the first. */
 export async function findBook(session: Session, name: string): Promise<Book> {
   const { keeper } = session.flags;
   const { books: named } = await session.books.list({ name });
@@ -124,6 +139,16 @@ export async function findBook(session: Session, name: string): Promise<Book> {
   const fitting = named.filter((one) => (isExact ? isDeepStrictEqual(one.keeper, wanted) : isWanted(one)));
   const [book, ...others] = keeper === undefined && named.length === 1 ? named : fitting;
   if (book !== undefined && others.length === 0) return book;
+  const first = named.find(({ isFirst }) => isFirst);
+  const key = ownKey(session);
+  const shared = named.filter((one) => key !== undefined && keysOfAnyOne(one.keeper)?.includes(key));
+  if (
+    keeper === undefined &&
+    book === undefined &&
+    first !== undefined &&
+    (shared.length === 0 || shared.includes(first))
+  )
+    return first;
   // Only the keys tell apart two books that one member has opened before and after it replaced a key.
   const keysOf = ({ keeper }: Book): string =>
     keysOfAnyOne(keeper)?.join() ?? (typeof keeper === "string" ? keeper : JSON.stringify(keeper));

@@ -22,7 +22,7 @@ export function widen({ widths }: Layout, rows: Rows): void {
 export function showRows({ widths, numbers }: Layout, rows: Rows): string {
   const padded = (cell: string, i: number): string =>
     i < widths.length - numbers ? visible(cell).padEnd(widths[i] ?? 0) : cell.padStart(widths[i] ?? 0);
-  return rows.map((row) => `${row.map(padded).join("  ")}\n`).join("");
+  return rows.map((row) => `${row.map(padded).join("  ").trimEnd()}\n`).join("");
 }
 
 export function showTable(rows: Rows, numbers: number): string {

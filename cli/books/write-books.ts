@@ -1,14 +1,14 @@
-/** `juno books open`, `account`, `post`, `reverse` and `close`: each sends one command. */
+/** `juno books open`, `account`, `debits`, `post`, `reverse` and `close`: each sends one command. */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import type { JunoClient } from "../../client/client.ts";
 import { createKnownModules, resolveCall } from "../../client/contracts/known-modules.ts";
-import { standardSource } from "../../client/find-source.ts";
+import { standardTextFor } from "../../client/find-source.ts";
 import { readIdentity, readMembers } from "../../client/open-client.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { booksModule, gasOfPosting, postingCall, startOfDay } from "../../sdk/books.ts";
-import { readAmount } from "../../sdk/decimals.ts";
-import type { Book, Call } from "../../sdk/types.ts";
+import { readAmount, showAmount } from "../../sdk/decimals.ts";
+import type { Book, Call, ModuleSummary } from "../../sdk/types.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { typedOutcome } from "../../state-machine/typed-outcome.ts";
 import type { Context } from "../context.ts";
@@ -16,20 +16,38 @@ import { listModules } from "../contract/ask-modules.ts";
 import { sendOrPropose } from "../contract/contract-sign.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { visible } from "../print-data.ts";
+import { compare, lookUp } from "./compare.ts";
 import { flawOfName, limits } from "./limits.ts";
-import { openSender, reasonOf, type Sender, type SenderFlags, timeoutSignal, untilGatewayHas } from "./sender.ts";
-import { findBook, flagOfPrincipal, ownPrincipal, principalOfFlag, type Session, withSession } from "./session.ts";
+import { spellingKey, whyMisspelt } from "./references.ts";
+import { openSender, reasonOf, type Sender, timeoutSignal, untilGatewayHas } from "./sender.ts";
+import {
+  findBook,
+  flagOfPrincipal,
+  ownPrincipal,
+  principalOfFlag,
+  type SenderFlags,
+  type Session,
+  withSession,
+} from "./session.ts";
+import { openSimilarFinder, whySimilar } from "./similar.ts";
 import { Stop } from "./stop.ts";
 
 /** With `cosigner`, the command is written to `out` for signatures, and is not sent. */
 export type WriteFlags = SenderFlags & { readonly cosigner?: readonly string[]; readonly out?: string };
 export type OpenFlags = SenderFlags & { readonly currency: string; readonly decimals?: number };
-export type AccountFlags = WriteFlags & { readonly owner?: string; readonly floor?: string };
-export type PostFlags = WriteFlags & { readonly day: string; readonly memo: string };
-export type ReverseFlags = PostFlags & { readonly as?: string };
+export type AccountFlags = WriteFlags & {
+  readonly owner?: string;
+  readonly floor?: string;
+  readonly allowSimilar?: boolean;
+};
+type DatedFlags = WriteFlags & { readonly day: string; readonly memo: string };
+export type PostFlags = DatedFlags & { readonly allowSimilar?: boolean };
+export type ReverseFlags = DatedFlags & { readonly as?: string };
 
 /** How many log entries the signers of a file have time for. */
 const signingEntries = 1_000_000;
+
+const unchanged = "The book already has this posting; nothing has changed.";
 
 export function openBook(this: Context, flags: OpenFlags, name: string): Promise<void> {
   return withSession(this, flags, async (session) => {
@@ -37,14 +55,14 @@ export function openBook(this: Context, flags: OpenFlags, name: string): Promise
     if (flaw !== undefined) throw new Stop(`the book's name ${flaw}`);
     const { code, decimals } = currencyOf(flags);
     await using sender = await openSender(session, flags);
-    const own = flags.viaGateway ? undefined : ownPrincipal(session);
-    const keeper = flags.keeper === undefined ? own : principalOfFlag(session, "--keeper", flags.keeper);
-    if (keeper === undefined)
-      throw new Stop("with --via-gateway, name the gateway's client or organisation as --keeper");
+    const keeper =
+      flags.keeper === undefined ? ownPrincipal(session) : principalOfFlag(session, "--keeper", flags.keeper);
+    if (keeper === undefined) throw new Stop("the signer is not a member; name the keeper with --keeper");
     const terms = `in ${code} with ${decimals} decimals, kept by ${flagOfPrincipal(session, keeper)}`;
     // By names, so that a replaced key does not lead to a second book.
     const isOwn = (one: Book): boolean => flagOfPrincipal(session, one.keeper) === flagOfPrincipal(session, keeper);
-    const old = (await session.books.list({ name })).books.find(isOwn);
+    const { books: named } = await session.books.list({ name });
+    const old = named.find(isOwn);
     if (old !== undefined && (old.code !== code || old.decimals !== decimals))
       throw new Stop(
         visible(`the book "${name}" exists, in ${old.code} with ${old.decimals} decimals; choose another name`),
@@ -52,6 +70,10 @@ export function openBook(this: Context, flags: OpenFlags, name: string): Promise
       );
     if (old !== undefined) return say(session, `The book "${name}" is already open, ${terms}.`);
     if (sender.client !== undefined) await publishModule(sender.client, flags);
+    if (named.length > 0)
+      this.process.stderr.write(
+        "warning: another keeper has a book of this name, so readers of the new book have to name its keeper\n",
+      );
     const args = { book: { keeper, name }, code, decimals };
     await sendOne(
       session,
@@ -84,7 +106,7 @@ async function publishModule(client: JunoClient, flags: SenderFlags): Promise<vo
       `books need rules 4, and this cluster has rules ${rules}. An admin runs: ${commandLine("rules", "4")}`,
       exitCodes.failed,
     );
-  const source = standardSource(booksModule)?.text ?? "";
+  const source = standardTextFor(booksModule, rules) ?? "";
   if (modules.length > 0) return;
   const payload = encodeContractCommand({ kind: "publish", path: booksModule, source });
   const receipt = await client.send(payload, { signal }).catch((error: Error) => {
@@ -101,15 +123,59 @@ export function setAccount(this: Context, flags: AccountFlags, bookName: string,
   return withSession(this, flags, async (session) => {
     const book = await findBook(session, bookName);
     const name = given.normalize("NFC");
-    const { balances } = await session.books.balances(book.name, { keeper: book.keeper, search: name });
+    const { balances } = await session.books.balances(book.name, { keeper: book.keeper });
+    if (!flags.allowSimilar) checkAccounts(balances, [name]);
     // A flag that is left out keeps what the account has.
     const old = balances.find(({ account }) => account === name);
     const owner =
       flags.owner === undefined ? (old?.owner ?? book.keeper) : principalOfFlag(session, "--owner", flags.owner);
+    if (flags.owner !== undefined && !(await protectsDebits(session)))
+      this.process.stderr.write(`warning: ${unprotected}\n`);
     const floor = flags.floor ?? old?.floor ?? "none";
     const units = floor === "none" ? "Nothing" : { $: "Just", 0: String(unitsOf(book, "--floor", floor)) };
     const done = `The account "${name}" belongs to ${flagOfPrincipal(session, owner)}, and has ${floor === "none" ? "no floor" : `the floor ${floor}`}`;
     await sendOrWrite(session, flags, callOf(book, "account", { name, owner, floor: units }), done);
+  });
+}
+
+/** The import's checks of accounts' names. */
+function checkAccounts(known: readonly { readonly account: string }[], names: readonly string[]): void {
+  const exact = new Set(known.map(({ account }) => account));
+  const spellings = new Map(known.map(({ account }) => [spellingKey(account), account]));
+  for (const name of names.filter((one) => !exact.has(one))) {
+    const flaw = name === name.trim() ? flawOfName(name) : "begins or ends with a space; remove it";
+    if (flaw !== undefined) throw new Stop(visible(`the account "${name}" ${flaw}`));
+    const first = spellings.get(spellingKey(name)) ?? name;
+    if (first !== name) throw new Stop(visible(whyMisspelt(name, first)));
+    spellings.set(spellingKey(name), name);
+  }
+}
+
+/** False for the module of version 0.4, in which anyone may debit any account. */
+async function protectsDebits({ gateway }: Session): Promise<boolean> {
+  const { commands } = await gateway.json<ModuleSummary>(`/v1/modules/${booksModule}`);
+  return JSON.stringify(commands).includes("allowDebits");
+}
+
+const unprotected = `this cluster has the ${booksModule} of version 0.4, in which others can debit an account without its owner. The admins upgrade it: see docs/operating/upgrading.md`;
+
+export function setDebits(
+  this: Context,
+  flags: WriteFlags,
+  bookName: string,
+  given: string,
+  who: string,
+): Promise<void> {
+  return withSession(this, flags, async (session) => {
+    const book = await findBook(session, bookName);
+    if (!(await protectsDebits(session))) throw new Stop(unprotected, exitCodes.failed);
+    const args = { name: given.normalize("NFC"), isAllowed: who === "anyone" };
+    await sendOrWrite(
+      session,
+      flags,
+      callOf(book, "allowDebits", args),
+      `${args.isAllowed ? "Anyone" : "Only its owner"} may debit the account "${given}"`,
+    );
   });
 }
 
@@ -125,15 +191,32 @@ export function post(
     const legs = written.map((leg) => {
       const [, account, amount = ""] = /^(.+)=([^=]*)$/s.exec(leg) ?? [];
       if (account === undefined) throw new Stop(`"${visible(leg)}" is not a leg; write it like Assets:Bank=-12.50`);
-      unitsOf(book, visible(account), amount);
-      return { account: account.normalize("NFC"), amount };
+      return {
+        account: account.normalize("NFC"),
+        amount: showAmount(unitsOf(book, visible(account), amount), book.decimals),
+      };
     });
-    await sendOrWrite(
-      session,
-      flags,
-      postingCall(book, { ref, day: flags.day, memo: flags.memo, legs }),
-      `Posted "${ref}"`,
+    const flaw = flawOfName(ref);
+    if (flaw !== undefined) throw new Stop(`the reference ${flaw}`);
+    const { balances } = await session.books.balances(name, { keeper: book.keeper });
+    checkAccounts(
+      balances,
+      legs.map(({ account }) => account),
     );
+    const { day, memo } = flags;
+    const posting = { line: 1, ref, day, memo, legs };
+    const comparing = { session, book, isInFile: (other: string) => other === ref };
+    const [compared] = await compare(comparing, [posting]);
+    if (compared === undefined) throw new Error("assert: a posting has a status");
+    if (compared.status === "present" && compared.found?.memo === memo) return say(session, unchanged);
+    if (compared.status === "reversed" && compared.found?.memo === memo)
+      return say(session, `${unchanged} It has been reversed.`);
+    using finder = openSimilarFinder({ ...comparing, from: day, to: day, references: "given" });
+    const similar = (await finder.find(compared.status === "new" && !flags.allowSimilar ? [compared] : [])).get(
+      compared,
+    );
+    if (similar?.isRepeat) throw new Stop(visible(whySimilar(ref, similar.ref)));
+    await sendOrWrite(session, flags, postingCall(book, { ...posting, ref: compared.ref }), `Posted "${compared.ref}"`);
   });
 }
 
@@ -141,7 +224,12 @@ export function reverse(this: Context, flags: ReverseFlags, name: string, ref: s
   return withSession(this, flags, async (session) => {
     const { as: newRef = `${ref}-reversal`, day, memo } = flags;
     const args = { ref, newRef, day: startOfDay(day), memo: memo === "" ? `Reverses ${ref}` : memo };
-    const call = { ...callOf(await findBook(session, name), "reverse", args), gas: gasOfPosting(limits.legs) };
+    const book = await findBook(session, name);
+    // The ledger does not know the days of postings that the module of version 0.4 has made.
+    const posted = (await lookUp({ session, book }, [ref])).get(ref)?.posting?.day ?? day;
+    if (day < posted)
+      throw new Stop(visible(`"${ref}" is dated ${posted}, and its reversal cannot be earlier; choose a later --day`));
+    const call = { ...callOf(book, "reverse", args), gas: gasOfPosting(limits.legs) };
     await sendOrWrite(session, flags, call, `Reversed "${ref}" by the posting "${newRef}"`);
   });
 }
@@ -192,10 +280,7 @@ async function sendOne(session: Session, sender: Sender, call: Call, done: strin
   const isRepeat = sent.fault?.name === "AlreadyPosted";
   if (!sent.ok && !isRepeat) throw new Stop(`Nothing has changed. ${reasonOf(sent)}`, exitCodes.failed);
   await untilGatewayHas(session, sent.index);
-  say(
-    session,
-    isRepeat ? "The book already has this posting; nothing has changed." : `${done} (log index ${sent.index}).`,
-  );
+  say(session, isRepeat ? unchanged : `${done} (log index ${sent.index}).`);
 }
 
 async function writeForSigning({ context, books }: Session, flags: WriteFlags, call: Call): Promise<void> {

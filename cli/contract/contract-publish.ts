@@ -2,7 +2,7 @@
 
 import type { JunoClient } from "../../client/client.ts";
 import { withImports } from "../../client/contracts/written-call.ts";
-import { readSource, sourceFinder, standardSource } from "../../client/find-source.ts";
+import { readSource, sourceFinder, standardSource, standardTextFor } from "../../client/find-source.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import type { CheckedModule } from "../../hopper/check/checked-module.ts";
 import { checkModule } from "../../hopper/check/module.ts";
@@ -11,7 +11,6 @@ import { newestRules } from "../../hopper/ir/rules.ts";
 import { isRenewable, renewsStandard } from "../../hopper/ir/standard-versions.ts";
 import { createLibrary, loadModule, pathOf } from "../../hopper/tools/load-modules.ts";
 import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
-import { standardForRules } from "../../hopper/tools/standard-for-rules.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { publishedAlreadyText } from "../../state-machine/published-already.ts";
 import { importsAmong, type Recheck } from "../../state-machine/recheck.ts";
@@ -144,10 +143,11 @@ function boundSource({ process: { stderr } }: Context, binder: Binder, module: M
 
 function forRules({ process: { stderr } }: Context, { known }: Binder, module: ModuleFile): ModuleFile {
   if (standardSource(module.path)?.text !== module.text) return module;
-  const text = standardForRules(module.text, known.rules.number);
+  const rules = known.rules.number;
+  const text = standardTextFor(module.path, rules) ?? module.text;
   if (text !== module.text)
     stderr.write(
-      `warning: rules 3 accept only the ${module.path} of version 0.3, which has a known fault (SECURITY.md)\n`,
+      `warning: rules ${rules} accept only the ${module.path} of version 0.${rules}, which has a known fault (SECURITY.md)\n`,
     );
   return { ...module, text };
 }

@@ -17,6 +17,8 @@ import type { GenesisFile } from "../../sdk/genesis.ts";
 import { type ListedMember, membersAfter } from "../../sdk/named-members.ts";
 import {
   currencyIn,
+  postingIn,
+  type ReadablePosting,
   type Reader,
   readableArguments,
   readableChange,
@@ -112,6 +114,14 @@ function senderText(members: readonly ListedMember[], client: number): string {
   return `${role} ${id}${member === undefined ? "" : ` (@${member.name})`}`;
 }
 
+function postingLines({ facts, legs }: ReadablePosting): string[] {
+  const width = Math.max(...legs.map(({ amount }) => amount.length));
+  return [
+    ...facts.map(([label, text]) => label.toLowerCase().padEnd(9) + text),
+    ...legs.map(({ account, amount }) => `leg      ${amount.padStart(width)}  ${account}`),
+  ];
+}
+
 function describe(
   { name, clusterId }: GenesisFile,
   configurationFile: string | undefined,
@@ -126,7 +136,10 @@ function describe(
   // Texts of the demo have no types, and the name of an account must stay as it is.
   const isTyped = verified.gas !== undefined;
   const [result, ...events] = ok ? (isTyped ? readableResult(reader, text, call) : text).split("\n") : [text];
-  const rows = isTyped ? changes.map((one) => readableChange(reader, one)) : changes;
+  const posting = label === "result " ? postingIn(reader.members, verified) : undefined;
+  // A posting's own row only repeats its legs, in a form that depends on the module's version.
+  const shown = changes.filter(({ key }) => posting === undefined || !key.startsWith(`${booksModule}.postings[`));
+  const rows = isTyped ? shown.map((one) => readableChange(reader, one)) : changes;
   const { members, currency } = reader;
   const unit = currency === undefined ? "the smallest unit of the book's currency, such as cents" : currency.code;
   const hasAmounts = call?.module === booksModule || verified.events?.some(({ module }) => module === booksModule);
@@ -136,6 +149,7 @@ function describe(
     configurationFile === undefined
       ? "         A member's configuration.json shows later validators: put it next to the genesis, or name it with --configuration."
       : `         Your configuration is ${configurationFile}.`,
+    ...(posting === undefined ? [] : postingLines(posting)),
     ...(time === undefined ? [] : [`time     committed at or before ${time}, by the validators' clocks`]),
     query === undefined
       ? `command  ${sent}`
@@ -143,7 +157,7 @@ function describe(
     ...(client === undefined ? [] : [`sent by  ${senderText(members, client)}`]),
     ...signedBy.map((key) => `signer   ${namesFor(members)(key) ?? key}`),
     ...(hasAmounts ? [`amounts  in ${unit}`] : []),
-    `${label}  ${result}`,
+    `${label}  ${posting === undefined ? result : "posted"}`,
     ...events.map((line) => `         ${line}`),
     ...rows.map(({ key, before, after }) => `row      ${key}: ${before ?? "none"} -> ${after ?? "none"}`),
   ];

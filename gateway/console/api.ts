@@ -28,7 +28,7 @@ export type Member = {
   readonly former: readonly string[];
 };
 
-type BookPart = "balances" | "statement";
+type BookPart = "balances" | "statement" | "journal";
 type Search = Readonly<Record<string, unknown>>;
 
 export type Api = {
@@ -43,7 +43,7 @@ export type Api = {
   readonly demo: (client: number) => Promise<{ readonly accounts: readonly Account[]; readonly isDemoOn: boolean }>;
   /** One page. The gateway checks the parameters, which come from the address. */
   readonly book: <T>(name: string, part: BookPart, query: Search) => Promise<T>;
-  readonly bookCsv: (name: string, part: BookPart, query: Search) => Promise<SavedFile>;
+  readonly bookFile: (name: string, part: BookPart, query: Search) => Promise<SavedFile>;
   readonly members: () => Promise<readonly Member[]>;
   /** Signed proofs of the changes of the members. */
   readonly changes: () => Promise<readonly string[]>;
@@ -79,8 +79,8 @@ export function openApi(token: string | undefined): Api {
     },
     demo: (client) => gateway.json(`/v1/accounts?client=${client}`),
     book: (name, part, query) => gateway.json(bookPath(name, part, query)),
-    bookCsv: async (name, part, query) => {
-      const answer = await gateway.request(bookPath(name, part, { ...query, format: "csv", bom: 1 }));
+    bookFile: async (name, part, query) => {
+      const answer = await gateway.request(bookPath(name, part, { format: "csv", bom: 1, ...query }));
       const given = /filename="(.+)"/.exec(answer.headers.get("Content-Disposition") ?? "")?.[1];
       return { name: given ?? `${part}.csv`, content: await answer.blob() };
     },

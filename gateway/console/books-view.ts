@@ -3,6 +3,7 @@ import { type ComponentChild, h } from "preact";
 import type { Balances, Book } from "../../sdk/types.ts";
 import { hrefOf, hrefOfBook, hrefWith, readIndex } from "./address.ts";
 import { count, grouped, plural } from "./format.ts";
+import { JournalView } from "./journal-view.ts";
 import { MemberLink } from "./member-view.ts";
 import {
   Download,
@@ -25,6 +26,7 @@ export function BooksView({ api, address }: ViewProps): ComponentChild {
   const [, book, ...account] = address.path;
   const { keeper } = address.query;
   if (book === undefined) return h(BookList, { api, address });
+  if (address.query.view === "journal") return h(JournalView, { api, address, book, keeper });
   if (account.length === 0) return h(BalancesView, { api, address, book, keeper });
   return h(StatementView, { api, address, book, keeper, account: account.join("/") });
 }
@@ -50,6 +52,7 @@ function bookTable(books: readonly Book[]): ComponentChild {
 
 const filters = [
   { name: "search", label: "Name contains" },
+  { name: "from", label: "Debits and credits from", type: "date" },
   { name: "at", label: "At the end of", type: "date" },
   { name: "depth", label: "Add up to level", type: "number", hint: "all" },
 ] as const;
@@ -57,46 +60,58 @@ const filters = [
 export type BookProps = ViewProps & { readonly book: string; readonly keeper: string | undefined };
 
 function BalancesView({ api, address, book, keeper }: BookProps): ComponentChild {
-  const { search, at, depth } = address.query;
-  const query = { keeper, search, at, depth };
+  const { search, from, at, depth } = address.query;
+  const query = { keeper, search, depth, from, [from === undefined ? "at" : "to"]: at };
   const { value, error } = useLoaded(
     () => api.book<Balances>(book, "balances", query),
     [api, book, ...Object.values(query)],
   );
   return panel(
     [link(hrefOf(["books"]), "Books"), " / ", isolated(book)],
-    value && h(Download, { text: "Download CSV", load: () => api.bookCsv(book, "balances", query) }),
+    value && h(Download, { text: "Download CSV", load: () => api.bookFile(book, "balances", query) }),
     filterForm(address, filters, ["page"]),
     value === undefined ? missing(error) : h(BalanceTable, { address, ...value }),
   );
 }
 
 function BalanceTable({ address, index, book, balances }: Balances & Pick<ViewProps, "address">): ComponentChild {
-  const { keeper, at, depth } = address.query;
+  const { keeper, from, at, depth } = address.query;
   const page = readIndex(address.query.page) ?? 1;
   const shown = balances.slice((page - 1) * pageSize, page * pageSize);
-  const rows = shown.map(({ account, balance, owner, floor }) => {
+  const rows = shown.map(({ account, opening, debits, credits, balance, owner, floor, allowsDebits }) => {
     // A sum has no statement, so it leads to the accounts that it adds up.
     const href =
       depth === undefined
-        ? hrefOf(["books", book.name, account], { keeper, to: at })
+        ? hrefOf(["books", book.name, account], { keeper, from, to: at })
         : hrefWith(address, { depth: undefined, page: undefined, search: account });
     const isOwn = owner === undefined || JSON.stringify(owner) === JSON.stringify(book.keeper);
     const terms = [
       !isOwn && [" owned by ", h(MemberLink, { principal: owner })],
       floor && ` at least ${grouped(floor)}`,
+      allowsDebits && " anyone may debit",
     ];
-    return [[link(href, isolated(account)), h("small", null, terms)], grouped(balance)];
+    return [
+      [link(href, isolated(account)), h("small", null, terms)],
+      ...[opening, debits, credits, balance].flatMap((one) => (one === undefined ? [] : grouped(one))),
+    ];
   });
   const to = (other: number): string => hrefWith(address, { page: String(other) });
   const closed = book.closed === null ? "" : `, closed up to ${book.closed}`;
   return [
-    h("p", { class: "hint" }, "Kept by ", h(MemberLink, { principal: book.keeper }), `${closed}. Debits are positive.`),
+    h(
+      "p",
+      { class: "hint" },
+      "Kept by ",
+      h(MemberLink, { principal: book.keeper }),
+      `${closed}. Debits are positive. `,
+      link(hrefOf(address.path, { keeper, view: "journal", from, to: at }), "Journal"),
+    ),
     table(
       "Balances",
       [
         ["Account", "name"],
-        [`Balance in ${book.code}`, "number"],
+        ...(from === undefined ? [] : ["Opening", "Debits", "Credits"]).map((title) => [title, "number"] as const),
+        [`${from === undefined ? "Balance" : "Closing"} in ${book.code}`, "number"],
       ],
       rows,
     ),

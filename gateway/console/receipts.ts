@@ -4,9 +4,10 @@ import { useContext, useState } from "preact/hooks";
 import { isDisclosure } from "../../sdk/check-disclosure.ts";
 import { checkReceipt, type Verified } from "../../sdk/index.ts";
 import { membersOf } from "../../sdk/members.ts";
+import { postingIn } from "../../sdk/readable-outcome.ts";
 import type { Api } from "./api.ts";
 import { count, messageOf, moment, readable } from "./format.ts";
-import { type Fact, facts } from "./parts.ts";
+import { type Fact, facts, isolated } from "./parts.ts";
 import { modulesOf, type Types, typedCall, typedEvents, typedRow } from "./typing.ts";
 import { briefly, callText, Difference, Members, nameOfKey } from "./values.ts";
 
@@ -64,11 +65,14 @@ function Facts({ verified, types }: Valid): ComponentChild {
   const refusal = verified.isResultProved === false ? ", but without the result" : ", and it shows a refusal";
   const typed = call && typedCall(types, call);
   const sent = typed === undefined ? command : callText(typed.name, typed.value, members, typed.typing);
+  const posting = ok ? postingIn(members, verified) : undefined;
   const shown: readonly Fact[] = [
+    ...(posting?.facts ?? []).map(([label, said]): Fact => [label, isolated(said)]),
+    ...(posting?.legs ?? []).map(({ account, amount }): Fact => ["Leg", [isolated(account), " ", isolated(amount)]]),
     query === undefined ? ["Command", sent] : ["Query", `${query.module}: ${query.expression}`],
     ...signedBy.map((key) => ["Signer", nameOfKey(members, key) ?? key] as const),
     ...(time === undefined ? [] : [["Committed", `${moment(Date.parse(time))} at the latest`] as const]),
-    ["Result", readable(text.split("\n")[0] ?? "")],
+    ["Result", posting === undefined ? readable(text.split("\n")[0] ?? "") : "Posted"],
     ...typedEvents(types, events).map(
       ({ name, value, typing }): Fact => ["Event", callText(name, value, members, typing)],
     ),

@@ -18,7 +18,7 @@ export function SearchBox({ address }: { readonly address: Address }): Component
     if (q !== "") location.hash = hrefOf(["search"], { q });
   };
   const defaultValue = address.query.q ?? "";
-  const placeholder = "Index, reference, account, member, hash";
+  const placeholder = "Index, reference, memo, account, member, hash";
   const input = {
     key: hrefOf(address.path, address.query),
     name: "q",
@@ -62,7 +62,7 @@ export function SearchView({ api, address }: ViewProps): ComponentChild {
       ? h(
           "p",
           { class: "empty" },
-          "Nothing found. A reference has to be complete. A hash has to be that of a key or a contract, with at least 8 digits.",
+          "Nothing found. A hash has to be that of a key or a contract, with at least 8 digits.",
         )
       : table("Found", ["Kind", ["Name", "name"]], cells),
     more > 0 && h("p", { class: "hint" }, `And ${count(more)} more. Type more of the name.`),
@@ -81,12 +81,12 @@ function rowOf(hit: Hit, books: readonly Book[]): Row {
         note: hit.command.split("(")[0] ?? "",
       };
     case "posting": {
-      const { index, ref, book, day, memo } = hit.posting;
+      const { index, ref, day, memo } = hit.posting;
       return {
         kind: "Posting",
         href: hrefOf(["entry", index]),
         name: ref,
-        note: `${day} in ${book.name}${memo && `: ${memo}`}`,
+        note: `${day} in ${hit.book.name}${memo && `: ${memo}`}`,
       };
     }
     case "account": {

@@ -1,13 +1,13 @@
-/** Finds what a text may mean: an entry's index, a posting's reference, an account, a book, a member, a contract, or a hash. */
+/** Finds what a text may mean: an entry's index, a posting's reference or memo, an account, a book, a member, a contract, or a hash. */
 import { GatewayError } from "../../sdk/errors.ts";
-import type { Book, FoundPosting, ModuleSummary } from "../../sdk/types.ts";
+import type { Book, Journal, JournalPosting, ModuleSummary } from "../../sdk/types.ts";
 import { readIndex } from "./address.ts";
 import type { Api, Member } from "./api.ts";
 import { messageOf } from "./format.ts";
 
 export type Hit =
   | { readonly kind: "entry"; readonly index: number; readonly command: string }
-  | { readonly kind: "posting"; readonly posting: FoundPosting }
+  | { readonly kind: "posting"; readonly book: Book; readonly posting: JournalPosting }
   | { readonly kind: "account"; readonly book: Book; readonly account: string; readonly balance: string }
   | { readonly kind: "demo"; readonly account: string; readonly balance: string }
   | { readonly kind: "book"; readonly book: Book }
@@ -22,8 +22,11 @@ export type Found = {
   readonly problems: readonly string[];
 };
 
-/** Each book takes two requests. */
+/** Each book takes up to three requests. */
 const booksMax = 50;
+const postingsMax = 20;
+/** A shorter number is a part of too many references, so it only means an entry. */
+const digitsMin = 3;
 
 export async function search(api: Api, members: readonly Member[], text: string): Promise<Found> {
   const problems = new Set<string>();
@@ -37,12 +40,18 @@ export async function search(api: Api, members: readonly Member[], text: string)
     problems.add(`Only the first ${booksMax} books were searched. Open a book to search it.`);
   const searched = books.slice(0, booksMax);
   const groups = await Promise.all(
-    [entryHits(api, text), ...searched.map((book) => postingHits(api, book, text))]
+    [entryHits(api, text), ...searched.map((book) => exactHits(api, book, text))]
       .concat([Promise.resolve(nameHits(members, books, text)), contractHits(api, text), demoHits(api, text)])
       .concat(searched.map((book) => accountHits(api, book, text)))
       .map(tried),
   );
-  return { hits: groups.flat(), books, problems: [...problems] };
+  const hits = groups.flat();
+  // A whole reference leads straight to its entry, without a search through all postings.
+  const isExact = hits.some(({ kind }) => kind === "posting" || (kind === "entry" && text.length < digitsMin));
+  const partial = isExact
+    ? []
+    : await Promise.all(searched.map((book) => tried(journalHits(api, book, text, problems))));
+  return { hits: [...hits, ...partial.flat()], books, problems: [...problems] };
 }
 
 function contains(name: string, text: string): boolean {
@@ -61,8 +70,19 @@ async function entryHits({ ledger }: Api, text: string): Promise<Hit[]> {
   return entry !== undefined && entry.index === index ? [{ kind: "entry", index, command: entry.command }] : [];
 }
 
-async function postingHits({ ledger }: Api, { name, keeper }: Book, text: string): Promise<Hit[]> {
-  return [{ kind: "posting", posting: await ledger.books.posting(name, text, { keeper }) }];
+async function exactHits({ ledger }: Api, book: Book, text: string): Promise<Hit[]> {
+  return [{ kind: "posting", book, posting: await ledger.books.posting(book.name, text, { keeper: book.keeper }) }];
+}
+
+async function journalHits(api: Api, book: Book, search: string, problems: Set<string>): Promise<Hit[]> {
+  const { postings, next } = await api.book<Journal>(book.name, "journal", {
+    keeper: book.keeper,
+    search,
+    limit: postingsMax,
+  });
+  if (next !== null)
+    problems.add(`The book ${book.name} may have more such postings. Open its journal to search all of it.`);
+  return postings.map((posting) => ({ kind: "posting", book, posting }));
 }
 
 /** A key finds the accounts that it owns. */

@@ -5,6 +5,7 @@ import { hrefOf, hrefWith } from "./address.ts";
 import { BalanceChart } from "./balance-chart.ts";
 import type { BookProps } from "./books-view.ts";
 import { grouped, second } from "./format.ts";
+import { MemberLink } from "./member-view.ts";
 import {
   Download,
   entryLink,
@@ -43,7 +44,7 @@ export function StatementView({
   const period = { from: from ?? value?.from ?? undefined, to: to ?? value?.to ?? undefined };
   return panel(
     [link(hrefOf(["books", book], { keeper: address.query.keeper }), isolated(book)), " / ", isolated(account)],
-    value && h(Download, { text: "Download CSV", load: () => api.bookCsv(book, "statement", query) }),
+    value && h(Download, { text: "Download CSV", load: () => api.bookFile(book, "statement", query) }),
     filterForm({ ...address, query: { ...address.query, ...period } }, filters, ["month", "after"]),
     value === undefined
       ? missing(error)
@@ -67,7 +68,7 @@ function Lines({ address, statement }: Pick<ViewProps, "address"> & { readonly s
   const { after, month, ...period } = address.query;
   const monthHref = (other: string | undefined): string =>
     hrefOf(address.path, { keeper: period.keeper, month: other });
-  const rows = lines.map(({ index: entry, day, ref, memo, others, amount, balance, time }) => [
+  const rows = lines.map(({ index: entry, day, ref, memo, others, amount, balance, time, signers }) => [
     h("a", { class: "quiet", href: monthHref(day.slice(0, 7)), title: "Show this month" }, day),
     h("a", { href: hrefOf(["entry", entry]), title: time && `Recorded ${second(time)}` }, isolated(ref)),
     [
@@ -76,6 +77,7 @@ function Lines({ address, statement }: Pick<ViewProps, "address"> & { readonly s
         i > 0 && ", ",
         h("a", { class: "quiet", href: hrefOf(["books", book.name, other], { ...period, month }) }, isolated(other)),
       ]),
+      signedBy(signers),
     ],
     grouped(amount),
     grouped(balance),
@@ -102,6 +104,11 @@ function Lines({ address, statement }: Pick<ViewProps, "address"> & { readonly s
       ["as of entry ", entryLink(index)],
     ),
   ];
+}
+
+export function signedBy(signers: readonly string[] | undefined): ComponentChild {
+  const links = signers?.map((principal, i) => [i > 0 && ", ", h(MemberLink, { principal })]);
+  return links && h("div", { class: "hint" }, "signed by ", links);
 }
 
 function monthAfter(month: string, months: number): string {

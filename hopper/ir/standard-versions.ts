@@ -71,17 +71,22 @@ const sinceRules4: ReadonlyMap<string, string> = new Map([
   ["std/deal", "88aa76a4acfab203d9d2f0bbe23bf73dfb198bc2c11786ec816574a2709b54e0"],
 ]);
 
+/** The versions of 0.5. Their hashes cover the names of key columns, so nodes of 0.4 compute the same ones. */
+const sinceRules5: ReadonlyMap<string, string> = new Map([
+  ["std/books", "a0b79340c96fdcbd849294e275ddd8a60a5a1f905f62750ed740e2bdc2726b2d"],
+]);
+
 type Version = Pick<IrModule, "path" | "hash">;
 
 /** The newest first; undefined if the path is not that of a standard module. */
 function versionsOf(path: string, rules: number): readonly string[] | undefined {
-  const newer = rules >= 4 ? sinceRules4.get(path) : undefined;
-  return newer === undefined ? versions.get(path) : [newer, ...(versions.get(path) ?? [])];
+  const newer = [rules >= 5 && sinceRules5.get(path), rules >= 4 && sinceRules4.get(path)].flatMap((one) => one || []);
+  return newer.length === 0 ? versions.get(path) : [...newer, ...(versions.get(path) ?? [])];
 }
 
 /** True for a standard module of any release. */
 export function isStandard({ path, hash }: Version): boolean {
-  return versionsOf(path, 4)?.includes(hash) === true;
+  return versionsOf(path, 5)?.includes(hash) === true;
 }
 
 /** True for other code under the path of a standard module. */
@@ -107,6 +112,7 @@ const columns: ReadonlyMap<string, readonly string[]> = new Map(
     "auction.shown": ["id", "bidder"],
     "books.books": ["name", "keeper"],
     "books.accounts": ["book", "name"],
+    "books.debitable": ["book", "name"],
     "books.names": ["book", "number"],
     "books.postings": ["book", "ref"],
     "coin.purse": ["u", "a"],

@@ -101,6 +101,28 @@ test.serial("statements and balances of any period agree with the postings, in w
     t.deepEqual(await stated(account, from, to), expected(account, from, to));
     const { balances } = await books().balances("trade", { at: to });
     t.is(balances.find((one) => one.account === account)?.balance, expected(account, from, to).closing);
+    const inPeriod = posted.filter(({ day }) => (from ?? "") <= day && day <= (to ?? "9999"));
+    const journal = [];
+    for await (const one of books().journal("trade", { from, to })) journal.push(one);
+    t.deepEqual(
+      journal.map(({ index, ref, day, legs }) => ({ index, ref, day, legs })),
+      inPeriod.toSorted((a, b) => a.day.localeCompare(b.day) || a.index - b.index),
+    );
+    const { opening, lines, closing } = expected(account, from, to);
+    const [debits, credits] = [false, true].map((isCredit) =>
+      showAmount(
+        lines.reduce(
+          (sum, { amount }) => sum + (amount.startsWith("-") === isCredit ? (readAmount(amount, 2) ?? 0n) : 0n),
+          0n,
+        ),
+        2,
+      ),
+    );
+    const period = await books().balances("trade", { from: from ?? "1000-01-01", to });
+    t.like(
+      period.balances.find((one) => one.account === account),
+      { opening, debits, credits, balance: closing },
+    );
   };
   await fc.assert(
     fc.asyncProperty(fc.constantFrom(...accounts), fc.array(anyDay, { maxLength: 2 }), agrees),
@@ -141,6 +163,24 @@ test.serial("all pages of a statement are of one index, while earlier days get n
     lines,
     before.lines.map(({ balance }) => balance),
   );
+});
+
+test.serial("all pages of a journal are of one index, and a download has them all", async (t) => {
+  const before = posted.map(({ ref }) => ref);
+  const refs = [];
+  for (let after = `&atLeast=${atLeast}`; ; ) {
+    const page = await json(`trade/journal?limit=70${after}`);
+    refs.push(...page.postings.map(({ ref }: NewPosting) => ref));
+    if (page.next === null) break;
+    t.like(await json(`trade/journal?search=r&after=${page.next}`), { code: "malformed" });
+    await post("trade", [transfer(`c${atLeast}`, "1970-03-11", "2.00", "Green TEA")]);
+    after = `&after=${page.next}&atLeast=${atLeast}`;
+  }
+  t.deepEqual(refs.sort(), before.sort());
+  t.is((await json("trade/journal?search=n+tea")).postings.length, posted.length - before.length);
+  const rows = (await (await get("trade/journal?format=csv&limit=7")).text()).trimEnd().split("\n").slice(1);
+  t.is(rows.length, posted.flatMap(({ legs }) => legs).length);
+  t.true(rows.every((row) => /,20\d\d-.*Z,client0$/.test(row)));
 });
 
 test.serial(
@@ -206,10 +246,10 @@ test.serial("the largest posting is never shortened", async (t) => {
   await t.throwsAsync(post("large", [{ ...largest, ref: "2", legs: plain }]), { message: /BadName/ });
 });
 
-test.serial("a name that two keepers use needs the keeper, and wrong requests say what is wrong", async (t) => {
+test.serial("a name that two keepers use stays with the first, and wrong requests say what is wrong", async (t) => {
   await using other = await connect(at("client2/config.toml"));
   await open("large", other);
-  await t.throwsAsync(books().balances("large", { atLeast }), { code: "malformed", message: /2 keepers/ });
+  t.like(await books().balances("large", { atLeast }), { book: { keeper: client.principal(), isFirst: true } });
   t.deepEqual((await books().balances("large", { keeper: other.principal() })).balances, []);
   for (const [path, detail] of [
     ["large/balances?keeper=ann", /^keeper/],
@@ -232,6 +272,8 @@ test.serial("a damaged file is never believed, and is computed again once", asyn
   await t.throwsAsync(stated("Income:Sales"), { code: "behind", message: /damaged/ });
   t.deepEqual(await stated("Income:Sales"), expected("Income:Sales"));
   t.is(notes.filter((note) => note.includes("books.sqlite is damaged")).length, 1);
+  damage("DELETE FROM posting WHERE ref = 'r77'");
+  t.like(await json("trade/journal"), { code: "internal" });
   damage("UPDATE posting SET body = replace(body, 'r1', 'r2')");
   await t.throwsAsync(stated("Income:Sales"), { code: "internal" });
   damage("DELETE FROM month WHERE month % 2 = 0");
@@ -255,6 +297,11 @@ test.serial("a gateway without the log's beginning refuses the periods that need
   await t.throwsAsync(stated("Assets:Bank", "1970-03-12"), { code: "gone", message: /up to 1970-03-12/ });
   await t.throwsAsync(stated("Assets:Bank:Old", "1970-01-01"), { code: "gone" });
   await t.throwsAsync(books().balances("trade", { at: "1970-01-01" }), { code: "gone" });
+  for (const part of ["journal", "balances"]) {
+    t.like(await json(`trade/${part}?from=1970-03-12`), { code: "gone" });
+    t.like(await json(`trade/${part}?from=1970-03-13`), { from: "1970-03-13" });
+  }
+  t.deepEqual((await json("trade/references?refs=r1%0Anone")).used, [{ ref: "r1", isReversed: false, posting: null }]);
   await t.throwsAsync(books().posting("trade", "r1"), { code: "gone" });
   t.is(
     (await books().balances("trade", { at: "1970-12-31" })).balances[0]?.balance,

@@ -1,8 +1,9 @@
-/** A real node under rules 4 with a gateway, which all tests of a file share. Client 0 keeps the books, and client 1 is the gateway's. */
+/** A real node with a gateway, which all tests of a file share. Client 0 keeps the books, and client 1 is the gateway's. */
 import { join } from "node:path";
 import test from "ava";
 import { connect, type Ledger } from "../../client/index.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { makeCluster, oneThread } from "../e2e/cluster-processes.ts";
 
@@ -19,8 +20,9 @@ export type RunningBooks = {
 /** In a hook, where no further hook can be declared, `atEnd` gets the function that stops everything. */
 export async function startBooks(
   atEnd: (stop: () => Promise<void>) => void = test.after.always,
+  rules: number = newestRules,
 ): Promise<RunningBooks> {
-  const cluster = await makeCluster(1, 3, 1, 4);
+  const cluster = await makeCluster(1, 3, 1, rules);
   const at = (name: string) => join(cluster.layout.dir, name);
   cluster.start(0, { ...oneThread, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100" });
   const client = await connect(at("client0/config.toml"));

@@ -1,42 +1,17 @@
 /** Files as spreadsheets of many countries save them are read exactly, or refused with line, column and remedy. */
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { limits } from "../../cli/books/limits.ts";
 import { currencyOf, readDecimal } from "../../cli/books/sheet/amounts.ts";
-import { checkFile, type FileOptions } from "../../cli/books/sheet/check-file.ts";
 import { readDay } from "../../cli/books/sheet/dates.ts";
+import type { FileOptions } from "../../cli/books/sheet/options.ts";
 import { appendRefused, createRefusedFile } from "../../cli/books/sheet/refused-file.ts";
-import { openStaging } from "../../cli/books/sheet/staging.ts";
-import { Stop } from "../../cli/books/stop.ts";
 import { showAmount } from "../../sdk/decimals.ts";
 import { temporaryFolder } from "../cluster/temporary-folder.ts";
 import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
-
-/** The postings, or the message. */
-async function read(folder: string, content: string | Uint8Array, options: FileOptions = {}, code = "EUR") {
-  const file = join(folder, "in.csv");
-  writeFileSync(file, content);
-  using staging = openStaging();
-  try {
-    await checkFile(staging, file, { code, decimals: 2, accounts: ["Known"] }, options);
-    return [...staging.postings()].map(({ line: _, ...posting }) => posting);
-  } catch (error) {
-    if (error instanceof Stop) return error.message.replaceAll(`${file}, `, "");
-    throw error;
-  }
-}
-
-const posting = (ref: string, day: string, amount: string, memo = "", to = "Büro", from = "Bank") => ({
-  ref,
-  day,
-  memo,
-  legs: [
-    { account: to, amount },
-    { account: from, amount: amount.startsWith("-") ? amount.slice(1) : `-${amount}` },
-  ],
-});
+import { posting, read } from "./read-sheet.ts";
 
 const both = [posting("007", "2016-03-04", "1234.50", 'Café, "x"'), posting("8", "2016-03-31", "0.05")];
 const german =
@@ -182,7 +157,7 @@ const mistakes: readonly (readonly [content: string | Uint8Array, message: RegEx
   ],
   ["ref,date,from,to,amount,currency\n1,2016-03-04,A,B,5,USD", /^line 2, column 6 .* the book is in EUR/],
   ["ref,date,from,to,amount,side\n1,2016-03-04,A,B,5,C", /^line 1, column 6 /],
-  ["date,from,to,amount\n2016-03-04,A,B,5", /^line 1: found no column for reference; .* --number-rows PREFIX/],
+  ["date,from,to,amount\n2016-03-04,A,B,5", /^line 1: found no column for reference; .* --derive-references/],
   ["ref,date,account,amount (USD)\n", /^line 1: found no column for amount; add --column amount=TITLE/],
   ["id,ref,date,account,amount\n", /^line 1, column 2 .* --column reference=1 or --column reference=2/],
   ["ref,date,account,amount,debit,credit\n", /^line 1, column 5 .* --column amount=TITLE or --column debit=TITLE/],

@@ -7,17 +7,12 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { runJuno } from "../cli/juno-process.ts";
 import { eventually } from "../e2e/cluster-processes.ts";
 import { startBooks } from "./running-books.ts";
+import { verbsOf } from "./verbs-of.ts";
 
-const { dir, at, url } = await startBooks();
-const wordsOf = (args: readonly string[]) => ["books", ...args, "--dir", dir, "--gateway", url(), "--timeout", "120"];
-const books = (...args: string[]) => runJunoHere(wordsOf(args));
+const running = await startBooks();
+const { dir, at, url } = running;
+const { wordsOf, books, must } = verbsOf(running);
 const example = new URL("../../examples/books/postings.csv", import.meta.url).pathname;
-
-async function must(...args: string[]): Promise<string> {
-  const { code, stdout, stderr } = await books(...args);
-  if (code !== 0) throw new Error(`${args.join(" ")}: ${code} ${stderr}`);
-  return stdout;
-}
 
 function fileOf(name: string, ...rows: string[]): string {
   writeFileSync(at(name), ["reference,date,from,to,amount,memo", ...rows].join("\n"));
@@ -26,6 +21,7 @@ function fileOf(name: string, ...rows: string[]): string {
 
 test.serial("the first book publishes the module, and opening it again changes nothing", async (t) => {
   t.like(await books("import", "trade", example), { code: 2, stdout: "" });
+  t.regex((await books("open", "trade", "--currency", "USD", "--via-gateway")).stderr, /contract publish std\/books/);
   t.regex(
     await must("open", "trade", "--currency", "usd"),
     /^Opened the book "trade" in USD with 2 decimals, kept by client0/,
@@ -73,7 +69,11 @@ test.serial("the example gives its balances, a statement in every form, and a re
   writeFileSync(at("receipt.json"), await must("receipt", "trade", "INV-1"));
   const verified = await runJunoHere(["verify", at("receipt.json"), "--dir", dir]);
   t.is(verified.code, 0);
-  t.regex(verified.stdout, /Sales of week 5/);
+  t.regex(
+    verified.stdout,
+    /\nposting +"INV-1" of 2026-02-03\nbook +"trade", kept by @client0\nmemo +Sales of week 5\nleg +595\.00 USD {2}Assets:Bank\n/,
+  );
+  t.notRegex(verified.stdout, / gas/);
 });
 
 test.serial("an import that is killed and run again posts everything once, in the file's order", async (t) => {
@@ -108,15 +108,14 @@ test.serial("refused postings go to a file, which is imported after its correcti
     "late.csv",
     `a,2026-01-31,Assets:Bank,Cash,5,${memo}`,
     "b,2026-02-01,Cash,Tips,1,",
-    "INV-1,2026-02-01,A,B,1,",
     "c,2026-02-01,A,B,1,",
   );
   const { code, stdout, stderr } = await books("import", "trade", file);
-  t.like({ code, stdout }, { code: 1, stdout: "4 postings: 1 new, 0 already in the book, 3 refused.\n" });
-  t.regex(stderr, /PeriodClosed: .*\n.*BelowFloor: .*\n.*ReferenceTaken: .*\n.*late\.refused\.csv/);
+  t.like({ code, stdout }, { code: 1, stdout: "3 postings: 1 new, 0 already in the book, 2 refused.\n" });
+  t.regex(stderr, /PeriodClosed: .*\n.*BelowFloor: .*\n.*late\.refused\.csv/);
   const refused = at("late.refused.csv");
-  writeFileSync(refused, readFileSync(refused, "utf8").replaceAll("2026-01-31", "2026-02-01").replaceAll("INV-1", "d"));
-  t.regex(await must("import", "trade", refused), /3 new/);
+  writeFileSync(refused, readFileSync(refused, "utf8").replaceAll("2026-01-31", "2026-02-01"));
+  t.regex(await must("import", "trade", refused), /2 new/);
   t.is(JSON.parse(await must("statement", "trade", "Cash", "-o", "json")).lines[0].memo, memo);
   t.true((await must("statement", "trade", "Cash")).includes("=1+1\\u{1b}[2J"));
   t.regex(await must("import", "trade", example), /0 new, 7 already in the book/, "also in a closed period");
@@ -133,7 +132,7 @@ test.serial("a posting is entered and reversed once", async (t) => {
 });
 
 test.serial("two organisations share a book, and a gateway posts in it", async (t) => {
-  await must("open", "shared", "--currency", "EUR", "--keeper", "client1,@client0");
+  await must("open", "shared", "--currency", "EUR", "--keeper", "gateway,@client0");
   const giving = ["account", "shared", "South", "--owner", "client2", "--floor=-10"];
   t.regex((await books(...giving)).stderr, /NotOwner/);
   await must(...giving, "--cosigner", "client2", "--out", at("south.json"));
@@ -146,12 +145,18 @@ test.serial("two organisations share a book, and a gateway posts in it", async (
     fileOf("s.csv", "n1,2026-01-01,North,South,3,"),
   ];
   t.regex((await books("import", "shared", toNorth)).stderr, /NotOwner/);
+  t.regex((await books("import", "shared", toNorth, "--client", "2")).stderr, /only the keeper adds an account/);
+  await must("account", "shared", "North");
+  t.regex((await books("import", "shared", toNorth, "--client", "2")).stderr, /NotOwner/);
+  await must("debits", "shared", "North", "anyone");
+  await must("debits", "shared", "South", "anyone", "--client", "2");
   t.regex(await must("import", "shared", toNorth, "--client", "2"), /1 new/);
   t.regex(await must("import", "shared", toSouth, "--via-gateway"), /1 new/);
   t.regex(await must("import", "shared", toSouth), /0 new, 1 already/);
-  t.regex(await must("balances", "shared"), /\nSouth +client2 +-10\.00 +-7\.00\nTotal +0\.00\n$/);
+  t.regex(await must("balances", "shared"), /\nSouth +client2 \(anyone may debit\) +-10\.00 +-7\.00\nTotal +0\.00\n$/);
   await must("open", "shared", "--currency", "EUR", "--client", "2");
-  t.regex((await books("balances", "shared")).stderr, /--keeper; their keepers are .*client2/);
+  t.regex(await must("statement", "shared", "South", "-o", "csv"), /,s1,.*,client2\n.*,n1,.*,client1\n/);
+  t.notRegex(await must("balances", "shared", "--client", "2"), /South/);
   t.regex(await must("balances", "shared", "--keeper", "client0,client1"), /South/);
   const overdrawn = fileOf("o.csv", "s2,2026-01-01,South,North,10,");
   const { stderr } = await books("import", "shared", overdrawn, "--keeper", "client0,client1", "--client", "2");

@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from "node:fs";
 import test from "ava";
-import { standardSource } from "../../client/find-source.ts";
+import { standardSource, standardTextFor } from "../../client/find-source.ts";
 import { rules3 } from "../../hopper/ir/rules.ts";
 import { type ClusterRole, clusterRole, consortium } from "../../hopper/run/consortium.ts";
 import type { Data } from "../../hopper/run/value.ts";
@@ -166,9 +166,19 @@ test("rules 4 reserve the paths of the new standard modules, and rules 3 do not"
   send("eve", publish(standard("std/money")));
   for (const path of sinceRules4) {
     t.regex(send("eve", publish(`module ${path}\n`)).text, /^Fault PathOfStandardModule/);
-    t.regex(send("eve", publish(standard(path))).text, /^Published/, "standard-versions.ts needs its hash");
+    t.regex(
+      send("eve", publish(standardTextFor(path, 4) ?? "")).text,
+      /^Published/,
+      "standard-versions.ts needs its hash",
+    );
     t.true(keyedLedger(3).send("eve", publish(`module ${path}\n`)).ok);
   }
+});
+
+test("only rules 5 accept the newest std/books from any client, and they still accept the released one", (t) => {
+  t.regex(keyedLedger(4).send("eve", publish(standard("std/books"))).text, /^Fault PathOfStandardModule/);
+  for (const rules of [4, 5])
+    t.regex(keyedLedger(5).send("eve", publish(standardTextFor("std/books", rules) ?? "")).text, /^Published/);
 });
 
 test("the admins replace a standard module of version 0.2 by the newest one, and by nothing else", (t) => {

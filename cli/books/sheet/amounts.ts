@@ -39,8 +39,14 @@ export function signOf(text: string): string {
 
 /** 1 for a debit and -1 for a credit. Undefined for any other word. */
 export function sideOf(word: string): 1 | -1 | undefined {
-  if (/^(d|dr|debit|débit|s|soll)$/.test(signOf(word))) return 1;
-  return /^(c|cr|credit|crédit|h|haben)$/.test(signOf(word)) ? -1 : undefined;
+  if (/^(d|dr|debit|débit|s|soll|db|dbit|debet|debe|dare|\+1)$/.test(signOf(word))) return 1;
+  return /^(c|cr|credit|crédit|h|haben|crdt|kredit|haber|avere|-1)$/.test(signOf(word)) ? -1 : undefined;
+}
+
+/** 1 for money that comes into a bank account, and -1 for money that leaves it. */
+export function directionOf(word: string): 1 | -1 | undefined {
+  if (/^(\+|in|incoming|inflow|income|deposit|received|bij|eingang|einnahme)$/.test(signOf(word))) return 1;
+  return /^(-|out|outgoing|outflow|expense|withdrawal|sent|af|ausgang|ausgabe)$/.test(signOf(word)) ? -1 : undefined;
 }
 
 /** A cell as digits with their separators, and the words and signs around them. */
@@ -96,6 +102,8 @@ export function whyNoAmount(cell: string, mark: DecimalMark, style: AmountStyle)
   if (decimalMarks.some((other) => readDecimal(cell, other, style) !== undefined))
     return `${quoted(cell)} is not an amount with a decimal ${mark}; correct it, or change --decimal`;
   const foreign = partsOf(cell)?.words.find((one) => !currency.signs.has(signOf(one)));
+  if (foreign !== undefined && sideOf(foreign) !== undefined)
+    return `${quoted(cell)} has a side that cannot be read here; write a plain number, or with --account add --money-in credit or debit`;
   if (foreign !== undefined)
     return `${quoted(cell)} has ${quoted(foreign)}, but the book is in ${currency.code}; write the amount in that currency`;
   return `${quoted(cell)} is not an amount; write it like ${mark === "point" ? "-1234.50" : "-1234,50"}`;

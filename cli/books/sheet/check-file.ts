@@ -1,31 +1,58 @@
 /** Reads and checks a whole file of postings, before anything is sent. */
 import { createReadStream } from "node:fs";
-import { because, unreadable } from "../../../config/files/because.ts";
+import { unreadable } from "../../../config/files/because.ts";
+import { journalTitles } from "../../../gateway/books-csv.ts";
 import { resultCodeOf } from "../../../ledger/sqlite.ts";
 import type { Book } from "../../../sdk/types.ts";
-import { exitCodes } from "../../exit-codes.ts";
+import { visible } from "../../print-data.ts";
+import { spellingKey } from "../references.ts";
 import { Stop } from "../stop.ts";
 import { currencyOf, type DecimalMark } from "./amounts.ts";
-import { checkPostings, spellingKey, type Totals } from "./check-postings.ts";
-import type { ColumnChoice } from "./columns.ts";
+import { checkPostings, type Totals } from "./check-postings.ts";
+import { positionsOf } from "./columns.ts";
 import { decoded, encodingOf } from "./decode.ts";
-import { addMistake, type Mistakes, quoted, showMistakes, Unreadable } from "./mistakes.ts";
-import { findTable, type Table } from "./read-table.ts";
+import { addMistake, type Column, type Mistakes, quoted, showMistakes, Unreadable } from "./mistakes.ts";
+import type { FileOptions } from "./options.ts";
+import { flawOfAccount } from "./read-row.ts";
+import { findTable } from "./read-table.ts";
+import { readingsOf } from "./readings.ts";
 import { isRefusedFile } from "./refused-file.ts";
-import { type RowOptions, stageRows } from "./stage-rows.ts";
+import { type Sheet, stageRows } from "./stage-rows.ts";
 import type { Staging } from "./staging.ts";
-
-export type FileOptions = RowOptions & {
-  readonly encoding?: string;
-  readonly keepReferences?: boolean;
-  readonly column?: readonly ColumnChoice["named"][];
-};
 
 /** `accounts` are the names that the book has already. */
 export type Target = Pick<Book, "code" | "decimals"> & { readonly accounts: readonly string[] };
 
 /** `notes` say how the file was read, where the user might expect something else. */
-export type CheckedFile = Totals & { readonly mark: DecimalMark; readonly notes: readonly string[] };
+export type CheckedFile = Totals & {
+  readonly mark: DecimalMark;
+  readonly notes: readonly string[];
+  /** Number, title and meaning of each column. */
+  readonly readings: readonly (readonly string[])[];
+  /** `made`: from the rows' numbers or contents. `composed`: with a prefix, or from several columns. */
+  readonly references: "given" | "composed" | "made";
+  /** Where to report a mistake of a whole posting. */
+  readonly referenceColumn: Column | undefined;
+};
+
+const accountFlags = ["account", "counterpart", "split"] as const;
+
+/** Throws `Stop` if flags contradict each other. Names get the form that they would have in a cell. */
+function checkedOptions(options: FileOptions): FileOptions {
+  const { account, counterpart, moneyIn, column = [], numberRows, deriveReferences } = options;
+  const hasCounterpart = counterpart !== undefined || column.some((one) => one.counterpart !== undefined);
+  if (account === undefined && (hasCounterpart || moneyIn !== undefined))
+    throw new Stop("a counterpart and --money-in are for a file about one account; name that with --account");
+  if (account !== undefined && (!hasCounterpart || counterpart === account))
+    throw new Stop(
+      "--account needs another account for the opposite legs; add --counterpart NAME, or --column counterpart=TITLE",
+    );
+  if (numberRows !== undefined && deriveReferences) throw new Stop("give either --derive-references or --number-rows");
+  const names = accountFlags.flatMap((flag) =>
+    options[flag] === undefined ? [] : [[flag, options[flag].trim().normalize("NFC")]],
+  );
+  return { ...options, ...Object.fromEntries(names) };
+}
 
 /** Leaves the postings in `staging`. Throws `Stop` with all mistakes. The file `-` is the standard input. */
 export async function checkFile(
@@ -37,14 +64,9 @@ export async function checkFile(
   const mistakes: Mistakes = { first: [], count: 0 };
   try {
     await copyFile(staging, file);
-    const checked = await checkCopy(staging, mistakes, target, options);
+    const checked = await checkCopy(staging, mistakes, target, checkedOptions(options));
     if (checked !== undefined && mistakes.count === 0) return checked;
   } catch (error) {
-    if (resultCodeOf(error) !== undefined)
-      throw new Stop(
-        `a temporary file cannot be written (${because(error)}); set TMPDIR to a folder with free space`,
-        exitCodes.failed,
-      );
     if (!(error instanceof Unreadable)) throw error;
     addMistake(mistakes, error.mistake);
   }
@@ -68,21 +90,46 @@ async function checkCopy(
   const encoding = encodingOf(staging.bytes, options.encoding);
   const text = () => decoded(staging.bytes, encoding);
   const currency = currencyOf(code);
-  const named = Object.assign({}, ...(options.column ?? []));
-  const table = await findTable(text, { named, currency, isNumbered: options.numberRows !== undefined });
-  const { account, amount, side } = table.columns;
-  const hasSides = account !== undefined && amount !== undefined && side === undefined;
-  const sheet = { ...table, style: { currency, hasSides }, staging, mistakes };
-  const notation = await stageRows(sheet, text, options);
+  const table = await findTable(text, { options, currency });
+  const { account, amount, side, reference, date } = table.columns;
+  const { moneyIn, prefix } = options;
+  const hasSides =
+    (account !== undefined || moneyIn === "debit" || moneyIn === "credit") &&
+    amount !== undefined &&
+    side === undefined;
+  const { cells } = table.titles;
+  const writer = journalTitles.every((title) => cells.includes(title))
+    ? "export"
+    : isRefusedFile(cells)
+      ? "refusal"
+      : undefined;
+  const sheet: Sheet = { ...table, options, writer, style: { currency, hasSides }, staging, mistakes };
+  for (const name of accounts) staging.firstSpelling(spellingKey(name), name, "book");
+  for (const flag of accountFlags) {
+    const flaw = options[flag] === undefined ? undefined : flawOfAccount(sheet, options[flag]);
+    if (flaw !== undefined) throw new Stop(visible(`--${flag}: ${flaw}`));
+  }
+  const notation = await stageRows(sheet, text);
   if (notation === undefined) return undefined;
-  for (const name of accounts) staging.firstSpelling(spellingKey(name), name, true);
-  const totals = checkPostings({ ...sheet, ...notation, decimals, keepsReferences: options.keepReferences === true });
-  return { ...totals, mark: notation.mark, notes: [encoding.note ?? [], ignoredColumns(table)].flat() };
+  const checking = { ...sheet, ...notation, decimals };
+  return {
+    ...checkPostings(checking),
+    mark: notation.mark,
+    notes: [encoding.note ?? [], notesOn(sheet)].flat(),
+    readings: readingsOf(checking),
+    references: reference === undefined ? "made" : prefix || reference.more.length > 0 ? "composed" : "given",
+    referenceColumn: reference ?? date,
+  };
 }
 
-function ignoredColumns({ titles: { cells }, columns }: Table): string[] {
-  const used = new Set(Object.values(columns).map(({ position }) => position));
+function notesOn({ titles: { cells }, columns, writer, options }: Sheet): string[] {
+  const used = positionsOf(columns);
   const ignored = cells.filter((title, position) => title !== "" && !used.has(position));
-  if (ignored.length === 0 || isRefusedFile(cells)) return [];
-  return [`These columns are not imported: ${ignored.map(quoted).join(", ")}. --column memo=TITLE makes one the memo.`];
+  return [
+    ignored.length > 0 &&
+      writer === undefined &&
+      `These columns are not imported: ${ignored.map(quoted).join(", ")}. --column memo=TITLE makes one the memo.`,
+    (columns.reference ?? options.numberRows) === undefined &&
+      "References are derived from each row's day, account, amount and memo.",
+  ].filter((note) => note !== false);
 }

@@ -1,52 +1,63 @@
 /** The second pass over a file: makes a posting of each reference's rows, and checks it as `std/books` would. */
-import { readAmount, showAmount } from "../../../sdk/decimals.ts";
-import { flawOfName, limits } from "../limits.ts";
-import { readDecimal, sideOf, signOf, whyNoAmount } from "./amounts.ts";
-import { readDay, whyNoDay } from "./dates.ts";
+import { isDeepStrictEqual } from "node:util";
+import { showAmount } from "../../../sdk/decimals.ts";
+import { flawOfName } from "../limits.ts";
+import { derivedStem, isSamePosting } from "../references.ts";
 import { addMistake, quoted } from "./mistakes.ts";
-import type { Role } from "./roles.ts";
-import type { Notation, Sheet } from "./stage-rows.ts";
-import type { StagedRow } from "./staging.ts";
-
-export type Checking = Sheet & Notation & { readonly decimals: number; readonly keepsReferences: boolean };
+import { type Checking, type ReadRow, rowReader, sumOf, Wrong } from "./read-row.ts";
+import { type Entry, partsOf } from "./split-entry.ts";
+import type { CheckedPosting, StagedRow } from "./staging.ts";
 
 /** The sum of the debits lets an accountant compare the file with its source. */
 export type Totals = { postings: number; debits: bigint; firstDay: string; lastDay: string };
 
-type Leg = { readonly account: string; readonly units: bigint };
-
-class Wrong extends Error {
-  readonly row: StagedRow;
-  readonly role: Role;
-
-  constructor(row: StagedRow, role: Role, text: string) {
-    super(text);
-    this.row = row;
-    this.role = role;
-  }
-}
+/** The rows of one reference are in memory together. A detailed opening entry has a few thousand. */
+const entryRowsMax = 50_000;
 
 /** Stages the postings that are right, and reports the first mistake of each row and of each posting. */
 export function checkPostings(checking: Checking): Totals {
   const totals = { postings: 0, debits: 0n, firstDay: "9999", lastDay: "" };
-  const readers = readersOf(checking);
+  const readRow = rowReader(checking);
   for (const rows of groupsOf(checking.staging.rows())) {
-    const read = rows.map((row) => reported(checking, () => readers.row(row)));
+    const read = rows.map((row) => reported(checking, () => readRow(row)));
     if (!read.every((one) => one !== undefined)) continue;
-    const posting = reported(checking, () => postingOf(checking, read));
-    if (posting === undefined) continue;
-    const { legs, day } = posting;
-    const shown = legs.map(({ account, units }) => ({ account, amount: showAmount(units, checking.decimals) }));
-    checking.staging.addPosting({ ...posting, legs: shown });
-    totals.postings++;
-    totals.debits += sumOf(legs.filter(({ units }) => units > 0n));
-    if (day < totals.firstDay) totals.firstDay = day;
-    if (day > totals.lastDay) totals.lastDay = day;
+    reported(checking, () => {
+      const entry = entryOf(checking, read);
+      for (const { ref, day, memo, legs } of partsOf(entry, checking.options.split)) {
+        const shown = legs.map(({ account, units }) => ({ account, amount: showAmount(units, checking.decimals) }));
+        stage(checking, entry.head, { line: entry.head.line, ref, day, memo, legs: shown });
+        totals.postings++;
+        if (day < totals.firstDay) totals.firstDay = day;
+        if (day > totals.lastDay) totals.lastDay = day;
+      }
+      for (const { legs } of read) totals.debits += sumOf(legs.filter(({ units }) => units > 0n));
+    });
   }
   return totals;
 }
 
-/** A group ends one row after the limit of legs, which is enough to refuse it. */
+const repeatRemedy =
+  "delete the repeat if it comes from an overlapping export. If it really happened twice, add --allow-repeats";
+
+function stage({ staging, options, writer, columns }: Checking, row: StagedRow, posting: CheckedPosting): void {
+  const { ref } = posting;
+  if (staging.hasPosting(ref))
+    throw new Wrong(
+      row,
+      "reference",
+      `${quoted(ref)} is also the reference of a part of a split entry; change one of them`,
+    );
+  const alike = staging.addPosting(posting);
+  if (alike === undefined || options.allowRepeats || writer !== undefined || columns.reference === undefined) return;
+  if (isSamePosting(alike, posting))
+    throw new Wrong(
+      row,
+      "reference",
+      `${quoted(ref)} repeats ${quoted(alike.ref)} of line ${alike.line}; ${repeatRemedy}`,
+    );
+}
+
+/** A group ends one row after the limit, which is enough to refuse it. */
 function* groupsOf(rows: Iterable<StagedRow>): Generator<readonly StagedRow[]> {
   let group: StagedRow[] = [];
   for (const row of rows) {
@@ -54,7 +65,7 @@ function* groupsOf(rows: Iterable<StagedRow>): Generator<readonly StagedRow[]> {
       yield group;
       group = [];
     }
-    if (group.length <= limits.legs) group.push(row);
+    if (group.length <= entryRowsMax) group.push(row);
   }
   if (group.length > 0) yield group;
 }
@@ -64,154 +75,71 @@ function reported<T>({ mistakes, columns }: Checking, read: () => T): T | undefi
     return read();
   } catch (error) {
     if (!(error instanceof Wrong)) throw error;
-    const column = columns[error.role] ?? columns.debit;
+    const column = columns[error.role] ?? columns.debit ?? columns.amount;
     addMistake(mistakes, { line: error.row.line, column, text: error.message });
     return undefined;
   }
 }
 
-function sumOf(legs: readonly Leg[]): bigint {
-  return legs.reduce((sum, { units }) => sum + units, 0n);
-}
-
-/** Names that people would take for the same account have the same key. */
-export function spellingKey(name: string): string {
-  return name
-    .normalize("NFKC")
-    .toLowerCase()
-    .replaceAll(/\p{Cf}/gu, "")
-    .replaceAll(/\s+/g, " ")
-    .replaceAll(/ ?: ?/g, ":");
-}
-
-type ReadRow = { readonly row: StagedRow; readonly day: string | undefined; readonly legs: readonly Leg[] };
-
-/** Names that were checked and stay in memory: far more than a chart of accounts has. */
-const namesCachedMax = 10_000;
-
-function readersOf(checking: Checking): { readonly row: (row: StagedRow) => ReadRow } {
-  const { order, style, staging } = checking;
-  const checkedNames = new Set<string>();
-  const accountOf = (row: StagedRow, role: Role): string => {
-    const name = row.cells[role] ?? "";
-    if (checkedNames.has(name)) return name;
-    if (name === "")
-      throw new Wrong(row, role, "the account is empty; fill it in, or delete the row if it has totals or remarks");
-    const flaw = flawOfName(name);
-    if (flaw !== undefined) throw new Wrong(row, role, `the account ${quoted(name)} ${flaw}`);
-    const first = staging.firstSpelling(spellingKey(name), name, false);
-    if (first !== name)
-      throw new Wrong(
-        row,
-        role,
-        `${quoted(name)} differs from the account ${quoted(first)} only in case or spaces; use one spelling`,
-      );
-    if (checkedNames.size < namesCachedMax) checkedNames.add(name);
-    return name;
-  };
-  let last: { readonly date: string; readonly day: string | undefined } = { date: "", day: undefined };
-  return {
-    row: (row) => {
-      const { date = "", currency = "", account } = row.cells;
-      if (date !== last.date) last = { date, day: readDay(date, order) };
-      if (date !== "" && last.day === undefined) throw new Wrong(row, "date", whyNoDay(date, order));
-      if (currency !== "" && !style.currency.signs.has(signOf(currency)))
-        throw new Wrong(
-          row,
-          "currency",
-          `the book is in ${style.currency.code}, not ${quoted(currency)}; use a book for each currency`,
-        );
-      const [first, second] =
-        account === undefined ? [accountOf(row, "to"), accountOf(row, "from")] : [accountOf(row, "account")];
-      const units = unitsOfRow(checking, row);
-      return {
-        row,
-        day: last.day,
-        legs: [{ account: first, units }, ...(second === undefined ? [] : [{ account: second, units: -units }])],
-      };
-    },
-  };
-}
-
-function unitsOfRow(checking: Checking, row: StagedRow): bigint {
-  const { amount, side, debit = "", credit = "" } = row.cells;
-  if (amount === undefined) {
-    if (debit === "" && credit === "")
-      throw new Wrong(row, "debit", "debit and credit are both empty; fill in one of them");
-    // The accounting format of spreadsheets shows 0 as a dash.
-    const isBlank = (cell: string): boolean => cell === "" || /^[\p{Sc}\s]*\p{Pd}[\p{Sc}\s]*$/u.test(cell);
-    return (
-      (isBlank(debit) ? 0n : unitsOf(checking, row, "debit")) -
-      (isBlank(credit) ? 0n : unitsOf(checking, row, "credit"))
-    );
-  }
-  const units = unitsOf(checking, row, "amount");
-  if (side === undefined) return units;
-  const sign = sideOf(side);
-  if (sign === undefined) throw new Wrong(row, "side", `${quoted(side)} is not a side; write D or C`);
-  return BigInt(sign) * units;
-}
-
-function unitsOf({ mark, style, decimals }: Checking, row: StagedRow, role: Role): bigint {
-  const cell = row.cells[role] ?? "";
-  if (cell === "") throw new Wrong(row, role, "the amount is empty; fill it in");
-  const decimal = readDecimal(cell, mark, style);
-  if (decimal === undefined) throw new Wrong(row, role, whyNoAmount(cell, mark, style));
-  if (decimal.search(/\.|$/) + decimals > limits.digits + (decimal.startsWith("-") ? 1 : 0))
-    throw new Wrong(row, role, `${quoted(cell)} has more than ${limits.digits} digits with its decimals; correct it`);
-  const units = readAmount(decimal, decimals);
-  if (units === undefined)
-    throw new Wrong(
-      row,
-      role,
-      `${quoted(cell)} has more decimals than the book's ${decimals}; round it in the spreadsheet`,
-    );
-  return units;
-}
-
 /** Such as 1.23E+11, 1001.0 and 1,001. The book may have the same posting under its true reference, and would then get it twice. */
 const reformatted = /^(\d([.,]\d+)?E\+\d+|\d+[.,]00?|[1-9]\d{0,2}([.,\s'’]\d{3})+)$/;
 
-function postingOf(checking: Checking, read: readonly ReadRow[]) {
+/** Equal rows of one day are numbered, so they stay two payments, and get the same references in each export of that day. */
+function referenceOf({ columns, options, staging, writer }: Checking, { row, legs }: ReadRow, day: string): string {
+  const { prefix = "", numberRows, keepReferences, allowRepeats, account } = options;
+  if (columns.reference !== undefined || numberRows !== undefined) {
+    if (keepReferences || writer === "export" || !reformatted.test(row.ref)) return prefix + row.ref;
+    const flaw =
+      "looks like a number that a spreadsheet has reformatted; format the column as text, or add --keep-references";
+    throw new Wrong(row, "reference", `the reference ${quoted(row.ref)} ${flaw}`);
+  }
+  // Without the counterpart: a row that gets another one is still the same payment.
+  const own = legs.slice(0, account === undefined ? 2 : 1).flatMap((leg) => [leg.account, String(leg.units)]);
+  const stem = derivedStem(day, [...own, row.cells.memo ?? ""]);
+  const { count, first } = staging.countEqual(stem, day, row);
+  if (first !== undefined && !allowRepeats)
+    throw new Wrong(
+      row,
+      "date",
+      `this row equals line ${first}, with other days or titles between them; ${repeatRemedy}`,
+    );
+  return `${prefix}${stem}${count}`;
+}
+
+function entryOf(checking: Checking, read: readonly ReadRow[]): Entry {
   const [head, second] = read;
   if (head === undefined) throw new Error("assert: a reference has a row");
   const { row } = head;
-  const { ref, line } = row;
-  const flaw =
-    reformatted.test(ref) && !checking.keepsReferences
-      ? "looks like a number that a spreadsheet has reformatted; format the column as text, or add --keep-references"
-      : flawOfName(ref);
-  if (flaw !== undefined) throw new Wrong(row, "reference", `the reference ${quoted(ref)} ${flaw}`);
-  if (row.cells.account === undefined && second !== undefined)
+  if (row.cells.account === undefined && second !== undefined) {
+    const remedy = isDeepStrictEqual(second.row.cells, row.cells)
+      ? "delete the repeat"
+      : "if this column does not identify payments, add --derive-references";
     throw new Wrong(
       second.row,
       "reference",
-      `line ${line} has the reference ${quoted(ref)} too; each payment needs its own`,
+      `line ${row.line} has the reference ${quoted(row.ref)} too, and each payment needs its own; ${remedy}`,
     );
-  checkGrouping(read);
-  const dated = read.find((one) => one.day !== undefined);
-  if (dated?.day === undefined)
-    throw new Wrong(row, "date", "the date is empty; fill it in, or delete the row if it has totals");
-  const { day } = dated;
-  const other = read.find((one) => (one.day ?? day) !== day);
-  if (other !== undefined)
-    throw new Wrong(
-      other.row,
-      "date",
-      `${quoted(ref)} has the day ${day} in line ${dated.row.line}; a reference has one day, so correct the date or the reference`,
-    );
-  const legs = read.flatMap((one) => one.legs);
-  if (legs.length > limits.legs || Buffer.byteLength(legs.map(({ account }) => account).join("")) > limits.namesBytes)
+  }
+  if (read.length > entryRowsMax)
     throw new Wrong(
       row,
       "reference",
-      `${quoted(ref)} has more than ${limits.legs} legs, or ${limits.namesBytes} bytes of account names; split it`,
+      `${quoted(row.ref)} has more than ${entryRowsMax} rows; give them several references`,
     );
+  checkGrouping(read);
+  if (!checking.options.allowRepeats && checking.writer === undefined) checkRepeats(read);
+  const dated = read.find((one) => one.day !== undefined);
+  if (dated?.day === undefined)
+    throw new Wrong(row, "date", "the date is empty; fill it in, or delete the row if it has totals");
+  const ref = referenceOf(checking, head, dated.day);
+  const flaw = flawOfName(ref);
+  if (flaw !== undefined) throw new Wrong(row, "reference", `the reference ${quoted(ref)} ${flaw}`);
+  const legs = read.flatMap((one) => one.legs);
   if (legs.length === 1)
     throw new Wrong(
       row,
       "reference",
-      `${quoted(ref)} has only this leg; add the opposite one, or correct the reference`,
+      `${quoted(ref)} has only this leg; add the opposite one, or correct the reference. For a row for each payment, name its accounts with --column to=TITLE --column from=TITLE, or with --account`,
     );
   if (sumOf(legs) !== 0n) {
     const lines = `${read
@@ -225,10 +153,26 @@ function postingOf(checking: Checking, read: readonly ReadRow[]) {
       `the legs of ${quoted(ref)} in lines ${lines} add up to ${sum}; correct them so that they add up to 0`,
     );
   }
-  const memo = [...new Set(read.map((one) => one.row.cells.memo ?? ""))].filter((one) => one !== "").join("; ");
-  if (Buffer.byteLength(memo) > limits.memoBytes)
-    throw new Wrong(row, "memo", `the memo of ${quoted(ref)} is longer than ${limits.memoBytes} bytes; shorten it`);
-  return { line, ref, day, memo, legs };
+  return { ref, head: row, dated: { line: dated.row.line, day: dated.day }, rows: read };
+}
+
+/** Two copies of a posting add up to 0 too, and sorting or joining can make them adjacent. Some equal legs are no sign of that. */
+function checkRepeats(read: readonly ReadRow[]): void {
+  if (read.length < 4 || read.every(({ legs }) => legs[0]?.account === read[0]?.legs[0]?.account)) return;
+  const copies = [
+    ...Map.groupBy(
+      read,
+      ({ day, legs: [leg], row }) => `${day} ${leg?.units} ${leg?.account}\n${row.cells.memo}`,
+    ).values(),
+  ];
+  const divisor = (a: number, b: number): number => (b === 0 ? a : divisor(b, a % b));
+  const [first, repeat] = copies[0] ?? [];
+  if (repeat !== undefined && copies.reduce((all, { length }) => divisor(all, length), 0) > 1)
+    throw new Wrong(
+      repeat.row,
+      "reference",
+      `each row of ${quoted(repeat.row.ref)} from line ${first?.row.line} on occurs again; ${repeatRemedy}`,
+    );
 }
 
 /** A posting that is complete must not absorb later rows: they may be totals, or the same posting from an overlapping export. */
@@ -248,7 +192,7 @@ function checkGrouping(read: readonly ReadRow[]): void {
       throw new Wrong(
         row,
         "reference",
-        `${quoted(row.ref)} is already complete from line ${first.line} on; delete the repeat, or give it its own reference`,
+        `${quoted(row.ref)} is already complete from line ${first.line} on; delete the repeat. If the numbers start again in each journal or year, add that column, as in --column reference=Journal+Number`,
       );
     sum += sumOf(legs);
     for (const { account } of legs) accounts.add(account);

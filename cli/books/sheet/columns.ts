@@ -1,33 +1,41 @@
 /** Finds out from a row of titles what each column of a file holds. */
 import { type Currency, signOf } from "./amounts.ts";
 import { type Column, type Mistake, quoted } from "./mistakes.ts";
-import { type Role, roles } from "./roles.ts";
+import type { FileOptions } from "./options.ts";
+import { type Role, roles, separators } from "./roles.ts";
 
-export type Columns = Readonly<Partial<Record<Role, Column>>>;
+/** `more` are further columns, whose cells are joined to the first one's. */
+export type Columns = Readonly<Partial<Record<Role, Column & { readonly more: readonly Column[] }>>>;
 
-export type ColumnChoice = {
-  /** The titles or numbers of the columns that the user has named. */
-  readonly named: Readonly<Partial<Record<Role, string>>>;
-  readonly currency: Currency;
-  /** True if the rows get references by their numbers. */
-  readonly isNumbered: boolean;
-};
+export type ColumnChoice = { readonly options: FileOptions; readonly currency: Currency };
+
+type Candidates = Record<Role, Column[]>;
 
 /** In the form of `normalTitle`. */
 const titles: Readonly<Record<Role, string>> = {
   reference:
-    "reference,ref,transaction,transaction id,txn,txnidx,id,entry,voucher,number,no,referenz,beleg,belegnummer,belegnr,buchungsnummer,piece,referencia,asiento,riferimento,referentie",
-  date: "date,day,posting date,booking date,transaction date,datum,buchungsdatum,buchungstag,belegdatum,fecha,data,dato,日付,日期",
-  account: "account,account name,full account name,konto,compte,cuenta,conto,conta,rekening,勘定科目,科目",
+    "reference,ref,transaction,transaction id,txn,txnidx,id,entry,voucher,number,no,referenz,beleg,belegnummer,belegnr,buchungsnummer,piece,referencia,asiento,riferimento,referentie,ecriturenum",
+  date: "date,day,posting date,booking date,transaction date,datum,buchungsdatum,buchungstag,belegdatum,fecha,data,dato,日付,日期,ecrituredate",
+  account: "account,account name,full account name,konto,compte,cuenta,conto,conta,rekening,勘定科目,科目,comptenum",
   amount: "amount,betrag,umsatz,montant,importe,importo,valor,bedrag,belopp,kwota,金額,金额",
   debit: "debit,debit amount,dr,soll,debe,dare,debito,debet,借方",
   credit: "credit,credit amount,cr,haben,haber,avere,credito,kredit,貸方,贷方",
-  side: "side,d c,dr cr,debit credit,s h,soll haben,sens",
+  side: "side,d c,dr cr,debit credit,s h,soll haben,soll haben kennzeichen,sens,af bij",
   from: "from,from account,payer,credit account,von,habenkonto",
   to: "to,to account,debit account,an,nach,sollkonto",
-  memo: "memo,description,narration,note,notes,text,buchungstext,verwendungszweck,beschreibung,libelle,concepto,descripcion,descrizione,descricao,omschrijving,摘要",
-  currency: "currency,commodity,wahrung,devise,moneda,moeda",
+  counterpart: "",
+  memo: "memo,description,narration,note,notes,text,buchungstext,verwendungszweck,beschreibung,libelle,concepto,descripcion,descrizione,descricao,omschrijving,摘要,ecriturelib",
+  currency: "currency,currency code,ccy,commodity,wahrung,waehrung,devise,moneda,moeda",
 };
+
+/** Further titles in a file about one account. */
+const bankTitles: Readonly<Partial<Record<Role, string>>> = {
+  debit: "paid out,money out,withdrawal,withdrawals,outflow",
+  credit: "paid in,money in,deposit,deposits,inflow",
+  memo: "details,payee,name,transaction description,naam omschrijving,beguenstigter zahlungspflichtiger",
+};
+
+const bankShapes: readonly (readonly Role[])[] = [["amount"], ["debit", "credit"]];
 
 /** The columns that carry a posting's legs: a row for each leg, or a row for each payment. */
 const shapes: readonly (readonly Role[])[] = [
@@ -37,7 +45,7 @@ const shapes: readonly (readonly Role[])[] = [
 ];
 
 /** Without case, accents, punctuation, and the book's currency as in "Amount (EUR)". */
-function normalTitle(title: string, { signs }: Currency): string {
+export function normalTitle(title: string, { signs }: Currency): string {
   const words =
     title
       .normalize("NFKD")
@@ -50,78 +58,161 @@ function normalTitle(title: string, { signs }: Currency): string {
     .join(" ");
 }
 
-function candidatesOf(cells: readonly string[], { named, currency }: ColumnChoice): Record<Role, Column[]> {
-  const columns = cells.map((title, position) => ({ title, position }));
-  const isNamed = ({ title, position }: Column, name: string | undefined): boolean =>
-    name !== undefined && (/^\d+$/.test(name) ? Number(name) === position + 1 : signOf(name) === signOf(title));
-  const free = columns.filter((column) => !Object.values(named).some((name) => isNamed(column, name)));
-  const titled = (wanted: string): Column[] =>
-    free.filter(({ title }) => wanted.split(",").includes(normalTitle(title, currency)));
-  const found = (role: Role): Column[] => {
-    if (named[role] !== undefined) return columns.filter((column) => isNamed(column, named[role]));
-    return role === "memo" && titled("memo").length > 0 ? titled("memo") : titled(titles[role]);
-  };
-  const all = Object.fromEntries(roles.map((role) => [role, found(role)])) as Record<Role, Column[]>;
-  // Next to an amount and without an account, these two name accounts.
-  const areAccounts = all.amount.length > 0 && [all.account, all.from, all.to].every(({ length }) => length === 0);
-  return areAccounts ? { ...all, from: all.credit, to: all.debit, credit: [], debit: [] } : all;
+/** `name` is a title or a number. */
+export function isCalled({ title, position }: Column, name: string): boolean {
+  return /^\d+$/.test(name) ? Number(name) === position + 1 : signOf(name) === signOf(title);
+}
+
+/** The roles of each column that is imported. */
+export function positionsOf(columns: Columns): ReadonlyMap<number, readonly Role[]> {
+  const used = new Map<number, Role[]>();
+  for (const role of roles) {
+    const first = columns[role];
+    for (const { position } of first === undefined ? [] : [first, ...first.more])
+      used.set(position, [...(used.get(position) ?? []), role]);
+  }
+  return used;
+}
+
+/** Naming a role twice joins both columns, where that is possible. */
+function nameFor({ column = [] }: FileOptions, role: Role): string | undefined {
+  const names = column.flatMap((one) => one[role] ?? []);
+  return separators[role] !== undefined && names.length > 1 ? names.join("+") : names.at(-1);
+}
+
+function columnsCalled(columns: readonly Column[], role: Role, name: string): Column[] {
+  const whole = columns.filter((column) => isCalled(column, name));
+  if (whole.length > 0 || separators[role] === undefined) return whole;
+  const parts = name.split("+").map((part) => columns.filter((column) => isCalled(column, part)));
+  return parts.every(({ length }) => length === 1) ? parts.flat() : [];
+}
+
+/** `joined` has the roles whose candidates are all meant. */
+function candidatesOf(
+  cells: readonly string[],
+  { options, currency }: ColumnChoice,
+): { readonly all: Candidates; readonly joined: readonly Role[] } {
+  const columns = cells.map((title, position) => ({ title, position, normal: title && normalTitle(title, currency) }));
+  const named = new Map<Role, Column[]>();
+  for (const role of roles) {
+    const name = nameFor(options, role);
+    if (name !== undefined) named.set(role, columnsCalled(columns, role, name));
+  }
+  const joined = roles.filter((role) => role === "memo" || (separators[role] && nameFor(options, role)?.includes("+")));
+  // A part of a reference can be the date too.
+  const taken = [...named].flatMap(([role, own]) => (role !== "account" && own.length > 1 ? [] : own));
+  const free = columns.filter(
+    (one) => one.normal !== "" && !taken.includes(one) && !options.ignore?.some((name) => isCalled(one, name)),
+  );
+  const titled = (wanted: string): Column[] => free.filter(({ normal }) => `,${wanted},`.includes(`,${normal},`));
+  const found = (role: Role): Column[] =>
+    named.get(role) ?? titled(`${titles[role]},${(options.account !== undefined && bankTitles[role]) || ""}`);
+  const all = Object.fromEntries(roles.map((role) => [role, found(role)])) as Candidates;
+  // A French FEC may number each journal on its own.
+  const ofFec = [...titled("journalcode"), ...titled("ecriturenum")];
+  if (ofFec.length === 2 && !named.has("reference"))
+    return { all: { ...all, reference: ofFec }, joined: [...joined, "reference"] };
+  // Next to an amount and without an account, "Debit" and "Credit" name accounts.
+  const areAccounts =
+    options.account === undefined &&
+    all.amount.length > 0 &&
+    !named.has("debit") &&
+    !named.has("credit") &&
+    [all.account, all.from, all.to, titled("debit amount,credit amount")].every(({ length }) => length === 0);
+  return { all: areAccounts ? { ...all, from: all.credit, to: all.debit, credit: [], debit: [] } : all, joined };
 }
 
 /** How many kinds of columns this row names, if it is the row of titles. */
 export function knownTitles(cells: readonly string[], choice: ColumnChoice): number {
   const isFilled = ({ title }: Column): boolean => /\p{L}/u.test(title);
-  return Object.values(candidatesOf(cells, choice)).filter((columns) => columns.some(isFilled)).length;
+  return Object.values(candidatesOf(cells, choice).all).filter((columns) => columns.some(isFilled)).length;
 }
 
-export function columnsOf(cells: readonly string[], line: number, choice: ColumnChoice): Columns | Mistake {
-  const { named, isNumbered } = choice;
-  const candidates = candidatesOf(cells, choice);
-  const has = (role: Role): boolean => candidates[role].length > 0;
-  const present = `The columns are ${cells.slice(0, 30).map(quoted).join(", ")}`;
-  const absent = roles.find((role) => named[role] !== undefined && !has(role));
-  if (absent !== undefined)
-    return {
-      line,
-      text: `no column is called ${quoted(named[absent] ?? "")}; correct --column ${absent}=. ${present}`,
-    };
+/** The roles that carry the legs. */
+function shapeOf(all: Candidates, options: FileOptions, present: string): readonly Role[] | Omit<Mistake, "line"> {
+  const lacks = (role: Role): boolean => all[role].length === 0;
   const rank = (shape: readonly Role[]): number =>
-    10 * shape.filter((role) => named[role] !== undefined).length - shape.filter((role) => !has(role)).length;
-  const [shape = [], second = []] = shapes.toSorted((a, b) => rank(b) - rank(a));
-  const needed: Role[] = ["date", ...shape, ...(isNumbered ? [] : (["reference"] as const))];
-  const missing = needed.filter((role) => !has(role));
+    10 * shape.filter((role) => nameFor(options, role) !== undefined).length - shape.filter(lacks).length;
+  const isBank = options.account !== undefined;
+  const [shape = [], second = []] = (isBank ? bankShapes : shapes).toSorted((a, b) => rank(b) - rank(a));
+  const makesReferences = options.numberRows !== undefined || options.deriveReferences === true;
+  const missing = (["date", ...shape, ...(isBank || makesReferences ? [] : (["reference"] as const))] as const).filter(
+    lacks,
+  );
   if (missing.length > 0) {
     const flags = missing.map((role) => `--column ${role}=TITLE`).join(" ");
-    const or =
-      missing.includes("reference") && shape.includes("from") ? ", or number the rows with --number-rows PREFIX" : "";
-    return { line, text: `found no column for ${missing.join(", ")}; add ${flags}${or}. ${present}` };
+    const ofPayments = missing.includes("reference") && shape.includes("from");
+    const ofBank = shape.includes("account") && (lacks("account") || lacks("reference"));
+    const or = ofPayments
+      ? ", or add --derive-references"
+      : ofBank
+        ? ". For a bank's export, add --account NAME --counterpart NAME instead"
+        : "";
+    return { text: `found no column for ${missing.join(", ")}; add ${flags}${or}. ${present}` };
   }
   if (rank(second) === rank(shape)) {
     const [one, other] = [shape.find((role) => !second.includes(role)), second.find((role) => !shape.includes(role))];
     const text = `the legs could be in ${shape.join(", ")} or in ${second.join(", ")}; choose with --column ${one}=TITLE or --column ${other}=TITLE`;
-    return { line, column: candidates[other ?? "amount"][0], text };
+    return { column: all[other ?? "amount"][0], text };
   }
-  if (isNumbered && !shape.includes("from"))
+  if (makesReferences && shape.includes("account"))
+    return {
+      text: "a file with a row for each leg needs its own references to group the rows; use --column reference=TITLE instead, or --account for a bank's export",
+    };
+  const [side] = all.side;
+  if (side !== undefined && shape.includes("debit"))
+    return { column: side, text: `a side needs a single column of amounts; add --ignore ${side.position + 1}` };
+  if (side !== undefined && shape.includes("to") && nameFor(options, "side") === undefined) {
+    const remedy = `add --column side=${side.position + 1}. If it does not matter, add --ignore ${side.position + 1}`;
+    return {
+      column: side,
+      text: `a side can turn a payment round; if it is that of the account in ${quoted(all.to[0]?.title ?? "")}, ${remedy}`,
+    };
+  }
+  return [
+    ...shape,
+    ...(isBank ? (["counterpart"] as const) : []),
+    ...(makesReferences ? [] : (["reference"] as const)),
+  ];
+}
+
+export function columnsOf(cells: readonly string[], line: number, choice: ColumnChoice): Columns | Mistake {
+  const { options } = choice;
+  const { all, joined } = candidatesOf(cells, choice);
+  const present = `The columns are ${cells.slice(0, 30).map(quoted).join(", ")}`;
+  const named = roles.filter((role) => nameFor(options, role) !== undefined);
+  const absent = named.find((role) => all[role].length === 0);
+  if (absent !== undefined)
     return {
       line,
-      text: "--number-rows needs a row for each payment; a file with a row for each leg needs references to group the rows",
+      text: `no column is called ${quoted(nameFor(options, absent) ?? "")}; correct --column ${absent}=. ${present}`,
     };
-  if (has("side") && (shape.includes("from") || shape.includes("debit")))
+  const unknown = options.ignore?.find((name) => !cells.some((title, position) => isCalled({ title, position }, name)));
+  if (unknown !== undefined)
+    return { line, text: `no column is called ${quoted(unknown)}; correct --ignore. ${present}` };
+  const shape = shapeOf(all, options, present);
+  if ("text" in shape) return { line, ...shape };
+  const used: Role[] = ["date", ...shape, "side", "memo", "currency"];
+  const unused = named.find((role) => !used.includes(role));
+  if (unused !== undefined)
     return {
       line,
-      column: candidates.side[0],
-      text: "a side needs the columns account and amount; delete this column",
+      column: all[unused][0],
+      text: `--column ${unused}= does not fit the other flags and the columns ${shape.join(", ")}; remove it`,
     };
-  const used: Role[] = [...needed, "side", "memo", "currency"];
+  const columns: Partial<Record<Role, NonNullable<Columns[Role]>>> = {};
   for (const role of used) {
-    const [one, other] = candidates[role];
-    if (one !== undefined && other !== undefined) {
-      const flags = `--column ${role}=${one.position + 1} or --column ${role}=${other.position + 1}`;
-      return {
-        line,
-        column: other,
-        text: `this column or ${quoted(one.title)} could be the ${role}; choose with ${flags}`,
-      };
-    }
+    const [one, ...more] = all[role];
+    if (one === undefined) continue;
+    columns[role] = { ...one, more };
+    const [other] = more;
+    if (other === undefined || joined.includes(role)) continue;
+    const flags = `--column ${role}=${one.position + 1} or --column ${role}=${other.position + 1}`;
+    return {
+      line,
+      column: other,
+      text: `this column or ${quoted(one.title)} could be the ${role}; choose with ${flags}`,
+    };
   }
-  return Object.fromEntries(used.flatMap((role) => candidates[role].map((column) => [role, column])));
+  return columns;
 }

@@ -17,8 +17,12 @@ const notText: readonly (readonly [start: string, what: string])[] = [
 
 /** A byte order mark counts more than `wanted`, the encoding that the user has named. */
 export function encodingOf(pieces: Pieces, wanted: string | undefined): Encoding {
-  const [first = new Uint8Array(0)] = pieces();
-  const start = Buffer.from(first.subarray(0, 256)).toString("latin1");
+  let start = "";
+  // A pipe can deliver a single byte.
+  for (const piece of pieces()) {
+    start += Buffer.from(piece.subarray(0, 256 - start.length)).toString("latin1");
+    if (start.length === 256) break;
+  }
   const [, what] = notText.find(([magic]) => start.startsWith(magic)) ?? [];
   if (what !== undefined) throw new Unreadable({ line: 1, text: `this file is ${what}; save the table as CSV` });
   if (start.startsWith("\xef\xbb\xbf")) return { name: "utf-8" };

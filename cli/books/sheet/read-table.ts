@@ -1,5 +1,5 @@
 /** Finds the delimiter and the titles of a CSV file, below any rows of a heading, and reads its rows with their line numbers. */
-import { pipeline, Readable } from "node:stream";
+import { finished } from "node:stream/promises";
 import { CsvError, type Options, parse } from "csv-parse";
 import { type ColumnChoice, type Columns, columnsOf, knownTitles } from "./columns.ts";
 import { lineEndsIn } from "./decode.ts";
@@ -16,6 +16,8 @@ export type Table = { readonly delimiter: string; readonly titles: Row; readonly
 const delimiters = [",", ";", "\t", "|"];
 const headingLinesMax = 50;
 const rowBytesMax = 1024 * 1024;
+/** As many as a spreadsheet has. */
+const cellsMax = 16_384;
 
 /** A quote inside a cell is a plain character, as in `12" pizza`. */
 const options: Options = {
@@ -26,59 +28,75 @@ const options: Options = {
   max_record_size: rowBytesMax,
 };
 
-/** Calls `onRow` for each row, up to the line `lastLine`. Throws `Unreadable` for broken quotes. */
-export async function readRows(
-  text: Text,
-  delimiter: string,
-  onRow: (row: Row) => void,
-  lastLine?: number,
-): Promise<void> {
-  let line = 1;
+/** Calls `onRow` for each row, until it returns true. Throws `Unreadable` for broken quotes, and for a row that is too large. */
+export async function readRows(text: Text, delimiter: string, onRow: (row: Row) => boolean): Promise<void> {
+  let [line, unparsed, isDone] = [1, 0, false];
+  const tooWide = (): Unreadable =>
+    new Unreadable({
+      line,
+      text: `the row has more than ${cellsMax} cells, or more than 1 MiB; delete the unused columns, and save the file again`,
+    });
   // A callback, since a stream drops the rows that precede an error.
   const onRecord = (cells: string[]): undefined => {
-    onRow({ line, cells });
+    if (isDone) return;
+    if (cells.length > cellsMax) throw tooWide();
+    isDone = onRow({ line, cells });
     line += 1 + lineEndsIn(cells.join());
+    unparsed = 0;
   };
-  const parser = parse({
-    ...options,
-    delimiter,
-    on_record: onRecord,
-    ...(lastLine !== undefined && { to_line: lastLine }),
-  });
-  try {
-    for await (const _ of pipeline(Readable.from(text(), { objectMode: false }), parser, () => undefined));
-  } catch (error) {
-    if (!(error instanceof CsvError)) throw error;
-    const column = typeof error.column === "number" ? { position: error.column, title: "in quotes" } : undefined;
-    const flaw = /CLOSING_QUOTE/.test(error.code) ? "text follows a closing quote" : "a quote is not closed";
-    throw new Unreadable({
-      line,
-      column,
-      text: `${flaw}; put the whole cell in quotes, and double each quote inside it`,
-    });
+  const parser = parse({ ...options, delimiter, on_record: onRecord }).resume();
+  const ended = finished(parser).catch((error: unknown) => error);
+  for (const piece of text()) {
+    // The parser's own limit does not count delimiters.
+    unparsed += piece.length;
+    if (unparsed > 2 * rowBytesMax) throw tooWide();
+    if ((await new Promise((resolve) => parser.write(piece, resolve))) || isDone) break;
   }
+  parser.end();
+  const error = await ended;
+  if (error === undefined || isDone) return;
+  if (!(error instanceof CsvError)) throw error;
+  const isLong = error.code === "CSV_MAX_RECORD_SIZE";
+  const column =
+    typeof error.column === "number"
+      ? { position: error.column, title: isLong ? "over 1 MiB" : "in quotes" }
+      : undefined;
+  if (isLong)
+    throw new Unreadable({ line, column, text: "the cell is too long; shorten it, or close its quote if it has one" });
+  const flaw = /CLOSING_QUOTE/.test(error.code) ? "text follows a closing quote" : "a quote is not closed";
+  throw new Unreadable({
+    line,
+    column,
+    text: `${flaw}; put the whole cell in quotes, and double each quote inside it`,
+  });
 }
 
 /** The row of titles is the first one that names the most kinds of columns. */
 export async function findTable(text: Text, choice: ColumnChoice): Promise<Table> {
+  const { titlesLine, account } = choice.options;
   let best: { readonly delimiter: string; readonly titles: Row; readonly rank: number } | undefined;
   let broken: Unreadable | undefined;
   for (const delimiter of delimiters) {
-    const onRow = (titles: Row): void => {
+    const onRow = (titles: Row): boolean => {
+      if (titles.line > (titlesLine ?? headingLinesMax)) return true;
       const filled = titles.cells.filter((cell) => cell !== "").length;
-      if (filled === 0 || /^sep=/i.test(titles.cells[0] ?? "")) return;
+      if (filled === 0 || titles.line < (titlesLine ?? 0) || /^sep=/i.test(titles.cells[0] ?? "")) return false;
       // Without a known title, the message should show the widest row.
-      const known = filled < 3 ? 0 : knownTitles(titles.cells, choice);
+      const known = filled < (account === undefined ? 3 : 2) ? 0 : knownTitles(titles.cells, choice);
       const rank = known > 1 ? 1000 * known : Math.min(filled, 999);
       if (rank > (best?.rank ?? 0)) best = { delimiter, titles, rank };
+      return false;
     };
-    await readRows(text, delimiter, onRow, headingLinesMax).catch((error: unknown) => {
+    await readRows(text, delimiter, onRow).catch((error: unknown) => {
       if (!(error instanceof Unreadable)) throw error;
       broken ??= error;
     });
   }
-  if (best === undefined)
-    throw broken ?? new Unreadable({ line: 1, text: "the file is empty; export the table again" });
+  const nothing =
+    titlesLine === undefined
+      ? "the file is empty; export the table again"
+      : "no row begins here; correct --titles-line";
+  if (best === undefined) throw broken ?? new Unreadable({ line: titlesLine ?? 1, text: nothing });
   const { delimiter, titles } = best;
   const columns = columnsOf(titles.cells, titles.line, choice);
   if ("text" in columns) throw new Unreadable(columns);

@@ -2,65 +2,160 @@
 
 import { unescapeText } from "../../../gateway/csv.ts";
 import { type AmountStyle, type DecimalMark, decimalMarks, readDecimal } from "./amounts.ts";
+import { knownTitles, positionsOf } from "./columns.ts";
 import { assumedOrders, type DateOrder, readDay } from "./dates.ts";
-import { addMistake, type Mistake, type Mistakes, quoted } from "./mistakes.ts";
+import { mistakesOf, watchesOf, watchRow } from "./ignored-columns.ts";
+import { addMistake, type Mistake, type Mistakes, quoted, Unreadable } from "./mistakes.ts";
 import { chooseNotation, notationsOf, observeCell } from "./notation.ts";
+import type { FileOptions } from "./options.ts";
 import { type Row, readRows, type Table, type Text } from "./read-table.ts";
-import { isRefusedFile } from "./refused-file.ts";
-import { type Role, roles } from "./roles.ts";
+import { type Role, roles, separators } from "./roles.ts";
 import type { Staging } from "./staging.ts";
 
-export type Notation = { readonly order: DateOrder; readonly mark: DecimalMark };
+/** `hasOrder` is false if the dates are the same in every order. */
+export type Notation = { readonly order: DateOrder; readonly hasOrder: boolean; readonly mark: DecimalMark };
 
-export type RowOptions = {
-  readonly dates?: DateOrder;
-  readonly decimal?: DecimalMark;
-  /** The rows get this prefix and their numbers as references. */
-  readonly numberRows?: string;
+export type Sheet = Table & {
+  readonly options: FileOptions;
+  /** Set if Juno has written the file: an exported journal, or the postings that the ledger has refused. */
+  readonly writer: "export" | "refusal" | undefined;
+  readonly style: AmountStyle;
+  readonly staging: Staging;
+  readonly mistakes: Mistakes;
 };
 
-export type Sheet = Table & { readonly style: AmountStyle; readonly staging: Staging; readonly mistakes: Mistakes };
-
 /** Undefined if a column is ambiguous, so that the rows cannot be read further. */
-export async function stageRows(sheet: Sheet, text: Text, options: RowOptions): Promise<Notation | undefined> {
-  const { titles, columns, style, staging, mistakes } = sheet;
-  const { dates, decimal, numberRows } = options;
+export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | undefined> {
+  const { titles, columns, style, staging, mistakes, options } = sheet;
+  const { dates, decimal, numberRows = "" } = options;
   const orders = notationsOf(dates === undefined ? assumedOrders : [dates], readDay, "--dates");
   const marks = notationsOf(
     decimal === undefined ? decimalMarks : [decimal],
     (cell, mark) => readDecimal(cell, mark, style),
     "--decimal",
   );
-  const textOf = isRefusedFile(titles.cells) ? (cell: string) => unescapeText(plainText(cell)) : plainText;
-  const used = roles.flatMap((role) => (columns[role] === undefined ? [] : [[role, columns[role].position] as const]));
-  let [count, stretch, above, lastDate] = [0, 0, "", ""];
-  await readRows(text, sheet.delimiter, (row) => {
+  const [cellsOf, watches] = [cellReader(sheet), sheet.writer === undefined ? watchesOf(sheet) : []];
+  let [count, stretch, section, above, lastDate, hasSigns] = [0, 0, 0, "", "", false];
+  const stage = (row: Row): void => {
     const { line } = row;
-    const isTitles = titles.cells.every((title, i) => title === (row.cells[i] ?? ""));
-    if (line <= titles.line || isTitles || row.cells.every((cell) => cell.trim() === "")) return;
     count++;
     const flaw = flawOfRow(sheet, row);
-    if (flaw !== undefined) return addMistake(mistakes, flaw);
-    const cells: Partial<Record<Role, string>> = {};
-    for (const [role, position] of used) cells[role] = textOf(row.cells[position] ?? "");
+    if (flaw !== undefined) return void addMistake(mistakes, flaw);
+    watchRow(watches, row);
+    const cells = cellsOf(row);
     const { date = "", reference = `${numberRows}${count}` } = cells;
     if (date !== lastDate) observeCell(orders, { line, column: columns.date, text: date });
     lastDate = date;
     for (const role of ["amount", "debit", "credit"] as const)
       if (cells[role]) observeCell(marks, { line, column: columns[role], text: cells[role] });
+    hasSigns ||=
+      options.account !== undefined &&
+      decimalMarks.some((mark) =>
+        readDecimal(cells.amount ?? "", mark, { ...style, hasSides: false })?.startsWith("-"),
+      );
     const isContinued = reference === "" && above !== "" && columns.account !== undefined;
     if (reference === "" && !isContinued) {
-      const remedy = "fill it in, or delete the row if it has totals or remarks";
-      return addMistake(mistakes, { line, column: columns.reference, text: `the reference is empty; ${remedy}` });
+      const or =
+        columns.account === undefined ? ". If this column does not identify payments, add --derive-references" : "";
+      const remedy = `fill it in, or delete the row if it has totals or remarks${or}`;
+      return void addMistake(mistakes, { line, column: columns.reference, text: `the reference is empty; ${remedy}` });
     }
     if (!isContinued && reference !== above) [stretch, above] = [stretch + 1, reference];
-    staging.addRow({ line, ref: above, isContinued, stretch, cells });
+    staging.addRow({ line, ref: above, isContinued, stretch, section, cells });
+  };
+  await readRows(text, sheet.delimiter, (row) => {
+    if (row.line <= titles.line) checkHeading(sheet, row);
+    else if (isTitles(sheet, row)) [section, stretch] = [section + 1, stretch + 1];
+    else if (row.cells.some((cell) => cell.trim() !== "")) stage(row);
+    return false;
   });
   if (count === 0)
     addMistake(mistakes, { line: titles.line, text: "the file has column titles but no rows; export the table again" });
-  const [order, mark] = [chooseNotation(orders), chooseNotation(marks)];
+  for (const one of mistakesOf(watches, hasSigns)) addMistake(mistakes, one);
+  if (mistakes.count === 0) checkSigns(sheet, hasSigns);
+  // An export with three decimals would be ambiguous.
+  const isExported =
+    sheet.writer === "export" && sheet.delimiter === "," && decimal === undefined && !marks.refuted.has("point");
+  const [order, mark] = [chooseNotation(orders), isExported ? "point" : chooseNotation(marks)];
   for (const one of [order, mark]) if (typeof one !== "string") addMistake(mistakes, one);
-  return typeof order === "string" && typeof mark === "string" ? { order, mark } : undefined;
+  const hasOrder = dates !== undefined || orders.refuted.size > 0;
+  return typeof order === "string" && typeof mark === "string" ? { order, hasOrder, mark } : undefined;
+}
+
+/** In a file about one account, the signs may be all that gives a direction. */
+function checkSigns({ options: { account, moneyIn }, columns, titles, mistakes }: Sheet, hasSigns: boolean): void {
+  if (account === undefined || columns.amount === undefined || columns.side !== undefined) return;
+  const place = { line: titles.line, column: columns.amount };
+  const remedy =
+    "add --money-in positive if all rows are deposits, --money-in negative if all are payments, or --column side=TITLE";
+  if (!hasSigns && moneyIn === undefined)
+    addMistake(mistakes, { ...place, text: `no amount is negative, so the direction is unknown; ${remedy}` });
+  if (hasSigns && (moneyIn === "debit" || moneyIn === "credit"))
+    addMistake(mistakes, {
+      ...place,
+      text: "the amounts have signs, not sides; use --money-in positive or --money-in negative",
+    });
+}
+
+function cellReader({ columns, writer }: Sheet): (row: Row) => Partial<Record<Role, string>> {
+  const textOf =
+    writer === "export"
+      ? unescapeText
+      : writer === "refusal"
+        ? (cell: string) => unescapeText(plainText(cell))
+        : plainText;
+  const used = roles.flatMap((role) => (columns[role] === undefined ? [] : [{ role, ...columns[role] }]));
+  return (row) => {
+    const cells: Partial<Record<Role, string>> = {};
+    for (const { role, position, more } of used) {
+      cells[role] = textOf(row.cells[position] ?? "");
+      if (more.length === 0) continue;
+      const all = [cells[role], ...more.map((one) => textOf(row.cells[one.position] ?? ""))];
+      const filled = all.filter((one) => one !== "");
+      // An empty part keeps its place in a reference, or two references could become one.
+      const parts = role === "memo" ? [...new Set(filled)] : role === "reference" && filled.length > 0 ? all : filled;
+      cells[role] = parts.join(separators[role]);
+    }
+    return cells;
+  };
+}
+
+function isDay(cell: string): boolean {
+  return assumedOrders.some((order) => readDay(cell, order) !== undefined);
+}
+
+/** The rows up to the titles are not imported, so none of them may be a posting. */
+function checkHeading({ titles, columns, style, options }: Sheet, { line, cells }: Row): void {
+  if (line === titles.line && isDay(columns.date?.title ?? ""))
+    throw new Unreadable({
+      line,
+      column: columns.date,
+      text: "this is a posting, so the file has no titles; add a first line with titles",
+    });
+  if (line === titles.line || options.titlesLine !== undefined) return;
+  // An export with another delimiter has all its cells in one.
+  const ways = [cells, ...[",", ";", "\t", "|"].map((other) => cells.join().replaceAll('"', "").split(other))];
+  const isNumber = (cell: string): boolean => decimalMarks.some((mark) => readDecimal(cell, mark, style) !== undefined);
+  for (const way of ways) {
+    const position = way.findIndex(isDay);
+    const isWide = way.filter((cell) => cell !== "").length >= (position === columns.date?.position ? 2 : 4);
+    if (position < 0 || !isWide || !way.some((cell, i) => i !== position && isNumber(cell))) continue;
+    const remedy = `import each export as a file of its own. If it only belongs to a heading, add --titles-line ${titles.line}`;
+    const text = `this looks like a posting, but is above the titles in line ${titles.line}; ${remedy}`;
+    throw new Unreadable({ line, column: { position, title: way[position] ?? "" }, text });
+  }
+}
+
+/** True if the row repeats the titles. Throws if it has other titles, since the rows below it would be misread. */
+function isTitles({ titles, columns, options, style }: Sheet, { line, cells }: Row): boolean {
+  const widest = cells.length > titles.cells.length ? cells : titles.cells;
+  const plain = (cell = ""): string => cell.replace(/^\ufeff"?(.*?)"?$/, "$1");
+  const position = widest.findIndex((_, i) => plain(cells[i]) !== (titles.cells[i] ?? ""));
+  if (position < 0) return true;
+  if (!/^\D+$/.test(cells[columns.date?.position ?? 0] ?? "")) return false;
+  if (knownTitles(cells, { options: { ...options, column: [] }, currency: style.currency }) < 3) return false;
+  const text = `these titles differ from those in line ${titles.line}; import each export as a file of its own`;
+  throw new Unreadable({ line, column: { position, title: cells[position] || "no title" }, text });
 }
 
 /** Excel's `="007"` keeps leading zeros. macOS stores accents as characters of their own. */
@@ -72,14 +167,14 @@ function plainText(cell: string): string {
     .normalize("NFC");
 }
 
-function flawOfRow({ titles, columns, delimiter }: Sheet, { line, cells }: Row): Mistake | undefined {
+function flawOfRow({ titles, columns, delimiter, writer }: Sheet, { line, cells }: Row): Mistake | undefined {
   const at = (position: number, text: string): Mistake => ({
     line,
     column: { position, title: titles.cells[position] || "no title" },
     text,
   });
-  const damaged = cells.findIndex((cell) => cell.includes("\ufffd"));
-  if (damaged >= 0 && Object.values(columns).some(({ position }) => position === damaged))
+  const damaged = cells.findIndex((cell, i) => cell.includes("\ufffd") && positionsOf(columns).has(i));
+  if (damaged >= 0 && writer !== "export")
     return at(damaged, `${quoted(cells[damaged] ?? "")} has a damaged character; retype it, or correct --encoding`);
   // Spreadsheets pad all rows to one width, titles included.
   const width = titles.cells.findLastIndex((title) => title !== "") + 1;
@@ -92,10 +187,7 @@ function flawOfRow({ titles, columns, delimiter }: Sheet, { line, cells }: Row):
     return at(split?.position ?? extra, text);
   }
   const looksLikeRow = (text: string): boolean =>
-    text.split(delimiter).length >= width - 1 &&
-    assumedOrders.some(
-      (order) => readDay(text.split(delimiter)[columns.date?.position ?? 0] ?? "", order) !== undefined,
-    );
+    text.split(delimiter).length >= width - 1 && isDay(text.split(delimiter)[columns.date?.position ?? 0] ?? "");
   const open = cells.findIndex(
     (cell) =>
       /[\r\n]/.test(cell) &&
@@ -104,7 +196,7 @@ function flawOfRow({ titles, columns, delimiter }: Sheet, { line, cells }: Row):
         .slice(1)
         .some(looksLikeRow),
   );
-  return open < 0
+  return open < 0 || writer === "export"
     ? undefined
     : at(open, "a quote is not closed, so this cell contains the next rows; close or double the quote");
 }

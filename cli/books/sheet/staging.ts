@@ -2,6 +2,7 @@
 import { DatabaseSync } from "node:sqlite";
 import { bytesOf } from "../../../ledger/sqlite.ts";
 import type { NewPosting } from "../../../sdk/books.ts";
+import { referenceKey } from "../references.ts";
 import type { Role } from "./roles.ts";
 
 /** A row of the file. `isContinued` means that its reference is empty, and is taken from the row above. */
@@ -11,6 +12,8 @@ export type StagedRow = {
   readonly isContinued: boolean;
   /** Counts the stretches of adjacent rows with the same reference. */
   readonly stretch: number;
+  /** Counts the rows of titles above it, of which joined exports have several. */
+  readonly section: number;
   readonly cells: Readonly<Partial<Record<Role, string>>>;
 };
 
@@ -24,32 +27,50 @@ export type Staging = Disposable & {
   readonly addRow: (row: StagedRow) => void;
   /** The rows of each reference together, in the order in which the references first occur. */
   readonly rows: () => Iterable<StagedRow>;
-  /** Remembers an account's name. Returns the first name that has the same `key`, unless this one is known to be right. */
-  readonly firstSpelling: (key: string, name: string, isRight: boolean) => string;
-  readonly addPosting: (posting: CheckedPosting) => void;
-  readonly postings: () => Iterable<CheckedPosting>;
+  /** Remembers an account's name. Returns the first name that has the same `key`; the names of an export yield only to the book's. */
+  readonly firstSpelling: (key: string, name: string, source: "book" | "export" | "file") => string;
+  /** Counts the rows with these contents, in the file's order. `first` is the line of the first one, if other days or titles lie between. */
+  readonly countEqual: (
+    contents: string,
+    day: string,
+    row: StagedRow,
+  ) => { readonly count: number; readonly first?: number };
+  /** Returns an earlier posting of the same day whose reference differs only in its spelling. */
+  readonly addPosting: (posting: CheckedPosting) => CheckedPosting | undefined;
+  readonly hasPosting: (ref: string) => boolean;
+  readonly postings: (order?: "ASC" | "DESC") => Iterable<CheckedPosting>;
 };
+
+const schema = `PRAGMA journal_mode = OFF; PRAGMA temp_store = FILE; BEGIN;
+  CREATE TABLE piece (bytes BLOB); CREATE TABLE row (line INTEGER PRIMARY KEY, ref TEXT, json TEXT);
+  CREATE TABLE account (key TEXT, name TEXT, UNIQUE (key, name));
+  CREATE TABLE equal (contents TEXT PRIMARY KEY, line INTEGER, run INTEGER, count INTEGER);
+  CREATE TABLE posting (ref TEXT UNIQUE, key TEXT UNIQUE, json TEXT)`;
 
 export function openStaging(): Staging {
   const db = new DatabaseSync("");
-  db.exec(`PRAGMA journal_mode = OFF; PRAGMA temp_store = FILE; BEGIN;
-    CREATE TABLE piece (bytes BLOB); CREATE TABLE row (line INTEGER PRIMARY KEY, ref TEXT, json TEXT);
-    CREATE TABLE account (key TEXT, name TEXT, UNIQUE (key, name)); CREATE TABLE posting (json TEXT)`);
-  const [addBytes, addRow, addAccount, spellings, addPosting] = [
+  db.exec(schema);
+  const [addBytes, pieceAt, addRow, addAccount, spellings, addEqual, addPosting, withKey, withRef] = [
     db.prepare("INSERT INTO piece VALUES (?)"),
+    db.prepare("SELECT bytes FROM piece WHERE rowid = ?"),
     db.prepare("INSERT INTO row VALUES (?, ?, ?)"),
     db.prepare("INSERT OR IGNORE INTO account VALUES (?, ?)"),
     db.prepare("SELECT name FROM account WHERE key = ? ORDER BY name = ? DESC LIMIT 1"),
-    db.prepare("INSERT INTO posting VALUES (?)"),
+    db.prepare("INSERT INTO equal VALUES (?, ?, ?, 1) ON CONFLICT DO UPDATE SET count = count + 1 RETURNING *"),
+    db.prepare("INSERT INTO posting VALUES (?, ?, ?) ON CONFLICT (key) DO NOTHING"),
+    db.prepare("SELECT json FROM posting WHERE key = ?"),
+    db.prepare("SELECT 1 FROM posting WHERE ref = ?"),
   ];
+  /** The adjacent rows of one day. */
+  let run = { day: "", section: 0, line: 0 };
   function* parsed<T>(sql: string): Generator<T> {
     for (const { json } of db.prepare(sql).iterate()) yield JSON.parse(String(json));
   }
   return {
     addBytes: (piece) => void addBytes.run(piece),
     *bytes() {
-      for (const { bytes } of db.prepare("SELECT bytes FROM piece ORDER BY rowid").iterate())
-        yield bytesOf(bytes) ?? new Uint8Array(0);
+      for (let i = 1, piece = pieceAt.get(i); piece !== undefined; piece = pieceAt.get(++i))
+        yield bytesOf(piece.bytes) ?? new Uint8Array(0);
     },
     addRow: (row) => void addRow.run(row.line, row.ref, JSON.stringify(row)),
     rows: () => {
@@ -59,13 +80,24 @@ export function openStaging(): Staging {
         `SELECT row.json FROM row AS first CROSS JOIN row ON row.ref = first.ref WHERE ${isFirst} ORDER BY first.line, row.line`,
       );
     },
-    firstSpelling: (key, name, isRight) => {
-      const known = isRight ? undefined : spellings.get(key, name)?.name;
-      if (known === undefined) addAccount.run(key, name);
+    firstSpelling: (key, name, source) => {
+      const known = source === "book" ? undefined : spellings.get(key, name)?.name;
+      if (known === undefined && source !== "export") addAccount.run(key, name);
       return String(known ?? name);
     },
-    addPosting: (posting) => void addPosting.run(JSON.stringify(posting)),
-    postings: () => parsed("SELECT json FROM posting ORDER BY rowid"),
+    countEqual: (contents, day, { line, section }) => {
+      if (day !== run.day || section !== run.section) run = { day, section, line };
+      const found = addEqual.get(contents, line, run.line);
+      return { count: Number(found?.count), ...(found?.run !== run.line && { first: Number(found?.line) }) };
+    },
+    addPosting: (posting) => {
+      const [key, json] = [posting.day + referenceKey(posting.ref), JSON.stringify(posting)];
+      if (addPosting.run(posting.ref, key, json).changes > 0) return undefined;
+      addPosting.run(posting.ref, null, json);
+      return JSON.parse(String(withKey.get(key)?.json));
+    },
+    hasPosting: (ref) => withRef.get(ref) !== undefined,
+    postings: (order = "ASC") => parsed(`SELECT json FROM posting ORDER BY rowid ${order}`),
     [Symbol.dispose]: () => db.close(),
   };
 }

@@ -10,7 +10,7 @@ import { rowsPerPageMax } from "../../limits.ts";
 import type { Replica } from "../replica.ts";
 import { findTable, readPage } from "../table-pages.ts";
 import { textOfDay } from "./days.ts";
-import { justOf } from "./read-outcome.ts";
+import { justOf, keyOfBook } from "./read-outcome.ts";
 
 /** `at` is an index that the replica has applied a moment ago. */
 export type StateAt = Pick<Replica, "state"> & { readonly at: number };
@@ -50,8 +50,22 @@ async function rowsOf({ state, at }: StateAt, table: string, key: readonly unkno
   return rows;
 }
 
+/** For the tables that the module of version 0.4 lacks. */
+async function rowsIfAny(source: StateAt, table: string, key: readonly unknown[]): Promise<JsonRow[]> {
+  return findTable(source.state.machine.contracts, `${booksModule}.${table}`).ok ? rowsOf(source, table, key) : [];
+}
+
+/** The accounts that others may debit without their owners. */
+export async function readDebitable(source: StateAt, { keeper, name }: Book): Promise<ReadonlySet<string>> {
+  const rows = await rowsIfAny(source, "debitable", [{ keeper, name }]);
+  return new Set(rows.flatMap(({ key, value }) => (value === true ? String(key[1]) : [])));
+}
+
 /** `key` is empty, a name, or a name and a keeper. */
 export async function readBooks(source: StateAt, key: readonly unknown[]): Promise<Book[]> {
+  const firsts = new Set(
+    (await rowsIfAny(source, "firsts", key.slice(0, 1))).map((row) => keyOfBook(row.key[0], row.value)),
+  );
   return (await rowsOf(source, "books", key)).map(({ key: [name, keeper = ""], value }) => {
     const closed = justOf(memberOf(value, "closed"));
     return {
@@ -61,13 +75,16 @@ export async function readBooks(source: StateAt, key: readonly unknown[]): Promi
       decimals: Number(memberOf(value, "decimals")),
       closed: closed === undefined ? null : textOfDay(Number(closed) / dayMs),
       accounts: Number(memberOf(value, "accounts")),
+      ...(firsts.has(keyOfBook(name, keeper)) && { isFirst: true }),
     };
   });
 }
 
-/** Anyone can open a book of any name, so a name that several keepers use needs the keeper. */
+/** Anyone can open a book of any name, so a name alone means the first such book, if the module has recorded which that is. */
 export async function readBook(source: StateAt, name: string, keeper: unknown): Promise<Book> {
-  const [book, ...others] = await readBooks(source, keeper === undefined ? [name] : [name, keeper]);
+  const named = await readBooks(source, keeper === undefined ? [name] : [name, keeper]);
+  const first = named.filter(({ isFirst }) => isFirst);
+  const [book, ...others] = first.length > 0 ? first : named;
   const shown = JSON.stringify(name);
   if (book === undefined)
     throw new Refusal("not-found", `there is no book ${shown}${keeper === undefined ? "" : " of this keeper"}`);

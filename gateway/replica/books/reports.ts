@@ -24,7 +24,7 @@ import {
 } from "./books-file.ts";
 import { firstDay, firstDayOf, lastDay, monthOf, type Period, textOfDay, textsOfPeriod } from "./days.ts";
 import { keyOfBook, type Posting } from "./read-outcome.ts";
-import { type AccountRow, Refusal, readAccounts, readReference, type StateAt } from "./read-state.ts";
+import { type AccountRow, Refusal, readAccounts, readDebitable, readReference, type StateAt } from "./read-state.ts";
 
 /** The file has the postings of the entries from `first` to `at`. */
 export type Source = StateAt & { readonly book: Book; readonly file: BooksFile; readonly first: number };
@@ -100,6 +100,7 @@ export async function readBalances(
   { depth, search, figuresOf }: BalanceRequest,
 ): Promise<Balances["balances"]> {
   const show = (units: bigint): string => showAmount(units, book.decimals);
+  const debitable = await readDebitable(source, book);
   const sums = new Map<string, Figures & { readonly row: AccountRow }>();
   for await (const row of inSlices(await readAccounts(source, book))) {
     // Joined by the lowest character, which gives the order of a tree.
@@ -121,6 +122,7 @@ export async function readBalances(
       }),
       balance: show(balance),
       ...(depth === undefined && { owner: row.owner }),
+      ...(depth === undefined && debitable.has(row.name) && { allowsDebits: true }),
       ...(depth === undefined && row.floor !== undefined && { floor: show(row.floor) }),
     }));
 }

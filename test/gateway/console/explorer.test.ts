@@ -102,7 +102,7 @@ run("a reference leads to its entry, which has a time, names, decimals and a val
     .setInputFiles({ name: "r.json", mimeType: "application/json", buffer: Buffer.from(receipt) });
   t.regex(
     await page.locator(".certificate-proven").innerText(),
-    /^Valid: .*PAY-1, 2016-03-01, .*Line\(Assets:Bank, 1234.50\)/s,
+    /^Valid: .*"PAY-1" of 2016-03-01.*Assets:Bank 1234.50 USD.*PAY-1, 2016-03-01, .*Line\(Assets:Bank, 1234.50\)/s,
   );
 });
 
@@ -145,6 +145,21 @@ run("the search box takes an index, an account, a member and a hash, and says wh
   t.true(await fits());
   await search("no such thing");
   await page.getByText("Nothing found").waitFor();
+});
+
+run("a memo and a part of a reference are found, and a book has a journal and balances of a period", async (t) => {
+  await search("ONERROR");
+  await page.waitForURL(new RegExp(`#/entry/${paidAt}$`));
+  await search("eb-10");
+  await page.getByRole("link", { name: "FEB-100" }).waitFor();
+  await page.goto(`${url()}/#/books/trade?from=2016-03-01`);
+  await page.getByRole("row", { name: "Assets:Bank 101.00 1,234.50 0.00 1,335.50" }).waitFor();
+  t.true(await fits());
+  await follow("Journal");
+  await page.getByRole("row", { name: /PAY-1 .*signed by client0/ }).waitFor();
+  t.true(await fits());
+  t.regex(await download("Download CSV"), /signers\nPAY-1,2016-03-01,Assets:Bank,1234.50,USD,.*Z,client0\n/);
+  t.regex(await download("For hledger"), /\n2016-03-01 \(PAY-1\) .*\n +Assets:Bank +1234.50 USD\n/);
 });
 
 run("a table is filtered by a member's name and a day, and wrong addresses get a reason", async (t) => {

@@ -1,0 +1,78 @@
+/** Finds out by their references which postings of a file a book has already. */
+import { usedReferences } from "../../sdk/books.ts";
+import type { Book, JournalPosting, UsedReference } from "../../sdk/types.ts";
+import { isSamePosting, legsKey, revisionOf, undoOf } from "./references.ts";
+import type { Session } from "./session.ts";
+import { quoted } from "./sheet/mistakes.ts";
+import type { CheckedPosting } from "./sheet/staging.ts";
+
+/**
+ *   new       the reference is free, or its posting was undone, or was reversed and has other contents
+ *   present   the book has it, with the same day and legs
+ *   reversed  the same, but someone has reversed it with intent, so it must not return
+ *   conflict  the reference has other contents in the book
+ *   unknown   the reference is used, and the gateway lacks its entry
+ */
+export type Status = "new" | "present" | "reversed" | "conflict" | "unknown";
+
+export type Compared = {
+  readonly posting: CheckedPosting;
+  readonly status: Status;
+  /** The revision of its reference that the status is about. */
+  readonly ref: string;
+  readonly found?: JournalPosting | undefined;
+};
+
+/** `isInFile` says whether the file has a posting with this reference. */
+export type Comparing = { readonly session: Session; readonly book: Book; readonly isInFile: (ref: string) => boolean };
+
+export async function lookUp(
+  { session, book }: Omit<Comparing, "isInFile">,
+  refs: readonly string[],
+): Promise<Map<string, UsedReference>> {
+  const used = book.accounts === 0 ? [] : await usedReferences(session.gateway, book, refs);
+  return new Map(used.map((one) => [one.ref, one]));
+}
+
+/** In the order of `postings`. */
+export async function compare(
+  comparing: Comparing,
+  postings: readonly CheckedPosting[],
+  revision = 1,
+): Promise<Compared[]> {
+  if (postings.length === 0) return [];
+  const used = await lookUp(
+    comparing,
+    postings.map(({ ref }) => revisionOf(ref, revision)),
+  );
+  const undone = await lookUp(
+    comparing,
+    [...used.values()].flatMap(({ ref, isReversed }) => (isReversed ? undoOf(ref) : [])),
+  );
+  const compared = postings.map((posting): Compared => {
+    const ref = revisionOf(posting.ref, revision);
+    const { isReversed, posting: found } = used.get(ref) ?? {};
+    if (found === undefined) return { posting, ref, status: "new" };
+    // An exported journal has the reversals and the revisions as postings of their own.
+    const isReplaceable = isReversed && ![undoOf(ref), revisionOf(posting.ref, revision + 1)].some(comparing.isInFile);
+    const differs = found !== null && !isSamePosting(posting, found);
+    if (isReplaceable && (differs || undone.has(undoOf(ref)))) return { posting, ref, status: "new" };
+    if (found === null) return { posting, ref, status: "unknown" };
+    return { posting, ref, found, status: differs ? "conflict" : isReversed ? "reversed" : "present" };
+  });
+  const replacing = compared.flatMap(({ posting, ref, status }) => (status === "new" && used.has(ref) ? posting : []));
+  const later = new Map((await compare(comparing, replacing, revision + 1)).map((one) => [one.posting, one]));
+  return compared.map((one) => later.get(one.posting) ?? one);
+}
+
+/** A prefix would post a correction in addition to its original, so it is advised only for a posting that looks unrelated. */
+export function whyConflict(posting: CheckedPosting, found: JournalPosting): string {
+  const legs = found.legs.slice(0, 4).map(({ account, amount }) => `${account} ${amount}`);
+  const has = `${quoted(found.ref)} is in the book with other contents (${found.day}: ${legs.join(", ")}${found.legs.length > 4 ? ", …" : ""})`;
+  const year = posting.day.slice(0, 4);
+  const remedy = "to correct that posting, reverse it and import this file again";
+  if (!found.day.startsWith(year))
+    return `${has}; if the numbers start again each year, add --prefix ${year}-; ${remedy}`;
+  const isUnrelated = found.day !== posting.day && legsKey(found) !== legsKey(posting);
+  return `${has}; ${remedy}${isUnrelated ? "; if this file is from another source with its own numbers, add --prefix" : ""}`;
+}

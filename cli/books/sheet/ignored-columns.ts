@@ -1,0 +1,99 @@
+/** Watches the columns that are not imported for cells that would change a row's meaning. Titles vary too much to rely on them alone. */
+import { directionOf, sideOf, signOf } from "./amounts.ts";
+import { isCalled, normalTitle, positionsOf } from "./columns.ts";
+import { type Column, type Mistake, quoted } from "./mistakes.ts";
+import type { Row } from "./read-table.ts";
+import type { Sheet } from "./stage-rows.ts";
+
+type Suspicion = {
+  /** Whether a filled cell is of this kind. At least half of a column's have to be. */
+  readonly fits: (cell: string) => boolean;
+  readonly matters: (cell: string) => boolean;
+  /** Continues a sentence about the cell, and ends with a remedy. */
+  readonly text: string;
+  /** True if negative amounts in the file show that the column only repeats their sign. */
+  readonly yieldsToSigns?: boolean;
+};
+
+export type Watch = Suspicion & { readonly column: Column; lead: number; first?: Mistake };
+
+const codes = new Set(Intl.supportedValuesOf("currency"));
+const notBooked =
+  /^(pending|failed|declined|denied|rejected|reverted|cancell?ed|void(ed)?|draft|deleted|unposted|(umsatz )?vorgemerkt|storniert|annulée?|en attente)$/i;
+const always = (): boolean => true;
+
+function suspicionsOf({ columns, style: { currency }, options }: Sheet, column: Column): Suspicion[] {
+  const [title, number] = [normalTitle(column.title, currency), column.position + 1];
+  // The legs of a journal have to add up to 0, which exposes a missed side or fee.
+  const isUnchecked = columns.account === undefined;
+  let firstCell: string | undefined;
+  const all: readonly (Suspicion | false)[] = [
+    {
+      fits: always,
+      matters: (cell) => notBooked.test(cell),
+      text: "says that this row is not booked; delete such rows",
+    },
+    // A FEC has all amounts in euros, and names the original currency next to them.
+    columns.currency === undefined &&
+      title !== "idevise" && {
+        fits: (cell) =>
+          codes.has(cell.toUpperCase()) || /^\p{Sc}$/u.test(cell) || (/currency|ccy/.test(title) && !/\d/.test(cell)),
+        matters: (cell) => !currency.signs.has(signOf(cell)),
+        text: `looks like a currency, and the book is in ${currency.code}; use a book for each currency`,
+      },
+    isUnchecked &&
+      columns.amount !== undefined &&
+      columns.side === undefined && {
+        fits: (cell) => (directionOf(cell) ?? sideOf(cell)) !== undefined,
+        matters: always,
+        text: `looks like a side; ${columns.to ? `if it is that of the account in ${quoted(columns.to.title)}, ` : ""}add --column side=${number}`,
+        yieldsToSigns: options.account !== undefined,
+      },
+    isUnchecked &&
+      /^(fees?|fee amount|gebuhr(en)?|frais|commission)$/.test(title) && {
+        fits: always,
+        matters: (cell) => /[1-9]/.test(cell),
+        text: "is a fee, which the amount may not include; give each fee a row of its own",
+      },
+    options.account !== undefined &&
+      /^((posted )?account( name| number)?|(auftrags)?konto|compte|rekening)$/.test(title) && {
+        fits: always,
+        matters: (cell) => {
+          firstCell ??= cell;
+          return cell !== firstCell;
+        },
+        text: `is a second account in this column; use a file for each account, or add --column counterpart=${number}`,
+      },
+  ];
+  return all.filter((one) => one !== false);
+}
+
+export function watchesOf(sheet: Sheet): Watch[] {
+  const used = positionsOf(sheet.columns);
+  return sheet.titles.cells
+    .map((title, position) => ({ title, position }))
+    .filter((column) => !used.has(column.position) && !sheet.options.ignore?.some((name) => isCalled(column, name)))
+    .flatMap((column) => suspicionsOf(sheet, column).map((one) => ({ ...one, column, lead: 0 })));
+}
+
+export function watchRow(watches: readonly Watch[], { line, cells }: Row): void {
+  for (const watch of watches) {
+    const { column, fits, matters, text } = watch;
+    const cell = cells[column.position]?.trim() ?? "";
+    if (cell === "") continue;
+    const isFitting = fits(cell);
+    watch.lead += isFitting ? 1 : -1;
+    if (isFitting && watch.first === undefined && matters(cell))
+      watch.first = {
+        line,
+        column,
+        text: `${quoted(cell)} ${text}. If the column does not matter, add --ignore ${column.position + 1}`,
+      };
+  }
+}
+
+export function mistakesOf(watches: readonly Watch[], hasSigns: boolean): Mistake[] {
+  return watches.flatMap(({ first, lead, yieldsToSigns }) =>
+    lead >= 0 && !(hasSigns && yieldsToSigns) ? (first ?? []) : [],
+  );
+}

@@ -1,0 +1,288 @@
+/** Large files, journals and banks' exports are read right, or stop with line, column and a flag that reads them right. */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import test from "ava";
+import { limits } from "../../cli/books/limits.ts";
+import { legsKey } from "../../cli/books/references.ts";
+import { decoded, encodingOf } from "../../cli/books/sheet/decode.ts";
+import type { FileOptions } from "../../cli/books/sheet/options.ts";
+import { temporaryFolder } from "../cluster/temporary-folder.ts";
+import fc from "../properties.ts";
+import { seededRuns } from "../search-size.ts";
+import { posting, read } from "./read-sheet.ts";
+
+function postingsOf(found: Awaited<ReturnType<typeof read>>) {
+  if (typeof found === "string") throw new Error(found);
+  return found;
+}
+
+function balanceOf(found: Awaited<ReturnType<typeof read>>, name: string): number {
+  return postingsOf(found)
+    .flatMap(({ legs }) => legs)
+    .reduce((sum, { account, amount }) => sum + (account === name ? Number(amount) : 0), 0);
+}
+
+const encoders = {
+  "UTF-8": (text: string) => Buffer.from(text),
+  "UTF-8 with a mark": (text: string) => Buffer.from(`\ufeff${text}`),
+  "UTF-16": (text: string) => Buffer.from(text, "utf16le"),
+  "UTF-16 with a mark": (text: string) => Buffer.from(`\ufeff${text}`, "utf16le"),
+  "big-endian UTF-16": (text: string) => Buffer.from(`\ufeff${text}`, "utf16le").swap16(),
+  "Windows-1252": (text: string) => Buffer.from(text, "latin1"),
+};
+
+for (const [name, encode] of Object.entries(encoders)) {
+  test(`${name} is read in any size, with any delimiter, wherever its pieces end`, async (t) => {
+    const folder = temporaryFolder(t);
+    // Nearly every byte of a memo is inside a character, a doubled quote or a line end.
+    const memo = (name === "Windows-1252" ? 'é"\nü' : '😀"\n€é').repeat(name === "Windows-1252" ? 80 : 35);
+    const form = fc.record({
+      count: fc.constantFrom(160, 240, 320),
+      shift: fc.nat(15),
+      delimiter: fc.constantFrom(",", ";", "\t", "|"),
+      end: fc.constantFrom("\n", "\r\n", "\r"),
+      cut: fc.integer({ min: 1, max: 99 }),
+    });
+    const holds = fc.asyncProperty(form, async ({ count, shift, delimiter, end, cut }) => {
+      const right = Array.from({ length: count }, (_, i) =>
+        posting(`r${i || "x".repeat(shift)}`, "2026-01-31", "1.50", memo),
+      );
+      const rows = right.map(({ ref, day }) => [ref, day, "Bank", "Büro", "1.50", `"${memo.replaceAll('"', '""')}"`]);
+      const text = [["ref", "date", "from", "to", "amount", "memo"], ...rows]
+        .map((row) => row.join(delimiter))
+        .join("\n")
+        .replaceAll("\n", end);
+      const bytes = encode(text);
+      t.deepEqual(await read(folder, bytes), right);
+      const pieces = () => [bytes.subarray(0, 1), bytes.subarray(1, 1 + cut), bytes.subarray(1 + cut)];
+      t.is([...decoded(pieces, encodingOf(pieces, undefined))].join(""), text);
+    });
+    await fc.assert(holds, seededRuns(3));
+  });
+}
+
+test("a row of 30 MB of commas is refused under a heap of 256 MB, and a long cell is called that", async (t) => {
+  const [folder, titles] = [temporaryFolder(t), "ref,date,account,amount,memo\n"];
+  const script = `const { read } = await import(process.argv[1]); console.log(await read(process.argv[2], process.argv[3] + ",".repeat(3e7)))`;
+  const args = [
+    "--max-old-space-size=256",
+    "--input-type=module",
+    "-e",
+    script,
+    import.meta.resolve("./read-sheet.ts"),
+    folder,
+    titles,
+  ];
+  t.regex((await promisify(execFile)(process.execPath, args)).stdout, /^line 2: the row has more than 16384 cells/);
+  t.regex(
+    String(await read(folder, `${titles}1,2026-01-31,A,5,${"x".repeat(1_100_000)}`)),
+    /^line 2, column 5 .* the cell is too long/,
+  );
+});
+
+const bank = { account: "Bank", counterpart: "Open" };
+const [journal, payments] = ["ref,date,account,amount", "id,date,from,to,amount"];
+const rent = "1,@,Rent,5\n1,@,Bank,-5";
+
+/** `@` stands for a day. With `flags` added, the file gives the account Bank this balance. */
+const doubtful: Readonly<
+  Record<
+    string,
+    readonly [content: string, options: FileOptions, message: RegExp, flags?: FileOptions, balance?: number]
+  >
+> = {
+  "a sign that repeats the direction": [
+    `${payments}\n1,@,Job,Bank,20\n2,@,Bank,Shop,-5`,
+    {},
+    /^line 3, column 5 .* --minus ignore/,
+    { minus: "ignore" },
+    15,
+  ],
+  "a refund": [`${payments}\n2,@,Bank,Shop,-5`, {}, /^line 2, column 5 .* --minus reverse/, { minus: "reverse" }, 5],
+  "joined exports that overlap": [
+    `${journal}\n${rent}\n${journal}\n${rent}`,
+    {},
+    /^line 5, column 1 .* delete the repeat/,
+  ],
+  "the same without titles between": [
+    `${journal}\n${rent}\n${rent}`,
+    {},
+    /^line 4, column 1 .* --allow-repeats/,
+    { allowRepeats: true },
+    -10,
+  ],
+  "the same in two spellings": [
+    `${journal}\n${rent}\n${rent.replaceAll("1,", "01,")}`,
+    {},
+    /^line 4, column 1 .* repeats "1"/,
+  ],
+  "a wider export below": [
+    `${journal}\n${rent}\n${journal},memo\n2,@,A,1,x\n2,@,Bank,-1,x`,
+    {},
+    /^line 2, column 2 .* --titles-line 4/,
+    { titlesLine: 4 },
+    -1,
+  ],
+  "an export with swapped columns below": [
+    `${payments}\n1,@,A,B,5\nid,date,to,from,amount\n2,@,A,B,5`,
+    {},
+    /^line 3, column 3 .* titles differ/,
+  ],
+  "sides under any title": [
+    `${payments},Kz\n1,@,A,Bank,30,S\n2,@,B,Bank,2,H`,
+    {},
+    /^line 2, column 6 .* --column side=6/,
+    { column: [{ side: "6" }] },
+    28,
+  ],
+  "a currency's code": [
+    `${payments},currency_code\n1,@,A,B,3,EUR\n2,@,A,B,9,HUF`,
+    {},
+    /^line 3, column 6 .* the book is in EUR/,
+  ],
+  "currencies under any title": [
+    `${payments},WKZ\n2,@,A,Bank,9,HUF`,
+    {},
+    /^line 2, column 6 .* --ignore 6/,
+    { ignore: ["6"] },
+    9,
+  ],
+  "amounts next to debits": [
+    "date,No.,G/L,amount,Debit Amount,Credit Amount\n@,1,61,8.00,8.00,0.00",
+    { numberRows: "G" },
+    /^line 1: found no column for account/,
+  ],
+  "amounts as accounts": [
+    "id,date,amount,debit,credit\n1,@,8.00,8.00,0.00",
+    {},
+    /^line 2, column 4 .* --column account=/,
+  ],
+  "a failed payment": ["date,amount,state\n@,-5,DONE\n@,-6,DECLINED", bank, /^line 3, column 3 .* not booked/],
+  "a fee": ["date,amount,fee\n@,-5,0.00\n@,-6,0.10", bank, /^line 3, column 3 .* --ignore 3/, { ignore: ["fee"] }, -11],
+  "two accounts in one export": [
+    "date,amount,account\n@,-5,X\n@,-6,Y",
+    bank,
+    /^line 3, column 3 .* counterpart=3/,
+    { column: [{ counterpart: "3" }] },
+    -11,
+  ],
+  "a card's charges": [
+    "date,amount\n@,5",
+    bank,
+    /^line 1, column 2 .* --money-in negative/,
+    { moneyIn: "negative" },
+    -5,
+  ],
+  "a bank's debits": [
+    "date,debit,credit\n@,5,\n@,,20",
+    bank,
+    /^line 2, column 2 .* --money-in credit/,
+    { moneyIn: "credit" },
+    15,
+  ],
+  "a bank's negative debits": [
+    "date,debit,credit\n@,-5,",
+    { ...bank, moneyIn: "credit" },
+    /^line 2, column 2 .* --minus/,
+    { minus: "ignore" },
+    -5,
+  ],
+  "a bank's directions": [
+    "date,amount,way\n@,5,Af\n@,7,Bij",
+    bank,
+    /^line 2, column 3 .* side=3/,
+    { column: [{ side: "3" }] },
+    2,
+  ],
+  "a bank's joined exports": [
+    "date,amount\n@,-5\ndate,amount\n@,-5",
+    bank,
+    /^line 4, column 1 .* equals line 2/,
+    { allowRepeats: true },
+    -10,
+  ],
+  "no titles": [
+    "@,-5,x\n@,-6,y",
+    { ...bank, column: [{ date: "1" }, { amount: "2" }] },
+    /^line 1, column 1 .* no titles/,
+  ],
+};
+
+for (const [name, [written, options, message, flags, balance = 0]] of Object.entries(doubtful)) {
+  test(`it does not guess at ${name}`, async (t) => {
+    const [folder, content] = [temporaryFolder(t), written.replaceAll("@", "2026-01-31")];
+    t.regex(String(await read(folder, content, options)), message);
+    if (flags !== undefined) t.is(balanceOf(await read(folder, content, { ...options, ...flags }), "Bank"), balance);
+  });
+}
+
+test("equal legs and equal payments stay allowed, and an empty memo hides no description", async (t) => {
+  const of = (content: string) => read(temporaryFolder(t), content.replaceAll("@", "2026-01-31"));
+  t.is(balanceOf(await of(`${journal}\n1,@,Tea,5\n1,@,Tea,5\n1,@,Bank,-10`), "Tea"), 10);
+  t.deepEqual(await of(`${payments},Memo,Description\n1,@,Bank,Büro,5,,Ink\n2,@,Bank,Büro,5,Red,Ink`), [
+    posting("1", "2026-01-31", "5.00", "Ink"),
+    posting("2", "2026-01-31", "5.00", "Red; Ink"),
+  ]);
+});
+
+test("overlapping exports of a bank give each payment one reference, in either order and notation", async (t) => {
+  const folder = temporaryFolder(t);
+  const days = fc.array(
+    fc.array(fc.constantFrom("-3.50;Tea", "-3.50;Bus", "-9.00;Tea"), { minLength: 1, maxLength: 4 }),
+    { minLength: 3, maxLength: 3 },
+  );
+  const refsOf = async (rows: string[]) =>
+    postingsOf(await read(folder, ["date;amount;text", ...rows].join("\n"), bank)).map(({ ref }) => ref);
+  const holds = fc.asyncProperty(days, async (drawn) => {
+    const rows = drawn.map((own, i) => own.map((row) => `2026-01-2${i};${row}`));
+    const later = rows
+      .slice(1)
+      .flat()
+      .toReversed()
+      .map((row) => row.replace(/\.(\d)0/, ",$1"));
+    t.is(new Set([...(await refsOf(rows.slice(0, 2).flat())), ...(await refsOf(later))]).size, rows.flat().length);
+  });
+  await fc.assert(holds, seededRuns(20));
+  t.deepEqual(
+    await refsOf(["2026-01-20;-3.50;Tea"]),
+    ["2026-01-20-be6799aa0052-1"],
+    "books have references of this formula",
+  );
+});
+
+test("a FEC is numbered by journal, and its opening entry is split in the same way in any order", async (t) => {
+  const folder = temporaryFolder(t);
+  const fec = (rows: string[]) =>
+    ["JournalCode|EcritureNum|EcritureDate|CompteNum|CompAuxNum|EcritureLib|Debit|Credit|Idevise", ...rows].join(
+      "\r\n",
+    );
+  const opening = (count: number, days = 1) => [
+    ...Array.from(
+      { length: count - 1 },
+      (_, i) => `AN|1|2026010${1 + (i % days)}|411|C${i}|${days > 1 ? `Report du client ${i}` : ""}|1,00|0,00|`,
+    ),
+    `AN|1|20260101|101|||0,00|${count - 1},00|`,
+  ];
+  const sale = ["VE|1|20260105|411|C1|Thé|5,00|0,00|USD", "VE|1|20260105|707||Thé|0,00|5,00|USD"];
+  t.like(await read(folder, fec([...opening(250), ...sale])), [
+    { ref: "AN-1" },
+    posting("VE-1", "2026-01-05", "5.00", "Thé", "411", "707"),
+  ]);
+  t.regex(String(await read(folder, fec(opening(251)))), /^line 2, column 1 .* --split ACCOUNT/);
+  const options = { split: "890", column: [{ account: "CompteNum+CompAuxNum" }] };
+  for (const rows of [opening(251), opening(700, 3)]) {
+    const parts = postingsOf(await read(folder, fec(rows), options));
+    t.deepEqual(
+      ["890", "101", "411:C7"].map((name) => balanceOf(parts, name)),
+      [0, 1 - rows.length, 1],
+    );
+    for (const { legs, memo } of parts) {
+      t.true(legs.length <= limits.legs && Buffer.byteLength(memo) <= limits.memoBytes);
+      t.is(
+        legs.reduce((sum, { amount }) => sum + Number(amount), 0),
+        0,
+      );
+    }
+    t.deepEqual(postingsOf(await read(folder, fec(rows.toReversed()), options)).map(legsKey), parts.map(legsKey));
+  }
+});

@@ -1,0 +1,59 @@
+/** A cluster with the `std/books` of version 0.4 keeps working, and upgrades by the steps of docs/operating/upgrading.md. */
+import { readFileSync, writeFileSync } from "node:fs";
+import test from "ava";
+import { openLedger, postingCall } from "../../sdk/index.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
+import { posting } from "./read-sheet.ts";
+import { startBooks } from "./running-books.ts";
+import { verbsOf } from "./verbs-of.ts";
+
+const running = await startBooks(test.after.always, 4);
+const { dir, at, url, client } = running;
+const { books, must } = verbsOf(running);
+const reader = openLedger(url()).books;
+const day = ["--day", "2026-01-30"];
+
+async function juno(...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await runJunoHere([...args, "--dir", dir]);
+  if (code !== 0) throw new Error(`${args.join(" ")}: ${code} ${stdout} ${stderr}`);
+  return stdout;
+}
+
+async function together(file: string, ...args: string[]): Promise<void> {
+  await must(...args, "--cosigner", "client2", "--out", at(file));
+  for (const id of ["0", "2"]) await juno("contract", "sign", at(file), "--client", id);
+  await juno("contract", "submit", at(file));
+  await reader.list({ atLeast: (await client.send("ObserveAccounts")).index });
+}
+
+test.serial("under rules 4, books work with the released module", async (t) => {
+  await must("open", "trade", "--currency", "EUR");
+  await together("south.json", "account", "trade", "South", "--owner", "client2");
+  await must("post", "trade", "1", "South=5", "Sales=-5", ...day);
+  writeFileSync(at("sorted.csv"), "ref,date,account,amount\n1,2026-01-30,Sales,-5\n1,2026-01-30,South,5");
+  t.regex(await must("import", "trade", at("sorted.csv")), /0 new, 1 already/);
+  t.regex((await books("reverse", "trade", "1", "--day", "2026-01-29")).stderr, /cannot be earlier/);
+  t.regex((await books("debits", "trade", "Sales", "anyone")).stderr, /of version 0\.4/);
+  t.regex(await must("statement", "trade", "South", "-o", "csv"), /,5\.00,client0\n/);
+  writeFileSync(at("receipt.json"), await must("receipt", "trade", "1"));
+  t.regex(await juno("verify", at("receipt.json")), /leg +5\.00 EUR {2}South.*balance = 5\.00/s);
+  for (const id of ["0", "2"]) await must("open", "both", "--currency", "EUR", "--client", id);
+  await t.throwsAsync(reader.balances("both"), { code: "malformed", message: /2 keepers/ });
+});
+
+test.serial("after the admins' upgrade, old postings stay, and a debt needs both sides", async (t) => {
+  await juno("rules", "5");
+  const key = JSON.parse(readFileSync(at("genesis.json"), "utf8")).admins[0].publicKey;
+  await juno("contract", "publish", "std/books", "--keys", key, "--until", "5000000", "--out", at("books.json"));
+  await juno("contract", "sign", at("books.json"), "--key", at("admin0/key.pem"));
+  await juno("contract", "submit", at("books.json"));
+  await must("open", "trade", "--currency", "EUR", "--client", "1");
+  const { book } = await reader.balances("trade");
+  t.is(book.keeper, client.principal());
+  const [sorted] = await client.sendAll([postingCall(book, posting("1", "2026-01-30", "-5", "", "Sales", "South"))]);
+  t.is(sorted?.fault?.name, "AlreadyPosted");
+  t.regex((await books("reverse", "trade", "1", ...day, "--client", "2")).stderr, /NotOwner/);
+  t.regex((await books("post", "trade", "2", "South=7", "Sales=-7", ...day)).stderr, /NotOwner/);
+  await together("reversal.json", "reverse", "trade", "1", ...day);
+  t.regex(await must("statement", "trade", "South", "-o", "csv"), /,5\.00,client0\n.*,0\.00,"client0, client2"\n/);
+});

@@ -1,0 +1,21 @@
+/** Runs `juno books` in this process, against a running cluster. */
+import { runJunoHere } from "../cli/juno-here.ts";
+import type { RunningBooks } from "./running-books.ts";
+
+export type Verbs = {
+  readonly wordsOf: (args: readonly string[]) => string[];
+  readonly books: (...args: string[]) => ReturnType<typeof runJunoHere>;
+  /** The standard output. Throws unless the verb succeeds. */
+  readonly must: (...args: string[]) => Promise<string>;
+};
+
+export function verbsOf({ dir, url }: RunningBooks): Verbs {
+  const wordsOf: Verbs["wordsOf"] = (args) => ["books", ...args, "--dir", dir, "--gateway", url(), "--timeout", "120"];
+  const books: Verbs["books"] = (...args) => runJunoHere(wordsOf(args));
+  const must: Verbs["must"] = async (...args) => {
+    const { code, stdout, stderr } = await books(...args);
+    if (code !== 0) throw new Error(`${args.join(" ")}: ${code} ${stderr}`);
+    return stdout;
+  };
+  return { wordsOf, books, must };
+}
