@@ -3,7 +3,7 @@
 /** These take over eight seconds. `./scripts/test.sh --times` shows the time of each file. */
 const long = [
   "actors/message-costs",
-  "books/{organisation,routes,verbs}",
+  "books/{organisation,released-module,round-trips,routes,verbs}",
   "chaos/{abandoned-run,corruption,floods,http-flood,repeats,scenario}",
   "deals/{gateways,mishaps,simulation}",
   "e2e/*",
