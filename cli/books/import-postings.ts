@@ -18,7 +18,7 @@ import { reasonOf, type Sent } from "./sender.ts";
 import { addMistake, quoted, showMistakes } from "./sheet/mistakes.ts";
 import { appendRefused, createRefusedFile, refusedPathFor } from "./sheet/refused-file.ts";
 import type { CheckedPosting } from "./sheet/staging.ts";
-import { openSimilarFinder, type Similar, whySimilar } from "./similar.ts";
+import { openSimilarFinder, type Similar, similarRemedy, whySimilar } from "./similar.ts";
 import { Stop } from "./stop.ts";
 
 export type ImportFlags = FileFlags & { readonly refused?: string; readonly allowSimilar?: boolean };
@@ -33,6 +33,10 @@ type Run = Pick<FileJob, "checked"> & {
   /** The log indexes of the first and the last new posting. */
   entries?: readonly [number, number];
 };
+
+/** Some equal payments are chance. If at least this many are equal, and they are most of the new ones, the file was renumbered. */
+const renumberedMin = 3;
+const equalNote = "New, although the book has the same day and legs under another reference";
 
 export function importPostings(this: Context, flags: ImportFlags, name: string, file: string): Promise<void> {
   return withFile(this, flags, name, file, async (job) => {
@@ -100,6 +104,11 @@ async function compareAll(
       progress.add(batch.length);
     }
   }
+  const equal = notes.get(equalNote);
+  if (equal !== undefined && equal.count >= renumberedMin && 2 * equal.count > counts.new) {
+    const text = `${counted(equal.count)} from here on are in the book with the same days and legs, under other references; ${similarRemedy}`;
+    addMistake(mistakes, { line: equal.first.line, column: checked.referenceColumn, text });
+  }
   for (const [note, { first, count }] of notes)
     session.context.process.stderr.write(
       `${note}: ${counted(count)}, such as ${visible(quoted(first.ref))} in line ${first.line}.\n`,
@@ -123,7 +132,7 @@ function noteOn(
     return found?.memo === posting.memo ? undefined : "In the book with another memo, which stays";
   if (posting.day <= (book.closed ?? "")) return `Will be refused, since the book is closed up to ${book.closed}`;
   if (ref !== posting.ref) return "Replacing a reversed posting, with an ending such as ~2 after the reference";
-  return similar && "New, although the book has the same day and legs under another reference";
+  return similar && equalNote;
 }
 
 function addResult(run: Run, posting: CheckedPosting, sent: Sent): void {

@@ -109,8 +109,9 @@ async function load(db: DatabaseSync, { session, book, from, to, isInFile }: Sea
   }
 }
 
+export const similarRemedy =
+  "use the same references and flags as before, or leave out the repeats. Only if they are different postings, add --allow-similar";
+
 export function whySimilar(ref: string, other: string): string {
-  const remedy =
-    "use the same references and flags as before, or leave it out. Only if they are two different postings, add --allow-similar";
-  return `${quoted(ref)} seems to be in the book already, as ${quoted(other)} of the same day; ${remedy}`;
+  return `${quoted(ref)} seems to be in the book already, as ${quoted(other)} of the same day; ${similarRemedy}`;
 }

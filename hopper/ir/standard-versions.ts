@@ -73,7 +73,7 @@ const sinceRules4: ReadonlyMap<string, string> = new Map([
 
 /** The versions of 0.5. Their hashes cover the names of key columns, so nodes of 0.4 compute the same ones. */
 const sinceRules5: ReadonlyMap<string, string> = new Map([
-  ["std/books", "a0b79340c96fdcbd849294e275ddd8a60a5a1f905f62750ed740e2bdc2726b2d"],
+  ["std/books", "48053302f04e8f48e5962e07904ee1413a2f6fd2d9a556d7f262ca05c440d345"],
 ]);
 
 type Version = Pick<IrModule, "path" | "hash">;

@@ -56,6 +56,8 @@ test.serial("a second import never doubles a book, and --check says what it woul
   t.deepEqual([checked.code, (await books("import", "twice", nextYear)).code], [2, 2]);
   t.is(await balanceOf("twice", "Bank"), "-850.00");
   t.regex(await must("import", "twice", nextYear, "--prefix", "2027-"), /2 new/);
+  const renumbered = payments("x,2026-01-30,Bank,Rent,850", "y,2027-01-29,Bank,Rent,870", "z,2027-01-30,Bank,Tea,5");
+  t.regex((await books("import", "twice", renumbered)).stderr, /line 2, .* under other references.*\nNothing was sent/);
   t.regex(await must("import", "twice", payments("01003,2026-01-30,Bank,Rent,850")), /1 new/, "an equal payment");
   await must("reverse", "twice", "01001", "--day", "2026-01-30");
   t.regex(await must("import", "twice", first), /0 new, 0 already in the book, 1 reversed/);

@@ -243,6 +243,7 @@ test.serial("the largest posting is never shortened", async (t) => {
   const plain = legs.map((leg) => ({ ...leg, account: leg.account.replaceAll("\u00ad", "\u007f\u007f") }));
   await post("large", [largest]);
   t.like(await books().posting("large", largest.ref, { atLeast }), largest);
+  await t.throwsAsync(post("large", [{ ...largest, legs: legs.toReversed() }]), { message: /AlreadyPosted/ });
   await t.throwsAsync(post("large", [{ ...largest, ref: "2", legs: plain }]), { message: /BadName/ });
 });
 
