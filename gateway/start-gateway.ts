@@ -52,7 +52,7 @@ import { countRequest, createMetrics, keyGauges, type Metrics, metricsText } fro
 import { statusReader } from "./node-status.ts";
 import { settleOldCommands, watchClientKey } from "./own-key.ts";
 import { type Files, readFiles } from "./read-files.ts";
-import { progressGauges, replicaHealth } from "./replica/progress.ts";
+import { progressGauges, replicaHealth, unlessForked } from "./replica/progress.ts";
 import { type ReplicaLink, startReplicaThread } from "./replica/replica-link.ts";
 import { clusterRoutes } from "./routes/cluster-routes.ts";
 import { commandRoutes } from "./routes/command-routes.ts";
@@ -218,7 +218,7 @@ async function startOnce(
     metrics,
     streams,
     https,
-  });
+  }).map((route) => unlessForked(route, replica.value.progress));
   try {
     server.current = await serve({
       ...placeOf(config),

@@ -127,6 +127,7 @@ export function beginWriting(begin: Statement, onWait?: (triesLeft: number) => v
 /** Advice for a store that can no longer be trusted. */
 export const restoreAdvice: string =
   "run `juno audit` on it, then restore the file from a copy of its latest state or replace this validator; " +
+  "if no quorum is left without it, run `juno recover NODE_FOLDER [BACKUP...] --dir NEW_FOLDER`, which takes the sound parts of each; " +
   "do not just remove it: a validator that forgot its votes counts as Byzantine";
 
 const fixes: ReadonlyMap<number, string> = new Map([

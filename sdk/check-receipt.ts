@@ -23,7 +23,7 @@ import { bytesOfBase64 } from "./base64.ts";
 import { checkProofUnder, contentOf, type Proof, type Proven } from "./check-proof.ts";
 import { checkReportedEntry, type ReportedEntry } from "./check-reported-entry.ts";
 import type { GenesisFile } from "./genesis.ts";
-import { inForceAt, keysOf, type Members, membersOf } from "./members.ts";
+import { inForceAt, keysOf, type Members, membersByProofs, membersOf } from "./members.ts";
 import { type Outcome, readOutcome } from "./outcome.ts";
 import { type Trust, trustOf, underText } from "./trust.ts";
 import { isSigned } from "./verify.ts";
@@ -42,10 +42,12 @@ export type Receipt = {
 };
 
 /** The receipt of a past entry. It has only a `proof` if no validator has reported the result, as under rules before 4. */
-export type EntryReceipt = { readonly version: 2; readonly changes: readonly string[] } & (
-  | ReportedEntry
-  | { readonly proof: Proof }
-);
+export type EntryReceipt = {
+  readonly version: 2;
+  readonly changes: readonly string[];
+  /** The proofs of the changes in base64, if no node was left to sign an answer with them. */
+  readonly proofs?: readonly string[];
+} & (ReportedEntry | { readonly proof: Proof });
 
 /** All of it is read from signed bytes. A receipt can also show a refusal: look at `ok`. */
 export type Verified = Outcome &
@@ -78,7 +80,10 @@ export function checkReceipt(
 ): Checked<Verified> {
   try {
     if (receipt.version !== 1 && receipt.version !== 2) return refuse("not a receipt of version 1 or 2");
-    const members = membersOf(genesis, receipt.changes);
+    const members =
+      receipt.version === 2 && receipt.proofs !== undefined
+        ? membersByProofs(genesis, receipt.proofs)
+        : membersOf(genesis, receipt.changes);
     if (!members.ok) return members;
     if (receipt.version === 2)
       return "proof" in receipt

@@ -8,6 +8,9 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { encodeConfiguration, type InForce, inForceAtFirst } from "../wire/configuration.ts";
 import { type ConfigurationFile, inForceOfFile } from "../wire/configuration-json.ts";
+import { followProof } from "../wire/configuration-proof.ts";
+import { decode } from "../wire/envelope.ts";
+import * as proto from "../wire/gen/juno.ts";
 import {
   conflictText,
   createProvenChanges,
@@ -16,7 +19,7 @@ import {
   receiveProofs,
   wayTo,
 } from "../wire/proven-changes.ts";
-import { type Checked, type Digest, sameBytes } from "../wire/types.ts";
+import { type Checked, type ConfigurationProof, type Digest, sameBytes } from "../wire/types.ts";
 import { bytesOfBase64 } from "./base64.ts";
 import { type Founding, type GenesisFile, readGenesis } from "./genesis.ts";
 import { isSigned } from "./verify.ts";
@@ -73,6 +76,25 @@ export function membersOf(file: GenesisFile, changes: readonly string[] = []): C
   return membersBy(cluster, follow(noChanges(founding.value), changes), trusted);
 }
 
+/**
+ * The members by the bare proofs of the changes, in base64. No node confirms these, so they only serve to check a past entry: a quorum
+ * of its own configuration has signed for that.
+ */
+export function membersByProofs(file: GenesisFile, proofs: readonly string[]): Checked<Members> {
+  const founding = readGenesis(file);
+  if (!founding.ok) return founding;
+  const proven = noChanges(founding.value);
+  const way = [proven.trusted.inForce];
+  for (const text of proofs) {
+    const proof = decode(proto.ConfigurationProof, bytesOfBase64(text)) as ConfigurationProof | undefined;
+    const next = proof && followProof(sha256, proven.checks, way.at(-1) ?? proven.trusted.inForce, proof);
+    if (!next?.ok)
+      return { ok: false, reason: `a change of the members is not proved: ${next?.reason ?? "malformed"}` };
+    way.push(next.value);
+  }
+  return membersOn(founding.value.cluster, way, trustedIn(file));
+}
+
 function noChanges({ genesis, cluster }: Founding): ProvenChanges {
   // A quorum that committed a change has checked the new members' keys.
   const checks = { cluster, verify: isSigned, flawOfKey: () => undefined };
@@ -98,7 +120,10 @@ function isSame(one: InForce, other: InForce): boolean {
 
 function membersBy(cluster: Digest, proven: ProvenChanges, trusted: InForce | undefined): Checked<Members> {
   if (proven.conflict !== undefined) return { ok: false, reason: conflictText(proven.conflict) };
-  const way = wayOf(proven);
+  return membersOn(cluster, wayOf(proven), trusted);
+}
+
+function membersOn(cluster: Digest, way: readonly InForce[], trusted: InForce | undefined): Checked<Members> {
   const reached = trusted && way.find((one) => isSame(one, trusted));
   if (trusted === undefined || reached !== undefined)
     return { ok: true, value: { cluster, configurations: way, trusted: reached } };

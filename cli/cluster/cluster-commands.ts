@@ -199,7 +199,7 @@ export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, strin
       kind: "array",
       minimum: 1,
       parameter: {
-        brief: "Folders of the old cluster's stopped nodes, or backups",
+        brief: "Folders of the old cluster's stopped nodes or gateways, backups, or archives",
         placeholder: "folder",
         parse: pathOf,
       },

@@ -1,11 +1,15 @@
 /** `juno status`: shows the state of all nodes of a folder, from their control sockets. */
 
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { missingQuorum, toleranceLine } from "../../cluster/status/quorum-line.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { renderStatusTable, type StatusRow } from "../../cluster/status/status-table.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
+import { readGatewayConfig } from "../../config/gateway-config.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
+import { gapsFileIn } from "../../gateway/replica/history/gaps-text.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
@@ -42,6 +46,7 @@ export async function status(this: Context, flags: StatusFlags): Promise<void> {
   const known = answers.flatMap(({ status }) => status ?? []);
   const tolerance = flags.output === "table" ? toleranceLine(known) : undefined;
   if (tolerance !== undefined) stdout.write(`${tolerance}\n`);
+  (flags.output === "table" ? stdout : stderr).write(gatewayLines(layout.value.gateway, env));
   if (known.length > 0) {
     if (headline !== undefined) this.process.exitCode = exitCodes.failed;
     return;
@@ -50,6 +55,16 @@ export async function status(this: Context, flags: StatusFlags): Promise<void> {
     ? "no node answered in time. Next: try again with a longer --timeout"
     : `no node answers. Next: ${commandLine("up", "--dir", flags.dir)}`;
   fail(this, exitCodes.failed, next);
+}
+
+/** The gaps and the fork that the folder's gateway has recorded. */
+function gatewayLines(config: string, env: Context["process"]["env"]): string {
+  const read = readGatewayConfig(config, env, {});
+  const files = read.ok ? [gapsFileIn(read.value.gateway.data), join(read.value.gateway.data, "forked")] : [];
+  return files
+    .filter(existsSync)
+    .map((file) => `gateway: ${readFileSync(file, "utf8")}`)
+    .join("");
 }
 
 /** Asks for the full and for the brief status; the brief one is shown if the full one takes too long. */

@@ -5,6 +5,7 @@ import type { Context } from "../context.ts";
 import { outputFlag, pathOf, setFlag, textOf, wholeNumberIn } from "../flags.ts";
 import type { GatewayFlags } from "./gateway.ts";
 import type { CallersFlags, ConfigFlags, TokenFlags } from "./gateway-callers.ts";
+import type { ImportFlags, OfflineFlags } from "./gateway-history.ts";
 
 const config = { kind: "parsed", parse: pathOf, brief: "The gateway's config.toml", placeholder: "file" } as const;
 const name = {
@@ -87,8 +88,63 @@ const downgrade = buildCommand<ConfigFlags, [], Context>({
   },
 });
 
+const genesis = { kind: "parsed", parse: pathOf, placeholder: "file", variadic: true } as const;
+const ledgers = {
+  kind: "array",
+  minimum: 1,
+  parameter: {
+    brief: "Archives, backups or ledgers, their folders, or nodes' folders",
+    placeholder: "path",
+    parse: pathOf,
+  },
+} as const;
+
+const importCommand = buildCommand<ImportFlags, string[], Context>({
+  loader: async () => (await import("./gateway-history.ts")).gatewayImport,
+  parameters: {
+    flags: {
+      config,
+      genesis: {
+        ...genesis,
+        brief: "The genesis of a cluster from before a recovery; may be repeated",
+        optional: true,
+      },
+    },
+    positional: ledgers,
+  },
+  docs: {
+    brief: "Fill the gaps in a gateway's history from archives and backups",
+    customUsage: [{ input: `juno-data/node0 monday.sqlite ${sample}`, brief: "needs no restart" }],
+    fullDescription:
+      "Checks the entries against the validators' certificates, and replays those that the gateway lacks. Exits with 1 if a gap remains.",
+  },
+});
+
+const offline = buildCommand<OfflineFlags, string[], Context>({
+  loader: async () => (await import("./gateway-history.ts")).gatewayOffline,
+  parameters: {
+    flags: {
+      genesis: { ...genesis, brief: "Your copy of the genesis; repeat it for clusters from before a recovery" },
+      port: {
+        kind: "parsed",
+        parse: wholeNumberIn(0, 65_535),
+        brief: "The port on 127.0.0.1; 0 uses a free one",
+        placeholder: "port",
+        default: "0",
+      },
+    },
+    positional: ledgers,
+  },
+  docs: {
+    brief: "Serve statements and receipts from archives and backups, without nodes",
+    customUsage: [{ input: "archives monday.sqlite --genesis genesis.json", brief: "until Ctrl-C" }],
+    fullDescription:
+      "Checks and replays the files, and prints an address for the --gateway of juno books and juno receipt. It needs no key.",
+  },
+});
+
 export const gatewayRoutes: RouteMap<Context> = buildRouteMap({
-  routes: { run, token, revoke, callers, downgrade },
+  routes: { run, token, revoke, callers, import: importCommand, offline, downgrade },
   defaultCommand: "run",
   docs: {
     brief: "Run the HTTP gateway, and manage its callers",

@@ -32,6 +32,8 @@ export async function rules(this: Context, flags: RulesFlags, wanted?: number): 
     const lines = stopped?.length === 0 && next > present ? [`all modules check under rules ${next}`] : stopped;
     for (const line of lines ?? []) (flags.output === "table" ? stdout : stderr).write(`${line}\n`);
     if (present < 3) stderr.write(`${adminsNotice}\n`);
+    if (next > present)
+      stderr.write(`Upgrade every gateway first: one that does not know rules ${next} stops reading the ledger.\n`);
     return flags.check ? noSteps : steps;
   });
 }

@@ -1,19 +1,28 @@
 /** `juno recover`: creates a new cluster from one that has lost its quorum. */
 
 import { existsSync } from "node:fs";
-import { join } from "node:path";
-import { findOldCluster } from "../../cluster/ops/recover/old-cluster.ts";
+import { dirname, join } from "node:path";
+import { findOldCluster, type OldCluster } from "../../cluster/ops/recover/old-cluster.ts";
 import { type Recovered, recoverCluster } from "../../cluster/ops/recover/recover-cluster.ts";
 import type { MemberChoices } from "../../cluster/ops/recover/successor-members.ts";
+import { spansText, uncovered } from "../../cluster/replica/spans.ts";
+import { because } from "../../config/files/because.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { carryKeysOver, keysFileIn } from "../../gateway/commands/keys.ts";
 import { backUpDeals, dealsFileIn } from "../../gateway/deals/store.ts";
+import { copyHistory } from "../../gateway/replica/history/copy-history.ts";
+import { openResultsCopies } from "../../gateway/replica/history/results-copy.ts";
+import { eraFolder } from "../../gateway/replica/history/volume-files.ts";
 import { loadEngine } from "../../pools/engine.ts";
+import { sha256 } from "../../pools/sha256.ts";
 import { thresholdOf } from "../../wire/configuration.ts";
+import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Member } from "../../wire/types.ts";
 import { type FoundingFlags, nodesDefault } from "../cluster/init.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { runImport } from "../gateway/gateway-history.ts";
 import { visible } from "../print-data.ts";
 import { createProgress } from "../progress.ts";
 
@@ -34,9 +43,12 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
   const nodes = flags.nodes ?? flags.hosts?.length ?? nodesDefault;
   const { genesis, ...founding } = flags;
   const onWarning = (text: string): void => void stderr.write(`warning: ${visible(text)}\n`);
+  using opened = new DisposableStack();
+  const copiesIn = (data: string) => openResultsCopies(data, clusterIdOf(sha256, old.value.genesis), opened);
   const made = await recoverCluster({
     ...founding,
     ...old.value,
+    replicaCopies: old.value.replicas.flatMap(copiesIn),
     nodes,
     verify,
     onProgress: progress.update,
@@ -53,17 +65,72 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
   progress.finish();
   if (!made.ok) return fail(this, exitCodes.failed, made.reason);
   stdout.write(`${[...summary(made.value), ...keysInForce(made.value)].join("\n")}\n`);
+  const data = old.value.gateway?.config.gateway.data;
+  const reached = Math.max(0, ...(data === undefined ? [] : copiesIn(data)).map(({ last }) => last));
+  if (reached > made.value.index)
+    onWarning(`the gateway has entries up to ${reached}: to keep them, recover again with ${data} as a source`);
+  stdout.write(`${(await carryHistory(this, old.value, made.value)).join("\n")}\n`);
   stderr.write(`Never start the old cluster's nodes again. Next: ${commandLine("up", "--dir", flags.dir)}\n`);
 }
 
-function summary({ layout, index, commitIndex, validators, needed }: Recovered): string[] {
+/** Gives the successor's gateway the earlier entries, and says what carries over. The cluster is complete without them. */
+async function carryHistory(context: Context, old: OldCluster, { layout, index }: Recovered): Promise<string[]> {
+  const state = "carried over: the state, with all contracts and balances, and the members";
+  const advice = commandLine(
+    "gateway",
+    "import",
+    "OLD_FILES",
+    "--genesis",
+    "OLD_GENESIS",
+    "--config",
+    "GATEWAY_CONFIG",
+  );
+  const without = (what: string): string => `NOT carried over: ${what}. To add them: ${advice}`;
+  const founding = readGenesisFile(layout.genesis);
+  if (old.gateway === undefined || !existsSync(layout.gateway) || !founding.ok)
+    return [state, without("earlier statements and receipts, since there is no gateway")];
+  const [data, cluster] = [join(dirname(layout.gateway), "data"), clusterIdOf(sha256, old.genesis)];
+  const { data: own, keepEntries = 0 } = old.gateway.config.gateway;
+  const lines = [
+    state,
+    `${existsSync(keysFileIn(data)) ? "" : "NOT "}carried over: the gateway's idempotency keys`,
+    ...(existsSync(dealsFileIn(data)) ? ["carried over: the gateway's private deals"] : []),
+  ];
+  try {
+    for (const from of new Set([own, ...old.replicas])) copyHistory(from, data, cluster);
+    const { lacked } = await runImport(context, {
+      data,
+      genesis: founding.value.genesis,
+      geneses: [old.genesis],
+      files: [...old.ledgers, ...old.archives],
+      skipsPruned: keepEntries > 0,
+    });
+    const kept = uncovered({ first: 1, last: index }, lacked);
+    if (kept.length > 0) {
+      const unless = keepEntries > 0 ? ", as far as the gateway's keepEntries has left them" : "";
+      lines.push(
+        `carried over: the statements and receipts of ${spansText(kept)}${unless}`,
+        `  earlier receipts verify against the earlier genesis: ${join(eraFolder(data, cluster), "genesis.json")}`,
+      );
+    }
+    return lacked.length === 0 ? lines : [...lines, without(`the statements and receipts of ${spansText(lacked)}`)];
+  } catch (error) {
+    context.process.exitCode = exitCodes.failed;
+    return [...lines, without(`earlier statements and receipts (${visible(because(error))})`)];
+  }
+}
+
+function summary({ layout, index, commitIndex, validators, needed, missing, lost }: Recovered): string[] {
   const locked = index - commitIndex;
   const more = locked === 0 ? "" : `; it is unknown whether the last ${locked} were committed`;
   return [
     `${layout.genesis}: continues after index ${index}${more}`,
-    validators >= needed
-      ? `every command that was answered is in it, if ${needed} of these ${validators} validators were honest`
-      : `COMMANDS MAY BE LOST: ${validators} of the ${needed} validators that would show every answered command`,
+    lost.length > 0
+      ? `COMMANDS ARE LOST: ${spansText(lost)}; to keep them, recover again with a further backup, archive or gateway`
+      : validators >= needed
+        ? `every command that was answered is in it, if ${needed} of these ${validators} validators were honest`
+        : `COMMANDS MAY BE LOST: ${validators} of the ${needed} validators that would show every answered command`,
+    ...(missing.length === 0 ? [] : [`no source has a sound copy of ${spansText(missing)}`]),
   ];
 }
 

@@ -55,7 +55,11 @@ export async function verify(this: Context, flags: VerifyFlags, file: string): P
   if (flags.save !== undefined) return fail(this, exitCodes.usage, `--save: ${file} is not a disclosure of a deal`);
   const checked = checkReceipt(genesis, receipt);
   if (!checked.ok) {
-    fail(this, exitCodes.verification, `${file}: NOT VALID: ${checked.reason}`);
+    const isEarlier = genesis.origin !== undefined && /this cluster|another cluster/.test(checked.reason);
+    const advice = isEarlier
+      ? `. For an entry up to ${genesis.origin?.index}, name the genesis from before the recovery with --genesis`
+      : "";
+    fail(this, exitCodes.verification, `${file}: NOT VALID: ${checked.reason}${advice}`);
     return;
   }
   const { hasEnoughSigners, signedText } = checked.value.trust;

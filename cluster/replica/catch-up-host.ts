@@ -9,6 +9,7 @@ import { reportPayload, snapshotFormat } from "../../actors/applier/snapshot.ts"
 import { because } from "../../config/files/because.ts";
 import { type Links, openLinks } from "../../config/links.ts";
 import type { Config, DownloadEffect, Effect, Event, Install } from "../../consensus/catch-up/protocol.ts";
+import { readCheckpointIndex } from "../../ledger/snapshots/checkpoint-file.ts";
 import { type Download, openDownload, unfinishedDownload } from "../../ledger/snapshots/snapshot-download.ts";
 import { keepSnapshot } from "../../ledger/snapshots/snapshot-files.ts";
 import { writeProofs } from "../../ledger/snapshots/snapshot-proofs.ts";
@@ -21,6 +22,7 @@ import { clusterIdOf } from "../../wire/genesis.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { ClientId, Configuration, Digest, NodeId } from "../../wire/types.ts";
 import type { Trust } from "./known-log.ts";
+import { unlessDamaged } from "./log-copy.ts";
 
 /** A client that reads from nodes. */
 export type Asker = Trust & {
@@ -52,6 +54,8 @@ export type CatchUpHost = {
   readonly withNextKey: Set<NodeId>;
   newest: Configuration | undefined;
   download: Download | undefined;
+  /** The index of the folder's checkpoint at the start. The replica may have refused that one, but it has made any later one itself. */
+  readonly foundCheckpoint: number;
   /** The last operation on the download. */
   disk: Promise<void>;
   isClosed: boolean;
@@ -94,6 +98,7 @@ export function openCatchUpHost(options: HostOptions, onEvent: (event: Event) =>
     withNextKey: new Set(),
     newest: undefined,
     download: undefined,
+    foundCheckpoint: checkpointIn(options.folder),
     disk: Promise.resolve(),
     isClosed: false,
   };
@@ -162,7 +167,12 @@ async function changeDownload(host: CatchUpHost, effect: DownloadEffect): Promis
       if (download === undefined) return;
       const { index } = effect.manifest;
       if (effect.why !== "missed") writeProofs(options.folder, index, effect);
-      await download.finish(join(options.folder, "checkpoint"), (file) => keepSnapshot(file, index, effect.head));
+      const isOutdated = (): boolean => {
+        const own = checkpointIn(options.folder);
+        return own > index && (effect.why === "missed" || own !== host.foundCheckpoint);
+      };
+      const offer = (file: string): Promise<void> => keepSnapshot(file, index, effect.head);
+      await download.finish(join(options.folder, "checkpoint"), offer, isOutdated);
       await closeDownload(host);
       options.onTransferEnded?.(effect);
       deliver({ kind: "installed" });
@@ -172,6 +182,10 @@ async function changeDownload(host: CatchUpHost, effect: DownloadEffect): Promis
       await closeDownload(host);
       options.onTransferEnded?.(undefined);
   }
+}
+
+function checkpointIn(folder: string): number {
+  return unlessDamaged(() => readCheckpointIndex(join(folder, "checkpoint"))) ?? 0;
 }
 
 async function closeDownload(host: CatchUpHost): Promise<void> {

@@ -12,15 +12,19 @@ import type { InForce } from "../../wire/configuration.ts";
 import type { Segment } from "../../wire/entries.ts";
 import type { Certificate, NodeId } from "../../wire/types.ts";
 import { carryOut, catchUpConfig, closeCatchUpHost, type HostOptions, openCatchUpHost } from "./catch-up-host.ts";
+import { askInTurn, endProbe, type Probe, type Probes, receiveProbed, startProbe } from "./log-probes.ts";
 
 export type FollowOptions = HostOptions & {
   /** For a node: it does not ask itself. */
   readonly self?: NodeId;
   readonly position: () => Omit<Position, "needsLearner">;
-  /** Committed entries that follow those before, and the certificate for the last one. */
-  readonly onCommitted?: (segments: readonly Segment[], certificate: Certificate) => void;
+  /** Committed entries that follow those before, and the certificate for the last one. Only entries from files come without one. */
+  readonly onCommitted?: (segments: readonly Segment[], certificate: Certificate | undefined) => void;
   /** The last of those entries has changed the configuration. */
   readonly onConfigured?: (inForce: InForce) => void;
+  /** It waits for the next entry however long that takes, and fetches no snapshot. */
+  readonly isLogOnly?: boolean;
+  readonly onOpened?: (node: NodeId) => void;
   /** More than f validators lie, or their old keys were stolen. Nothing more is followed. */
   readonly onConflict: (reason: string) => void;
 };
@@ -33,6 +37,7 @@ export type LogFollower = {
   readonly standing: () => Standing;
   /** The newest configuration that is proven; the log may be behind it. */
   readonly newest: () => InForce;
+  readonly probe: Probe;
   readonly close: () => Promise<void>;
 };
 
@@ -44,14 +49,20 @@ export function followLog(options: FollowOptions): LogFollower {
   const { self, position } = options;
   const state = createCatchUp({ ...catchUpConfig(options), reportMs, ...(self === undefined ? {} : { self }) });
   const host = openCatchUpHost(options, handle);
+  const probes: Probes = { host, open: new Map() };
+  if (options.isLogOnly) state.retryAt = Number.POSITIVE_INFINITY;
 
   function handle(event: Event): void {
+    if (event.kind === "frame" && receiveProbed(probes, event.node, event.frame)) return;
+    if (event.kind === "closed") endProbe(probes, event.node);
     for (const effect of catchUp(state, event, performance.now())) {
       if (effect.kind === "committed") options.onCommitted?.(effect.segments, effect.certificate);
       else if (effect.kind === "configured") options.onConfigured?.(effect.inForce);
       else if (effect.kind === "halt") options.onConflict(effect.reason);
+      else if (effect.kind === "ask") askInTurn(probes, effect);
       else carryOut(host, effect);
     }
+    if (event.kind === "opened") options.onOpened?.(event.node);
   }
 
   const tick = (): void => handle({ kind: "tick", position: { ...position(), needsLearner: true } });
@@ -65,7 +76,13 @@ export function followLog(options: FollowOptions): LogFollower {
       const session = sessionOf(state);
       return session === undefined ? position().inForce : newestOf(session);
     },
+    probe: async (node, from) => {
+      const session = sessionOf(state);
+      if (host.isClosed || !session?.members.connected.has(node)) return undefined;
+      return await startProbe(probes, node, from, session.learner.sources.get(node)?.asked?.wait === 0);
+    },
     close: () => {
+      for (const node of probes.open.keys()) endProbe(probes, node);
       clearInterval(timer);
       return closeCatchUpHost(host);
     },

@@ -10,6 +10,7 @@ import { aliveMs, positionMs } from "../limits.ts";
 import { type Chunk, lastIndexOf } from "../replica/chunk.ts";
 import type { EntryWriter, Filter, WrittenEntry } from "../replica/entry-text.ts";
 import type { Freshness } from "../replica/fresh-reads.ts";
+import { Missing } from "../replica/history/joined-results.ts";
 import { endOf } from "../replica/time-range.ts";
 import { problem } from "./problems.ts";
 import type { Answer } from "./route.ts";
@@ -62,10 +63,20 @@ export function forEventSource(answer: Answer): Answer {
   return { status: 200, type: serverSent.type, content: `: ${String(content).trim()}\nretry: 1000\n\n` };
 }
 
-/** The next chunk that may have a wanted entry with an index in [from, to]. */
-export function chunkFrom({ results }: Freshness, from: number, { row }: Filter, to: number): Chunk | undefined {
+/** The next chunk that may have a wanted entry with an index in [from, to], or the gap that may. */
+export function chunkFrom(
+  { results }: Freshness,
+  from: number,
+  { row }: Filter,
+  to: number,
+): Chunk | Missing | undefined {
   const index = row === undefined ? Math.max(from, 1) : results.nextChangeOf(row, Math.max(from, 1));
-  return index > to ? undefined : results.chunkAt(index as LogIndex);
+  try {
+    return index > to ? undefined : results.chunkAt(index as LogIndex);
+  } catch (error) {
+    if (error instanceof Missing) return error;
+    throw error;
+  }
 }
 
 /** Reads from disk at the caller's pace, so that a slow one costs the memory of one piece. */
@@ -94,6 +105,10 @@ export async function* eventStream(
         return;
       }
       const chunk = chunkFrom(replica, next, filter, end.index);
+      if (chunk instanceof Missing) {
+        yield form.failure(String(chunk.answer.content));
+        return;
+      }
       // A row without changes has missed nothing, however much is pruned later.
       const after = chunk === undefined ? Math.max(next, end.index + 1) : Math.min(lastIndexOf(chunk), end.index) + 1;
       const found = chunk === undefined ? [] : await entries.write(chunk, next, filter, end.index);

@@ -1,6 +1,6 @@
 /**
  * A gateway that starts far behind serves from an interim replica, which begins at a snapshot. Meanwhile the full replica replays the log,
- * since only that gives the outcomes of old entries. When it has caught up, it takes over, and the interim one is deleted.
+ * since only that gives the outcomes of old entries. When it has caught up, it takes over, and the interim one ends.
  *
  * Rule  the interim replica is never needed: if anything goes wrong with it, the gateway waits for the full one
  */
@@ -8,11 +8,15 @@ import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { followLog } from "../../cluster/replica/follow-log.ts";
+import { uncovered } from "../../cluster/replica/spans.ts";
 import { because } from "../../config/files/because.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { inForceAtFirst } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Checked, LogIndex } from "../../wire/types.ts";
+import { removeBooksFile } from "./books/books-file.ts";
+import { openResultsCopies } from "./history/results-copy.ts";
+import { adoptVolume, booksName, eraFolder } from "./history/volume-files.ts";
 import type { StartedReplica } from "./start-replica.ts";
 
 type Parts = {
@@ -44,7 +48,7 @@ export async function serveInterim(parts: Parts): Promise<void> {
     await using cleaning = new AsyncDisposableStack();
     // After a restart, the full replica asks no node before it has replayed its stored entries.
     const wasBehind = existsSync(folder);
-    const remove = (): void => rmSync(folder, { recursive: true, force: true });
+    const remove = (): void => retire(parts, folder);
     remove();
     if (!wasBehind && !(await isFarBehind(parts))) return;
     mkdirSync(folder, { mode: 0o700 });
@@ -61,6 +65,19 @@ export async function serveInterim(parts: Parts): Promise<void> {
   } catch (error) {
     onNote("warn", `reads wait for the whole log, since no snapshot can be used: ${because(error)}`);
   }
+}
+
+/** The nodes may prune before the full replica has these entries, so they stay in a volume until then. */
+function retire({ full, data }: Parts, folder: string): void {
+  const cluster = clusterIdOf(sha256, full.asker.genesis);
+  const opened = new DisposableStack();
+  const hasMore = openResultsCopies(folder, cluster, opened).some(
+    ({ base, last }) => uncovered({ first: base + 1, last }, [full.results]).length > 0,
+  );
+  opened.dispose();
+  removeBooksFile(join(folder, booksName));
+  if (hasMore) adoptVolume(eraFolder(data, cluster), folder);
+  else rmSync(folder, { recursive: true, force: true });
 }
 
 /** False if the gateway stops or the full replica fails first. */

@@ -2,7 +2,7 @@
 import { catchUpGauges, type Gauges } from "../../cluster/http/catch-up-gauges.ts";
 import type { Health } from "../health.ts";
 import { problem } from "../http/problems.ts";
-import type { Answer } from "../http/route.ts";
+import type { Answer, Route } from "../http/route.ts";
 import type { Progress } from "./replica.ts";
 
 export function behind(progress: Progress): Answer {
@@ -10,6 +10,18 @@ export function behind(progress: Progress): Answer {
   return failure === undefined
     ? problem("behind", detailOfProgress(progress), { applied, committed })
     : problem("internal", detailOfProgress(progress));
+}
+
+/** Makes a route that sends commands refuse them while the ledger is forked. */
+export function unlessForked(route: Route, progress: () => Progress): Route {
+  if (route.method === "GET" || route.onlyReads) return route;
+  const handle: Route["handle"] = async (call) => {
+    const { isForked, failure = "" } = progress();
+    return isForked
+      ? problem("read-only", failure, { effect: route.effectIfUnread?.(call.headers) })
+      : route.handle(call);
+  };
+  return { ...route, handle };
 }
 
 /** Replaces an interim replica's 410 for entries that the gateway is still fetching; undefined for any other answer. */
@@ -32,12 +44,23 @@ export function replicaHealth(progress: Progress): readonly Health[] {
   return [{ name: "log", state, detail: detailOfProgress(progress) }, ...(progress.health ?? [])];
 }
 
-export function progressGauges({ applied, committed = applied, isBehind, stage, history }: Progress): Gauges {
+export function progressGauges({
+  applied,
+  committed = applied,
+  isBehind,
+  stage,
+  history,
+  gaps = [],
+}: Progress): Gauges {
   return {
     juno_gateway_applied_index: { help: "The last log entry that this gateway has applied.", samples: [[{}, applied]] },
     juno_gateway_missing_entries: {
       help: "The old entries that a new gateway cannot serve yet.",
       samples: [[{}, history === undefined ? 0 : history.first - 1]],
+    },
+    juno_gateway_gap_entries: {
+      help: "The number of entries in each gap of this gateway's history.",
+      samples: gaps.map(({ first, last }) => [{ first, last }, last - first + 1]),
     },
     ...catchUpGauges({ stage, isBehind, knownIndex: committed }),
   };

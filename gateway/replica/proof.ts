@@ -8,6 +8,8 @@ import type { LogIndex, Term } from "../../wire/types.ts";
 import { runInSlices } from "../in-slices.ts";
 import { type Chunk, lastIndexOf } from "./chunk.ts";
 import { type Freshness, waitForReplica } from "./fresh-reads.ts";
+import { type History, volumesWith } from "./history/history.ts";
+import { Missing } from "./history/joined-results.ts";
 import type { Results } from "./results.ts";
 
 /** Undefined if no certificate covers the entry within this time. */
@@ -17,7 +19,9 @@ export async function waitForProof(
   ms: number,
   signal?: AbortSignal,
 ): Promise<Proof | undefined> {
-  const { results } = replica;
+  const { history } = replica.results;
+  const results = history?.live ?? replica.results;
+  if (history !== undefined && index < results.first) return earlierProof(history, index);
   for (const until = performance.now() + ms; ; ) {
     const { last } = results;
     const proof = await runInSlices(proofOf(results, index));
@@ -25,6 +29,15 @@ export async function waitForProof(
     if (proof !== undefined || leftMs <= 0 || signal?.aborted) return proof;
     if (!(await waitForReplica(replica, () => results.last !== last, leftMs, signal))) return undefined;
   }
+}
+
+/** Throws `Missing` if no volume has the entry with a certificate. */
+export async function earlierProof(history: History, index: LogIndex): Promise<Proof> {
+  for (const { results } of volumesWith(history, index)) {
+    const proof = await runInSlices(proofOf(results, index)).catch(() => undefined);
+    if (proof !== undefined) return proof;
+  }
+  throw new Missing(history, index);
 }
 
 /** A step for each chunk: after catching up, many megabytes may lie before the next certificate. */

@@ -1,17 +1,14 @@
 /** The entries in results.sqlite as a log against which the gateway's checkpoint is checked. */
 import type { KnownLog, Trust } from "../../cluster/replica/known-log.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { createCommandReader } from "../../wire/command-reader.ts";
 import { type InForce, inForceAtFirst } from "../../wire/configuration.ts";
 import { lastOf, type Segment, sliceSegment } from "../../wire/entries.ts";
 import { clusterIdOf, originIndexOf } from "../../wire/genesis.ts";
 import type { LogIndex } from "../../wire/types.ts";
-import { segmentOf } from "./chunk-segment.ts";
 import type { Results } from "./results.ts";
 
 export function logOfResults(results: Results, { genesis, verify }: Trust): KnownLog {
   const cluster = clusterIdOf(sha256, genesis);
-  const reader = createCommandReader(cluster);
   const base = results.beginning()?.index ?? originIndexOf(genesis);
   const changes: InForce[] = [];
   for (let one = results.configurationAfter(results.last); one !== undefined; ) {
@@ -19,12 +16,11 @@ export function logOfResults(results: Results, { genesis, verify }: Trust): Know
     one = results.configurationAfter((one.origin.index - 1) as LogIndex);
   }
 
-  /** Ends early at a damaged chunk, which the replica then reads from the nodes again. */
   function read(from: LogIndex, to: LogIndex): readonly Segment[] {
     const segments: Segment[] = [];
     for (let next = from; next <= to; ) {
       const chunk = results.chunkAt(next);
-      const segment = chunk && segmentOf(chunk, reader);
+      const segment = chunk && results.segmentOf(chunk);
       if (segment === undefined || lastOf(segment) < next) break;
       segments.push(sliceSegment(segment, next, Math.min(to, lastOf(segment)) as LogIndex));
       next = (lastOf(segment) + 1) as LogIndex;

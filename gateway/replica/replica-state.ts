@@ -3,6 +3,7 @@
  * outcome of each entry, which the log does not hold.
  */
 
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { alignCheckpoints } from "../../actors/applier/checkpoints.ts";
 import { type Mail, receive } from "../../actors/applier.ts";
@@ -12,15 +13,17 @@ import { type ApplierOptions, type OpenApplier, openApplier, startEmpty } from "
 import { createHashRequests } from "../../cluster/replica/state-hashes.ts";
 import { standingOf } from "../../consensus/request-window.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
+import { snapshotFile, snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
 import { checkAhead } from "../../state-machine/publish-command.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { lastOf, payloadAt, type Segment, sliceSegment } from "../../wire/entries.ts";
 import type { ClientId, Genesis, LogIndex, RequestId, SnapshotManifest } from "../../wire/types.ts";
 import { checkpointEntries } from "../limits.ts";
+import { linkFile } from "./history/volume-files.ts";
 import { createPastRows, type PastRows, watchEntry } from "./past-rows.ts";
 import { logOfResults } from "./replica-log.ts";
-import type { Results } from "./results.ts";
+import type { Beginning, Results } from "./results.ts";
 
 export type ReplicaState = {
   readonly genesis: Genesis;
@@ -51,6 +54,18 @@ export type ReplicaState = {
 /** The replica or the validators computed something wrong: nothing that it has stored can be trusted. */
 export class Diverged extends Error {}
 
+/** No state here leads to the stored entries' end. `next` is the later state from which the replica can go on, if there is one. */
+export class Discontinued extends Error {
+  readonly last: number;
+  readonly next: Beginning | undefined;
+
+  constructor(last: number, next?: Beginning) {
+    super(`no certified state is here from which the entries up to ${last} can be replayed`);
+    this.last = last;
+    this.next = next;
+  }
+}
+
 type Options = Trust & {
   readonly results: Results;
   readonly folder: string;
@@ -63,7 +78,8 @@ type Options = Trust & {
 export function openReplicaState(options: Options): ReplicaState {
   const { genesis, folder, warn, onFailure } = options;
   const file = join(folder, "checkpoint");
-  const spill = createScratchFile(join(folder, "outcomes"));
+  using opened = new DisposableStack();
+  const spill = opened.adopt(createScratchFile(join(folder, "outcomes")), ({ close }) => close());
   let outcomes = new Map<LogIndex, Uint8Array>();
   let timer: NodeJS.Timeout | undefined;
   const receiveLater = (mail: Mail): void => {
@@ -109,6 +125,7 @@ export function openReplicaState(options: Options): ReplicaState {
   const past = createPastRows(state.appliedIndex);
   const keepTreeEdge = (): void => state.tree && options.results.addTree(state.tree, true);
   keepTreeEdge();
+  opened.move();
   return {
     genesis,
     machine,
@@ -159,19 +176,16 @@ function openWithResults(options: Options, parts: Omit<ApplierOptions, "log">): 
   const log = logOfResults(results, options);
   if (results.isRenewing) return startEmpty({ ...parts, log });
   const applier = openApplier({ ...parts, log });
-  if (applier === undefined) {
-    // Without the state before them, the entries are of no use.
-    results.begin(undefined);
-    return startEmpty({ ...parts, log });
+  const from = applier?.from;
+  const isAhead = from !== undefined && from.point.index > results.last;
+  const next = isAhead ? { ...from.point, configurations: from.configurations.slice(1) } : undefined;
+  if (results.last > 0 && (applier === undefined || isAhead)) throw new Discontinued(results.last, next);
+  if (next !== undefined) results.begin(next);
+  // Like any other snapshot, it has to outlast the next checkpoint.
+  if (from?.originHead !== undefined && !snapshotsIn(options.folder).includes(from.point.index)) {
+    const file = snapshotFile(options.folder, from.point.index);
+    linkFile(from.file, file);
+    writeFileSync(`${file}.head`, from.originHead);
   }
-  const { from, state } = applier;
-  const chunk = results.chunkAt(state.appliedIndex);
-  if (chunk !== undefined && log.read(chunk.first, chunk.first).length === 0) {
-    // The damaged entries are read from the nodes again, and their outcomes need an earlier state.
-    results.removeAfter((chunk.first - 1) as LogIndex);
-    return openWithResults(options, parts);
-  }
-  if (from !== undefined && from.point.index > log.last)
-    results.begin({ ...from.point, configurations: from.configurations.slice(1) });
-  return applier;
+  return applier ?? startEmpty({ ...parts, log });
 }

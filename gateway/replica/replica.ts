@@ -1,10 +1,10 @@
-import { join } from "node:path";
 import type { Asker, HostOptions } from "../../cluster/replica/catch-up-host.ts";
 import { followLog, type LogFollower } from "../../cluster/replica/follow-log.ts";
+import type { Probe } from "../../cluster/replica/log-probes.ts";
+import type { Span } from "../../cluster/replica/spans.ts";
 import { because } from "../../config/files/because.ts";
 import type { Install, Need, StageName } from "../../consensus/catch-up/protocol.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { type CommandReader, createCommandReader } from "../../wire/command-reader.ts";
 import { type InForce, inForceAtFirst } from "../../wire/configuration.ts";
 import { commandAt, digestAt, lastOf, type Segment, sliceSegment } from "../../wire/entries.ts";
 import { clusterIdOf, originIndexOf } from "../../wire/genesis.ts";
@@ -12,10 +12,11 @@ import type { Certificate, Digest, LogIndex, Term } from "../../wire/types.ts";
 import type { Health } from "../health.ts";
 import { aliveMs, applyMs, applyMsMax, chunkBytesMax, chunkEntriesMax, entriesWaitingMax } from "../limits.ts";
 import { bytesOfChunk, type Chunk, lastIndexOf } from "./chunk.ts";
-import { segmentOf } from "./chunk-segment.ts";
-import { startPruningResults } from "./prune-results.ts";
-import { Diverged, openReplicaState, type ReplicaState } from "./replica-state.ts";
-import { openResults, type Results } from "./results.ts";
+import { compareWith, Forked, type ForkWatch, rollbackOf } from "./fork-watch.ts";
+import { markOf, setMark } from "./history/volume-files.ts";
+import { type FilesOptions, openReplicaFiles, repairNote } from "./replica-files.ts";
+import { Diverged, type ReplicaState } from "./replica-state.ts";
+import type { Results } from "./results.ts";
 import { Damaged } from "./results-file.ts";
 import { isDiskFailure, untilDiskWorks } from "./working-disk.ts";
 
@@ -35,6 +36,7 @@ export type Replica = {
   readonly giveWay: (pauseMs: number) => void;
   /** For connections of other parts to the same nodes. */
   readonly asker: Asker;
+  readonly probe: Probe;
   readonly close: () => Promise<void>;
 };
 
@@ -51,6 +53,10 @@ export type Progress = {
   readonly failure: string | undefined;
   /** Of further stores on the replica's thread. */
   readonly health?: readonly Health[];
+  /** Present if the failure is that the validators no longer have the replica's log. */
+  readonly isForked?: true;
+  /** Earlier entries that the gateway should have, and lacks. */
+  readonly gaps?: readonly Span[];
   /** Present for an interim replica (interim-replica.ts): it has the entries from `first` on, and the full one those up to `fetched`. */
   readonly history?: { readonly first: LogIndex; readonly fetched: LogIndex };
 };
@@ -60,7 +66,12 @@ export type InterimOption = {
   readonly fetchedHistory?: () => LogIndex;
 };
 
-type Options = Omit<HostOptions, "onTransferEnded"> & InterimOption & { readonly keepEntries?: number };
+export type ReplicaOptions = Omit<HostOptions, "onTransferEnded"> &
+  InterimOption &
+  FilesOptions & {
+    /** The source of entries. Default: the nodes. */
+    readonly follow?: typeof followLog;
+  };
 
 /** Entries that wait to be applied. */
 type Work = {
@@ -75,9 +86,11 @@ type Work = {
   readonly renewed?: Chunk & { readonly outcomes: (Uint8Array | undefined)[] };
 };
 
-type Own = Omit<Replica, "close" | "progress" | "newest" | "restart" | "onNews" | "hurry" | "giveWay" | "asker"> & {
-  readonly options: Options;
-  readonly reader: CommandReader;
+type Own = Pick<Replica, "results" | "state"> & {
+  readonly options: ReplicaOptions;
+  readonly forks: ForkWatch;
+  /** The reason, once a certificate has contradicted the stored entries. It outlasts a restart. */
+  fork: string | undefined;
   readonly listeners: Set<() => void>;
   follower: LogFollower | undefined;
   waiting: Work[];
@@ -100,20 +113,25 @@ type Own = Omit<Replica, "close" | "progress" | "newest" | "restart" | "onNews" 
 const pieceEntriesMax = 16;
 /** An interim replica begins to store entries when it is this near the end of the log. */
 const recentEntries = 256;
-/** Of one start. Each removes a damaged chunk with all after it, or the whole file. */
-const repairsMax = 100;
-const repairNote = "that part is computed again. If this recurs, check the disk";
 
 /** Throws one line that says what to correct if a file or an address cannot be used. */
-export function openReplica(options: Options): Replica {
+export function openReplica(options: ReplicaOptions): Replica {
   const { genesis } = options;
   const cluster = clusterIdOf(sha256, genesis);
-  const { results, state } = openFiles(options, (error) => fail(own, error));
+  const { results, state } = openReplicaFiles(options, (error) => fail(own, error));
+  const newest = (): InForce =>
+    own.follower?.newest() ?? results.configurationAfter(results.last) ?? inForceAtFirst(genesis, cluster);
+  const probe: Probe = async (node, from) => own.follower?.probe(node, from);
+  // Only the gateway's main replica watches for forks.
+  const isMain = options.volume === undefined && options.fetchedHistory === undefined;
+  const isOver = (): boolean => own.isClosed || own.failure !== undefined || !isMain;
+  const warn = (text: string): void => options.onNote("warn", text);
   const own: Own = {
     options,
-    reader: createCommandReader(cluster),
     results,
     state,
+    forks: { results, verify: options.verify, probe, newest, isOver, warn, comparing: new Set(), dissent: new Map() },
+    fork: undefined,
     listeners: new Set(),
     follower: undefined,
     waiting: [],
@@ -128,14 +146,15 @@ export function openReplica(options: Options): Replica {
     failure: undefined,
   };
   const alive = setInterval(ring, aliveMs / 4, own);
-  const stopPruning = startPruningResults(own, options, (error) => fail(own, error));
+  const fork = markOf(options.folder, "forked");
+  if (fork !== undefined) fail(own, new Forked(fork));
   wake(own);
   return {
     results,
     state: own.state,
     progress: () => progressOf(own),
-    newest: () =>
-      own.follower?.newest() ?? results.configurationAfter(results.last) ?? inForceAtFirst(genesis, cluster),
+    newest,
+    probe,
     restart: own.restart.promise,
     onNews: (listener) => {
       own.listeners.add(listener);
@@ -151,44 +170,18 @@ export function openReplica(options: Options): Replica {
     close: async () => {
       own.isClosed = true;
       clearInterval(alive);
-      stopPruning();
       ring(own);
       await own.follower?.close();
       own.state.close();
-      results.close();
+      if (options.volume === undefined) results.close();
     },
   };
 }
 
-/** Removes the damage that it meets, and tries again. `onFailure` is only called later. */
-function openFiles(options: Options, onFailure: (error: unknown) => void): Pick<Replica, "results" | "state"> {
-  const warn = (text: string): void => options.onNote("warn", text);
-  const file = join(options.folder, "results.sqlite");
-  for (let triesLeft = repairsMax; ; triesLeft--) {
-    const found = new Set<Damaged>();
-    let onDamage = (damage: Damaged): void => void found.add(damage);
-    try {
-      using opened = new DisposableStack();
-      const results = openResults(file, clusterIdOf(sha256, options.genesis), (damage) => onDamage(damage));
-      opened.defer(results.close);
-      const state = openReplicaState({ ...options, results, warn, onFailure });
-      opened.defer(state.close);
-      // The search for a checkpoint goes on after errors.
-      for (const damage of found) throw damage;
-      opened.move();
-      onDamage = onFailure;
-      return { results, state };
-    } catch (error) {
-      if (!(error instanceof Damaged)) throw error;
-      if (triesLeft === 0) throw new Error(`${error.message}: check the disk, and delete ${file}`);
-      warn(`${error.message}; ${repairNote}`);
-    }
-  }
-}
-
 function progressOf(own: Own): Progress {
   const applied = own.state.appliedIndex();
-  const { failure } = own;
+  const fork = own.failure === undefined ? rollbackOf(own.forks) : own.fork;
+  const failure = own.failure ?? fork;
   const { fetchedHistory } = own.options;
   const { knownIndex, isBehind = true, stage = "learning" } = own.follower?.standing() ?? {};
   own.readyAt ??= knownIndex;
@@ -201,6 +194,7 @@ function progressOf(own: Own): Progress {
     isBehind: isBehind || !isReady,
     stage,
     failure,
+    ...(fork !== undefined && { isForked: true }),
     ...(fetchedHistory && { history: { first: own.results.first, fetched: fetchedHistory() } }),
   };
 }
@@ -247,8 +241,12 @@ function fail(own: Own, error: unknown): void {
   own.failure = because(error);
   own.waiting = [];
   void own.follower?.close();
-  if (error instanceof Diverged) own.results.begin(undefined);
-  if (error instanceof Damaged) {
+  if (error instanceof Diverged) setMark(own.options.folder, "unused", own.failure);
+  if (error instanceof Forked) {
+    own.fork = own.failure;
+    own.options.onNote("warn", own.fork);
+    setMark(own.options.folder, "forked", own.fork);
+  } else if (error instanceof Damaged) {
     own.options.onNote("warn", `${own.failure}; ${repairNote}`);
     own.restart.resolve("the intact part of its results");
   } else if (isDiskFailure(error)) {
@@ -302,15 +300,7 @@ function nextStored(own: Own): Work | undefined {
   const from = (own.state.appliedIndex() + 1) as LogIndex;
   const chunk = own.results.chunkAt(from);
   if (chunk === undefined) return undefined;
-  const segment = segmentOf(chunk, own.reader);
-  if (segment === undefined) {
-    own.options.onNote(
-      "warn",
-      `results.sqlite is damaged at index ${chunk.first}; the rest is read from the nodes again`,
-    );
-    own.results.removeAfter((chunk.first - 1) as LogIndex);
-    return undefined;
-  }
+  const segment = own.results.segmentOf(chunk);
   const renewed = own.results.isRenewing ? { renewed: { ...chunk, outcomes: [] } } : {};
   return { ...renewed, segment: sliceSegment(segment, from, lastOf(segment)), certificate: undefined, isStored: true };
 }
@@ -322,8 +312,9 @@ function follow(own: Own): LogFollower {
   const committed =
     chunk === undefined ? (results.beginning() ?? first.origin) : { index: lastIndexOf(chunk), hash: chunk.hash };
   const inForce = results.configurationAfter(results.last) ?? first;
-  return followLog({
+  return (options.follow ?? followLog)({
     ...options,
+    onOpened: (node) => void compareWith(own.forks, node).catch((error) => fail(own, error)),
     position: () => ({
       committed,
       inForce,
@@ -413,7 +404,12 @@ function gather(
     certificate,
   };
   own.gathered = chunk;
-  if (certificate === undefined && chunk.commands.length < chunkEntriesMax && bytesOfChunk(chunk) < chunkBytesMax)
+  if (
+    certificate === undefined &&
+    own.waiting.length > 0 &&
+    chunk.commands.length < chunkEntriesMax &&
+    bytesOfChunk(chunk) < chunkBytesMax
+  )
     return;
   own.gathered = undefined;
   own.results.write(chunk);

@@ -3,7 +3,6 @@
  *
  * Rule  each row ends in `sum`, a checksum of its other columns, and nothing is read from a row before that is checked
  */
-import { rmSync } from "node:fs";
 import { because } from "../../config/files/because.ts";
 import {
   bytesOf,
@@ -20,16 +19,22 @@ import { rowChecksum } from "../row-checksum.ts";
 
 /** The file has changed on the disk. */
 export class Damaged extends Error {
-  /** The first entry of the damaged chunk, or the index of rows; undefined if nothing in the file can be trusted. */
-  readonly part: number | "history" | undefined;
-
-  constructor(where: string, part?: number | "history") {
+  constructor(where: string) {
     super(`results.sqlite is damaged (${where})`);
-    this.part = part;
   }
 }
 
-/** Increase it when the form of the rows changes: a file of an unknown version is made again. */
+/** The file belongs to another cluster, or to a later version. */
+export class Foreign extends Error {
+  readonly owner: Uint8Array;
+
+  constructor(owner: Uint8Array) {
+    super("results.sqlite belongs to another cluster, or to a later version of Juno");
+    this.owner = owner;
+  }
+}
+
+/** Increase it when the form of the rows changes: a file of an unknown version is set aside. */
 const formatVersion = 3;
 
 /** The tables of format 2. `beginning` has a row if the log lacks its first entries, and `cut` if outcomes are to be computed again. */
@@ -86,7 +91,7 @@ export function isIntact(table: TableName, row: Columns): boolean {
 /** Throws `Damaged` if the row is. */
 export function checked(table: TableName, row: Columns | undefined): Columns | undefined {
   if (row === undefined || isIntact(table, row)) return row;
-  throw new Damaged(`in its table ${table}`, table === "history" ? table : undefined);
+  throw new Damaged(`in its table ${table}`);
 }
 
 /** Undefined if the error has another cause, such as a full disk. */
@@ -95,36 +100,38 @@ export function damageIn(error: unknown): Damaged | undefined {
   return codesOfDamage.includes(resultCodeOf(error)) ? new Damaged(because(error)) : undefined;
 }
 
-/** Makes a new file if this one belongs to another cluster or version. Throws SQLite's errors, and `Damaged`. */
-export function openResultsFile(file: string, cluster: Digest): Database {
+/** Throws SQLite's errors, `Foreign` and `Damaged`. If the file is known to be damaged, only its rows are checked, as they are read. */
+export function openResultsFile(file: string, cluster: Digest, isDamaged: boolean): Database {
   const db = openDatabase(file, "write");
   try {
-    if (prepare(db, cluster)) return db;
+    prepare(db, cluster);
+    if (!isDamaged) checkTables(db);
+    return db;
   } catch (error) {
     db.close();
     throw error;
   }
-  db.close();
-  removeResultsFile(file);
-  return openResultsFile(file, cluster);
 }
 
-function prepare(db: Database, cluster: Digest): boolean {
+function prepare(db: Database, cluster: Digest): void {
   // No sync is needed: after a crash of the machine, lost rows are read from the nodes again.
   db.exec("PRAGMA synchronous = NORMAL");
   const version = integerOf(pragma(db, "user_version"));
-  if (version === undefined || version > formatVersion) return false;
+  if (version === undefined || version > formatVersion) throw new Foreign(cluster);
   if (version < formatVersion) db.exec(schema);
   db.exec(timesAndTree);
   if (version === 0) db.prepare("INSERT INTO cluster VALUES (?)").run(cluster);
   const owner = bytesOf(db.prepare("SELECT id FROM cluster").get()?.id);
-  if (owner === undefined || Buffer.compare(owner, cluster) !== 0) return false;
+  if (owner === undefined) throw new Damaged("in its table cluster");
+  if (Buffer.compare(owner, cluster) !== 0) throw new Foreign(owner);
   if (version < formatVersion) migrate(db, version);
+}
+
+function checkTables(db: Database): void {
   // No checksum shows a row that a damaged page has lost. Only a lost chunk leaves a gap.
   for (const table of [...smallTables, "history", "time", "tree"])
     if (pragma(db, `quick_check(${table})`) !== "ok") throw new Damaged(`in its table ${table}`);
   for (const table of smallTables) for (const row of db.prepare(`SELECT * FROM ${table}`).all()) checked(table, row);
-  return true;
 }
 
 /**
@@ -167,37 +174,4 @@ function markForRenewal(db: Database): void {
   db.exec("DELETE FROM history; DELETE FROM cut");
   const last = integerOf(db.prepare("SELECT last FROM chunk ORDER BY first DESC LIMIT 1").get()?.last);
   if (last !== undefined) rowWriter(db, "cut")(last);
-}
-
-/** Removes all chunks that begin after this entry, and later configurations. Returns the number of those chunks. */
-export function removeRowsAfter(db: Database, index: number): number {
-  const cut = integerOf(checked("cut", db.prepare("SELECT * FROM cut").get())?.last) ?? 0;
-  db.exec("BEGIN");
-  const { changes } = db.prepare("DELETE FROM chunk WHERE first > ?").run(index);
-  db.prepare("DELETE FROM configuration WHERE origin > ?").run(index);
-  if (cut > index) {
-    db.exec("DELETE FROM cut");
-    rowWriter(db, "cut")(index);
-  }
-  db.exec("COMMIT");
-  return Number(changes);
-}
-
-/** Removes the damaged part and all that depends on it, so that the next start computes it again. False if the whole file has to go. */
-export function removeDamage(db: Database, { part }: Damaged): boolean {
-  try {
-    if (db.isTransaction) db.exec("ROLLBACK");
-    if (typeof part === "number") return removeRowsAfter(db, part - 1) > 0;
-    if (part === undefined || db.prepare("SELECT 1 FROM chunk WHERE first = 1").get() === undefined) return false;
-    db.exec("BEGIN");
-    markForRenewal(db);
-    db.exec("COMMIT");
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-export function removeResultsFile(file: string): void {
-  for (const end of ["-wal", "-shm", ""]) rmSync(`${file}${end}`, { force: true });
 }

@@ -1,35 +1,30 @@
 /**
- * The committed log with the outcome of each entry, in `results.sqlite`. Everything in it can be read from the nodes again, so a damaged
- * part is removed.
+ * A part of the committed log without a gap, with the outcome of each entry, in `results.sqlite`. It may be the only copy, so a file
+ * that the replica cannot continue becomes a volume (history/volume-files.ts).
  */
 
+import { dirname } from "node:path";
 import type { RecentTree } from "../../actors/applier/recent-tree.ts";
-import { bytesOf, type Columns, type Database, integerOf, type Statement } from "../../ledger/sqlite.ts";
-import { certificateOf } from "../../ledger/store/state-row.ts";
+import { unlessDamaged } from "../../cluster/replica/log-copy.ts";
+import { type Database, integerOf, type Statement } from "../../ledger/sqlite.ts";
 import { encodeCertificate } from "../../wire/certificate.ts";
 import { type CommandReader, createCommandReader } from "../../wire/command-reader.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
-import { decodeConfiguration, encodeConfiguration, type InForce } from "../../wire/configuration.ts";
-import type { Digest, LogIndex, Term } from "../../wire/types.ts";
+import { encodeConfiguration, type InForce } from "../../wire/configuration.ts";
+import { digestAt, type Segment } from "../../wire/entries.ts";
+import type { Digest, LogIndex } from "../../wire/types.ts";
 import { cachedBytesMax, chunkBytesMax, chunkEntriesMax, chunksCachedMax } from "../limits.ts";
-import { bytesOfChunk, type Chunk, lastIndexOf, packBody, unpackBody } from "./chunk.ts";
-import {
-  checked,
-  Damaged,
-  damageIn,
-  isIntact,
-  openResultsFile,
-  removeDamage,
-  removeResultsFile,
-  removeRowsAfter,
-  rowWriter,
-} from "./results-file.ts";
+import { bytesOfChunk, type Chunk, lastIndexOf, packBody } from "./chunk.ts";
+import type { History } from "./history/history.ts";
+import { setAside } from "./history/volume-files.ts";
+import { checked, Damaged, damageIn, Foreign, openResultsFile, rowWriter } from "./results-file.ts";
+import { beginningOf, checkedSegment, chunkOf, inForceOf, soundEndsOf } from "./results-rows.ts";
 import { openRowHistory, type RowHistory } from "./row-history.ts";
 import { openStoredTimes, type StoredTimes, type TimeRow } from "./stored-times.ts";
 import { openStoredTree, type StoredTree } from "./stored-tree.ts";
 
 /** Where a copy of the log begins that lacks the first entries. */
-type Beginning = {
+export type Beginning = {
   /** The last entry that is missing, and the chain hash there. */
   readonly index: LogIndex;
   readonly hash: Digest;
@@ -38,6 +33,8 @@ type Beginning = {
 };
 
 export type Results = {
+  /** Present if it also reads the volumes (history/joined-results.ts). */
+  readonly history?: History;
   /** The first and the last entry; 0 if there is none. Without entries after the beginning, `first` is above `last`. */
   readonly first: LogIndex;
   readonly last: LogIndex;
@@ -63,8 +60,8 @@ export type Results = {
   readonly treeNodes: StoredTree["nodes"];
   /** To be called with the applier's tree at its start, and after each entry. */
   readonly addTree: (tree: RecentTree, isStart?: boolean) => void;
-  /** Removes everything, and begins after a state that came from nodes, or with the log's first entry. */
-  readonly begin: (beginning: Beginning | undefined) => void;
+  /** Removes everything, and begins after a state. Only for files whose entries are not needed. */
+  readonly begin: (beginning: Beginning) => void;
   /** The last entry that is missing at the beginning, and the chain hash there; undefined if none is. */
   readonly beginning: () => Pick<Beginning, "index" | "hash"> | undefined;
   /** Appends entries that follow the last one. */
@@ -75,8 +72,10 @@ export type Results = {
   readonly addConfiguration: (inForce: InForce) => void;
   /** The configuration that decides about the entry after this one; undefined if it is that of the genesis. */
   readonly configurationAfter: (index: LogIndex) => InForce | undefined;
-  /** Removes all chunks that begin after this entry, and later configurations. */
-  readonly removeAfter: (index: LogIndex) => void;
+  /** A stored chunk as log entries, whose hashes are computed again. */
+  readonly segmentOf: (chunk: Chunk) => Segment;
+  /** The chain hash after an entry, or at the beginning; undefined elsewhere. */
+  readonly hashAt: (index: number) => Digest | undefined;
   /** Deletes the oldest chunk if it ends at or before this entry; false if it stays. */
   readonly prune: (upTo: LogIndex) => boolean;
   readonly close: () => void;
@@ -108,10 +107,15 @@ type Store = {
 type Cache = Map<number, { readonly chunk: Chunk; readonly bytes: number }>;
 
 /**
- * Opens the file, or makes a new one if it belongs to another cluster or version. Throws SQLite's errors. Each function throws `Damaged`
- * if it meets damage, and `onDamage` hears of the first. `close` then removes the damaged part.
+ * Opens or creates the file. Throws SQLite's errors. Each function throws `Damaged` if it meets damage, and `onDamage` hears of the first.
+ * A replica's own file is set aside if it belongs to another cluster or version, and by `close` if it is damaged.
  */
-export function openResults(file: string, cluster: Digest, onDamage: (damage: Damaged) => void = () => {}): Results {
+export function openResults(
+  file: string,
+  cluster: Digest,
+  onDamage: (damage: Damaged) => void = () => {},
+  kind: "own" | "volume" | "damaged" = "own",
+): Results {
   let db: Database | undefined;
   let damage: Damaged | undefined;
   const guard: Guard =
@@ -129,22 +133,24 @@ export function openResults(file: string, cluster: Digest, onDamage: (damage: Da
       }
     };
   const close = (): void => {
-    const isUsable = damage === undefined || (db !== undefined && removeDamage(db, damage));
+    if (db?.isOpen === false) return;
     db?.close();
-    if (!isUsable) removeResultsFile(file);
+    if (damage !== undefined && kind === "own") setAside(dirname(file), cluster, { damage: damage.message });
   };
   try {
-    db = guard(openResultsFile)(file, cluster);
-    return resultsOf(guard(openStore)(db, createCommandReader(cluster)), guard, close);
+    db = guard(openResultsFile)(file, cluster, kind === "damaged");
+    return resultsOf(guard(openStore)(db, createCommandReader(cluster), kind === "damaged"), guard, close);
   } catch (error) {
     close();
-    throw error;
+    if (!(error instanceof Foreign) || kind !== "own") throw error;
+    setAside(dirname(file), error.owner, { isWhole: true });
+    return openResults(file, cluster, onDamage);
   }
 }
 
 type Guard = <Args extends unknown[], T>(work: (...args: Args) => T) => (...args: Args) => T;
 
-function openStore(db: Database, reader: CommandReader): Store {
+function openStore(db: Database, reader: CommandReader, isDamaged: boolean): Store {
   const store: Store = {
     db,
     statements: {
@@ -167,7 +173,8 @@ function openStore(db: Database, reader: CommandReader): Store {
     last: 0 as LogIndex,
     smallFrom: 0,
   };
-  findRange(store);
+  if (isDamaged) findDamagedRange(store);
+  else findRange(store);
   return store;
 }
 
@@ -210,13 +217,17 @@ function resultsOf(store: Store, guard: Guard, close: () => void): Results {
     beginning: guard(() => beginningOf(db)),
     addConfiguration: guard((inForce) => addConfiguration(db, inForce)),
     configurationAfter: guard(store.configurationAfter),
-    removeAfter: guard((index) => {
-      removeRowsAfter(db, index);
-      findRange(store);
-    }),
+    segmentOf: guard((chunk) => checkedSegment(chunk, store.reader)),
+    hashAt: guard((index) => hashAt(store, index)),
     prune: guard((upTo) => prune(store, upTo)),
     close,
   };
+}
+
+function hashAt(store: Store, index: number): Digest | undefined {
+  const chunk = chunkAt(store, index as LogIndex);
+  if (chunk === undefined) return index === store.first - 1 ? beginningOf(store.db)?.hash : undefined;
+  return digestAt(checkedSegment(chunk, store.reader).hashes, index - chunk.first);
 }
 
 function timedUpTo({ first, last, lastTimed = last }: Store): number {
@@ -253,16 +264,14 @@ function addTree(store: Store, tree: RecentTree, isStart: boolean): void {
   else store.tree.addCompleted(tree);
 }
 
-function begin(store: Store, beginning: Beginning | undefined): void {
+function begin(store: Store, beginning: Beginning): void {
   const { db } = store;
   db.exec(
     "BEGIN; DELETE FROM beginning; DELETE FROM chunk; DELETE FROM configuration; DELETE FROM history; DELETE FROM cut",
   );
   db.exec("DELETE FROM time; DELETE FROM tree");
-  if (beginning !== undefined) {
-    rowWriter(db, "beginning")(beginning.index, beginning.hash);
-    for (const one of beginning.configurations) addConfiguration(db, one);
-  }
+  rowWriter(db, "beginning")(beginning.index, beginning.hash);
+  for (const one of beginning.configurations) addConfiguration(db, one);
   db.exec("COMMIT");
   findRange(store);
 }
@@ -284,20 +293,6 @@ function configurationReader(db: Database): Results["configurationAfter"] {
   };
 }
 
-function inForceOf(row: Columns | undefined): InForce | undefined {
-  const [index, term] = [integerOf(row?.origin), integerOf(row?.term)];
-  const [hash, body] = [bytesOf(row?.hash), bytesOf(row?.body)];
-  if (index === undefined || term === undefined || hash === undefined || body === undefined) return undefined;
-  const origin = { term: term as Term, index: index as LogIndex, hash: hash as Digest };
-  return { configuration: decodeConfiguration(body), origin };
-}
-
-function beginningOf(db: Database): Pick<Beginning, "index" | "hash"> | undefined {
-  const row = checked("beginning", db.prepare("SELECT * FROM beginning").get());
-  const [index, hash] = [integerOf(row?.origin), bytesOf(row?.hash)];
-  return index === undefined || hash === undefined ? undefined : { index: index as LogIndex, hash: hash as Digest };
-}
-
 function findRange(store: Store): void {
   const { db } = store;
   const [oldest, newest] = ["ASC", "DESC"].map((order) => {
@@ -311,6 +306,12 @@ function findRange(store: Store): void {
   store.smallFrom = store.last + 1;
   [store.firstTimed, store.lastTimed, store.timeRead] = [store.times.first(), store.times.last(), undefined];
   store.cutUpTo = integerOf(checked("cut", db.prepare("SELECT * FROM cut").get())?.last) ?? 0;
+}
+
+function findDamagedRange(store: Store): void {
+  Object.assign(store, soundEndsOf(store.db));
+  store.firstTimed = unlessDamaged(store.times.first);
+  store.lastTimed = unlessDamaged(store.times.last);
 }
 
 function renew(store: Store, chunk: Chunk): void {
@@ -381,6 +382,8 @@ function joinSmall(store: Store): void {
   }
   const [head, tail] = [parts[0], parts.at(-1)];
   if (head === undefined || tail === undefined) return;
+  // Only the last part's certificate stays, and the next one may be far away.
+  if (tail.certificate === undefined && parts.some((part) => part.certificate !== undefined)) return;
   db.exec("BEGIN");
   statements.remove.run(smallFrom - 1);
   for (const { first } of parts) cache.delete(first);
@@ -402,7 +405,7 @@ function chunkAt({ statements, cache, first, last }: Store, index: LogIndex): Ch
   const row = statements.select.get(index);
   const chunk = row && chunkOf(row);
   if (chunk === undefined || chunk.first > index) throw new Damaged(`entry ${index} is missing`);
-  if (lastIndexOf(chunk) < index) throw new Damaged(`entry ${index} is missing`, lastIndexOf(chunk) + 1);
+  if (lastIndexOf(chunk) < index) throw new Damaged(`entry ${index} is missing`);
   remember(cache, chunk);
   return chunk;
 }
@@ -416,21 +419,5 @@ function remember(cache: Cache, chunk: Chunk): void {
     if (cache.size === 1 || (cache.size <= chunksCachedMax && sum <= cachedBytesMax)) return;
     cache.delete(first);
     sum -= bytes;
-  }
-}
-
-function chunkOf(row: Columns): Chunk {
-  const [first, last] = [integerOf(row.first), integerOf(row.last)];
-  const [prevHash, hash, body] = [bytesOf(row.prev_hash), bytesOf(row.hash), bytesOf(row.body)];
-  const damaged = (): Damaged => new Damaged(`at entry ${row.first}`, first);
-  if (first === undefined || last === undefined || prevHash === undefined || hash === undefined || body === undefined)
-    throw damaged();
-  if (!isIntact("chunk", row)) throw damaged();
-  const head = { first: first as LogIndex, prevHash: prevHash as Digest, hash: hash as Digest };
-  try {
-    return { ...head, certificate: certificateOf(row.certificate), ...unpackBody(body, last - first + 1) };
-  } catch {
-    // It was damaged before the migration gave it a checksum.
-    throw damaged();
   }
 }

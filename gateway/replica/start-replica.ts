@@ -16,11 +16,17 @@ import type { Checked, ClientId, LogIndex, NodeId } from "../../wire/types.ts";
 import { healthOf } from "../health.ts";
 import type { Route } from "../http/route.ts";
 import { type BooksIndex, closeBooksIndex, openBooksIndex } from "./books/books-index.ts";
+import { keptTimeOf } from "./books/earlier-postings.ts";
 import { type Changes, openChanges } from "./changes.ts";
 import { type Checker, closeChecker, createChecker } from "./checker-link.ts";
-import { createEntryWriter } from "./entry-text.ts";
+import { createEntryWriter, type EntryWriter } from "./entry-text.ts";
 import type { Freshness } from "./fresh-reads.ts";
-import { type InterimOption, openReplica, type Replica } from "./replica.ts";
+import { gapsText } from "./history/gaps-text.ts";
+import { closeHistory, findVolumes, type History, openHistory, volumesWith } from "./history/history.ts";
+import { joinedResults, Missing } from "./history/joined-results.ts";
+import { gapsOf, keepHistory } from "./history/keep-history.ts";
+import { type InterimOption, openReplica, type Replica, type ReplicaOptions } from "./replica.ts";
+import type { Results } from "./results.ts";
 import { booksRoutes } from "./routes/books-routes.ts";
 import { changesRoutes } from "./routes/changes-routes.ts";
 import { logRoutes } from "./routes/log-routes.ts";
@@ -29,7 +35,14 @@ import { stateRoutes } from "./routes/state-routes.ts";
 import { tableRoutes } from "./routes/table-routes.ts";
 
 export type StartedReplica = Replica &
-  Freshness & { readonly changes: Changes; readonly checker: Checker; readonly books: BooksIndex };
+  Freshness & {
+    readonly changes: Changes;
+    readonly checker: Checker;
+    readonly books: BooksIndex;
+    readonly history: History;
+    /** It has no nodes to ask. */
+    readonly isOffline: boolean;
+  };
 
 /** Keeps its files in the folder `data`. */
 export async function startReplica(
@@ -57,37 +70,85 @@ export async function startReplica(
       urls: new Map(config.nodes.map(({ id, url }) => [id as NodeId, url])),
       ...(tls === undefined ? {} : { tls: tls.value }),
     };
-    const replica = openReplica({ ...asker, folder, keepEntries, onNote, ...(fetchedHistory && { fetchedHistory }) });
-    const changes = openChanges(asker, replica.newest);
-    const checker = createChecker(replica.state.machine);
-    const cluster = Buffer.from(clusterIdOf(sha256, genesis)).toString("hex");
-    const books = openBooksIndex({ replica, cluster, warn: (text) => onNote("warn", text) }, folder);
-    const close = async (): Promise<void> => {
-      closeBooksIndex(books);
-      await Promise.all([changes.close(), closeChecker(checker), replica.close()]);
-    };
-    const progress: Replica["progress"] = () => {
-      const own = replica.progress();
-      return { ...own, health: [...(own.health ?? []), healthOf("books", books.failure, "degraded")] };
-    };
-    return { ok: true, value: { ...replica, progress, changes, checker, books, written: { index: 0 }, close } };
+    const options = { ...asker, folder, onNote, ...(fetchedHistory && { fetchedHistory }) };
+    return { ok: true, value: startReplicaWith(options, keepEntries) };
   } catch (error) {
     return { ok: false, reason: because(error) };
   }
 }
 
-/** All routes that read from the replica. */
-export function replicaRoutes(replica: StartedReplica, prover: Prover): readonly Route[] {
+/** Throws one line that says what to correct. */
+export function startReplicaWith(options: ReplicaOptions, keepEntries = 0): StartedReplica {
+  const { genesis, folder: data, onNote } = options;
+  const warn = (text: string): void => onNote("warn", text);
+  const replica = openReplica(options);
+  const history = openHistory({ data, genesis, live: replica.results, warn });
+  const changes = openChanges(options, replica.newest);
+  const checker = createChecker(replica.state.machine);
+  const cluster = Buffer.from(clusterIdOf(sha256, genesis)).toString("hex");
+  const books = openBooksIndex({ replica, history, cluster, warn });
+  const stopping = new AbortController();
+  const keeping = { history, replica, books, keepEntries, onNote, signal: stopping.signal };
+  const isOffline = options.follow !== undefined;
+  const kept = isOffline || options.fetchedHistory !== undefined ? undefined : keepHistory(keeping);
+  const close = async (): Promise<void> => {
+    stopping.abort();
+    closeBooksIndex(books);
+    await Promise.all([changes.close(), closeChecker(checker), replica.close(), kept]);
+    closeHistory(history);
+  };
+  const progress: Replica["progress"] = () => {
+    const gaps = kept === undefined ? [] : gapsOf(keeping);
+    const health = [healthOf("books", books.failure, "degraded"), healthOf("history", gapsText(gaps), "degraded")];
+    return { ...replica.progress(), gaps, health };
+  };
+  return { ...replica, progress, changes, checker, books, history, isOffline, written: { index: 0 }, close };
+}
+
+/** Reads each entry with the id and the members of its own cluster. */
+function entryWriterOf({ results, history, state }: StartedReplica): EntryWriter {
+  const writers = new WeakMap<Results, EntryWriter>();
+  return {
+    write: (chunk, from, ...rest) => {
+      const index = Math.max(chunk.first, from);
+      const [volume] = index < history.live.first ? volumesWith(history, index) : [];
+      const { results: own = history.live, genesis = history.genesis } = volume ?? {};
+      const writer =
+        writers.get(own) ??
+        createEntryWriter({
+          contracts: state.machine.contracts,
+          reader: createCommandReader(clusterIdOf(sha256, genesis)),
+          configurationAt: (at) =>
+            own.configurationAfter((at - 1) as LogIndex)?.configuration ?? configurationOf(genesis),
+          cutUpTo: () => own.cutUpTo,
+          timeOf: results.timeOf,
+        });
+      writers.set(own, writer);
+      return writer.write(chunk, from, ...rest);
+    },
+  };
+}
+
+function refusingGaps(route: Route, history: History): Route {
+  const handle: Route["handle"] = async (call) => {
+    const { volumes } = history;
+    const answer = await route
+      .handle(call)
+      .catch((error) => (error instanceof Missing ? error.answer : Promise.reject(error)));
+    if (answer.status !== 410) return answer;
+    // An import may have ended a moment ago.
+    findVolumes(history);
+    return history.volumes === volumes ? answer : handle(call);
+  };
+  return { ...route, handle };
+}
+
+/** All routes that read from the replica and its volumes. */
+export function replicaRoutes(started: StartedReplica, prover: Prover): readonly Route[] {
+  const replica = { ...started, results: joinedResults(started.history, (index) => keptTimeOf(started.books, index)) };
   const { machine, genesis } = replica.state;
   const { contracts } = machine;
-  const first = configurationOf(genesis);
-  const entries = createEntryWriter({
-    contracts,
-    reader: createCommandReader(clusterIdOf(sha256, genesis)),
-    configurationAt: (index) => replica.results.configurationAfter((index - 1) as LogIndex)?.configuration ?? first,
-    cutUpTo: () => replica.results.cutUpTo,
-    timeOf: replica.results.timeOf,
-  });
+  const entries = entryWriterOf(replica);
   return [
     ...logRoutes({ origin: genesis.origin?.index, replica, entries, contracts, newest: replica.newest }),
     ...receiptRoutes(replica),
@@ -95,5 +156,5 @@ export function replicaRoutes(replica: StartedReplica, prover: Prover): readonly
     ...booksRoutes(replica),
     ...changesRoutes(replica),
     ...stateRoutes(replica, prover),
-  ];
+  ].map((route) => refusingGaps(route, replica.history));
 }

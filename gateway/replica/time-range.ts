@@ -1,6 +1,7 @@
 /** Turns a caller's `since` and `until` into log indexes. Times never decrease along the log, so the entries between them are a range. */
 import { z } from "zod";
 import type { Filter } from "./entry-text.ts";
+import { timeBound } from "./history/joined-results.ts";
 import type { Results } from "./results.ts";
 
 const dayMs = 86_400_000;
@@ -16,12 +17,15 @@ export function readTime(text: string, end: "first" | "last"): number | undefine
   return Date.parse(restored) + (isBetween ? 1 : 0);
 }
 
-/** The first stored entry whose time is not before this one, or else the first that has no time yet. */
-export function firstSince(results: Results, time: number): number {
+/**
+ * The first stored entry whose time is not before this one, or else the first that has no time yet.
+ * An entry in a gap gets the latest time that it can have, or the earliest.
+ */
+export function firstSince(results: Results, time: number, inGap: "earliest" | "latest" = "latest"): number {
   let [low, high] = [Math.max(results.first, 1), results.timedUpTo + 1];
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
-    if ((results.timeOf(middle) ?? Number.NEGATIVE_INFINITY) < time) low = middle + 1;
+    if ((results.timeOf(middle) ?? timeBound(results, middle, inGap)) < time) low = middle + 1;
     else high = middle;
   }
   return low;
@@ -35,5 +39,5 @@ export function endOf(
   if (isTimed !== true) return { index: results.last, isFinal: false };
   const { timedUpTo } = results;
   const isFinal = until !== undefined && (results.timeOf(timedUpTo) ?? Number.NEGATIVE_INFINITY) > until;
-  return { index: isFinal ? firstSince(results, until + 1) - 1 : timedUpTo, isFinal };
+  return { index: isFinal ? firstSince(results, until + 1, "earliest") - 1 : timedUpTo, isFinal };
 }

@@ -141,7 +141,9 @@ function upTo(row: SegmentRow, index: LogIndex): SegmentRow {
 }
 
 function damagedAt(index: number, reason: string): Error {
-  return new Error(`index ${index}: ${reason}; run \`juno audit\` on this ledger`);
+  return new Error(
+    `index ${index}: ${reason}; run \`juno audit\` on this ledger. If no other node has the entry, \`juno recover\` can take it from a backup`,
+  );
 }
 
 /** Copies the certificates up to the last one, and returns their number. */

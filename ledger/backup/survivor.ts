@@ -4,9 +4,9 @@ import { sha256 } from "../../pools/sha256.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import type { Durable } from "../../wire/durable.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
-import type { Checked, Genesis, NodeId, VerifySignature } from "../../wire/types.ts";
+import type { Genesis, NodeId, VerifySignature } from "../../wire/types.ts";
 import { openForAudit } from "../audit/audit-source.ts";
-import { type Database, explain } from "../sqlite.ts";
+import { type Database, explain, resultCodeOf } from "../sqlite.ts";
 import { readConfigurations } from "../store/configuration-rows.ts";
 import { loadDurable } from "../store/load-durable.ts";
 import { type LogRows, logRows } from "../store/log-rows.ts";
@@ -25,24 +25,38 @@ export type Survivor = {
   readonly close: () => void;
 };
 
-/** Opens the ledger of a stopped node, or a backup, and checks all its hashes and newest certificates. */
-export function openSurvivor(path: string, genesis: Genesis, verify: VerifySignature): Checked<Survivor> {
+type Refused = { readonly ok: false; readonly reason: string; readonly isDamaged: boolean };
+
+/** Opens the ledger of a stopped node, or a backup, and checks its newest certificates, and all its hashes or those at its end. */
+export function openSurvivor(
+  path: string,
+  genesis: Genesis,
+  verify: VerifySignature,
+  part: "all" | "end" = "all",
+): { readonly ok: true; readonly value: Survivor } | Refused {
   const file = resolve(path);
   const allocate = (bytes: number): Uint8Array => new Uint8Array(bytes);
   let close: (() => void) | undefined;
-  const refuse = (reason: string): Checked<never> => {
+  const refuse = (reason: string, isDamaged = true): Refused => {
     close?.();
-    return { ok: false, reason };
+    return { ok: false, reason, isDamaged };
   };
   try {
     const source = openForAudit(file, "stopped");
-    if (!source.ok) return source;
+    if (!source.ok) return refuse(source.reason, /write-ahead/.test(source.reason));
     const { db } = source.value;
     close = source.value.close;
     const cluster = clusterIdOf(sha256, genesis);
     const owner = ownerOf(db, cluster);
-    if (!owner.ok) return refuse(`${file} ${owner.reason}`);
-    const durable = loadDurable({ db, genesis, owner: owner.value, verify, allocate });
+    if (!owner.ok) return refuse(`${file} ${owner.reason}`, owner.reason.startsWith("is damaged"));
+    const durable = loadDurable({
+      db,
+      genesis,
+      owner: owner.value,
+      verify,
+      allocate,
+      from: part === "all" ? 0 : Number.MAX_SAFE_INTEGER,
+    });
     if (!durable.ok) return refuse(`${file}: ${durable.reason}`);
     const configurations = readConfigurations(db, genesis, cluster, verify);
     if (!configurations.ok) return refuse(`${file}: ${configurations.reason}`);
@@ -58,6 +72,11 @@ export function openSurvivor(path: string, genesis: Genesis, verify: VerifySigna
     };
     return { ok: true, value };
   } catch (error) {
-    return refuse(explain(error, file));
+    return refuse(explain(error, file), isDamage(error));
   }
+}
+
+/** SQLite's ERROR (of a changed schema), CORRUPT and NOTADB. Other failures, such as a missing permission, can be fixed. */
+function isDamage(error: unknown): boolean {
+  return [1, 11, 26].includes(resultCodeOf(error) ?? 0);
 }

@@ -2,8 +2,8 @@
  * A snapshot that is being received, in `snapshot-INDEX.part` in the form of a checkpoint (checkpoint-file.ts). After a restart,
  * the chunks that are there already need not be sent again.
  */
-import { readdirSync, rmSync } from "node:fs";
-import { type FileHandle, open, rename } from "node:fs/promises";
+import { readdirSync, renameSync, rmSync } from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import { sha256 } from "../../pools/sha256.ts";
 import { chunkBytesMax } from "../../wire/limits.ts";
@@ -17,8 +17,12 @@ export type Download = {
   /** Chunks that were not there when it was opened; they count from 0. */
   readonly missing: ReadonlySet<number>;
   readonly add: (chunk: number, content: Uint8Array) => Promise<void>;
-  /** With all chunks there: calls `before` with the file's present name, and makes it the node's checkpoint. */
-  readonly finish: (checkpoint: string, before: (file: string) => Promise<void>) => Promise<void>;
+  /** With all chunks there: calls `before` with the file's present name, and makes it the node's checkpoint unless it `isOutdated` by then. */
+  readonly finish: (
+    checkpoint: string,
+    before: (file: string) => Promise<void>,
+    isOutdated?: () => boolean,
+  ) => Promise<void>;
   readonly close: () => Promise<void>;
 };
 
@@ -45,14 +49,16 @@ export async function openDownload(folder: string, manifest: SnapshotManifest): 
     add: async (chunk, content) => {
       await file.write(content, 0, content.length, headBytes + chunk * chunkBytesMax);
     },
-    finish: async (checkpoint, before) => {
+    finish: async (checkpoint, before, isOutdated) => {
       const { hash, chunkHashes } = await hashesOf(file, manifest.length);
       if (!sameBytes(chunkHashes, manifest.chunkHashes)) throw new Error(`${path} is not what was written to it`);
       await file.write(headOf(manifest.format, hash), 0, headBytes, 0);
       await file.truncate(headBytes + manifest.length);
       await file.sync();
       await before(path);
-      await rename(path, checkpoint);
+      // Without a pause, in which a newer checkpoint could be kept.
+      if (isOutdated?.()) rmSync(path);
+      else renameSync(path, checkpoint);
       syncFolder(folder);
     },
     close: () => file.close(),

@@ -55,6 +55,7 @@ const situations: readonly Situation[] = [
   { firing: ["JunoGatewayDegraded"], gateway: { state: "degraded" } },
   { firing: ["JunoSick"], gateway: { state: "sick" } },
   { firing: ["JunoGatewayErrors"], gateway: { code: 500 } },
+  { firing: ["JunoGatewayGap"], gateway: { gauges: { juno_gateway_gap_entries: 7 } } },
   { firing: ["JunoGatewayKeysFull"], gateway: { gauges: { juno_gateway_keys_used_ratio: 0.95 } } },
   { firing: ["JunoSick", "JunoBehind"], gateway: { gauges: { juno_sick: 1, juno_behind: 1 } } },
   { firing: ["JunoBehind"], changes: () => ({ commitIndex: 50_000 }) },

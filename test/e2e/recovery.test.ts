@@ -90,7 +90,10 @@ test("each choice of survivors keeps all answered commands, or says that there a
     return stdout;
   };
   t.regex(await did("backup", "node1", copy), /: entries \d+ to \d+, and the state at index \d+;/);
-  t.regex(await did("audit", copy, "--origin", cluster.layout.nodes[3]?.dir ?? ""), /^ok: /);
+  t.regex(
+    await did("audit", copy, ...[1, 3].flatMap((node) => ["--origin", cluster.layout.nodes[node]?.dir ?? ""])),
+    /^ok: /,
+  );
   const card = (await did("restore", copy, "--host", "127.0.0.1")).trim();
   await did("member", "add", card, "--standby");
   const own = join(layout.value.dir, "node4");

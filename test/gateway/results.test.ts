@@ -1,10 +1,11 @@
 /** The gateway's copy of the log on disk: chunks of any size, and outcomes that are too long. */
 
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import test from "ava";
 import { nobody } from "../../gateway/callers/callers.ts";
 import type { Chunk } from "../../gateway/replica/chunk.ts";
+import { eraFolder } from "../../gateway/replica/history/volume-files.ts";
 import { proofOf } from "../../gateway/replica/proof.ts";
 import { openResults } from "../../gateway/replica/results.ts";
 import { logRoutes } from "../../gateway/replica/routes/log-routes.ts";
@@ -51,15 +52,16 @@ test("entries are read as they were written, and small chunks are joined", (t) =
     t.is(chunk?.outcomes[row]?.length, index % 3 === 0 ? undefined : textOf(-index).length);
     t.truthy(chunk?.certificate);
   }
-  again.removeAfter(512 as LogIndex);
-  t.is(again.last, 512 as LogIndex);
   again.close();
   const db = openDatabase(file, "read");
-  t.is(db.prepare("SELECT count(*) AS count FROM chunk").get()?.count, 2n);
+  t.is(db.prepare("SELECT count(*) AS count FROM chunk WHERE first <= 512").get()?.count, 2n);
   db.close();
 
   const other = openResults(file, digest(8));
-  t.is(other.last, 0 as LogIndex, "another cluster's log is dropped");
+  t.is(other.last, 0 as LogIndex, "another cluster's log is not used");
+  const kept = openResults(join(eraFolder(dirname(file), digest(7)), "1/results.sqlite"), digest(7));
+  t.is(kept.last, 900 as LogIndex);
+  kept.close();
   other.close();
 });
 

@@ -15,6 +15,7 @@ const long = [
   "hopper/soundness/search",
   "hopper/std/deletion",
   "hopper/values/{changed,random}",
+  "kept-history/{gaps,generated,recovery}",
   "liars/old-backup",
   "model/*",
   "mutants/*",

@@ -85,6 +85,11 @@ groups:
         expr: juno_gateway_keys_used_ratio > 0.9
         annotations:
           summary: "the gateway {{ $labels.instance }} will soon refuse commands: raise keyBytesMax, or lower keyHours"
+      - alert: JunoGatewayGap
+        expr: juno_gateway_gap_entries > 0
+        for: 5m
+        annotations:
+          summary: "the gateway {{ $labels.instance }} lacks entries {{ $labels.first }} to {{ $labels.last }}: see juno gateway import"
       - alert: JunoElections
         expr: max(increase(juno_failed_terms_total[15m])) > 3
         annotations:

@@ -7,29 +7,29 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { freezeSnapshot, placeOf, snapshotFormat } from "../../../actors/applier/snapshot.ts";
 import type { State } from "../../../actors/applier.ts";
-import { type History, historyUpTo, readHistory } from "../../../ledger/backup/history-to-continue.ts";
-import type { Survivor } from "../../../ledger/backup/survivor.ts";
 import { createScratchFile } from "../../../ledger/scratch-file.ts";
 import { createCheckpointWriter } from "../../../ledger/snapshots/checkpoint-file.ts";
 import { sha256 } from "../../../pools/sha256.ts";
+import type { ChainPoint } from "../../../wire/durable.ts";
 import { encodeManifest, rootOf } from "../../../wire/snapshot.ts";
-import type { Configuration, Digest, LogIndex } from "../../../wire/types.ts";
+import type { Configuration, Digest } from "../../../wire/types.ts";
 import { membersOf } from "../../replica/changed-members.ts";
-import { type KnownLog, stateFolderOf, type Trust } from "../../replica/known-log.ts";
+import type { StateFolder } from "../../replica/known-log.ts";
 import type { NodeStateMachine } from "../../replica/node-state-machine.ts";
 import { replayUpTo } from "../../replica/open-applier.ts";
+import type { SoundLog } from "../../replica/sound-logs.ts";
 
-export type ContinuedState = {
+export type ContinuedState = Disposable & {
+  readonly end: ChainPoint;
   /** The old cluster's configuration after the last entry. */
   readonly configuration: Configuration;
   /** Writes the state for members of a successor; resolves with the snapshot's root. */
   readonly write: (checkpointFile: string, successor: Configuration) => Promise<Digest>;
-  readonly close: () => void;
 };
 
-type Options = Trust & {
-  readonly history: History;
-  readonly survivors: readonly Survivor[];
+type Options = {
+  readonly log: SoundLog;
+  readonly folders: readonly StateFolder[];
   /** A folder for data that does not fit into memory. */
   readonly scratch: string;
   readonly onProgress: (applied: number, total: number) => void;
@@ -37,46 +37,30 @@ type Options = Trust & {
   readonly onWarning?: (text: string) => void;
 };
 
-/** Starts from a certified checkpoint of any survivor, if there is one. `genesis` is the old cluster's. Throws an error of one line. */
-export function continueState(options: Options): ContinuedState {
-  const { history, survivors, scratch, onProgress, onWarning: warn = () => undefined } = options;
-  const { end } = history;
-  const log = logOf(options);
-  const folders = survivors.flatMap(({ db, file }) => stateFolderOf(db, file, scratch) ?? []);
+/** Replays the log to its end. Undefined if it lacks its first entries, and no folder has a certified state in their place. */
+export function continueState(options: Options): ContinuedState | undefined {
+  const { log, folders, scratch, onProgress, onWarning: warn = () => undefined } = options;
   const spill = createScratchFile(join(scratch, "results"));
-  const applier = replayUpTo({ log, folders, upTo: end.index, spill, warn, onProgress });
-  if (applier === undefined) {
+  const applier = replayUpTo({ log, folders, upTo: log.last, spill, warn, onProgress });
+  const logHash = log.hashAt(log.last);
+  if (applier === undefined || logHash === undefined) {
     spill.close();
-    throw new Error(
-      `${history.source.file} begins after index ${log.base}, and the checkpoint from which it continues is missing, damaged or ` +
-        "not certified: add another node's folder or a backup",
-    );
+    return undefined;
   }
   const { state, machine } = applier;
   return {
+    end: { index: log.last, hash: logHash },
     configuration: machine.configuration(),
-    write: (file, successor) => writeState(state, machine, { file, successor, logHash: end.hash }),
-    close: spill.close,
+    write: (file, successor) => writeState(state, machine, { file, successor, logHash }),
+    [Symbol.dispose]: spill.close,
   };
 }
 
-/** The history's entries. Those that its source has pruned come from the survivor whose log reaches back furthest. */
-function logOf({ history, survivors, genesis, verify }: Options): KnownLog {
-  const { source, end } = history;
-  const start = source.log.base();
-  const longestFirst = survivors.toSorted((a, b) => a.log.base().index - b.log.base().index);
-  const earlier = historyUpTo(longestFirst, start) ?? history;
-  return {
-    genesis,
-    verify,
-    configurations: source.configurations,
-    base: earlier.source.log.base().index,
-    last: end.index,
-    read: (from, to) => [
-      ...(from > start.index ? [] : readHistory(earlier, from, Math.min(to, start.index) as LogIndex)),
-      ...(to <= start.index ? [] : readHistory(history, Math.max(from, start.index + 1) as LogIndex, to)),
-    ],
-  };
+export function noStateText(file: string, base: number): string {
+  return (
+    `${file} begins after index ${base}, and the checkpoint from which it continues is missing, damaged or ` +
+    "not certified: add another node's folder or a backup"
+  );
 }
 
 type Destination = { readonly file: string; readonly successor: Configuration; readonly logHash: Digest };

@@ -15,10 +15,15 @@ import type { TlsPaths } from "../../../config/settings/tls-setting.ts";
 import { readBackup } from "../../../ledger/backup/restore.ts";
 import type { KeyPair } from "../../../pools/public-key.ts";
 import type { Checked, Configuration, Genesis } from "../../../wire/types.ts";
+import { archivesIn } from "../../replica/log-copy.ts";
 import { tlsPathsIn } from "../../tls/member-tls.ts";
 
 export type OldCluster = {
   readonly ledgers: readonly string[];
+  /** Those of the named nodes and folders. */
+  readonly archives: readonly string[];
+  /** The data folders of the gateways that were named as sources. */
+  readonly replicas: readonly string[];
   readonly genesis: Genesis;
   /** Keys of clients and admins that get a folder in the new cluster; the others keep theirs elsewhere. */
   readonly keys: readonly KeyPair[];
@@ -37,12 +42,14 @@ export type OldGateway = { readonly config: GatewayConfig; readonly client: numb
 
 type Found = {
   readonly config?: NodeConfig;
-  readonly ledger: string;
+  readonly ledger?: string;
+  readonly archives?: readonly string[];
+  readonly replica?: string;
   readonly genesisFile?: string;
   readonly genesis?: Genesis;
 };
 
-/** `paths` are folders of nodes, their data folders or ledgers, or backups. `genesisFile` is needed if none of them leads to one. */
+/** `paths` are folders of nodes or gateways, their data folders, or ledger files. `genesisFile` is needed if none of them leads to one. */
 export function findOldCluster(
   paths: readonly string[],
   genesisFile: string | undefined,
@@ -56,12 +63,16 @@ export function findOldCluster(
   }
   const file = genesisFile ?? found.find((one) => one.genesisFile !== undefined)?.genesisFile;
   const inBackup = found.find((one) => one.genesis !== undefined)?.genesis;
-  const ledgers = found.map(({ ledger }) => ledger);
+  const sources = {
+    ledgers: found.flatMap(({ ledger }) => ledger ?? []),
+    archives: [...new Set(found.flatMap(({ archives = [] }) => archives))],
+    replicas: found.flatMap(({ replica }) => replica ?? []),
+  };
   if (file === undefined && inBackup !== undefined) {
     return {
       ok: true,
       value: {
-        ledgers,
+        ...sources,
         genesis: inBackup,
         keys: [],
         nodeConfigs: [],
@@ -78,19 +89,46 @@ export function findOldCluster(
   const { genesis, clusterId } = founding.value;
   const known = readKnownConfiguration(configurationIn(dirname(file)), clusterId)?.configuration;
   const survivors = found.flatMap(({ config }) => config ?? []);
-  return { ok: true, value: { ledgers, genesis, known, ...membersIn(dirname(file), survivors, env) } };
+  return { ok: true, value: { ...sources, genesis, known, ...membersIn(dirname(file), survivors, env) } };
+}
+
+/** Its `archiveFolder` may also have those of other clusters. */
+export function archivesOfNode({ node, log }: NodeConfig): readonly string[] {
+  const founding = readGenesisFile(node.genesis);
+  const id = founding.ok ? Buffer.from(founding.value.clusterId).toString("hex", 0, 4) : "";
+  const moved = log.archiveFolder === undefined ? [] : archivesIn(log.archiveFolder);
+  return [...archivesIn(node.data), ...moved.filter((file) => dirname(file).endsWith(id))];
 }
 
 function findLedger(path: string, env: Environment): Checked<Found> {
   const config = join(path, "config.toml");
+  const gateway = readGatewayConfig(config, env, {});
+  if (gateway.ok) {
+    const client = readClientConfig(gateway.value.gateway.client, env, {});
+    return {
+      ok: true,
+      value: { replica: gateway.value.gateway.data, ...(client.ok && { genesisFile: client.value.client.genesis }) },
+    };
+  }
+  if (existsSync(join(path, "results.sqlite"))) return { ok: true, value: { replica: path } };
   if (existsSync(config)) {
     const read = readNodeConfig(config, env, {});
     if (!read.ok) return read;
     const { data, genesis } = read.value.node;
-    return { ok: true, value: { ledger: join(data, "ledger.sqlite"), genesisFile: genesis, config: read.value } };
+    return {
+      ok: true,
+      value: {
+        ledger: join(data, "ledger.sqlite"),
+        archives: archivesOfNode(read.value),
+        genesisFile: genesis,
+        config: read.value,
+      },
+    };
   }
   const inFolder = join(path, "ledger.sqlite");
-  if (existsSync(inFolder)) return { ok: true, value: { ledger: inFolder } };
+  const archives = archivesIn(path);
+  if (existsSync(inFolder)) return { ok: true, value: { ledger: inFolder, archives } };
+  if (archives.length > 0) return { ok: true, value: { archives } };
   if (!existsSync(path)) return { ok: false, reason: `${path}: there is no such file or folder` };
   const backup = readBackup(path);
   return { ok: true, value: backup.ok ? { ledger: path, genesis: backup.value.genesis } : { ledger: path } };
@@ -101,7 +139,7 @@ function membersIn(
   dir: string,
   survivors: readonly NodeConfig[],
   env: Environment,
-): Omit<OldCluster, "ledgers" | "genesis" | "known"> {
+): Omit<OldCluster, "ledgers" | "archives" | "replicas" | "genesis" | "known"> {
   const flaws: string[] = [];
   const usable = <T>(read: Checked<T>): T[] => {
     if (!read.ok) flaws.push(read.reason);

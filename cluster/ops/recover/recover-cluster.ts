@@ -2,15 +2,15 @@
  * Creates a successor of a cluster that has lost its quorum forever: new validators, and the log, state, clients and admins of the
  * cluster before. Source: docs/operating/recovery.md.
  */
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { copyFileSync, mkdirSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { because } from "../../../config/files/because.ts";
 import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
 import { juno } from "../../../config/juno-command.ts";
 import { syncFile } from "../../../ledger/backup/copy-log.ts";
-import { type History, historyToContinue } from "../../../ledger/backup/history-to-continue.ts";
-import { openSurvivor, type Survivor } from "../../../ledger/backup/survivor.ts";
+import { historyToContinue } from "../../../ledger/backup/history-to-continue.ts";
+import type { Survivor } from "../../../ledger/backup/survivor.ts";
 import type { KeyPair } from "../../../pools/public-key.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { approversOf, configurationOf } from "../../../wire/configuration.ts";
@@ -23,12 +23,16 @@ import {
   sameBytes,
   type VerifySignature,
 } from "../../../wire/types.ts";
+import type { LogCopy } from "../../replica/log-copy.ts";
+import { soundLogs } from "../../replica/sound-logs.ts";
+import { type Span, uncovered } from "../../replica/spans.ts";
 import { firstChangeOf } from "../init/first-change.ts";
 import type { InitOptions } from "../init/init-cluster.ts";
 import { writeCluster } from "../init/write-cluster.ts";
 import { settingsOfNode, tlsOfSuccessor, usedTls, writeOldGateway } from "./carry-over.ts";
-import { continueState } from "./continue-state.ts";
+import { type ContinuedState, continueState, noStateText } from "./continue-state.ts";
 import type { OldCluster } from "./old-cluster.ts";
+import { copiesOn, openOldSources } from "./old-sources.ts";
 import { type MemberChoices, successorMembers } from "./successor-members.ts";
 
 export type RecoverOptions = Omit<InitOptions, "clients" | "gateway"> &
@@ -36,6 +40,8 @@ export type RecoverOptions = Omit<InitOptions, "clients" | "gateway"> &
   MemberChoices & {
     /** Ends read-only mode. */
     readonly writable?: boolean;
+    /** The entries in `replicas`. */
+    readonly replicaCopies: readonly LogCopy[];
     readonly verify: VerifySignature;
     /** Copies the idempotency keys and the deals from one gateway's data folder to another's, whose log ends at `index`. */
     readonly copyGatewayKeys: (from: string, to: string, index: number) => void;
@@ -52,73 +58,92 @@ export type Recovered = {
   readonly index: number;
   /** The last one of them that is known to be committed; those above it may have been. */
   readonly commitIndex: number;
+  /** Entries that no source proves. The state has the effects of those up to `index`. */
+  readonly missing: readonly Span[];
+  /** Committed entries after `index`, which cannot be applied because an earlier one is missing. */
+  readonly lost: readonly Span[];
   /** The number of validators whose ledgers were given, and how many honest ones show every commit. */
   readonly validators: number;
   readonly needed: number;
 };
 
 export async function recoverCluster(options: RecoverOptions): Promise<Checked<Recovered>> {
-  const survivors: Survivor[] = [];
-  const scratch = mkdtempSync(join(tmpdir(), "juno-recover-"));
+  const { genesis, verify, onProgress } = options;
   try {
-    for (const file of options.ledgers) {
-      const survivor = openSurvivor(file, options.genesis, options.verify);
-      if (!survivor.ok) return survivor;
-      survivors.push(survivor.value);
+    using opened = new DisposableStack();
+    const scratch = opened.use(mkdtempDisposableSync(join(tmpdir(), "juno-recover-"))).path;
+    const sources = openOldSources(options, opened);
+    const { survivors } = sources;
+    const chosen = survivors.length === 0 ? undefined : historyToContinue(survivors);
+    if (chosen?.ok === false) return chosen;
+    const history = chosen?.value;
+    const copies = [...copiesOn(history, sources.copies), ...options.replicaCopies];
+    const known = history && { ...history.end, isEnd: false };
+    const { logs, folders, forks } = soundLogs({ ...sources, genesis, verify, copies, scratch, known, onProgress });
+    for (const { file, index } of forks)
+      throw new Error(
+        `${file} and another source have committed different entries by index ${index}: only a person can choose; leave one of the two out`,
+      );
+    const last = logs[0]?.last ?? 0;
+    const commitIndex = last === history?.end.index ? history.commitIndex : last;
+    const proven = logs.map((log) => ({ first: log.base + 1, last: log.last }));
+    // Only damage is a reason to give up committed entries: a pruned log just needs another source.
+    for (const log of sources.isDamaged ? logs.filter((one) => one.last > 0) : logs.slice(0, 1)) {
+      using state = continueState({ ...options, log, folders, scratch });
+      if (state === undefined) continue;
+      const missing = uncovered({ first: originIndexOf(genesis) + 1, last }, proven);
+      const lost = log.last < last ? [{ first: log.last + 1, last }] : [];
+      return await found(options, survivors, state, {
+        scratch,
+        commitIndex: Math.min(commitIndex, log.last),
+        missing,
+        lost,
+      });
     }
-    const history = historyToContinue(survivors);
-    return history.ok ? await found(options, survivors, history.value, scratch) : history;
+    return { ok: false, reason: noStateText(history?.source.file ?? "the sound part of the log", logs[0]?.base ?? 0) };
   } catch (error) {
     return { ok: false, reason: because(error) };
-  } finally {
-    for (const { close } of survivors) close();
-    rmSync(scratch, { recursive: true, force: true });
   }
 }
 
 async function found(
   options: RecoverOptions,
   survivors: readonly Survivor[],
-  history: History,
-  scratch: string,
+  state: ContinuedState,
+  { scratch, ...facts }: Pick<Recovered, "commitIndex" | "missing" | "lost"> & { readonly scratch: string },
 ): Promise<Checked<Recovered>> {
-  const state = continueState({ ...options, history, survivors, scratch });
-  try {
-    const before = state.configuration;
-    const { index, hash } = history.end;
-    const newest = newestMembers(options, before);
-    const { members, retired, keys, warnings } = successorMembers(newest, index, options);
-    for (const warning of warnings) options.onWarning(warning);
-    const checkpoint = join(scratch, "checkpoint");
-    const cluster = clusterIdOf(sha256, options.genesis);
-    const origin = { cluster, index, hash, root: new Uint8Array(32), rules: before.rules, retired };
-    const draft = { ...members, name: options.name ?? options.genesis.name, origin };
-    const readOnly = options.writable ? "" : newest.readOnly;
-    const configuration = { ...configurationOf(draft), readOnly };
-    const genesis = { ...draft, origin: { ...origin, root: await state.write(checkpoint, configuration) } };
-    const withTls = options.tls ?? usedTls(options, newest);
-    const layout = await writeSuccessor(options, {
-      genesis,
-      keys: [...keys, ...options.keys],
-      checkpoint,
-      readOnly,
-      withTls,
-    });
-    if (!layout.ok) return layout;
-    const ids = new Set(before.validators.map(({ id }) => id));
-    const shown = new Set(survivors.flatMap(({ isStore, node }) => (isStore && ids.has(node) ? node : [])));
-    const value: Recovered = {
-      layout: layout.value,
-      configuration,
-      index,
-      commitIndex: history.commitIndex,
-      validators: shown.size,
-      needed: ids.size - quorumOf(ids.size) + 1,
-    };
-    return { ok: true, value };
-  } finally {
-    state.close();
-  }
+  const before = state.configuration;
+  const { index, hash } = state.end;
+  const newest = newestMembers(options, before);
+  const { members, retired, keys, warnings } = successorMembers(newest, index, options);
+  for (const warning of warnings) options.onWarning(warning);
+  const checkpoint = join(scratch, "checkpoint");
+  const cluster = clusterIdOf(sha256, options.genesis);
+  const origin = { cluster, index, hash, root: new Uint8Array(32), rules: before.rules, retired };
+  const draft = { ...members, name: options.name ?? options.genesis.name, origin };
+  const readOnly = options.writable ? "" : newest.readOnly;
+  const configuration = { ...configurationOf(draft), readOnly };
+  const genesis = { ...draft, origin: { ...origin, root: await state.write(checkpoint, configuration) } };
+  const withTls = options.tls ?? usedTls(options, newest);
+  const layout = await writeSuccessor(options, {
+    genesis,
+    keys: [...keys, ...options.keys],
+    checkpoint,
+    readOnly,
+    withTls,
+  });
+  if (!layout.ok) return layout;
+  const ids = new Set(before.validators.map(({ id }) => id));
+  const shown = new Set(survivors.flatMap(({ isStore, node }) => (isStore && ids.has(node) ? node : [])));
+  const value: Recovered = {
+    layout: layout.value,
+    configuration,
+    index,
+    ...facts,
+    validators: shown.size,
+    needed: ids.size - quorumOf(ids.size) + 1,
+  };
+  return { ok: true, value };
 }
 
 /** An old backup lists keys that have been revoked since. */

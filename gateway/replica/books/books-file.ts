@@ -2,7 +2,7 @@
  * `books.sqlite`: the postings of `std/books` by account and day, with each account's total for each month. A statement therefore costs as
  * much as its own lines, however long the book is. The file is computed from the outcomes in `results.sqlite`, and is not pruned.
  *
- * Rule  the file has exactly the postings of the entries in its `range`
+ * Rule  the file has all postings of the entries in its `range` and in each earlier `span`, and none after the range
  * Rule  each row ends in a checksum of its other columns, which is checked before the row is used
  */
 import { rmSync } from "node:fs";
@@ -17,7 +17,7 @@ import {
   type Value,
 } from "../../../ledger/sqlite.ts";
 import { rowChecksum } from "../../row-checksum.ts";
-import { monthOf } from "./days.ts";
+import { lastDay, monthOf } from "./days.ts";
 import type { PostedEntry, Posting } from "./read-outcome.ts";
 
 /** The file contradicts its checksums, itself or the state. */
@@ -37,7 +37,7 @@ export type BooksFile = Disposable & { readonly db: Database; readonly prepared:
 /** A file of another version or cluster is computed again. */
 const formatVersion = 1;
 
-/** `earlier` is the latest day of the account's lines before the range. It means nothing if there are none. */
+/** `earlier` is no earlier than the account's lines before the range; `lastDay` if nothing more is known. */
 const schema = `CREATE TABLE range (cluster TEXT PRIMARY KEY, first INTEGER, last INTEGER, sum INTEGER) STRICT;
 CREATE TABLE book (id INTEGER PRIMARY KEY, key TEXT UNIQUE, sum INTEGER) STRICT;
 CREATE TABLE account (id INTEGER PRIMARY KEY, book INTEGER, name TEXT, earlier INTEGER, sum INTEGER, UNIQUE (book, name)) STRICT;
@@ -52,6 +52,8 @@ CREATE TABLE month (
 /** Version 0.4 reads and writes a file with this index too, so it needs no new format. */
 const journalIndex = "CREATE INDEX IF NOT EXISTS posting_by_day ON posting (book, body ->> 'day')";
 
+const spanTable = "CREATE TABLE IF NOT EXISTS span (first INTEGER PRIMARY KEY, last INTEGER, sum INTEGER) STRICT";
+
 function fileOf(db: Database): BooksFile {
   return { db, prepared: new Map(), [Symbol.dispose]: () => db.close() };
 }
@@ -65,7 +67,7 @@ export function openBooksFile(path: string): BooksFile {
   const version = integerOf(pragma(file.db, "user_version"));
   if (version === 0) file.db.exec(`BEGIN; ${schema}; PRAGMA user_version = ${formatVersion}; COMMIT`);
   else if (version !== formatVersion) throw new DamagedBooks("it is of another version");
-  file.db.exec(journalIndex);
+  file.db.exec(`${journalIndex}; ${spanTable}`);
   opened.move();
   return file;
 }
@@ -89,10 +91,12 @@ function statementOf({ db, prepared }: BooksFile, sql: string): Statement {
 
 function select(file: BooksFile, sql: string, ...values: readonly Value[]): Columns[] {
   const rows = statementOf(file, `SELECT * FROM ${sql}`).all(...values);
-  for (const { sum, ...columns } of rows) {
-    if (plain(sum ?? null) !== rowChecksum(...Object.values(columns))) throw new DamagedBooks("a checksum is wrong");
-  }
+  if (!rows.every(isIntact)) throw new DamagedBooks("a checksum is wrong");
   return rows;
+}
+
+function isIntact({ sum, ...columns }: Columns): boolean {
+  return plain(sum ?? null) === rowChecksum(...Object.values(columns));
 }
 
 function put(file: BooksFile, table: string, ...values: readonly Value[]): void {
@@ -190,16 +194,68 @@ export function entryOfReference(file: BooksFile, book: number, ref: string): nu
   return integerOf(select(file, "posting WHERE book = ? AND ref = ?", book, ref)[0]?.entry);
 }
 
-/** Adds the postings of the entries that extend the file's range to this one, in one transaction. */
-export function addPostings(file: BooksFile, cluster: string, range: Range, entries: readonly PostedEntry[]): void {
+export function spansOf(file: BooksFile): Range[] {
+  if (statementOf(file, "SELECT 1 FROM sqlite_schema WHERE name = 'span'").get() === undefined) return [];
+  return select(file, "span").map((row) => ({ first: Number(row.first), last: Number(row.last) }));
+}
+
+/** Of all books. `isWhole` is false if a damaged one is left out. */
+export function intactPostings(
+  file: BooksFile,
+  { first, last }: Range,
+): { readonly postings: readonly PostedEntry[]; readonly isWhole: boolean } {
+  const rows = statementOf(file, "SELECT * FROM posting WHERE entry BETWEEN ? AND ?").all(first, last);
+  const postings = rows.filter(isIntact).flatMap((row) =>
+    select(file, "book WHERE id = ?", row.book ?? null).map(({ key }) => ({
+      entry: Number(row.entry),
+      book: String(key),
+      posting: JSON.parse(String(row.body)),
+      latestBefore: () => lastDay,
+    })),
+  );
+  return { postings, isWhole: postings.length === rows.length };
+}
+
+/** For postings that the file has, with the same legs. */
+export function replacePostings(file: BooksFile, entries: readonly PostedEntry[]): void {
   file.db.exec("BEGIN");
+  for (const { entry, book, posting } of entries)
+    put(file, "posting", entry, bookIdOf(file, book) ?? null, posting.ref, JSON.stringify(posting));
+  file.db.exec("COMMIT");
+}
+
+/** To be called before the range begins again after a gap, which may have lines of any day. */
+export function forgetEarlierDays(file: BooksFile): void {
+  file.db.exec("BEGIN");
+  for (const { id = null, book = null, name = null } of select(file, "account"))
+    put(file, "account", id, book, name, lastDay);
+  file.db.exec("COMMIT");
+}
+
+/** Adds postings in one transaction, after which the file covers `range`, and `spans` if they change. With those, it may have some already. */
+export function addPostings(
+  file: BooksFile,
+  cluster: string,
+  range: Range,
+  all: readonly PostedEntry[],
+  spans?: readonly Range[],
+): void {
+  const entries =
+    spans === undefined ? all : all.filter(({ entry }) => select(file, "posting WHERE entry = ?", entry).length === 0);
+  file.db.exec("BEGIN");
+  if (spans !== undefined) file.db.exec("DELETE FROM span");
+  for (const { first, last } of spans ?? []) put(file, "span", first, last);
   for (const [key, ofBook] of Map.groupBy(entries, ({ book }) => book)) {
     const book = bookIdOf(file, key) ?? add(file, "book", key);
     for (const { entry, posting } of ofBook) put(file, "posting", entry, book, posting.ref, JSON.stringify(posting));
     const legs = ofBook.flatMap((of) => of.posting.legs.map(([name, amount]) => ({ of, name, amount })));
     for (const [name, own] of Map.groupBy(legs, (leg) => leg.name)) {
-      const id =
-        accountOf(file, book, name)?.id ?? add(file, "account", book, name, own[0]?.of.latestBefore(name) ?? 0);
+      const { id, earlier } = accountOf(file, book, name) ?? {
+        id: add(file, "account", book, name, lastDay),
+        earlier: lastDay,
+      };
+      if (earlier === lastDay && range.first > 1 && spans === undefined)
+        put(file, "account", id, book, name, own[0]?.of.latestBefore(name) ?? lastDay);
       const lines = [...Map.groupBy(own, ({ of }) => of)].map(([{ entry, posting }, ofEntry]) => ({
         entry,
         day: posting.day,

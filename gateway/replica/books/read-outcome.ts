@@ -15,6 +15,8 @@ export type Posting = {
   readonly legs: readonly (readonly [account: string, amount: string])[];
   /** As `key:HASH`. Version 0.4 did not store them. */
   readonly signers?: readonly string[];
+  /** The entry's time in milliseconds, stored before the entry is pruned. */
+  readonly recorded?: number;
 };
 
 export type PostedEntry = {

@@ -5,6 +5,7 @@
  * Rule  the file's totals are compared with the state's before they are used
  */
 import { crc32 } from "node:zlib";
+import { type Span, spansText } from "../../../cluster/replica/spans.ts";
 import { showAmount } from "../../../sdk/decimals.ts";
 import type { Balances, Book, FoundPosting, JournalPosting, Statement, UsedReference } from "../../../sdk/types.ts";
 import { eachInSlices, inSlices } from "../../in-slices.ts";
@@ -26,8 +27,13 @@ import { firstDay, firstDayOf, lastDay, monthOf, type Period, textOfDay, textsOf
 import { keyOfBook, type Posting } from "./read-outcome.ts";
 import { type AccountRow, Refusal, readAccounts, readDebitable, readReference, type StateAt } from "./read-state.ts";
 
-/** The file has the postings of the entries from `first` to `at`. */
-export type Source = StateAt & { readonly book: Book; readonly file: BooksFile; readonly first: number };
+/** The file has the postings of the entries from `first` to `at`, and of earlier ones unless they are `lacked`. */
+export type Source = StateAt & {
+  readonly book: Book;
+  readonly file: BooksFile;
+  readonly first: number;
+  readonly lacked: readonly Span[];
+};
 
 type History = AccountRow & {
   readonly id: number;
@@ -48,15 +54,15 @@ export function historyOf(source: Source, row: AccountRow): History {
   const months = monthsOf(source.file, id);
   const { amount, legs } = sumOf(months);
   if (legs === row.legs && amount === row.balance) return { ...row, id, months, lacksUpTo: Number.NEGATIVE_INFINITY };
-  if (legs < row.legs && source.first > 1) return { ...row, id, months, lacksUpTo: earlier };
+  if (legs < row.legs && source.first > 1) return { ...row, id, months, lacksUpTo: Math.min(earlier, row.latest) };
   throw new DamagedBooks("the lines of an account do not add up to its balance");
 }
 
-export function requireLinesAfter({ first }: Source, { name, lacksUpTo }: History, day: number): void {
+export function requireLinesAfter({ first, lacked }: Source, { name, lacksUpTo }: History, day: number): void {
   if (lacksUpTo <= day) return;
-  const lack = `this gateway has the log only from entry ${first} on, so it lacks lines of ${JSON.stringify(name)}`;
+  const lack = `this gateway lacks ${spansText(lacked)}, and with them lines of ${JSON.stringify(name)}`;
   const later = lacksUpTo < lastDay ? ` up to ${textOfDay(lacksUpTo)}; ask for later days, or` : ";";
-  throw new Refusal("gone", `${lack}${later} use a gateway that has the whole log`, { first });
+  throw new Refusal("gone", `${lack}${later} add archives or backups with juno gateway import`, { first });
 }
 
 /** At the end of the day. */
@@ -249,8 +255,8 @@ export async function readPosting(source: Source, ref: string): Promise<FoundPos
   const index = entryOfReference(file, idOfBook(source), ref);
   if (index === undefined && first === 1) throw new DamagedBooks("a posting is missing");
   if (index === undefined) {
-    const detail = `${JSON.stringify(ref)} was posted before entry ${first}, where this gateway's log begins`;
-    throw new Refusal("gone", `${detail}; use a gateway that has the whole log`, { first });
+    const detail = `${JSON.stringify(ref)} was posted in ${spansText(source.lacked)}, which this gateway lacks`;
+    throw new Refusal("gone", `${detail}; add archives or backups with juno gateway import`, { first });
   }
   return { ...shownPosting(book, index, postingAt(file, index)), book, ...used };
 }

@@ -6,26 +6,31 @@ import { beginsSigned, decodeContractCommand } from "../../../state-machine/cont
 import { type CommandReader, createCommandReader } from "../../../wire/command-reader.ts";
 import { configurationOf } from "../../../wire/configuration.ts";
 import { clusterIdOf } from "../../../wire/genesis.ts";
-import type { Configuration, LogIndex } from "../../../wire/types.ts";
-import type { Chunk } from "../chunk.ts";
-import type { Replica } from "../replica.ts";
-
-type SignersAt = (chunk: Chunk, entry: number) => string[];
+import type { Configuration, Genesis, LogIndex } from "../../../wire/types.ts";
+import { askVolumes, type History } from "../history/history.ts";
+import type { Results } from "../results.ts";
 
 /** Making one hashes the genesis. */
-const finders = new WeakMap<Replica["results"], SignersAt>();
+const readers = new WeakMap<Genesis, { readonly reader: CommandReader; readonly first: Configuration }>();
 
-/** For the entries of this replica's log. */
-export function signersIn({ results, state: { genesis } }: Pick<Replica, "results" | "state">): SignersAt {
-  const known = finders.get(results);
-  if (known !== undefined) return known;
-  const [reader, first] = [createCommandReader(clusterIdOf(sha256, genesis)), configurationOf(genesis)];
-  const signersAt: SignersAt = (chunk, entry) => {
-    const { configuration = first } = results.configurationAfter((entry - 1) as LogIndex) ?? {};
-    return signersOf(reader, chunk.commands[entry - chunk.first] ?? new Uint8Array(0), configuration);
+/** Undefined if the gateway does not have the entry. */
+export function signersAt(history: History, entry: number): string[] | undefined {
+  return (
+    signersIn(history.live, history.genesis, entry) ??
+    askVolumes(history, entry, (one) => signersIn(one.results, one.genesis, entry))
+  );
+}
+
+function signersIn(results: Results, genesis: Genesis, entry: number): string[] | undefined {
+  const chunk = results.chunkAt(entry as LogIndex);
+  if (chunk === undefined) return undefined;
+  const known = readers.get(genesis) ?? {
+    reader: createCommandReader(clusterIdOf(sha256, genesis)),
+    first: configurationOf(genesis),
   };
-  finders.set(results, signersAt);
-  return signersAt;
+  readers.set(genesis, known);
+  const { configuration = known.first } = results.configurationAfter((entry - 1) as LogIndex) ?? {};
+  return signersOf(known.reader, chunk.commands[entry - chunk.first] ?? new Uint8Array(0), configuration);
 }
 
 /** As `key:HASH`, for a command that has succeeded under this configuration: the keys that it lists, or else that of its client. */

@@ -6,7 +6,6 @@ import { booksModule } from "../../../sdk/books.ts";
 import { namedMembersOf } from "../../../sdk/named-members.ts";
 import type { Book, Journal, JournalPosting, Statement } from "../../../sdk/types.ts";
 import { principalOfJson } from "../../../state-machine/typed-call.ts";
-import type { LogIndex } from "../../../wire/types.ts";
 import { balancesCsv, journalCsv, statementCsv } from "../../books-csv.ts";
 import { journalHledger } from "../../books-hledger.ts";
 import { problem } from "../../http/problems.ts";
@@ -27,6 +26,7 @@ import { atLeastMs, linesPerPageMax, rowsPerPageMax, statementTimeMs } from "../
 import { openSnapshot, rangeOf } from "../books/books-file.ts";
 import { type BooksIndex, hasBooks, repairBooks } from "../books/books-index.ts";
 import { dayOfText, firstDayOf, monthOf, type Period, textsOfPeriod } from "../books/days.ts";
+import { readEarlierPostings } from "../books/earlier-postings.ts";
 import { journalCursorForm, readJournal } from "../books/journal.ts";
 import { type AccountRow, Refusal, readBook, readBooks } from "../books/read-state.ts";
 import {
@@ -40,8 +40,9 @@ import {
   readUsedReferences,
   type Source,
 } from "../books/reports.ts";
-import { signersIn } from "../books/signers.ts";
+import { signersAt } from "../books/signers.ts";
 import { type Freshness, waitForReplica, whenFresh } from "../fresh-reads.ts";
+import { findVolumes } from "../history/history.ts";
 import type { Replica } from "../replica.ts";
 import { Forgotten } from "../table-pages.ts";
 
@@ -258,15 +259,30 @@ function postingRoutes(parts: Parts): readonly Route[] {
 
 function answer(parts: Parts, wait: Parameters<typeof whenFresh>[1], read: () => Promise<Answer>): Promise<Answer> {
   return whenFresh(parts, wait, async () => {
+    const lacked = JSON.stringify(parts.books.lacked);
     try {
       return await read();
     } catch (error) {
+      if (error instanceof Refusal && error.answer.status === 410 && (await hasReadMore(parts, lacked, wait.signal)))
+        return parts.books.isFilling
+          ? problem("behind", "earlier postings are still being read")
+          : answer(parts, wait, read);
       if (error instanceof Refusal) return error.answer;
       if (error instanceof Forgotten) return problem("behind", "the books have changed too much meanwhile; ask again");
       if (repairBooks(parts.books, error)) return problem("behind", "books.sqlite was damaged, and is computed again");
       throw error;
     }
   });
+}
+
+/** False if the books have no further source of earlier postings. Otherwise it waits briefly for them. */
+async function hasReadMore(parts: Parts, lackedBefore: string, signal: AbortSignal): Promise<boolean> {
+  const { books } = parts;
+  findVolumes(books.history);
+  readEarlierPostings(books);
+  if (!books.isFilling) return JSON.stringify(books.lacked) !== lackedBefore;
+  await waitForReplica(parts, () => !books.isFilling, atLeastMs, signal);
+  return true;
 }
 
 function requireModule(parts: Parts, { name }: Wanted): void {
@@ -304,7 +320,7 @@ async function withLines<T>(parts: Parts, wanted: Wanted, read: (source: Source)
   using file = openSnapshot(books.path);
   // The first read fixes the snapshot.
   rangeOf(file, books.cluster);
-  return await read({ state, at, first, file, book: await bookAt(parts, at, wanted) });
+  return await read({ state, at, first, lacked: books.lacked, file, book: await bookAt(parts, at, wanted) });
 }
 
 async function balancesAnswer(parts: Parts, wanted: Wanted, query: Values<typeof balancesQuery>): Promise<Answer> {
@@ -406,16 +422,15 @@ function recordsFor(
   };
 }
 
-/** Adds the time, once enough validators have reported, and the signers of a posting that version 0.4 has stored. Both need its entry. */
+/** Adds the time, once enough validators have reported, and the signers of a posting that version 0.4 has stored. */
 function withRecord<Item extends Recorded>(parts: Parts, item: Item): Item {
   const { results } = parts;
-  if (item.index < results.first) return item;
   const ms = results.timeOf(item.index);
-  const chunk = item.signers === undefined ? results.chunkAt(item.index as LogIndex) : undefined;
+  const signers = item.signers ?? signersAt(parts.books.history, item.index);
   return {
     ...item,
     ...(ms !== undefined && { time: new Date(ms).toISOString() }),
-    ...(chunk !== undefined && { signers: signersIn(parts)(chunk, item.index) }),
+    ...(signers !== undefined && { signers }),
   };
 }
 

@@ -16,6 +16,7 @@ import { atLeastMs, entriesPerPageMax, lagMs, pageBytesMax, timeMs } from "../..
 import { lastIndexOf } from "../chunk.ts";
 import type { EntryWriter, Filter } from "../entry-text.ts";
 import { type Freshness, waitForReplica } from "../fresh-reads.ts";
+import { Missing, unbrokenFrom } from "../history/joined-results.ts";
 import { behind } from "../progress.ts";
 import { waitForProof } from "../proof.ts";
 import { findTable, namesOfRow } from "../table-pages.ts";
@@ -140,7 +141,7 @@ function startOf({ results, progress }: Freshness, wanted: number, { since }: Se
   const { isReady, failure, history } = progress();
   if (failure !== undefined || results.isRenewing || (wanted < 0 && !isReady)) return behind(progress());
   // While earlier entries are still being fetched, fewer than the wanted ones would be a wrong answer.
-  const lowest = history === undefined ? results.first : 1;
+  const lowest = history === undefined ? unbrokenFrom(results) : 1;
   const start = wanted < 0 ? Math.max(lowest, results.last + 1 + wanted) : Math.max(wanted, 1);
   const time = since === undefined ? undefined : readTime(since, "first");
   const skipped = time === undefined ? 0 : firstSince(results, time);
@@ -256,7 +257,8 @@ async function readNewest(
     page.length < wanted && bytes <= pageBytesMax && !signal.aborted;
     await nextTurn()
   ) {
-    const chunk = results.chunkAt(results.lastCommandBefore(before) as LogIndex);
+    const newest = results.lastCommandBefore(before) as LogIndex;
+    const chunk = newest < unbrokenFrom(results) ? undefined : results.chunkAt(newest);
     if (chunk === undefined && progress().history !== undefined) return { page, next: results.first - 1 };
     if (chunk === undefined) break;
     const found = (await entries.write(chunk, 0, filter)).flatMap(({ index, json: text }) =>
@@ -281,6 +283,11 @@ async function readPage(
   while (!signal.aborted && next >= replica.results.first) {
     const end = endOf(replica.results, filter);
     const chunk = chunkFrom(replica, next, filter, end.index);
+    if (chunk instanceof Missing) {
+      // The next page gets the refusal.
+      if (page.length > 0) break;
+      throw chunk;
+    }
     // After `until`, no entry up to the end of the log passes.
     if (chunk === undefined)
       return { page, next: Math.max(next, (end.isFinal ? replica.results.last : end.index) + 1) };
@@ -310,6 +317,8 @@ async function eventsAnswer(parts: Parts, call: Call<Selection>): Promise<Answer
     await waitForReplica(replica, () => replica.progress().applied >= start - 1, atLeastMs, signal);
   const filter = filterOf(parts, call);
   if ("status" in filter) return filter;
+  const first = chunkFrom(replica, start, filter, start);
+  if (first instanceof Missing) return first.answer;
   const form = headers.accept?.includes(jsonLines.type) === true ? jsonLines : serverSent;
   const content = eventStream(replica, entries, { start, knowsStart: from >= 0, filter, form, signal });
   return { status: 200, type: form.type, content };

@@ -1,6 +1,8 @@
 /** The receipt of any past entry, with its result and its time. */
 import { z } from "zod";
+import type { Proof } from "../../../sdk/check-proof.ts";
 import type { EntryReceipt } from "../../../sdk/check-receipt.ts";
+import type { ReportedEntry } from "../../../sdk/check-reported-entry.ts";
 import type { LogIndex } from "../../../wire/types.ts";
 import { gone } from "../../http/event-stream.ts";
 import { problem } from "../../http/problems.ts";
@@ -9,12 +11,21 @@ import { base64, problemAnswer } from "../../http/schemas.ts";
 import { atLeastMs, lagMs, timeMs } from "../../limits.ts";
 import { reportedEntryOf } from "../entry-receipt.ts";
 import { waitForReplica } from "../fresh-reads.ts";
+import { askVolumes } from "../history/history.ts";
+import { readChanges } from "../history/volume-files.ts";
 import { behind } from "../progress.ts";
-import { waitForProof } from "../proof.ts";
+import { earlierProof, waitForProof } from "../proof.ts";
 import type { StartedReplica } from "../start-replica.ts";
 import { proofSchema } from "./log-routes.ts";
 
-const common = { version: z.literal(2), changes: z.array(base64).describe("The answers of `/v1/changes`.") };
+const common = {
+  version: z.literal(2),
+  changes: z.array(base64).describe("The answers of `/v1/changes`."),
+  proofs: z
+    .array(base64)
+    .exactOptional()
+    .describe("The proofs of the changes of members, if no node could be asked for them."),
+};
 const receiptSchema = z.union([
   z.object({
     ...common,
@@ -48,8 +59,16 @@ export function receiptRoutes(replica: StartedReplica): readonly Route[] {
 }
 
 async function receiptAnswer(replica: StartedReplica, index: number, signal: AbortSignal): Promise<Answer> {
-  const { results, progress, written, state } = replica;
-  if (index < results.first) return gone(results.first);
+  const { history, progress, written, state } = replica;
+  const results = history.live;
+  if (index < replica.results.first) return gone(replica.results.first);
+  const isOwn = results.first <= index && index <= results.last;
+  const earlier = isOwn
+    ? undefined
+    : askVolumes(history, index, (one) => reportedEntryOf(one.results, one.genesis, index));
+  if (earlier !== undefined) return withChanges(replica, index, earlier);
+  if (index < results.first)
+    return withChanges(replica, index, { proof: await earlierProof(history, index as LogIndex) });
   const isKnown = index <= Math.max(written.index, progress().committed ?? 0);
   const hasEntry = (): boolean => results.last >= index && !results.isRenewing;
   if (!(await waitForReplica(replica, hasEntry, isKnown ? atLeastMs : lagMs, signal)))
@@ -57,10 +76,11 @@ async function receiptAnswer(replica: StartedReplica, index: number, signal: Abo
       ? problem("not-found", `entry ${index} is not committed yet`)
       : behind(progress());
   // Validators report no roots over the last reports themselves, until another entry follows.
-  const isDecided = (): boolean => index <= results.timedUpTo || !results.awaitsTime(results.last);
+  const isDecided = (): boolean => replica.isOffline || index <= results.timedUpTo || !results.awaitsTime(results.last);
   const isReported = await waitForReplica(replica, isDecided, timeMs, signal);
   const reported = reportedEntryOf(results, state.genesis, index);
-  const mustBeReported = index >= (results.firstTimed ?? Number.POSITIVE_INFINITY) && !results.isOfValidator(index);
+  const mustBeReported =
+    !replica.isOffline && index >= (results.firstTimed ?? Number.POSITIVE_INFINITY) && !results.isOfValidator(index);
   const proof = reported || mustBeReported ? undefined : await waitForProof(replica, index as LogIndex, lagMs, signal);
   const content = reported ?? (proof && { proof });
   if (content === undefined) {
@@ -69,7 +89,19 @@ async function receiptAnswer(replica: StartedReplica, index: number, signal: Abo
     const lack = isReported ? "the same result of" : "that they have applied";
     return problem("no-quorum", `too few validators have reported ${lack} entry ${index}`);
   }
-  const changes = await replica.changes.answers();
-  if (!changes.ok) return problem("no-quorum", changes.reason);
-  return json({ version: 2, ...content, changes: changes.value } satisfies EntryReceipt);
+  return withChanges(replica, index, content);
+}
+
+async function withChanges(
+  replica: StartedReplica,
+  index: number,
+  content: ReportedEntry | { readonly proof: Proof },
+): Promise<Answer> {
+  const era = replica.history.eras.findLast(({ end }) => index <= (end?.index ?? index));
+  const canAsk = era?.end === undefined && !replica.isOffline;
+  const asked = canAsk ? await replica.changes.answers() : undefined;
+  if (asked?.ok) return json({ version: 2, ...content, changes: asked.value } satisfies EntryReceipt);
+  const { index: savedUpTo, ...saved } = era === undefined ? { index: 0, changes: [] } : readChanges(era);
+  if (asked !== undefined && savedUpTo < replica.newest().origin.index) return problem("no-quorum", asked.reason);
+  return json({ version: 2, ...content, ...saved } satisfies EntryReceipt);
 }

@@ -1,7 +1,7 @@
 /** Snapshot transfer with real sockets and files. */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import test from "ava";
+import test, { type ExecutionContext } from "ava";
 import { reportFormat } from "../../../actors/applier/snapshot.ts";
 import { followLog } from "../../../cluster/replica/follow-log.ts";
 import { headBytes, readCheckpoint } from "../../../ledger/snapshots/checkpoint-file.ts";
@@ -89,6 +89,27 @@ async function nodeWith(node: NodeId, partOf: (index: number, chunk: number) => 
   });
 }
 
+function download(t: ExecutionContext, folder: string, listeners: readonly Listener[]): Promise<number | undefined> {
+  const inForce = inForceAtFirst(genesis, cluster);
+  const need = { why: "lost", index: 10 as LogIndex } as const;
+  const ended = Promise.withResolvers<number | undefined>();
+  const follower = followLog({
+    genesis,
+    client: clientIdOf(3 as NodeId),
+    sign: (input) => engine.sign(input, seedOfNode(3)),
+    verify: engine.verify,
+    urls: new Map(listeners.map(({ address }, node) => [node as NodeId, formatAddress(address)])),
+    self: 3 as NodeId,
+    folder,
+    position: () => ({ committed: inForce.origin, inForce, appliedIndex: none, hasRoom: false, need }),
+    onNote: t.log,
+    onTransferEnded: (installed) => ended.resolve(installed?.manifest.index),
+    onConflict: ended.reject,
+  });
+  t.teardown(follower.close);
+  return ended.promise;
+}
+
 test("a download continues where an earlier process stopped, in spite of a liar", async (t) => {
   const folder = temporaryFolder(t);
   const honest = headAt(400, [0, 1, 2]);
@@ -108,24 +129,7 @@ test("a download continues where an earlier process stopped, in spite of a liar"
   ]);
   t.teardown(() => Promise.all(listeners.map((one) => one.close())));
   writeFileSync(join(folder, "snapshot-400.part"), Buffer.concat([new Uint8Array(headBytes), ...chunks.slice(0, 2)]));
-  const inForce = inForceAtFirst(genesis, cluster);
-  const need = { why: "lost", index: 10 as LogIndex } as const;
-  const ended = Promise.withResolvers<number | undefined>();
-  const follower = followLog({
-    genesis,
-    client: clientIdOf(3 as NodeId),
-    sign: (input) => engine.sign(input, seedOfNode(3)),
-    verify: engine.verify,
-    urls: new Map(listeners.map(({ address }, node) => [node as NodeId, formatAddress(address)])),
-    self: 3 as NodeId,
-    folder,
-    position: () => ({ committed: inForce.origin, inForce, appliedIndex: none, hasRoom: false, need }),
-    onNote: t.log,
-    onTransferEnded: (installed) => ended.resolve(installed?.manifest.index),
-    onConflict: ended.reject,
-  });
-  t.teardown(follower.close);
-  t.is(await ended.promise, 400);
+  t.is(await download(t, folder, listeners), 400);
   const kept = readCheckpoint(join(folder, "checkpoint"), 1, ({ length, read }) =>
     Buffer.compare(read(0, length), state),
   );
@@ -134,4 +138,18 @@ test("a download continues where an earlier process stopped, in spite of a liar"
   t.deepEqual([...asked.honest].sort(), [3, 4, 5, 6]);
   t.deepEqual(readdirSync(folder).sort(), ["checkpoint", "proofs-of-checkpoint", "snapshot-400", "snapshot-400.head"]);
   t.is(readFileSync(join(folder, "snapshot-400")).length, headBytes + state.length);
+});
+
+test("a snapshot does not replace a newer checkpoint that was kept during its download", async (t) => {
+  const folder = temporaryFolder(t);
+  const newer = Buffer.alloc(headBytes + 8);
+  newer.writeBigUInt64BE(401n, headBytes);
+  const serve = (_: number, chunk: number): Part => {
+    if (chunk === 1) writeFileSync(join(folder, "checkpoint"), newer);
+    return { index: 400, content: chunks[chunk - 1] ?? headAt(400, [0, 1, 2]) };
+  };
+  const listeners = await Promise.all([0, 1, 2].map((node) => nodeWith(node as NodeId, serve)));
+  t.teardown(() => Promise.all(listeners.map((one) => one.close())));
+  t.is(await download(t, folder, listeners), 400);
+  t.true(readFileSync(join(folder, "checkpoint")).equals(newer));
 });

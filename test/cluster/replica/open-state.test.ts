@@ -99,6 +99,9 @@ test.serial("an edited checkpoint does not change the state of a recovered clust
   for (const file of globSync(at("node[01]/data/{checkpoint,snapshot-?00}"))) editCheckpoint(file, "forged");
   t.regex(await recover(true, "edited", "node1", "node0"), notCertified);
   t.deepEqual(genesisIn("edited").origin?.root, genesisIn("honest").origin?.root);
+  await recover(true, "archived", "node1");
+  t.deepEqual(genesisIn("archived").origin?.root, genesisIn("honest").origin?.root);
+  for (const file of globSync(at("node1/data/ledger-*.sqlite"))) rmSync(file);
   t.regex(await recover(false, "alone", "node1"), /add another node's folder or a backup/);
 });
 

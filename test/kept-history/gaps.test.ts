@@ -1,0 +1,143 @@
+/** A gateway keeps what it has when nodes prune past it, and fills the gap from a node or from files. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import test from "ava";
+import { archivesIn } from "../../cluster/replica/log-copy.ts";
+import { checkReceipt } from "../../sdk/index.ts";
+import { eventually, junoEntry } from "../e2e/cluster-processes.ts";
+import {
+  ask,
+  at,
+  backUp,
+  damageEntry,
+  fill,
+  hasAll,
+  hasStatement,
+  juno,
+  openSite,
+  post,
+  pruneAll,
+  pruning,
+  receipts,
+  settled,
+  startGateway,
+  startNode,
+  stopGateway,
+  untilText,
+} from "./site.ts";
+
+test.serial(
+  "a gap is named, refuses only what needs it, and is filled when the node with the whole log returns",
+  async (t) => {
+    const site = await openSite(t, [pruning, pruning, pruning, {}]);
+    await startGateway(site);
+    const early = await post(site, "2016-01-01");
+    t.true(await hasAll(site));
+    await stopGateway(site);
+    await fill(site, 10);
+    const missed = await post(site, "2016-02-01");
+    await pruneAll(site, [0, 1, 2]);
+    await site.cluster.agreement();
+    await site.cluster.end(3, "SIGTERM");
+    await startGateway(site);
+    const [, first, last] = await untilText(site, "/metrics", /^juno_gateway_gap_entries\{first="(\d+)",last="(\d+)"/m);
+    await post(site, "2016-03-01");
+    const gap = new RegExp(`lacks entries ${first} to ${last}`);
+    t.regex((await settled(`${site.gateway?.url}/readyz?verbose`)).text, gap);
+    await eventually(
+      "the gap in the status",
+      async () => gap.exec((await juno(0, "status", "--dir", at(site, ""))).stdout) ?? undefined,
+    );
+    t.deepEqual(await receipts(site), ["r0", "r2"]);
+    t.deepEqual([await hasStatement(site, "2016-02-01"), await hasStatement(site, "2016-02-02")], [false, true]);
+    t.like(await ask(site, "/v1/books/trade/posting?ref=r0"), { index: early.index });
+    t.like(await ask(site, `/v1/entries/${early.index}/proof`), { index: early.index });
+    for (const filter of ["", "since=2000-01-01", `until=${new Date().toISOString()}`])
+      t.like(await ask(site, `/v1/entries?limit=1000&${filter}`), { status: 200, next: Number(first) }, filter);
+    for (const path of [`entries?from=${first}`, `events?from=${first}`, `entries/${missed.index}/proof`])
+      t.like(await ask(site, `/v1/${path}`), { status: 410, first: Number(last) + 1 }, path);
+    t.regex((await ask(site, "/v1/events")).text, /^id: 1\n.*event: problem\n.*lacks entries/s);
+
+    startNode(site, 3);
+    await eventually("the gap to close", async () => site.gateway?.notes.find((note) => /no gap any more/.test(note)));
+    t.true(await hasAll(site));
+    const { entries } = await ask(site, "/v1/entries?event=std/books.Posted");
+    t.deepEqual(
+      entries.map(({ index }: { index: number }) => index),
+      site.postings.map(({ index }) => index),
+    );
+    t.notRegex((await juno(0, "status", "--dir", at(site, ""))).stdout, /gateway: lacks/);
+  },
+);
+
+test.serial("archives and backups fill a running gateway's gap, and serve an auditor without any node", async (t) => {
+  const site = await openSite(t, [pruning]);
+  const early = await post(site, "2016-01-01");
+  await juno(0, "keys", "rotate", "node0", "--dir", at(site, ""));
+  await post(site, "2016-02-01");
+  await pruneAll(site);
+  await post(site, "2016-03-01");
+  const backup = await backUp(site);
+  await startGateway(site);
+  t.false(await hasStatement(site));
+  const archives = archivesIn(at(site, "node0/data"));
+  const importing = ["gateway", "import", "--config", site.cluster.layout.gateway];
+  const damaged = join(site.root, "damaged.sqlite");
+  copyFileSync(archives.find((file) => /ledger-1-/.test(file)) ?? "", damaged);
+  damageEntry(damaged, early.index);
+  t.regex((await juno(1, ...importing, damaged)).stderr, /damaged.sqlite is damaged.*still lacks entries/s);
+  t.false(await hasStatement(site));
+  t.regex((await juno(0, ...importing, damaged, at(site, "node0"))).stdout, /^added entries \d+ to/);
+  t.true(await hasAll(site));
+
+  await stopGateway(site);
+  await site.cluster.end(0, "SIGTERM");
+  const { genesis } = site.cluster.layout;
+  const auditor = spawn(process.execPath, [junoEntry, "gateway", "offline", ...archives, backup, "--genesis", genesis]);
+  t.teardown(() => void auditor.kill());
+  auditor.stderr.on("data", (text) => t.log(String(text)));
+  const exited = once(auditor, "exit");
+  const url = String(await Promise.race([once(auditor.stdout, "data"), exited])).trim();
+  t.true(await hasAll(site, url));
+  t.regex((await juno(0, "books", "statement", "trade", "Bank", "--gateway", url)).stdout, /r0.*r1.*r2/s);
+  const receipt = JSON.parse((await juno(0, "receipt", String(site.postings[2]?.index), "--gateway", url)).stdout);
+  const verdicts = [receipt.proofs, receipt.proofs.slice(1), receipt.proofs.slice(0, -1)].map(
+    (proofs) => checkReceipt(JSON.parse(readFileSync(genesis, "utf8")), { ...receipt, proofs }).ok,
+  );
+  t.deepEqual(verdicts, [true, false, false]);
+  auditor.kill();
+  t.deepEqual(await exited, [0, null]);
+});
+
+test.serial("a gateway that prunes keeps its postings with their times, also when its books are damaged", async (t) => {
+  const site = await openSite(t, [pruning]);
+  const config = site.cluster.layout.gateway;
+  writeFileSync(
+    config,
+    readFileSync(config, "utf8")
+      .replace(/^keepEntries.*/m, "")
+      .replace(/^\[gateway\]$/m, "$&\nkeepEntries = 50"),
+  );
+  await startGateway(site);
+  await post(site, "2016-01-01");
+  await receipts(site);
+  t.true(await hasStatement(site));
+  t.truthy(site.served.get("time r0"));
+  await pruneAll(site);
+  await eventually(
+    "the gateway to prune",
+    async () => (await receipts(site)).length === 0 || void (await fill(site, 100)),
+  );
+  t.true(await hasStatement(site));
+  t.notRegex((await ask(site, "/readyz?verbose")).text, /lacks/);
+  await stopGateway(site);
+  {
+    using db = new DatabaseSync(at(site, "gateway/data/books.sqlite"));
+    db.exec("UPDATE month SET legs = 9");
+  }
+  await startGateway(site);
+  t.true(await hasStatement(site));
+});

@@ -1,0 +1,110 @@
+/** The only validator's disk is damaged, or put back to an earlier state. */
+import { cpSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import test from "ava";
+import { askAt } from "../gateway/configured-gateway.ts";
+import {
+  ask,
+  at,
+  backUp,
+  damageEntry,
+  fill,
+  hasAll,
+  juno,
+  openSite,
+  post,
+  recover,
+  startGateway,
+  startNode,
+  stopGateway,
+  untilText,
+} from "./site.ts";
+
+test.serial("a recovery takes the sound parts of a damaged store and a backup, and the books go on", async (t) => {
+  const site = await openSite(t, [{}]);
+  const early = await post(site, "2016-01-01");
+  const backup = await backUp(site);
+  await post(site, "2016-02-01");
+  await fill(site, 450);
+  const late = await post(site, "2016-03-01");
+  const [old, node, store] = [site.cluster, at(site, "node0"), at(site, "node0/data/ledger.sqlite")];
+  await old.end(0, "SIGTERM");
+  damageEntry(store, early.index);
+  const refusing = startNode(site);
+  await refusing.exited;
+  t.regex(refusing.output, /juno recover NODE_FOLDER/);
+
+  const alone = await recover(site, node);
+  t.regex(
+    alone.stdout,
+    new RegExp(`every command that was answered.*\nno source has a sound copy of entr.* ${early.index}\\b`),
+  );
+  t.regex(alone.stdout, /^NOT carried over: the statements and receipts of entries/m);
+
+  const both = await recover(site, node, backup);
+  t.regex(both.stdout, /^carried over: the statements and receipts of entries 1 to \d+$/m);
+  t.notRegex(both.stdout, /no source has|LOST/);
+  startNode(site);
+  await startGateway(site);
+  t.true(await hasAll(site), "before the successor's first entry");
+  await post(site, "2016-01-15");
+  t.true(await hasAll(site));
+  t.like(await ask(site, "/v1/books/trade/balances?at=2016-01-31"), { balances: [{ balance: "2.00" }] });
+  t.is((await ask(site, "/v1/entries?event=std/books.Posted")).entries.length, 4);
+  await juno(0, "audit", await backUp(site), "--dir", at(site, ""), "--origin", node, "--origin", backup);
+  await stopGateway(site);
+  await site.cluster.end(0, "SIGTERM");
+
+  damageEntry(store, late.index);
+  t.regex((await recover(site, node, backup)).stdout, /continues after index 4[5-9]\d\nCOMMANDS ARE LOST: entries/);
+});
+
+test.serial("a gateway stops at a fork and keeps its copy, from which the cluster can be recovered", async (t) => {
+  const site = await openSite(t, [{}]);
+  const [node, gateway, copy] = [at(site, "node0"), at(site, "gateway"), join(site.root, "copy")];
+  await post(site, "2016-01-01");
+  await site.cluster.end(0, "SIGTERM");
+  cpSync(node, copy, { recursive: true });
+  startNode(site);
+  await startGateway(site);
+  await fill(site, 30);
+  const lost = await post(site, "2016-02-01");
+  t.true(await hasAll(site));
+  await site.cluster.end(0, "SIGTERM");
+  rmSync(node, { recursive: true });
+  cpSync(copy, node, { recursive: true });
+  startNode(site);
+  const [, index] = await untilText(
+    site,
+    "/readyz?verbose",
+    /(?:lost the certified entries from|another entry at) index (\d+)/,
+  );
+  const send = () => askAt(`${site.gateway?.url}/v1/commands`, { body: "CreateAccount a" });
+  t.like(await send(), { status: 503, effect: "never" });
+  t.is((await ask(site, "/v1/books/trade/balances")).status, 500);
+
+  await fill(site, 60);
+  const forked = new RegExp(`has forked.* at index ${index}\\.`);
+  await untilText(site, "/readyz?verbose", forked);
+  await stopGateway(site);
+  await startGateway(site);
+  t.is((await ask(site, "/readyz")).status, 503);
+  t.regex((await send()).detail, forked);
+  t.like(await ask(site, `/v1/entries/${lost.index}/receipt`), { status: 200, index: lost.index });
+  await stopGateway(site);
+  await site.cluster.end(0, "SIGTERM");
+  t.regex(
+    (await juno(1, "recover", node, gateway, "--dir", join(site.root, "none"))).stderr,
+    /only a person can choose/,
+  );
+
+  for (const source of [gateway, node]) {
+    await recover(site, source);
+    if (source === node) site.postings.pop();
+    startNode(site);
+    await startGateway(site);
+    t.true(await hasAll(site), source);
+    await stopGateway(site);
+    await site.cluster.end(0, "SIGTERM");
+  }
+});
