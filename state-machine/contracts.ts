@@ -5,7 +5,7 @@
 
 import type { CheckedModule } from "../hopper/check/checked-module.ts";
 import { checkModule } from "../hopper/check/module.ts";
-import { type Rules, rules1 } from "../hopper/ir/rules.ts";
+import { type Rules, defaultRules } from "../hopper/ir/rules.ts";
 import { lowerModule } from "../hopper/lower/lower-module.ts";
 import { decode } from "../hopper/run/codec/decode.ts";
 import type { Signers } from "../hopper/run/execution.ts";
@@ -55,7 +55,7 @@ export type Contracts = {
 export type ContractOptions = {
   readonly sha256: Machine["sha256"];
   readonly evaluator?: Evaluator;
-  /** Rules 1 by default. */
+  /** The newest by default. */
   readonly rules?: Rules;
   readonly signatures: SignatureCheck;
 };
@@ -244,7 +244,7 @@ export type RestoredContracts =
 
 /** Restores what `exportContracts` wrote. */
 export function importContracts(bytes: Uint8Array, options: ContractOptions): RestoredContracts {
-  const rechecked = startRecheck(options.rules ?? rules1);
+  const rechecked = startRecheck(options.rules ?? defaultRules);
   const { checked, rules } = rechecked;
   const recompile: Recompile = (path, source, among, hash) => {
     const module =

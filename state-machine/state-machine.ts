@@ -49,7 +49,7 @@ import { writeSuccess } from "./write-success.ts";
 export type StateMachineOptions = Members & {
   readonly sha256: (bytes: Uint8Array) => Uint8Array;
   readonly evaluator?: Evaluator;
-  /** The rules in force at first, or those that computed `state`; rules 1 by default. */
+  /** The rules in force at first, or those that computed `state`; the newest by default. */
   readonly rules?: Rules;
   /** The source of the module demo/juno. */
   readonly demo: string;

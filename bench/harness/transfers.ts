@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { Rules } from "../../hopper/ir/rules.ts";
+import { type Rules, rules1 } from "../../hopper/ir/rules.ts";
 import type { Evaluator, Machine } from "../../hopper/run/machine.ts";
 import type { Value } from "../../hopper/run/value.ts";
 import type { Session } from "./session.ts";
@@ -41,11 +41,11 @@ export async function transfersOf(
   accounts: number,
   { random, signal, warmUp = warmUpTransfers }: Pick<Session, "random" | "signal"> & { readonly warmUp?: number },
   path: CoinModule = "std/coin",
-  rules?: Rules,
+  rules: Rules = rules1,
 ): Promise<Block> {
   const parts = await partsOf(checkout);
   const { createMachine, sha256 } = parts;
-  const machine = createMachine({ sha256, evaluator, ...(rules === undefined ? {} : { rules }) });
+  const machine = createMachine({ sha256, evaluator, rules });
   machines++;
   installCoin(checkout, parts, machine, path);
   const issuer: Value = [0, keyOf(accounts)];

@@ -1,5 +1,6 @@
 /** Checks the source of a module. The result is a checked module, or all its errors. */
 
+import { newestRules } from "../ir/rules.ts";
 import { budgetOf, type Meter, stagesWithinBudget } from "../core/budget.ts";
 import { checkerRules, underRules } from "../core/checker-rules.ts";
 import { readKind } from "../core/kind.ts";
@@ -36,7 +37,7 @@ export function checkModule(
   source: string,
   name: string,
   imports: Imports,
-  rules = 1,
+  rules: number = newestRules,
   meter: Meter = { steps: 0 },
 ): Checked {
   return runToEnd(checkInStages(source, name, imports, rules, meter));

@@ -28,6 +28,9 @@ const known: readonly Rules[] = [rules1, rules2, rules3, rules4, rules5];
 /** The newest rules that this program knows, by number. */
 export const newestRules: number = known.length;
 
+/** For tools and tests that name no rules. A ledger always names its own. */
+export const defaultRules: Rules = rulesOf(newestRules);
+
 /** Throws an error with a message of one line if this version of Juno does not know the rules. */
 export function rulesOf(number: number): Rules {
   const found = known.find((rules) => rules.number === number);

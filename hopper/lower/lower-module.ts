@@ -7,7 +7,7 @@ import type { Term } from "../core/term.ts";
 import { holdsAnywhere, type Type } from "../core/type.ts";
 import type { RowGuard } from "../ir/guards.ts";
 import type { IrCommand, IrFunction, IrModule, Shape } from "../ir/ir.ts";
-import { type Rules, rules1 } from "../ir/rules.ts";
+import { type Rules, defaultRules } from "../ir/rules.ts";
 import type { ModuleTest } from "../ir/tests.ts";
 import { completeGuards, type Declarations, functionGuard, guardOf } from "./lower-guards.ts";
 import { addFunction, type Constants, type Lowered, lowerBody } from "./lower-term.ts";
@@ -15,12 +15,12 @@ import { lowerTest } from "./lower-test.ts";
 import { type Shapes, shapeOf, startShapes, storedFunction } from "./shapes.ts";
 
 /** Functions keep their index, which other modules use to call them. All other bodies follow. */
-export function lowerModule(checked: CheckedModule, rules: Rules = rules1): IrModule {
+export function lowerModule(checked: CheckedModule, rules: Rules = defaultRules): IrModule {
   return lowerWith(checked, rules).module;
 }
 
 /** The same for published modules; null if the types grow so large with their arguments that it takes too long. */
-export function lowerWithinBudget(checked: CheckedModule, rules: Rules = rules1): IrModule | null {
+export function lowerWithinBudget(checked: CheckedModule, rules: Rules = defaultRules): IrModule | null {
   return withinBudget(() => lowerModule(checked, rules), budgetOf(rules.number, false));
 }
 
@@ -36,7 +36,7 @@ export type LoweredTests = {
   }[];
 };
 
-export function lowerTests(checked: CheckedModule, rules: Rules = rules1, watch?: Lowered["watch"]): LoweredTests {
+export function lowerTests(checked: CheckedModule, rules: Rules = defaultRules, watch?: Lowered["watch"]): LoweredTests {
   const { module, lowered } = lowerWith(checked, rules, watch);
   lowered.watch = undefined;
   const tests = checked.tests.map((test) => lowerTest(lowered, test));

@@ -4,7 +4,7 @@
  */
 import { limits } from "../ir/cost-table.ts";
 import type { IrCommand, IrModule } from "../ir/ir.ts";
-import { type Rules, rules1 } from "../ir/rules.ts";
+import { type Rules, defaultRules } from "../ir/rules.ts";
 import { decodeBy, type Encoded, type Reader, readerOf } from "./codec/decode.ts";
 import { limitGeneration } from "./codec/straight.ts";
 import { weight } from "./compare.ts";
@@ -76,7 +76,7 @@ export type MachineOptions = {
 };
 
 export function createMachine(options: MachineOptions): Machine {
-  const { sha256, evaluator = "compiled", rules = rules1, lower = noLower } = options;
+  const { sha256, evaluator = "compiled", rules = defaultRules, lower = noLower } = options;
   const modules: Machine["modules"] = new Map();
   const home: Home = { ...homeOf(sha256), findModule: (hash) => modules.get(hash)?.linked };
   const own = createOwnTables(home);

@@ -6,7 +6,7 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { junoEntry, makeCluster } from "./cluster-processes.ts";
 
 test("clients, keys and nodes change while a cluster runs", async (t) => {
-  const cluster = await makeCluster(1);
+  const cluster = await makeCluster(1, 1, 0, 1);
   t.teardown(() => cluster.dispose());
   cluster.start(0);
   await cluster.leader();

@@ -1,4 +1,5 @@
 /** A cluster of real processes on loopback for a test: each node is `juno start` on free ports in a temporary folder. */
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -57,8 +58,8 @@ export type TestCluster = {
   readonly dispose: () => Promise<void>;
 };
 
-/** Under rules 1, the default here, the log begins empty; under others, with their change. */
-export async function makeCluster(nodes: number, clients = 1, admins = 0, rules = 1): Promise<TestCluster> {
+/** The log begins with the change to these rules, unless they are rules 1. */
+export async function makeCluster(nodes: number, clients = 1, admins = 0, rules: number = newestRules): Promise<TestCluster> {
   const dir = mkdtempSync(join(tmpdir(), "juno-e2e-"));
   const made = await initCluster({ dir, nodes, clients, admins, rules, basePort: 0, threads: 1 });
   if (!made.ok) throw new Error(made.reason);

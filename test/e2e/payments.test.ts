@@ -23,7 +23,7 @@ import { eventually, junoEntry, makeCluster, oneThread } from "./cluster-process
 
 const seed = Number(process.env.PAYMENTS_SEED ?? 1);
 const rounds = Number(process.env.PAYMENTS_ROUNDS ?? 1);
-const cluster = await makeCluster(4, 4, 1, 3);
+const cluster = await makeCluster(4, 4, 1);
 const { dir } = cluster.layout;
 const bank = await bankOf(cluster);
 const { genesis, pay, principal, user } = bank;

@@ -40,7 +40,7 @@ async function readyGateway(
 
 test("pruned nodes start from their checkpoint, serve what they have, and send their state to others", async (t) => {
   const dir = mkdtempSync(join(tmpdir(), "juno-e2e-"));
-  const layout = must(await initCluster({ dir, nodes: 4, clients: 2, admins: 1, rules: 1, basePort: 0, threads: 1 }));
+  const layout = must(await initCluster({ dir, nodes: 4, clients: 2, admins: 1, basePort: 0, threads: 1 }));
   const standby = await makeLaterNode(layout, 4);
   const cluster = clusterOf({ ...layout, nodes: [...layout.nodes, standby] });
   t.teardown(() => cluster.dispose());

@@ -19,7 +19,7 @@ import { accepted, reasonOf } from "../cluster/reason-of.ts";
 import { standard } from "../state-machine/keyed-ledger.ts";
 import { makeCluster, oneThread } from "./cluster-processes.ts";
 
-const cluster = await makeCluster(4, 2, 1, 3);
+const cluster = await makeCluster(4, 2, 1);
 const { dir } = cluster.layout;
 const at = (name: string) => join(dir, name);
 const readJson = (name: string) => JSON.parse(readFileSync(at(name), "utf8"));

@@ -6,7 +6,7 @@ import { eventually, makeCluster } from "./cluster-processes.ts";
 import { openRawClient } from "./raw-client.ts";
 
 test("after the highest request number and `keys rotate --stolen` the new key works, also after a restart", async (t) => {
-  const cluster = await makeCluster(1, 1, 0, 3);
+  const cluster = await makeCluster(1, 1, 0);
   t.teardown(() => cluster.dispose());
   cluster.start(0);
   await cluster.leader();

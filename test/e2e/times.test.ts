@@ -12,7 +12,7 @@ import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { eventually, makeCluster, oneThread } from "./cluster-processes.ts";
 
-const cluster = await makeCluster(4, 2, 1, 4);
+const cluster = await makeCluster(4, 2, 1);
 const { dir } = cluster.layout;
 const at = (name: string) => join(dir, name);
 // The first node hashes outcomes on a thread of its own.

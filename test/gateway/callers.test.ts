@@ -20,7 +20,7 @@ import { bankOf } from "./bank.ts";
 import { type Asked, askAt, openStream, startConfigured, tokenFor, writeConfig } from "./configured-gateway.ts";
 import { executablePath, launchChromium } from "./console/launch-chromium.ts";
 
-const cluster = await makeCluster(1, 3, 1, 3);
+const cluster = await makeCluster(1, 3, 1);
 const { dir } = cluster.layout;
 cluster.start(0, oneThread);
 const { genesis, pay, principal, user, ...bank } = await bankOf(cluster);

@@ -16,7 +16,7 @@ import { temporaryFolder } from "../cli/juno-process.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { makeCluster } from "../e2e/cluster-processes.ts";
 
-const cluster = await makeCluster(1, 2, 1, 3);
+const cluster = await makeCluster(1, 2, 1);
 const at = (name: string) => join(cluster.layout.dir, name);
 cluster.start(0);
 const { genesis, clusterId } = accepted(readGenesisFile(cluster.layout.genesis));

@@ -1,4 +1,5 @@
 /** Filtered feeds over real HTTP, from a log that the test writes and prunes, with connections that break. */
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
@@ -37,7 +38,7 @@ async function logOf(t: ExecutionContext, searchMs = 0) {
   };
   const routes = logRoutes({
     replica: { results, progress, written: { index: 0 }, onNews, hurry: () => undefined },
-    contracts: keyedLedger(3).machine.contracts,
+    contracts: keyedLedger(newestRules).machine.contracts,
     entries: {
       write: async ({ first, commands }, from, { client }) => {
         if (searchMs > 0) await sleep(searchMs);

@@ -1,3 +1,4 @@
+import { newestRules } from "../../hopper/ir/rules.ts";
 import test from "ava";
 import { findTable, readPage } from "../../gateway/replica/table-pages.ts";
 import { accepted } from "../cluster/reason-of.ts";
@@ -8,7 +9,7 @@ const many = Number(process.env.JUNO_ROWS ?? 200_000);
 
 /** Returns a function that gives the processor time of one page. All rows are packed before: a small table would soon have all open. */
 function ledgerWith(count: number): (place: number) => Promise<number> {
-  const { send, machine } = keyedLedger(3);
+  const { send, machine } = keyedLedger(newestRules);
   send("bank", publish("module m\ntable rows : (group, n : Nat) => Text\n"));
   const found = accepted(findTable(machine.contracts, "m.rows"));
   const { openRows } = found.machine.home;

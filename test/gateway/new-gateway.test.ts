@@ -58,7 +58,7 @@ async function holdOldEntries(t: ExecutionContext, layout: ClusterLayout): Promi
 }
 
 test("a new gateway answers for the state at once, and for old entries only when it has them", async (t) => {
-  const cluster = await makeCluster(1, 2, 1, 5);
+  const cluster = await makeCluster(1, 2, 1);
   t.teardown(cluster.dispose);
   const { dir } = cluster.layout;
   cluster.start(0, { ...oneThread, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: String(snapshot) });

@@ -1,4 +1,5 @@
 /** Pages of an earlier state equal the table as it was then, whatever changes between them. */
+import { newestRules } from "../../hopper/ir/rules.ts";
 import test from "ava";
 import { createPastRows, firstIndexOf, watchEntry } from "../../gateway/replica/past-rows.ts";
 import { Forgotten, findTable, readPage } from "../../gateway/replica/table-pages.ts";
@@ -20,7 +21,7 @@ command spoil (name : Text, n, count : Nat) =
 ${more}`;
 
 function ledgerWith(sizeMax?: number) {
-  const { send, machine } = keyedLedger(3);
+  const { send, machine } = keyedLedger(newestRules);
   const past = createPastRows(0, sizeMax);
   let index = 0;
   const apply = (command: Parameters<typeof send>[1]) =>

@@ -55,7 +55,7 @@ test("equal envelopes with two keys are one command, which a sender can ask to h
 });
 
 test("a busy signer does not run into the numbers that another program has used at another gateway", async (t) => {
-  const cluster = await makeCluster(1, 3, 1, 3);
+  const cluster = await makeCluster(1, 3, 1);
   t.teardown(() => cluster.dispose());
   cluster.start(0, oneThread);
   const urlOf = async (client: string): Promise<string> => {

@@ -22,7 +22,7 @@ import { accepted } from "../cluster/reason-of.ts";
 import { eventually, junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
 import fc from "../properties.ts";
 
-const cluster = await makeCluster(1, 2, 1, 3);
+const cluster = await makeCluster(1, 2, 1);
 const at = (name: string) => join(cluster.layout.dir, name);
 cluster.start(0);
 const { genesis, clusterId } = accepted(readGenesisFile(cluster.layout.genesis));

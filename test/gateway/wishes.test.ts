@@ -14,7 +14,7 @@ import { bankOf } from "./bank.ts";
 type Loose = ReturnType<typeof JSON.parse>;
 type Use = (more: Loose) => Loose;
 
-const cluster = await makeCluster(1, 2, 1, 3);
+const cluster = await makeCluster(1, 2, 1);
 const { dir } = cluster.layout;
 cluster.start(0, oneThread);
 const { genesis, pay, principal, founding, user } = await bankOf(cluster);

@@ -50,7 +50,7 @@ const host = "127.0.0.1";
 /** Starts nothing yet. With an odd seed, the library, both gateways and the signer all share one key. */
 export async function makeWorld(seed: number, waveSize: number): Promise<World> {
   const random = seeded(seed, "links");
-  const chaos = await makeChaosCluster(4, clientCount, random, { admins: 1, rules: 5, env: nodeEnv });
+  const chaos = await makeChaosCluster(4, clientCount, random, { admins: 1, env: nodeEnv });
   const { dir } = chaos.cluster.layout;
   const ports = await freePorts(2, host);
   const either = {

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import test from "ava";
 import { standardSource, standardTextFor } from "../../client/find-source.ts";
-import { rules3 } from "../../hopper/ir/rules.ts";
+import { rules3, newestRules } from "../../hopper/ir/rules.ts";
 import { type ClusterRole, clusterRole, consortium } from "../../hopper/run/consortium.ts";
 import type { Data } from "../../hopper/run/value.ts";
 import { standardForRules } from "../../hopper/tools/standard-for-rules.ts";
@@ -88,8 +88,8 @@ test("marks go when they have expired and no sooner, with and without restores",
   const later = Array.from({ length: 20 }, (_, i) => signedBy(["user"], nothing, 2 ** 40 + i));
   const sequences = fc.array(fc.constantFrom(...commands), { minLength: 30, maxLength: 30 });
   const property = fc.property(sequences, fc.nat(49), (sequence, restoreAt) => {
-    const steady = keyedLedger(3);
-    let restarted = keyedLedger(3);
+    const steady = keyedLedger(newestRules);
+    let restarted = keyedLedger(newestRules);
     const all = [...sequence, ...later];
     for (const [i, command] of all.entries()) {
       if (i === restoreAt) restarted = restarted.restored();
@@ -121,7 +121,7 @@ test("the admins in force upgrade std/money, from rules 3 on", (t) => {
 });
 
 test("only publishers take new paths once the admins name them, and owners still upgrade", (t) => {
-  const { send } = keyedLedger(3);
+  const { send } = keyedLedger(newestRules);
   t.true(send("eve", publish("module own upgrade by @eve\n")).ok);
   t.false(send("eve", grant("publisher", keyOf("eve"))).ok);
   t.true(send("eve", signedBy(admins, grant("publisher", keyOf("bank")))).ok);
@@ -133,7 +133,7 @@ test("only publishers take new paths once the admins name them, and owners still
 });
 
 test("the demo follows each change of a policy at once", (t) => {
-  const { send, restored } = keyedLedger(3);
+  const { send, restored } = keyedLedger(newestRules);
   const allowed = (by = send) => ["bank", "eve"].filter((name) => by(name, "ObserveAccounts").ok);
   t.deepEqual(allowed(), ["bank", "eve"]);
   send("eve", signedBy(admins, grant("demo", keyOf("bank"))));
@@ -146,7 +146,7 @@ test("the demo follows each change of a policy at once", (t) => {
 const sinceRules4 = ["std/books", "std/deal"];
 
 test("any client publishes each standard module, but no other code under its path", (t) => {
-  const { send } = keyedLedger(3);
+  const { send } = keyedLedger(newestRules);
   const names = readdirSync(new URL("../../hopper/std", import.meta.url)).map((file) => file.replace(".hop", ""));
   const paths = new Set(["std/coin", "std/money", ...names.flatMap((name) => [`std/${name}`, `std/money/${name}`])]);
   for (const path of [...paths].filter((one) => standardSource(one) !== undefined && !sinceRules4.includes(one))) {

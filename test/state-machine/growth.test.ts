@@ -1,6 +1,6 @@
 /** Memory and work grow no faster than the modules, entries and rows that cause them. */
 import test from "ava";
-import { rules4 } from "../../hopper/ir/rules.ts";
+import { rules4, newestRules } from "../../hopper/ir/rules.ts";
 import { emptyDictionary, entriesOf, insert } from "../../hopper/run/primitives/dictionary.ts";
 import { Table } from "../../hopper/run/tables/table.ts";
 import { apply, call, publish, restore, startHost } from "./total/host.ts";
@@ -23,7 +23,7 @@ test("lists of a map's entries share their pairs, also with later maps", (t) => 
 });
 
 test.serial("a restore during a long upgrade walks over the rows once", (t) => {
-  const host = startHost({ rules: 4, validators: 1 });
+  const host = startHost({ rules: newestRules, validators: 1 });
   const body =
     "table t : Nat => Nat\ncommand fill (from : Nat) = for i in range(2500), a = () { put t[from + i] = i }\n";
   const next = publish("a", `${body}migrate table t (n : Nat) = n + 1`);

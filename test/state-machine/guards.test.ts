@@ -1,6 +1,6 @@
 /** Modules that were published under rules 2 get their guards from the change of rules alone. */
 import test from "ava";
-import { rules3 } from "../../hopper/ir/rules.ts";
+import { rules3, newestRules } from "../../hopper/ir/rules.ts";
 import { oneColumn, pairsSource, sourceOf, twoColumns } from "../hopper/soundness/cases.ts";
 import { call, keyedLedger, publish, standard } from "./keyed-ledger.ts";
 import * as hosts from "./total/host.ts";
@@ -46,7 +46,7 @@ for (const [type, value] of [
 fn narrow {n : Nat} (l : Label(${type}, ${value})) -> Label(Nat, n) = Label(burn(l))
 command go (n : Int) = burn(count(narrow(make(${value}))))`;
     for (const evaluator of ["compiled", "reference"] as const) {
-      const host = hosts.startHost({ rules: 3, validators: 1, evaluator });
+      const host = hosts.startHost({ rules: newestRules, validators: 1, evaluator });
       t.regex(hosts.apply(host, hosts.publish("m", source)).text, /^Published/);
       t.regex(hosts.apply(host, hosts.call("m", "go", 0)).text, /^1 for \d/);
       for (const n of [-1, -5e9]) t.regex(hosts.apply(host, hosts.call("m", "go", n)).text, /^Fault Negative/);

@@ -4,7 +4,7 @@ import { encodeCall } from "../../client/contracts/encode-call.ts";
 import { checkSource } from "../../client/contracts/known-modules.ts";
 import { standardSource } from "../../client/find-source.ts";
 import { checkModule } from "../../hopper/check/module.ts";
-import { rules3, rules4 } from "../../hopper/ir/rules.ts";
+import { rules3, rules4, newestRules } from "../../hopper/ir/rules.ts";
 import { interfaceOf } from "../../hopper/json/interface.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import { createLibrary, loadModule } from "../../hopper/tools/load-modules.ts";
@@ -38,7 +38,7 @@ test("the hash covers the names of key columns", (t) => {
 });
 
 test("any client publishes each standard module, but none with other names of columns", (t) => {
-  const { send } = keyedLedger(4);
+  const { send } = keyedLedger(newestRules);
   t.regex(send("eve", publish(swappedRoles)).text, /^Fault PathOfStandardModule/);
   const names = "coin money account auction escrow lease mandate multisig note object roles route".split(" ");
   for (const path of names.flatMap((name) => [`std/${name}`, `std/money/${name}`]))
@@ -71,7 +71,7 @@ test("publishing the same code again succeeds and changes nothing, also if it ha
 });
 
 test("a file counts as the source that was published with pins, also to continue an upgrade", (t) => {
-  const { send } = keyedLedger(4);
+  const { send } = keyedLedger(newestRules);
   const head = "module user upgrade by @bank\nuse debts (one)\ntable t : Nat => Nat\n";
   const first = `${head}command fill (from : Nat) = for i in range(2500), a = () { put t[from + i] = i }\n`;
   const second = `${first}migrate table t (n : Nat) = n + one()\n`;
@@ -111,7 +111,7 @@ test("the checker's steps cost gas: the same after a restore, and after a check 
 });
 
 test("programs of version 0.3 find a module of rules 4, and their pins of it still check", (t) => {
-  const { send, ask } = keyedLedger(4);
+  const { send, ask } = keyedLedger(newestRules);
   const user = (rules: number) => `module user\nuse debts #"${hashOf(named, rules)}" (one)\ncommand go () = one()\n`;
   for (const source of [named, user(4)]) t.true(send("eve", publish(source)).ok);
   const { modules }: ModuleListing = JSON.parse(ask("juno/modules 0 user"));

@@ -1,6 +1,6 @@
 /** Under rules 4, each client may add only so many bytes to the state. */
 import test from "ava";
-import { rules4 } from "../../hopper/ir/rules.ts";
+import { rules4, newestRules } from "../../hopper/ir/rules.ts";
 import { quotaPolicy, quotaRole, useOf } from "../../hopper/run/quota.ts";
 import { quotaBytesOf } from "../../hopper/run/tables/row.ts";
 import { type Data, principal } from "../../hopper/run/value.ts";
@@ -42,7 +42,7 @@ function setQuota(
 }
 
 function withNotes(quotaOfEve: number): KeyedLedger {
-  const ledger = keyedLedger(4);
+  const ledger = keyedLedger(newestRules);
   ledger.send("bank", publish(notes));
   setQuota(ledger, ids.eve, quotaOfEve);
   return ledger;
@@ -183,7 +183,7 @@ test("rows from before rules 4 count for nobody", (t) => {
 });
 
 test("pages of policies list each one once, also if long roles start alike", (t) => {
-  const { send, ask } = keyedLedger(4);
+  const { send, ask } = keyedLedger(newestRules);
   const names = [...Array.from({ length: 9 }, (_, i) => `${"0".repeat(40_000)}${i}`), "a", "b".repeat(50_000)];
   for (const name of names)
     send("eve", { kind: "policy", who: [principal.role, keyOf("eve"), name], policy: keyOf("bank") });

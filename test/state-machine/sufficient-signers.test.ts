@@ -1,6 +1,6 @@
 /** Under rules 4, whatever others do to their policies, and however often keys rotate, those who suffice can sign, for bounded gas. */
 import test from "ava";
-import { rules4 } from "../../hopper/ir/rules.ts";
+import { rules4, newestRules } from "../../hopper/ir/rules.ts";
 import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { clusterRole } from "../../hopper/run/consortium.ts";
 import { type Bytes, type Data, principal } from "../../hopper/run/value.ts";
@@ -77,7 +77,7 @@ const layers = fc.array(
 
 test("two of three sign for at most 1,000 gas, and one alone does not", (t) => {
   const property = fc.property(layers, fc.nat(25), fc.nat(3), (hostile, ofAnn, ofBob) => {
-    const ledger = keyedLedger(4);
+    const ledger = keyedLedger(newestRules);
     ledger.send("bank", publish(door));
     const retired = new Set<string>();
     const [ann, bob] = [rotate(ledger, "ann", ofAnn, retired), rotate(ledger, "bob", ofBob, retired)];
@@ -113,7 +113,7 @@ test("rules 4 free those whom a policy or 17 rotations have locked out", (t) => 
 
 test("a signature costs the same after 1 rotation and after 60", (t) => {
   const gas = [1, 60].map((times) => {
-    const ledger = keyedLedger(4);
+    const ledger = keyedLedger(newestRules);
     ledger.send("bank", publish(door));
     return gasOf(sendAs(ledger, [rotate(ledger, "ann", times)], alone));
   });
@@ -122,7 +122,7 @@ test("a signature costs the same after 1 rotation and after 60", (t) => {
 });
 
 test("the admins end the roles of retired keys, but grant none, and end no others", (t) => {
-  const ledger = keyedLedger(4);
+  const ledger = keyedLedger(newestRules);
   const shared: Data = [principal.role, atLeast(2, [keyOf("ann"), keyOf("bob")]), "r"];
   const roles = [role("ann", "r"), role("bob", "r"), shared];
   for (const who of roles) sendAs(ledger, ["ann", "bob"], { kind: "policy", who, policy: keyOf("eve") });
@@ -138,7 +138,7 @@ test("the admins end the roles of retired keys, but grant none, and end no other
 });
 
 test("a policy of nine keys on each of three levels signs, and one that names its own principal is refused", (t) => {
-  const ledger = keyedLedger(4);
+  const ledger = keyedLedger(newestRules);
   ledger.send("bank", publish(door));
   const keysBelow = (name: string): string[] => Array.from({ length: 9 }, (_, i) => `${name}.${i}`);
   const set = (name: string, policy: Data, who = keyOf(name)): string =>
@@ -151,7 +151,7 @@ test("a policy of nine keys on each of three levels signs, and one that names it
 });
 
 test("an end user whose keys each name the next signs after 2,000 of them, and repairs a longer chain", (t) => {
-  const ledger = keyedLedger(4);
+  const ledger = keyedLedger(newestRules);
   ledger.send("bank", publish(door));
   const { policies } = ledger.machine.contracts.machine.own;
   const link = (i: number): Data => [principal.key, { bytes: String(i).padStart(32) }];
@@ -180,7 +180,7 @@ test("a check decodes no policy that it cannot pay for, and costs the same wheth
     size: "max",
   });
   const check = (members: readonly (readonly Data[])[]): number => {
-    const ledger = keyedLedger(4);
+    const ledger = keyedLedger(newestRules);
     ledger.send("bank", publish(door));
     const { policies } = ledger.machine.contracts.machine.own;
     const roles = members.map((_, i) => role("eve", String(i)));

@@ -8,7 +8,7 @@ const title = "nodes of 0.2 and new ones commit, catch up and agree on the state
 
 testWith(released, title, async (t) => {
   t.timeout(300_000);
-  const cluster = await makeCluster(4);
+  const cluster = await makeCluster(4, 1, 0, 1);
   t.teardown(() => cluster.dispose());
   const oldEntry = unpackReleased(released, join(cluster.layout.dir, "released"));
   const isOld = (node: number): boolean => node % 2 === 1;

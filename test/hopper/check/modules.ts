@@ -1,4 +1,5 @@
 /** Modules for the tests of the checker: those of the repository, and short texts. */
+import { newestRules } from "../../../hopper/ir/rules.ts";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CheckedModule } from "../../../hopper/check/checked-module.ts";
@@ -17,12 +18,12 @@ export const imports: Imports = (path) => known.get(path);
 known.set("std/coin", accepted(coinSource));
 known.set("std/money", accepted(moneySource, 2));
 
-export function check(source: string, rules = 1): Checked {
+export function check(source: string, rules: number = newestRules): Checked {
   return checkModule(source, /^module (\S+)/.exec(source)?.[1] ?? "", imports, rules);
 }
 
 /** The module, or an error with all that is wrong with it. */
-export function accepted(source: string, rules = 1): CheckedModule {
+export function accepted(source: string, rules: number = newestRules): CheckedModule {
   const checked = check(source, rules);
   if (checked.ok) return checked.module;
   throw new Error(checked.diagnostics.map((d) => show(source, d)).join("\n"));

@@ -1,3 +1,4 @@
+import { newestRules } from "../../../hopper/ir/rules.ts";
 import test from "ava";
 import { encodeCall } from "../../../client/contracts/encode-call.ts";
 import { checkSource } from "../../../client/contracts/known-modules.ts";
@@ -38,7 +39,7 @@ command many (n : Nat) = for i in range(n), _ = () { emit Noted { memo = "", aga
 `;
 const module = accepted(checkSource({ file: "b.hop", text: source }));
 const shown = JSON.parse(JSON.stringify(interfaceOfModule(module)));
-const ledger = keyedLedger(4);
+const ledger = keyedLedger(newestRules);
 ledger.send("bank", publish(source));
 const key = `key:${"ab".repeat(32)}`;
 const odd = JSON.parse('{"__proto__":"1","constructor":""}');

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from "node:util";
 import test from "ava";
 import { checkModule } from "../../../hopper/check/module.ts";
 import { limits } from "../../../hopper/ir/cost-table.ts";
-import { rules1 } from "../../../hopper/ir/rules.ts";
+import { defaultRules } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { encode, encodeText } from "../../../hopper/run/codec/canonical.ts";
 import { decode } from "../../../hopper/run/codec/decode.ts";
@@ -135,7 +135,7 @@ test("Map iteration does not show: rows that came in another order give the same
 
 const execution = () =>
   new Execution(
-    { sha256, policies: createOwnTables(homeOf(sha256)).policies, rules: rules1, renew: () => undefined },
+    { sha256, policies: createOwnTables(homeOf(sha256)).policies, rules: defaultRules, renew: () => undefined },
     { signers: new Set(), now: 0, gasLimit: limits.gas },
     true,
   );

@@ -3,7 +3,7 @@ import test from "ava";
 import { builtInFunctions } from "../../../hopper/check/built-in-functions.ts";
 import { showType } from "../../../hopper/core/type.ts";
 import { limits } from "../../../hopper/ir/cost-table.ts";
-import { rules1 } from "../../../hopper/ir/rules.ts";
+import { defaultRules } from "../../../hopper/ir/rules.ts";
 import { encode } from "../../../hopper/run/codec/canonical.ts";
 import { Execution } from "../../../hopper/run/execution.ts";
 import { Fault } from "../../../hopper/run/fault.ts";
@@ -86,7 +86,7 @@ for (const [name, params] of [...operators, ...named]) {
       const ground = {
         sha256,
         policies: createOwnTables(homeOf(sha256)).policies,
-        rules: rules1,
+        rules: defaultRules,
         renew: () => undefined,
       };
       const execution = new Execution(ground, { signers: new Set(), now: 0, gasLimit: limits.gas }, true);

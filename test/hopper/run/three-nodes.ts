@@ -1,6 +1,6 @@
 /** Contracts three times over: compiled, by the reference evaluator, and restored from exported bytes after each command. */
 import type { ExecutionContext } from "ava";
-import { type Rules, rules1 } from "../../../hopper/ir/rules.ts";
+import { type Rules, defaultRules } from "../../../hopper/ir/rules.ts";
 import { encode, textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import { moduleNamed } from "../../../hopper/run/machine.ts";
 import type { Value } from "../../../hopper/run/value.ts";
@@ -22,7 +22,7 @@ export type Nodes = {
   readonly call: (module: string, command: string, ...args: readonly Value[]) => Outcome;
 };
 
-export function startNodes(t: ExecutionContext, rules: Rules = rules1): Nodes {
+export function startNodes(t: ExecutionContext, rules: Rules = defaultRules): Nodes {
   const compiled = createContracts({ sha256, evaluator: "compiled", signatures, rules });
   const reference = createContracts({ sha256, evaluator: "reference", signatures, rules });
   let restored = createContracts({ sha256, signatures, rules });

@@ -1,4 +1,5 @@
 /** Under rules 3 the time, memory and outcome of a command are bounded. With JUNO_COSTLY=all, every costly log is timed. */
+import { newestRules } from "../../../hopper/ir/rules.ts";
 import test from "ava";
 import { nameLettersMax } from "../../../hopper/check/reader/tokens.ts";
 import { tightBounds } from "../../../hopper/ir/cost-table.ts";
@@ -13,7 +14,7 @@ const alwaysTimed =
 for (const [what, log] of Object.entries({ ...costlyModules, ...costlyCalls })) {
   if (process.env.JUNO_COSTLY !== "all" && !alwaysTimed.test(what)) continue;
   test.serial(`less than a second of processor time: ${what}`, (t) => {
-    const host = startHost({ rules: 3, validators: 1, openRowsMax: 0 });
+    const host = startHost({ rules: newestRules, validators: 1, openRowsMax: 0 });
     const entries = log();
     for (const entry of entries) {
       takesLessThan(t, 1_000, () => {
@@ -64,7 +65,7 @@ test("bulk calls leave no more rows open than the cache and the last call hold",
 });
 
 test("names are bounded, so that the largest outcome fits into a frame", (t) => {
-  const host = startHost({ rules: 3, validators: 1 });
+  const host = startHost({ rules: newestRules, validators: 1 });
   const name = "t".repeat(nameLettersMax);
   const text = `"${"€".repeat(80)}"`;
   const body = (table: string): string => `table ${table} : Text => Text
@@ -79,7 +80,7 @@ command go (n : Nat) = for i in range(4096) { put ${table}[${text} ++ showInt(i)
 
 test("a message shortens a large type", (t) => {
   const body = `data ${"A".repeat(100)} = X\nfn f () -> Nat =\n  let a = X\n${"  let a = (a, a)\n".repeat(14)}  a`;
-  const { text } = apply(startHost({ rules: 3, validators: 1 }), publish("a", body));
+  const { text } = apply(startHost({ rules: newestRules, validators: 1 }), publish("a", body));
   t.regex(text, /this is a \(+A+, .*…\)$/);
   t.true(text.length < 1000);
 });

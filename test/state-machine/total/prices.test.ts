@@ -1,4 +1,5 @@
 /** No command takes longer than its price allows: followers rely on that when they bound a leader's batches. */
+import { newestRules } from "../../../hopper/ir/rules.ts";
 import test, { type ExecutionContext } from "ava";
 import { decodeContractCommand } from "../../../state-machine/contract-command.ts";
 import { expectedWork, slowestFactor } from "../../../state-machine/expected-work.ts";
@@ -28,8 +29,8 @@ function withGas(entry: Entry, gasLimit: number): Entry {
 }
 
 test.serial("generated commands stay within their prices, under all rules", (t) => {
-  for (let seed = searchSeed; seed < searchSeed + cases(4); seed++) {
-    const { setup, steps } = randomLog(seed, 1 + (seed % 4), 40);
+  for (let seed = searchSeed; seed < searchSeed + cases(newestRules); seed++) {
+    const { setup, steps } = randomLog(seed, 1 + (seed % newestRules), 40);
     timeEach(
       t,
       setup,
@@ -45,7 +46,7 @@ test.serial("expensive calls stay within their prices when they offer little gas
     const last = entries.length - 1;
     timeEach(
       t,
-      { rules: 4, validators: 1 },
+      { rules: newestRules, validators: 1 },
       entries.map((entry, at) => (at === last ? withGas(entry, 10 ** (4 + (run % 3))) : entry)),
     );
   }
@@ -56,8 +57,8 @@ test.serial(
   (t) => {
     const [entry] = costlyModules["a long computation in a type"]?.() ?? [];
     if (entry?.kind !== "command") return t.fail("no such module");
-    for (const rules of [2, 3, 4]) timeEach(t, { rules, validators: 1 }, [entry]);
-    const host = startHost({ rules: 4, validators: 1 });
+    for (const rules of [2, 3, 4, 5]) timeEach(t, { rules, validators: 1 }, [entry]);
+    const host = startHost({ rules: newestRules, validators: 1 });
     t.true(processorMs(() => apply(host, entry)) > (slowestFactor * 3 * entry.payload.length) / 1000);
   },
 );
