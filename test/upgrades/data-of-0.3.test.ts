@@ -1,20 +1,16 @@
 /** The files and programs of version 0.3 keep working (0.3/README.md). */
+
 import { spawnSync } from "node:child_process";
 import { globSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import test, { type ExecutionContext } from "ava";
-import { showOutcome } from "../../client/shown-outcome.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
-import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
-import { readGenesisFile } from "../../config/files/genesis-file.ts";
-import { audit } from "../../ledger/audit/audit.ts";
-import { loadEngine } from "../../pools/engine.ts";
-import { configurationOf } from "../../wire/configuration.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { clusterOf, mostlyIdle } from "../e2e/cluster-processes.ts";
+import { checkReplay } from "./check-replay.ts";
 import { junoIn, printed, startGateway } from "./programs.ts";
 import { unpack } from "./unpack.ts";
 
@@ -22,7 +18,7 @@ const root = join(import.meta.dirname, "../..");
 const dir = unpack(new URL("0.3/cluster/", import.meta.url), "juno-data");
 const at = (name: string) => join(dir, name);
 const readJson = (file: string) => JSON.parse(readFileSync(file, "utf8"));
-const { commitIndex, logHash, stateHash, balance, keyedIndex } = readJson(at("expected.json"));
+const { balance, keyedIndex } = readJson(at("expected.json"));
 const { entries } = readJson(at("entries.json"));
 const cluster = clusterOf(accepted(findCluster(dir)));
 const juno = junoIn.bind(undefined, dir);
@@ -89,23 +85,8 @@ ${textOf("application-types.ts")}`;
 }
 
 test.serial("the log replays to the outcomes and hashes that version 0.3 gave it", async (t) => {
-  const { genesis, clusterId } = accepted(readGenesisFile(at("genesis.json")));
-  const machine = createNodeStateMachine(clusterId, configurationOf(genesis));
-  const { verify } = await loadEngine("simd");
   t.true(entries.length >= keyedIndex);
-  const report = audit({
-    file: at("node0/data/ledger.sqlite"),
-    genesis,
-    verify,
-    onCommitted: ({ payload, client, index }) => {
-      const entry = entries[index - 1];
-      if (entry?.repeat) return;
-      const { ok, text, diff: changes } = showOutcome(machine.apply(payload, client, index));
-      if (entry !== undefined) t.like(entry, { index, ok, text, changes });
-    },
-  });
-  t.like(report, { ok: true, commitIndex, head: logHash });
-  t.is(Buffer.from(machine.stateHash()).toString("hex"), stateHash);
+  await checkReplay(dir, t);
 });
 
 test.serial("its archive and backups audit, answer queries, and make a new node", async (t) => {

@@ -1,14 +1,23 @@
-/** Real processes of version 0.2 and of this version in one cluster. The old program comes from the git history. */
+/** Real processes of a released version and of this version in one cluster. The old program comes from the git history. */
+
 import { join } from "node:path";
+import type { ExecutionContext } from "ava";
 import { junoEntry, makeCluster } from "../e2e/cluster-processes.ts";
 import { testWith, unpackReleased } from "./released.ts";
 
-const released = "2f4031a";
-const title = "nodes of 0.2 and new ones commit, catch up and agree on the state, under leaders of both versions";
+const releases = [
+  { version: "0.2", commit: "2f4031a", rules: 1 },
+  { version: "0.4", commit: "c63d8f04", rules: 4 },
+];
 
-testWith(released, title, async (t) => {
+for (const { version, commit, rules } of releases) {
+  const title = `nodes of ${version} and new ones commit, catch up and agree on the state, under leaders of both versions`;
+  testWith(commit, title, (t) => runMixed(t, commit, rules));
+}
+
+async function runMixed(t: ExecutionContext, released: string, rules: number): Promise<void> {
   t.timeout(300_000);
-  const cluster = await makeCluster(4, 1, 0, 1);
+  const cluster = await makeCluster(4, 1, 0, rules);
   t.teardown(() => cluster.dispose());
   const oldEntry = unpackReleased(released, join(cluster.layout.dir, "released"));
   const isOld = (node: number): boolean => node % 2 === 1;
@@ -39,4 +48,4 @@ testWith(released, title, async (t) => {
   }
   t.is(leadersOld.size, 2);
   t.true((await cluster.agreement()).commitIndex >= sent);
-});
+}

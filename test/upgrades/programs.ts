@@ -35,7 +35,7 @@ export async function printed(
 }
 
 /** Starts the cluster's gateway, which ends with the test, and returns its address. */
-export function startGateway(dir: string, t: ExecutionContext): Promise<string> {
-  const command = [process.execPath, junoEntry, "gateway", "--config", join(dir, "gateway/config.toml")];
+export function startGateway(dir: string, t: ExecutionContext, name = "gateway"): Promise<string> {
+  const command = [process.execPath, junoEntry, "gateway", "--config", join(dir, name, "config.toml")];
   return printed(dir, t, command, /http:\/\/127\.0\.0\.1:\d+/);
 }

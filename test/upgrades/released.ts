@@ -19,6 +19,6 @@ export function unpackReleased(commit: string, folder: string): string {
 
 /** Skips the test if the history lacks the commit. */
 export function testWith(commit: string, title: string, run: (t: ExecutionContext) => Promise<void>): void {
-  if (spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: root }).status === 0) test(title, run);
+  if (spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: root }).status === 0) test.serial(title, run);
   else test.skip(`${title} (skipped: the git history lacks commit ${commit}; run git fetch --unshallow)`, run);
 }

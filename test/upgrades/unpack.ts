@@ -17,7 +17,7 @@ export function unpack(folder: URL, name: string): string {
     const to = join(target, file.replace(/\.br$/, ""));
     mkdirSync(dirname(to), { recursive: true });
     writeFileSync(to, contentOf(file, readFileSync(from), outside));
-    if (file.endsWith("key.pem")) chmodSync(to, 0o600);
+    if (/key\.pem$|deals[/.]/.test(file)) chmodSync(to, 0o600);
   }
   return target;
 }
