@@ -22,7 +22,7 @@ export async function startBooks(
   atEnd: (stop: () => Promise<void>) => void = test.after.always,
   rules: number = newestRules,
 ): Promise<RunningBooks> {
-  const cluster = await makeCluster(1, 3, 1);
+  const cluster = await makeCluster(1, 3, 1, rules);
   const at = (name: string) => join(cluster.layout.dir, name);
   cluster.start(0, { ...oneThread, JUNO_CONSENSUS_CHECKPOINT_ENTRIES: "100" });
   const client = await connect(at("client0/config.toml"));

@@ -1,5 +1,5 @@
 /** A cluster of real processes on loopback for a test: each node is `juno start` on free ports in a temporary folder. */
-import { newestRules } from "../../hopper/ir/rules.ts";
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -16,6 +16,7 @@ import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { readClientIdentity } from "../../config/identity.ts";
 import { layouts } from "../../config/layouts.ts";
 import { readTls } from "../../config/settings/tls-setting.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 
 export const junoEntry: string = fileURLToPath(new URL("../../cli/juno.ts", import.meta.url));
 
@@ -59,7 +60,12 @@ export type TestCluster = {
 };
 
 /** The log begins with the change to these rules, unless they are rules 1. */
-export async function makeCluster(nodes: number, clients = 1, admins = 0, rules: number = newestRules): Promise<TestCluster> {
+export async function makeCluster(
+  nodes: number,
+  clients = 1,
+  admins = 0,
+  rules: number = newestRules,
+): Promise<TestCluster> {
   const dir = mkdtempSync(join(tmpdir(), "juno-e2e-"));
   const made = await initCluster({ dir, nodes, clients, admins, rules, basePort: 0, threads: 1 });
   if (!made.ok) throw new Error(made.reason);

@@ -1,4 +1,5 @@
 /** Changes of the configuration in a cluster of real processes, under load and with crashes. */
+
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import anyTest, { type TestFn } from "ava";
@@ -17,6 +18,7 @@ import { consentInput, encodeChange, possessionInput, type Step } from "../../wi
 import { changerIdOf } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Genesis } from "../../wire/types.ts";
+import { clientsEntries } from "./clients-entries.ts";
 import { eventually, makeCluster, oneThread, type TestCluster } from "./cluster-processes.ts";
 import { changeAndKill, startWatched, switchSteps } from "./switch-steps.ts";
 
@@ -120,10 +122,11 @@ test.serial("kill -9 at steps between a change's commit and the next configurati
 
 test.serial("in read-only mode only the configuration can change", async (t) => {
   const { cluster, client } = t.context;
-  const before = await cluster.agreement();
+  const before = await clientsEntries(cluster);
   await change(t.context, { $case: "readOnly", value: "a stolen key" });
   await t.throwsAsync(client.send("AdjustAccount a 1%1"), { instanceOf: ReadOnly, message: /a stolen key/ });
-  t.like(await cluster.agreement(), { readOnly: "a stolen key", commitIndex: before.commitIndex + 1 });
+  t.like(await cluster.agreement(), { readOnly: "a stolen key" });
+  t.is((await clientsEntries(cluster)).length, before.length);
   await change(t.context, { $case: "readOnly", value: "" });
   await client.send("AdjustAccount a 1%1");
   total++;

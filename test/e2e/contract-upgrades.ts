@@ -125,8 +125,8 @@ test.serial("an upgrade migrates the rows, and modules that pin the first versio
     checkCall(t, pinned, 'ask("ann")', /^7 for/, "--with", first),
     checkCall(t, pinned, 'quote("ann")', /^Fault TableMigrated/, "--with", first),
   ]);
-  t.regex(await byHash("total"), /^7 for \d+ gas/);
-  t.regex(await byHash("read"), /^Fault TableMigrated/);
+  t.regex(await byHash("total"), /^Fault Superseded/);
+  t.regex(await byHash("read"), /^Fault Superseded/);
 });
 
 test.serial("an upgrade of more rows than one command migrates takes effect as a whole, or not at all", async (t) => {
@@ -151,8 +151,11 @@ test.serial("an upgrade of more rows than one command migrates takes effect as a
 /** After all nodes were killed and started again. */
 export async function afterRestart(t: ExecutionContext): Promise<void> {
   await checkCall(t, second, 'size("ann")', /^5 for/);
-  t.regex(await byHash("total"), /^7 for \d+ gas/);
-  t.regex(await byHash("read"), /^Fault TableMigrated/);
+  const pinned = file("pinned", pinnedOf(hash));
+  await checkCall(t, pinned, 'ask("ann")', /^7 for/, "--with", first);
+  await checkCall(t, pinned, 'quote("ann")', /^Fault TableMigrated/, "--with", first);
+  t.regex(await byHash("total"), /^Fault Superseded/);
+  t.regex(await byHash("read"), /^Fault Superseded/);
 }
 
 export async function fromStore(t: ExecutionContext, query: AskStore): Promise<void> {

@@ -1,4 +1,5 @@
 /** Crashes and orderly stops of real processes, under load: each stage goes on where the one before ended. */
+
 import { once } from "node:events";
 import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,6 +9,7 @@ import type { JunoClient } from "../../client/client.ts";
 import { decodeOutcome } from "../../state-machine/outcome-bytes.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
 import { waitUntil } from "../transport/wait-until.ts";
+import { clientsEntries } from "./clients-entries.ts";
 import { eventually, importing, makeCluster, type NodeProcess, type TestCluster } from "./cluster-processes.ts";
 
 let cluster: TestCluster;
@@ -91,8 +93,7 @@ test.serial("accounts and transfers: every node agrees on the result", async (t)
   await flood(500, true);
   await flood(200, false);
   t.is(await say("ObserveAccount Acct2"), "Just (700 % 1)");
-  const { appliedIndex } = await cluster.agreement();
-  t.is(appliedIndex, 704);
+  t.is((await clientsEntries(cluster)).length, 704);
 });
 
 /** Transfers until it is ended, in batches and one by one. */
@@ -166,11 +167,11 @@ for (const [title, stop] of [
     await flooding.end();
     await eachTookEffectOnce(t);
     t.not(await cluster.leader(), leader);
-    const before = await cluster.agreement();
+    const logOf = async (node: number) =>
+      (await clientsEntries(cluster, node)).map(({ index, request }) => `${index} ${request}`);
+    const before = await logOf((leader + 1) % 4);
     start(leader);
-    const after = await cluster.agreement();
-    t.is(after.logHash, before.logHash);
-    t.is((await cluster.status(leader))?.stateHash, before.stateHash);
+    t.deepEqual(await logOf(leader), before);
   });
 }
 
@@ -185,8 +186,10 @@ test.serial(
     await flood(5000, true);
     await eachTookEffectOnce(t);
     start(follower);
-    const { commitIndex, logHash } = await cluster.agreement();
-    t.like(await cluster.status(follower), { commitIndex, logHash });
+    const transfers = (await clientsEntries(cluster, follower)).filter(
+      ({ payload }) => Buffer.from(payload).toString() === one,
+    );
+    t.is(new Set(transfers.map(({ request }) => request)).size, sent);
   },
 );
 

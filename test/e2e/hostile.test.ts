@@ -1,4 +1,5 @@
 /** A running node among hostile connections: it counts them, closes them, and goes on serving. */
+
 import { randomBytes } from "node:crypto";
 import { connect as dialTcp } from "node:net";
 import test from "ava";
@@ -6,6 +7,7 @@ import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import { encodeEnvelope, encodeSigned } from "../../wire/envelope.ts";
 import type { ClientId, RequestId } from "../../wire/types.ts";
+import { clientsEntries } from "./clients-entries.ts";
 import { eventually, makeCluster } from "./cluster-processes.ts";
 
 /** nng's hello, for PUSH and PAIR0. */
@@ -59,5 +61,9 @@ test("garbage, oversized frames and forged signatures are refused and counted, a
   t.is(status.rejects["malformed envelope"], 2);
   const client = await cluster.client();
   t.teardown(() => client.close());
-  t.is(Number((await client.send("ObserveAccounts")).index), 1);
+  const { index } = await client.send("ObserveAccounts");
+  t.deepEqual(
+    (await clientsEntries(cluster)).map((one) => one.index),
+    [index],
+  );
 });

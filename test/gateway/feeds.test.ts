@@ -1,5 +1,5 @@
 /** Filtered feeds over real HTTP, from a log that the test writes and prunes, with connections that break. */
-import { newestRules } from "../../hopper/ir/rules.ts";
+
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
@@ -8,6 +8,7 @@ import { nobody } from "../../gateway/callers/callers.ts";
 import { serve } from "../../gateway/http/server.ts";
 import { openResults } from "../../gateway/replica/results.ts";
 import { logRoutes } from "../../gateway/replica/routes/log-routes.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { openLedger } from "../../sdk/index.ts";
 import type { Digest, LogIndex, Term } from "../../wire/types.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";

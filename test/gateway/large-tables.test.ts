@@ -1,6 +1,6 @@
-import { newestRules } from "../../hopper/ir/rules.ts";
 import test from "ava";
 import { findTable, readPage } from "../../gateway/replica/table-pages.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import { keyedLedger, publish } from "../state-machine/keyed-ledger.ts";
 

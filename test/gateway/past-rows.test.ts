@@ -1,8 +1,9 @@
 /** Pages of an earlier state equal the table as it was then, whatever changes between them. */
-import { newestRules } from "../../hopper/ir/rules.ts";
+
 import test from "ava";
 import { createPastRows, firstIndexOf, watchEntry } from "../../gateway/replica/past-rows.ts";
 import { Forgotten, findTable, readPage } from "../../gateway/replica/table-pages.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { accepted } from "../cluster/reason-of.ts";
 import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";

@@ -1,6 +1,8 @@
 /** Authority: commands signed by several keys, changed keys, granted roles, and signers' expectations. */
+
 import { readFileSync } from "node:fs";
 import test from "ava";
+import { defaultRules, rules1 } from "../../hopper/ir/rules.ts";
 import { encode, textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import type { Data, Value } from "../../hopper/run/value.ts";
@@ -45,8 +47,8 @@ function step(contracts: Contracts, by: Person, command: ContractCommand, index 
   return stepBy(contracts, [by.hash], command, index);
 }
 
-function withCoin(): Contracts {
-  const contracts = createContracts({ sha256, signatures });
+function withCoin(rules = defaultRules): Contracts {
+  const contracts = createContracts({ sha256, signatures, rules });
   const published = step(contracts, bank, { kind: "publish", path: "std/coin", source: coin });
   if (!published.ok) throw new Error(published.text);
   return contracts;
@@ -65,34 +67,39 @@ function signed(
 const transfer = (contracts: Contracts, from: Data, to: Data, amount: number) =>
   call(contracts, "transfer", [usd, account(from), account(to), amount]);
 
-test("two keys sign one command, any client may send it, and it runs once", (t) => {
-  const contracts = withCoin();
-  const both = atLeast(2, [alice.who, bob.who]);
-  t.true(step(contracts, bank, call(contracts, "issue", [usd, account(both), 100])).ok);
-  const plain = transfer(contracts, both, carol.who, 30);
-  t.regex(step(contracts, alice, plain).text, /^Fault NotSigned/);
-  t.regex(step(contracts, carol, signed(plain, [alice])).text, /^Fault NotSigned/);
-  const command = signed(plain, [alice, bob]);
-  t.deepEqual(decodeContractCommand(encodeContractCommand(command)), command);
-  const moved = step(contracts, carol, command);
-  t.true(moved.ok, moved.text);
-  t.deepEqual(
-    moved.diff.map(({ key }) => key.slice(0, 6)),
-    ["spent[", "std/co", "std/co"],
-  );
-  t.is(step(contracts, carol, command).text, "Error: this command has run before");
-  t.true(
-    step(contracts, carol, signed(plain, [alice, bob], { until: 101 })).ok,
-    "the same once more is another command",
-  );
-  t.true(step(contracts, alice, signed(plain, [bob], { until: 102 })).ok, "who brings it has signed it too");
-  const restored = importContracts(exportContracts(contracts), { sha256, signatures });
-  if (!restored.ok) return t.fail(restored.reason);
-  t.is(step(restored.contracts, carol, command).text, "Error: this command has run before");
-});
+for (const [rules, senderSigns, repeated] of [
+  [rules1, true, "Error: this command has run before"],
+  [defaultRules, false, "Error: this command has run before, at index 1"],
+] as const) {
+  test(`under rules ${rules.number} two keys sign one command, any client may send it, and it runs once`, (t) => {
+    const contracts = withCoin(rules);
+    const both = atLeast(2, [alice.who, bob.who]);
+    t.true(step(contracts, bank, call(contracts, "issue", [usd, account(both), 100])).ok);
+    const plain = transfer(contracts, both, carol.who, 30);
+    t.regex(step(contracts, alice, plain).text, /^Fault NotSigned/);
+    t.regex(step(contracts, carol, signed(plain, [alice])).text, /^Fault NotSigned/);
+    const command = signed(plain, [alice, bob]);
+    t.deepEqual(decodeContractCommand(encodeContractCommand(command)), command);
+    const moved = step(contracts, carol, command);
+    t.true(moved.ok, moved.text);
+    t.deepEqual(
+      moved.diff.map(({ key }) => key.slice(0, 6)),
+      ["spent[", "std/co", "std/co"],
+    );
+    t.is(step(contracts, carol, command).text, repeated);
+    t.true(
+      step(contracts, carol, signed(plain, [alice, bob], { until: 101 })).ok,
+      "the same once more is another command",
+    );
+    t.is(step(contracts, alice, signed(plain, [bob], { until: 102 })).ok, senderSigns);
+    const restored = importContracts(exportContracts(contracts), { sha256, signatures, rules });
+    if (!restored.ok) return t.fail(restored.reason);
+    t.is(step(restored.contracts, carol, command).text, repeated);
+  });
+}
 
-test("a failed command may be sent again until it expires, but never in another cluster", (t) => {
-  const contracts = withCoin();
+test("under rules 1 a failed command may be sent again until it expires, but never in another cluster", (t) => {
+  const contracts = withCoin(rules1);
   const command = signed(transfer(contracts, alice.who, carol.who, 5), [alice], { until: 20 });
   const before = exportContracts(contracts);
   t.regex(step(contracts, bob, command, 10).text, /^Fault NoAccount/);
@@ -113,7 +120,7 @@ test("a command with a changed key, signature or content is refused", (t) => {
   for (const [wrong, text] of [
     [{ signatures: [second, first] }, /^Error: the signature of key 1 is not valid/],
     [{ signatures: [first] }, /^Error: 2 keys, but 1 signatures/],
-    [{ keys: [], signatures: [] }, /^Error: a signed command has 1 to 16 keys, not 0/],
+    [{ keys: [], signatures: [] }, /^Error: a signed command has 1 to 64 keys, not 0/],
     [{ keys: [one, one] }, /^Error: a key is listed twice/],
     [{ keys: [one], signatures: [first] }, /^Error: the signature of key 1 is not valid/],
     [{ inner: transfer(contracts, alice.who, carol.who, 6) }, /^Error: the signature of key 1 is not valid/],
@@ -147,8 +154,8 @@ test("a holder changes a key: the account keeps its owner, and the old key no lo
   const three = atLeast(2, [bob.who, carol.who, bank.who]);
   t.true(step(contracts, bob, rotate(alice.who, three)).ok);
   t.regex(step(contracts, bob, transfer(contracts, alice.who, carol.who, 1)).text, /^Fault NotSigned/);
-  t.true(step(contracts, bob, signed(transfer(contracts, alice.who, carol.who, 1), [carol])).ok);
-  const back = step(contracts, bob, signed(rotate(alice.who, alice.who), [carol]));
+  t.true(step(contracts, bob, signed(transfer(contracts, alice.who, carol.who, 1), [bob, carol])).ok);
+  const back = step(contracts, bob, signed(rotate(alice.who, alice.who), [bob, carol]));
   t.true(back.ok, back.text);
   t.is(contracts.machine.own.policies.size, 0, "no policy is left");
   t.true(step(contracts, alice, transfer(contracts, alice.who, carol.who, 1)).ok);
@@ -169,12 +176,14 @@ test("a policy cannot refer back to its own principal, directly or indirectly", 
   );
 });
 
-for (const [what, width] of [
-  ["long", 1],
-  ["wide", 3],
+for (const [what, width, rules] of [
+  ["long", 1, rules1],
+  ["wide", 3, rules1],
+  ["long", 1, defaultRules],
+  ["wide", 3, defaultRules],
 ] as const) {
-  test(`a policy that leads a ${what} way does not stop the others in a quorum`, (t) => {
-    const contracts = withCoin();
+  test(`a policy that leads a ${what} way does not stop the others in a quorum, under rules ${rules.number}`, (t) => {
+    const contracts = withCoin(rules);
     const layers = Array.from({ length: 18 }, (_, i) =>
       Array.from({ length: width }, (_, j) => person(10 + i * width + j)),
     );
@@ -189,9 +198,9 @@ for (const [what, width] of [
       );
       for (const one of layer) t.true(step(contracts, one, { kind: "policy", who: one.who, policy }).ok);
     }
-    const paid = step(contracts, alice, signed(transfer(contracts, together, carol.who, 1), [bob]));
+    const paid = step(contracts, alice, signed(transfer(contracts, together, carol.who, 1), [alice, bob]));
     t.true(paid.ok, paid.text);
-    const issued = step(contracts, alice, signed(call(contracts, "issue", [usd, account(bob.who), 1]), [bob]));
+    const issued = step(contracts, alice, signed(call(contracts, "issue", [usd, account(bob.who), 1]), [alice, bob]));
     t.true(issued.ok, issued.text);
   });
 }

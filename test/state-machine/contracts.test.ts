@@ -77,7 +77,7 @@ test("a command without the owner's signature moves nothing", (t) => {
     [
       2,
       { kind: "call", module: "std/coin", command: "transfer", args: [], gasLimit: 1000, expect: [] },
-      /^Fault BadArgument/,
+      /^Fault WrongNumberOfArguments/,
     ],
     [2, { kind: "call", module: "std/none", command: "x", args: [], gasLimit: 1, expect: [] }, /^Fault/],
   ] as const) {
@@ -96,7 +96,7 @@ test("a module with errors is refused with their position; only the authority pu
   const owner = `key("${Buffer.from(hashOf(2), "latin1").toString("hex")}")`;
   const first = `module x upgrade by ${owner}\ntable t : (k : Nat) => Nat\ncommand set (k, v : Nat) = put t[k] = v\n`;
   t.true(publish(1, first).ok);
-  t.regex(publish(2, first).text, /^Fault ModuleExists/);
+  t.regex(publish(2, first).text, /^Published already/);
   const second = `${first}command clear (k : Nat) = put t[k] = 0\n`;
   t.regex(publish(1, second).text, /^Fault NotSigned/);
   const upgraded = publish(2, second);

@@ -1,6 +1,6 @@
 /** Memory and work grow no faster than the modules, entries and rows that cause them. */
 import test from "ava";
-import { rules4, newestRules } from "../../hopper/ir/rules.ts";
+import { newestRules, rules4 } from "../../hopper/ir/rules.ts";
 import { emptyDictionary, entriesOf, insert } from "../../hopper/run/primitives/dictionary.ts";
 import { Table } from "../../hopper/run/tables/table.ts";
 import { apply, call, publish, restore, startHost } from "./total/host.ts";

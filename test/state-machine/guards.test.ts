@@ -1,6 +1,6 @@
 /** Modules that were published under rules 2 get their guards from the change of rules alone. */
 import test from "ava";
-import { rules3, newestRules } from "../../hopper/ir/rules.ts";
+import { newestRules, rules3 } from "../../hopper/ir/rules.ts";
 import { oneColumn, pairsSource, sourceOf, twoColumns } from "../hopper/soundness/cases.ts";
 import { call, keyedLedger, publish, standard } from "./keyed-ledger.ts";
 import * as hosts from "./total/host.ts";

@@ -4,7 +4,7 @@ import { encodeCall } from "../../client/contracts/encode-call.ts";
 import { checkSource } from "../../client/contracts/known-modules.ts";
 import { standardSource } from "../../client/find-source.ts";
 import { checkModule } from "../../hopper/check/module.ts";
-import { rules3, rules4, newestRules } from "../../hopper/ir/rules.ts";
+import { newestRules, rules3, rules4 } from "../../hopper/ir/rules.ts";
 import { interfaceOf } from "../../hopper/json/interface.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import { createLibrary, loadModule } from "../../hopper/tools/load-modules.ts";

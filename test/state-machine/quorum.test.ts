@@ -57,9 +57,9 @@ function signed(inner: PlainCommand, signers: readonly Person[]): SignedCommand 
   return { ...unsigned, signatures: signers.map(({ seed }) => textOfBytes(nobleEngine.sign(message, seed))) };
 }
 
-/** The first one sends the command, with the signatures of the others. */
+/** The first one sends the command, with the signatures of all. */
 function run(contracts: Contracts, [by, ...others]: readonly [Person, ...Person[]], command: PlainCommand): string {
-  const brought = others.length === 0 ? command : signed(command, others);
+  const brought = others.length === 0 ? command : signed(command, [by, ...others]);
   return stepBy(contracts, [by.hash], brought).text;
 }
 

@@ -1,6 +1,6 @@
 /** Under rules 4, each client may add only so many bytes to the state. */
 import test from "ava";
-import { rules4, newestRules } from "../../hopper/ir/rules.ts";
+import { newestRules, rules4 } from "../../hopper/ir/rules.ts";
 import { quotaPolicy, quotaRole, useOf } from "../../hopper/run/quota.ts";
 import { quotaBytesOf } from "../../hopper/run/tables/row.ts";
 import { type Data, principal } from "../../hopper/run/value.ts";

@@ -57,7 +57,7 @@ type Begin = { readonly rules?: Rules; readonly evaluator?: Evaluator; readonly 
 
 function start(begin: Begin): StateMachine {
   const members = { clients: new Map([[1, clientKey]]), validators: new Map(), faulty: 0 };
-  return createStateMachine({ sha256, demo: demoSource, signatures, ...members, ...begin });
+  return createStateMachine({ sha256, demo: demoSource, signatures, rules: rules1, ...members, ...begin });
 }
 
 /** The texts of the outcomes from index `from` on. */

@@ -1,6 +1,6 @@
 /** Under rules 4, whatever others do to their policies, and however often keys rotate, those who suffice can sign, for bounded gas. */
 import test from "ava";
-import { rules4, newestRules } from "../../hopper/ir/rules.ts";
+import { newestRules, rules4 } from "../../hopper/ir/rules.ts";
 import { textOfBytes } from "../../hopper/run/codec/canonical.ts";
 import { clusterRole } from "../../hopper/run/consortium.ts";
 import { type Bytes, type Data, principal } from "../../hopper/run/value.ts";

@@ -3,7 +3,7 @@ import test from "ava";
 import { gasCases } from "../../../bench/harness/gas-cases.ts";
 import { nsPerGas, type RunCase, roundsFor, runnerOf } from "../../../bench/harness/gas-price.ts";
 import { checkModule } from "../../../hopper/check/module.ts";
-import { costTableHash, costTableText } from "../../../hopper/ir/rules.ts";
+import { costTableHash, costTableText, rules1 } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { createMachine, execute } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
@@ -29,15 +29,15 @@ test("the hash covers the names and numbers of all costs and limits", (t) => {
 });
 
 test("a state with another cost table has another hash, and is refused with both hashes", (t) => {
-  const contracts = createContracts({ sha256, signatures });
+  const contracts = createContracts({ sha256, signatures, rules: rules1 });
   const state = exportContracts(contracts);
-  t.true(importContracts(state, { sha256, signatures }).ok);
+  t.true(importContracts(state, { sha256, signatures, rules: rules1 }).ok);
   const at = Buffer.from(state).indexOf(Buffer.from(pinned, "hex"));
   t.true(at > 0);
   const other = Uint8Array.from(state);
   other[at] = 0;
   t.notDeepEqual(sha256(other), sha256(state));
-  t.deepEqual(importContracts(other, { sha256, signatures }), {
+  t.deepEqual(importContracts(other, { sha256, signatures, rules: rules1 }), {
     ok: false,
     reason: `reckoned by cost table 00${pinned.slice(2)}, and this program has ${pinned}`,
   });

@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import test from "ava";
 import { checkModule } from "../../../hopper/check/module.ts";
-import { rules3 } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { generate } from "../../../hopper/run/compiler/generate.ts";
 import { createMachine, type Machine } from "../../../hopper/run/machine.ts";
@@ -35,11 +34,11 @@ function textsOf({ modules, rules }: Machine): string[] {
   return [...modules.values()].map(({ linked }) => generate(linked, rules.costs).text);
 }
 
-function machineOf(source: string): Machine {
+function machineOf(source: string, rules?: number): Machine {
   const machine = createMachine({ sha256 });
   const lib = checkModule(libSource, "lib", () => undefined);
   if (!lib.ok) throw new Error("lib does not check");
-  const checked = checkModule(source, "a", () => lib.module);
+  const checked = checkModule(source, "a", () => lib.module, rules);
   if (!checked.ok) throw new Error(JSON.stringify(checked.diagnostics[0]));
   install(machine, lowerModule(lib.module), []);
   install(machine, lowerModule(checked.module), [lib.module.hash]);
@@ -57,8 +56,8 @@ for (const file of readdirSync(join(import.meta.dirname, "../../../hopper/std"))
   const path = `std/${file.replace(/\.hop$/, "")}`;
   test(`of ${path}, it has few words`, (t) => {
     const { module, imports } = loadStandardModule(path);
-    const machine = createMachine({ sha256, rules: rules3 });
-    for (const one of [...imports, module]) install(machine, lowerModule(one.module, rules3), one.module.core.imports);
+    const machine = createMachine({ sha256 });
+    for (const one of [...imports, module]) install(machine, lowerModule(one.module), one.module.core.imports);
     const texts = textsOf(machine);
     t.is(texts.length, imports.length + 1);
     for (const text of texts) t.deepEqual(strangeIn(text), []);
@@ -66,7 +65,9 @@ for (const file of readdirSync(join(import.meta.dirname, "../../../hopper/std"))
 }
 
 test("names, texts and faults of a program are never part of the code", (t) => {
-  const machine = machineOf(`module a
+  // A module of rules 3 goes on running, and its constructors may have any name.
+  const machine = machineOf(
+    `module a
 data process = globalThis { require : Text } | exit(Text)
 table eval : Text => process
 event Function { constructor : Text }
@@ -76,7 +77,9 @@ proc __proto__ (x : Text) -> Text writes eval =
   emit Function { constructor = console(x) }
   match x { "\\nprocess.exit(1)//" => "yes", "'+process.exit(1)+'" => fail Process, other => other }
 command go (x : Text) = __proto__(x)
-`);
+`,
+    3,
+  );
   const texts = textsOf(machine);
   for (const text of texts) t.deepEqual(strangeIn(text), []);
   t.false(texts.some((text) => text.includes("process") || text.includes("exit")));

@@ -2,7 +2,9 @@
  * Malicious contracts: each of them tries to make nodes throw, to run without end, or to leave a state that cannot be
  * exported or restored. They have to end with a fault, the same in both evaluators, and the state has to stay usable.
  */
+
 import test from "ava";
+import { defaultRules, rules1 } from "../../../hopper/ir/rules.ts";
 import { encodeInt, encodeText, textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { type Contracts, createContracts, exportContracts, importContracts } from "../../../state-machine/contracts.ts";
@@ -155,8 +157,8 @@ ${Array.from({ length: 6 }, (_, i) => `  let m${i + 1} = for n in range(60), m =
 type Evaluator = "compiled" | "reference";
 const evaluators: readonly Evaluator[] = ["compiled", "reference"];
 
-function start(evaluator: Evaluator, source: string): Contracts {
-  const contracts = createContracts({ sha256, evaluator, signatures });
+function start(evaluator: Evaluator, source: string, rules = defaultRules): Contracts {
+  const contracts = createContracts({ sha256, evaluator, signatures, rules });
   const published = publish(contracts, source);
   if (!published.ok) throw new Error(published.text);
   return contracts;
@@ -235,8 +237,8 @@ command other () =
 command read () = get t[0] else None`;
 
 for (const evaluator of evaluators) {
-  test(`a version cannot use rows that a later one has migrated, before and after a restore: ${evaluator}`, (t) => {
-    const contracts = start(evaluator, first);
+  test(`under rules 1, a version cannot use rows that a later one has migrated, before and after a restore: ${evaluator}`, (t) => {
+    const contracts = start(evaluator, first, rules1);
     const old = contracts.machine.names.get("a")?.current ?? "";
     t.true(call(contracts, "a", "go").ok);
     t.true(call(contracts, "a", "bump").ok);
@@ -244,7 +246,7 @@ for (const evaluator of evaluators) {
     const published = publish(contracts, second);
     t.true(published.ok, published.text);
     t.deepEqual(published.diff, [{ key: "a.t[0]", before: "Old { n = 6 }", after: 'New { s = "five" }' }]);
-    const restored = importContracts(exportContracts(contracts), { sha256, evaluator, signatures });
+    const restored = importContracts(exportContracts(contracts), { sha256, evaluator, signatures, rules: rules1 });
     if (!restored.ok) return t.fail(restored.reason);
     for (const one of [contracts, restored.contracts]) {
       t.regex(call(one, old, "bump").text, /^Fault TableMigrated in bump/);
@@ -305,8 +307,8 @@ command change () =
   put t[0] = many() ++ [Other]`;
 
 for (const evaluator of evaluators) {
-  test(`repeated long names give no long outcome, and different rows look different: ${evaluator}`, (t) => {
-    const contracts = start(evaluator, loud);
+  test(`under rules 1, repeated long names give no long outcome, and different rows look different: ${evaluator}`, (t) => {
+    const contracts = start(evaluator, loud, rules1);
     for (const command of ["go", "tell", "keep", "change"]) {
       const outcome = call(contracts, "a", command);
       t.true(outcome.ok, outcome.text.slice(0, 200));
