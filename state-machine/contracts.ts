@@ -5,7 +5,7 @@
 
 import type { CheckedModule } from "../hopper/check/checked-module.ts";
 import { checkModule } from "../hopper/check/module.ts";
-import { type Rules, defaultRules } from "../hopper/ir/rules.ts";
+import { defaultRules, type Rules } from "../hopper/ir/rules.ts";
 import { lowerModule } from "../hopper/lower/lower-module.ts";
 import { decode } from "../hopper/run/codec/decode.ts";
 import type { Signers } from "../hopper/run/execution.ts";

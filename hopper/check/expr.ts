@@ -35,6 +35,7 @@ import { inferCall, inferConstruct, inferRecord, nameFunction } from "./call.ts"
 import { inferField, inferFind } from "./field.ts";
 import { consume } from "./flow.ts";
 import { readLiteral } from "./literal.ts";
+import { checkLoopCondition } from "./loop-condition.ts";
 import { inferOr } from "./maybe.ts";
 import { findValue, nearest, qualifier } from "./names.ts";
 import { observer } from "./observer.ts";
@@ -338,10 +339,14 @@ function inferFor(body: Body, expr: Extract<Expr, { kind: "for" }>, want: Type |
     const { facts } = body;
     const binders = [expr.item, accumulator?.binder ?? { name: "_", span: expr.item.span }];
     const wraps = bindAll(body, binders, [item, start.type]);
+    const stops = expr.condition && { condition: checkLoopCondition(body, expr.condition, item, wraps) };
     const inner = wraps.reduceRight((rest, wrap) => wrap(rest), check(body, expr.body, start.type));
     if (wraps.length > 0) body.facts = facts;
     closeScope(body, level);
-    return { term: { kind: "for", level, list: list.term, start: start.term, body: inner }, type: start.type };
+    return {
+      term: { kind: "for", level, list: list.term, start: start.term, ...stops, body: inner },
+      type: start.type,
+    };
   });
 }
 

@@ -21,7 +21,7 @@ export type Local = {
 export type Flow = { gone: Map<Local, Span>; aborted: boolean };
 
 /** Marks a body that runs many times, or later. Locals below `level` are outside of it. */
-export type Fence = { readonly level: number; readonly what: "loop" | "closure" };
+export type Fence = { readonly level: number; readonly what: "loop" | "condition" | "closure" };
 
 export function startFlow(): Flow {
   return { gone: new Map(), aborted: false };
@@ -69,6 +69,9 @@ function crossFences(report: Reporter, fences: readonly Fence[], local: Local, s
     if (kind !== dataKind && crossed.some((fence) => fence.what === "closure")) {
       const message = `a closure may not hold \`${local.name}\`, which is ${kindNames[kind]}`;
       report.error("captured", span, message, { related, hint: "only a `once` function may hold what is not Data" });
+    } else if (whole && !mayCopy(kind) && crossed.some((fence) => fence.what === "condition")) {
+      const hint = "it may read the fields that can be copied";
+      report.error("used-in-loop", span, `the condition of a loop may not use up \`${local.name}\``, { hint });
     } else if (whole && !mayCopy(kind)) {
       const hint = "hand it on from round to round: `for x in xs, acc = … { … }`";
       report.error("used-in-loop", span, `a loop may not use up \`${local.name}\` from outside of it`, {

@@ -1,6 +1,5 @@
 /** Checks the source of a module. The result is a checked module, or all its errors. */
 
-import { newestRules } from "../ir/rules.ts";
 import { budgetOf, type Meter, stagesWithinBudget } from "../core/budget.ts";
 import { checkerRules, underRules } from "../core/checker-rules.ts";
 import { readKind } from "../core/kind.ts";
@@ -8,6 +7,7 @@ import type { CoreFunction, CoreModule, Effects } from "../core/module.ts";
 import { mapInStages, runToEnd, type Stages } from "../core/stages.ts";
 import type { Ref, Span, Term } from "../core/term.ts";
 import type { Owner } from "../core/type.ts";
+import { newestRules } from "../ir/rules.ts";
 import type { Declaration, Module, Use } from "../syntax/tree.ts";
 import { checkAuthority, checkCommand, checkFunction, checkLaw, checkMigration, checkTest } from "./bodies.ts";
 import { builtInFunctions, isBuiltInSinceRules3 } from "./built-in-functions.ts";

@@ -51,6 +51,7 @@ function visit(self: number, term: Term, sizes: Map<number, Size>, candidates: S
     const list = sizeOf(term.list, sizes);
     note(sizes, term.level, list === null ? null : { ...list, smaller: true });
     note(sizes, term.level + 1, null);
+    if (term.condition !== undefined) visit(self, term.condition, sizes, candidates);
     visit(self, term.body, sizes, candidates);
     return;
   }

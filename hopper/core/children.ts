@@ -28,7 +28,7 @@ export function childrenOf(term: Term): readonly Term[] {
     case "match":
       return [...term.on, ...term.cases.map((c) => c.body)];
     case "for":
-      return [term.list, term.start, term.body];
+      return [term.list, term.start, ...(term.condition === undefined ? [] : [term.condition]), term.body];
     case "get":
     case "take":
     case "find":

@@ -185,7 +185,14 @@ function termOf(self: Self, t: Term): Plain {
     case "match":
       return [13, terms(t.on), t.cases.map((c) => [c.patterns.map((one) => patternOf(self, one)), term(c.body)])];
     case "for":
-      return [14, t.level, term(t.list), term(t.start), term(t.body)];
+      return [
+        14,
+        t.level,
+        term(t.list),
+        term(t.start),
+        term(t.body),
+        ...(t.condition === undefined ? [] : [term(t.condition)]),
+      ];
     case "fail":
       return [15, t.fault];
     case "get":

@@ -223,11 +223,8 @@ function decide(term: Term, values: Type[], callees: Callees, facts: Facts): Typ
     case "let":
       values[term.level] = of(term.value);
       return of(term.body);
-    case "if": {
-      const holds = plainOf(normal(of(term.condition), facts).value);
-      if (holds === undefined) throw stuck;
-      return of(holds === true ? term.yes : term.no);
-    }
+    case "if":
+      return of(isTrue(of(term.condition), facts) ? term.yes : term.no);
     case "match": {
       const on = term.on.map(of);
       const found = term.cases.find(({ patterns }) =>
@@ -242,6 +239,7 @@ function decide(term: Term, values: Type[], callees: Callees, facts: Facts): Typ
       for (const item of list.args) {
         values[term.level] = item;
         values[term.level + 1] = sum;
+        if (term.condition !== undefined && !isTrue(of(term.condition), facts)) break;
         sum = normal(of(term.body), facts).value;
       }
       return sum;
@@ -249,6 +247,12 @@ function decide(term: Term, values: Type[], callees: Callees, facts: Facts): Typ
     default:
       throw stuck;
   }
+}
+
+function isTrue(condition: Type, facts: Facts): boolean {
+  const holds = plainOf(normal(condition, facts).value);
+  if (holds === undefined) throw stuck;
+  return holds === true;
 }
 
 function matches(pattern: Pattern, value: Type, values: Type[], facts: Facts): boolean {

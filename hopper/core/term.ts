@@ -40,8 +40,15 @@ export type Term =
   | { readonly kind: "let"; readonly level: number; readonly value: Term; readonly body: Term }
   | { readonly kind: "if"; readonly condition: Term; readonly yes: Term; readonly no: Term }
   | { readonly kind: "match"; readonly on: readonly Term[]; readonly cases: readonly Case[]; readonly span: Span }
-  /** The item is at `level`, and the accumulator one above. */
-  | { readonly kind: "for"; readonly level: number; readonly list: Term; readonly start: Term; readonly body: Term }
+  /** The item is at `level`, and the accumulator one above. The loop ends at the first item for which `condition` is false. */
+  | {
+      readonly kind: "for";
+      readonly level: number;
+      readonly list: Term;
+      readonly start: Term;
+      readonly condition?: Term;
+      readonly body: Term;
+    }
   | { readonly kind: "fail"; readonly fault: string; readonly span: Span }
   /** `take` removes the row, and `find` puts it into a `Just`. */
   | {

@@ -112,3 +112,21 @@ export const tightBounds: Bounds = {
   euclidGas: 40,
   writtenBytes: 2 * limits.valueBytes,
 };
+
+/** From rules 5 on. Euclid's steps took five times their price. */
+export const correctedBounds: Bounds = { ...tightBounds, euclidGas: 80 };
+
+/** From rules 5 on, for work that took ten times its price or more. They leave the gas of a payment as it was. */
+export const surcharges = {
+  /** For each part of a value beyond `freeParts`. A part may weigh one byte, and takes as long as a hundred bytes of a text. */
+  part: 8,
+  freeParts: 32,
+  /** Keys, rows and events of up to this weight are not searched for parts, which would slow every command. */
+  smallBytes: 192,
+  /** For each `moves` of a command beyond `freeMoves`, and for each table that it covers. All are kept until the command ends. */
+  laterMoves: 60,
+  laterMovesTable: 2,
+  freeMoves: 4,
+  /** For `self`, which was free. */
+  self: 2,
+} as const;

@@ -30,6 +30,8 @@ export type Code =
       readonly start: Code;
       readonly item: number;
       readonly acc: number;
+      /** Tested before each round. With it, a `list` that is a scan finds each key only when its round begins. */
+      readonly condition?: Code;
       readonly body: Code;
     }
   | { readonly op: "call"; readonly to: Ref; readonly args: readonly Code[]; readonly place: Place }

@@ -4,7 +4,16 @@
  * Shapes, tables and the numbers of functions are the same under all rules, since stored rows refer to them.
  */
 
-import { type Bounds, type CostTable, costTable, limits, looseBounds, tightBounds } from "./cost-table.ts";
+import {
+  type Bounds,
+  type CostTable,
+  correctedBounds,
+  costTable,
+  limits,
+  looseBounds,
+  surcharges,
+  tightBounds,
+} from "./cost-table.ts";
 import { guardCosts } from "./guards.ts";
 
 export type Rules = { readonly number: number; readonly costs: CostTable; readonly bounds: Bounds };
@@ -20,8 +29,8 @@ export const rules3: Rules = { number: 3, costs: costTable, bounds: tightBounds 
 /** More forms of the language, and a checker that refuses misleading ones. Modules of rules 3 go on running: docs/hopper/rules.md. */
 export const rules4: Rules = { number: 4, costs: costTable, bounds: tightBounds };
 
-/** Corrected clocks count again, and more: docs/hopper/rules.md. */
-export const rules5: Rules = { number: 5, costs: costTable, bounds: tightBounds };
+/** Loops that stop early, corrected gas costs, and clocks that count again once corrected: docs/hopper/rules.md. */
+export const rules5: Rules = { number: 5, costs: costTable, bounds: correctedBounds };
 
 const known: readonly Rules[] = [rules1, rules2, rules3, rules4, rules5];
 
@@ -42,7 +51,7 @@ export function rulesOf(number: number): Rules {
 
 /** The costs and the limits, one on each line, in ASCII. From rules 2 on, the first line is the number of the rules. */
 export function costTableText({ number, costs, bounds }: Rules = rules1): string {
-  const tables = number >= 3 ? [costs, limits, bounds, guardCosts] : [costs, limits];
+  const tables = number >= 3 ? [costs, limits, bounds, guardCosts, number >= 5 ? surcharges : {}] : [costs, limits];
   const lines = tables.flatMap((table) => Object.entries(table)).map(([name, value]) => `${name} ${value}\n`);
   return `${number === 1 ? "" : `rules ${number}\n`}${lines.join("")}`;
 }

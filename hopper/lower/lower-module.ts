@@ -5,9 +5,10 @@ import { budgetOf, withinBudget } from "../core/budget.ts";
 import type { CoreCommand, Named } from "../core/module.ts";
 import type { Term } from "../core/term.ts";
 import { holdsAnywhere, type Type } from "../core/type.ts";
+import { surcharges } from "../ir/cost-table.ts";
 import type { RowGuard } from "../ir/guards.ts";
 import type { IrCommand, IrFunction, IrModule, Shape } from "../ir/ir.ts";
-import { type Rules, defaultRules } from "../ir/rules.ts";
+import { defaultRules, type Rules } from "../ir/rules.ts";
 import type { ModuleTest } from "../ir/tests.ts";
 import { completeGuards, type Declarations, functionGuard, guardOf } from "./lower-guards.ts";
 import { addFunction, type Constants, type Lowered, lowerBody } from "./lower-term.ts";
@@ -36,7 +37,11 @@ export type LoweredTests = {
   }[];
 };
 
-export function lowerTests(checked: CheckedModule, rules: Rules = defaultRules, watch?: Lowered["watch"]): LoweredTests {
+export function lowerTests(
+  checked: CheckedModule,
+  rules: Rules = defaultRules,
+  watch?: Lowered["watch"],
+): LoweredTests {
   const { module, lowered } = lowerWith(checked, rules, watch);
   lowered.watch = undefined;
   const tests = checked.tests.map((test) => lowerTest(lowered, test));
@@ -62,6 +67,7 @@ function lowerWith(
     costs,
     owner: core.owner,
     isGuarded: number >= 3,
+    selfGas: number >= 5 ? surcharges.self : 0,
     watch,
   };
   for (const [i, f] of core.functions.entries()) {
@@ -151,7 +157,14 @@ export function lowerAddedTerms(
 
 function continueLowering({ core }: CheckedModule, ir: IrModule, { number, costs }: Rules): Lowered {
   const shapes: Shapes = { ...startShapes(), found: [...ir.shapes] };
-  return { functions: [...ir.functions], shapes, costs, owner: core.owner, isGuarded: number >= 3 };
+  return {
+    functions: [...ir.functions],
+    shapes,
+    costs,
+    owner: core.owner,
+    isGuarded: number >= 3,
+    selfGas: number >= 5 ? surcharges.self : 0,
+  };
 }
 
 function withGuards({ core, migrations, rules }: CheckedModule, module: IrModule): IrModule {

@@ -2,10 +2,11 @@
  * Translates core terms into IR. Straight-line code starts with one charge for all its simple steps, including those after an inner branch.
  * Costs that depend on the size of values are charged where they occur.
  */
+import { assetsIn } from "../core/assets-in.ts";
 import { extraItems, extraStep, step } from "../core/budget.ts";
 import { childrenOf } from "../core/children.ts";
 import type { Pattern as CorePattern, Literal, Term } from "../core/term.ts";
-import { authData, type DataType, type Owner, wrong } from "../core/type.ts";
+import { authData, type Owner, wrong } from "../core/type.ts";
 import type { CostTable } from "../ir/cost-table.ts";
 import type { Code, IrFunction, Pattern, Ref, StoredFunction } from "../ir/ir.ts";
 import { textOfBytes } from "../run/codec/canonical.ts";
@@ -19,6 +20,7 @@ export type Lowered = {
   readonly shapes: Shapes;
   /** The costs that the functions charge. */
   readonly costs: CostTable;
+  readonly selfGas: number;
   readonly owner: Owner;
   /** True if assets are tracked while commands run (run/assets.ts). */
   readonly isGuarded: boolean;
@@ -108,6 +110,7 @@ function code(frame: Frame, term: Term): Code {
       spend(costs.apply + costs.argument * term.args.length);
       return { op: "apply", to: code(frame, term.to), args: all(term.args), place: term.span };
     case "primitive":
+      if (term.name === "self") spend(frame.lowered.selfGas);
       return { op: "primitive", name: term.name, args: all(term.args), place: term.span };
     case "lambda":
       return lambda(frame, term);
@@ -182,15 +185,6 @@ function construct(frame: Frame, term: Extract<Term, { kind: "construct" }>, fie
   return { op: "construct", tag, fields, labels };
 }
 
-/** The assets that a pattern takes apart. */
-function assetsIn(one: CorePattern | null): readonly DataType[] {
-  if (one?.kind === "tuple") return one.items.flatMap(assetsIn);
-  if (one?.kind === "list") return [...one.items, one.rest].flatMap(assetsIn);
-  if (one?.kind !== "construct") return [];
-  const { data } = one.constructor;
-  return [...(data.isAsset ? [data] : []), ...one.fields.flatMap(assetsIn)];
-}
-
 function match(frame: Frame, term: Extract<Term, { kind: "match" }>): Code {
   const { costs } = frame.lowered;
   const looks = term.cases.reduce((sum, c) => sum + looksOf(c.patterns), 0);
@@ -218,7 +212,8 @@ function loop(frame: Frame, term: Extract<Term, { kind: "for" }>): Code {
   const start = code(frame, term.start);
   const item = slotOf(frame, term.level);
   const acc = slotOf(frame, term.level + 1);
-  return { op: "for", list, start, item, acc, body: block(frame, term.body, costs.round) };
+  const stops = term.condition && { condition: block(frame, term.condition, costs.branch) };
+  return { op: "for", list, start, item, acc, ...stops, body: block(frame, term.body, costs.round) };
 }
 
 function moves(frame: Frame, term: Extract<Term, { kind: "moves" }>): Code {

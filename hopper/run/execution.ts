@@ -1,6 +1,6 @@
 /** One running command: its gas, depth and signers, its changes and its events. */
 
-import { type CostTable, limits } from "../ir/cost-table.ts";
+import { type CostTable, limits, surcharges } from "../ir/cost-table.ts";
 import type { IrModule } from "../ir/ir.ts";
 import type { Rules } from "../ir/rules.ts";
 import { Assets } from "./assets.ts";
@@ -184,6 +184,8 @@ export class Execution {
     const ofTables = this.ground.rules.number >= 3 ? Math.floor(one.tables.length / promiseTables) : 0;
     const more = Math.floor(size / promiseBytes) + ofTables;
     this.spend(more * this.costs.movesRow);
+    if (this.promises.length >= surcharges.freeMoves && this.ground.rules.number >= 5)
+      this.spend(surcharges.laterMoves + surcharges.laterMovesTable * one.tables.length);
     this.visit(size - accountBytes * one.accounts.length);
     this.promised += 1 + more;
     if (this.promises.length === 0) this.promises = [one];

@@ -20,7 +20,7 @@ import {
   takeRow,
   valuesFor,
 } from "./steps.ts";
-import { scanKeys } from "./tables/scan.ts";
+import { scanCursor, scanKeys } from "./tables/scan.ts";
 import { type Closure, type Data, just, type List, unit, type Value } from "./value.ts";
 
 /** Runs a function on captured values and arguments. */
@@ -71,7 +71,7 @@ function run(code: Code, scope: Scope, tail: boolean): Value {
     case "match":
       return run(chosen(code, scope), scope, tail);
     case "for":
-      return runFor(code, scope);
+      return code.condition === undefined ? runFor(code, scope) : runWhile(code, code.condition, scope);
     case "call":
       return runCall(code, scope, tail);
     case "closure":
@@ -130,6 +130,37 @@ function runFor(code: Of<"for">, scope: Scope): Value {
     frame[code.acc] = run(code.body, scope, false);
   }
   return at(frame, code.acc);
+}
+
+function runWhile(code: Of<"for">, condition: Code, scope: Scope): Value {
+  const { frame } = scope;
+  const { list } = code;
+  const next =
+    list.op === "scan" ? keysOf(list, runAll(list.args, scope), scope) : itemsOf(run(list, scope, false) as List);
+  frame[code.acc] = run(code.start, scope, false);
+  for (let item = next(); item !== undefined; item = next()) {
+    frame[code.item] = item;
+    if (run(condition, scope, false) !== true) break;
+    frame[code.acc] = run(code.body, scope, false);
+  }
+  return at(frame, code.acc);
+}
+
+function itemsOf({ items }: List): () => Value | undefined {
+  let done = 0;
+  return () => items[done++];
+}
+
+function keysOf(code: Of<"scan">, args: readonly Value[], { execution, module, of }: Scope): () => Value | undefined {
+  const atScan = <T>(step: () => T): T => {
+    try {
+      return step();
+    } catch (error) {
+      throw placed(error, code.place, of.name);
+    }
+  };
+  const next = atScan(() => scanCursor(execution, tableOf(module, code.table), code.order, args));
+  return () => atScan(next);
 }
 
 function runCall(code: Of<"call">, scope: Scope, tail: boolean): Value {

@@ -4,7 +4,7 @@
  */
 import { limits } from "../ir/cost-table.ts";
 import type { IrCommand, IrModule } from "../ir/ir.ts";
-import { type Rules, defaultRules } from "../ir/rules.ts";
+import { defaultRules, type Rules } from "../ir/rules.ts";
 import { decodeBy, type Encoded, type Reader, readerOf } from "./codec/decode.ts";
 import { limitGeneration } from "./codec/straight.ts";
 import { weight } from "./compare.ts";

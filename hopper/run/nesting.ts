@@ -57,7 +57,7 @@ function partsOf(code: Code): readonly Code[] {
     case "match":
       return [...code.on, ...code.cases.map(({ body }) => body)];
     case "for":
-      return [code.list, code.start, code.body];
+      return [code.list, code.start, ...(code.condition === undefined ? [] : [code.condition]), code.body];
     case "call":
     case "primitive":
     case "scan":

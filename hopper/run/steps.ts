@@ -1,10 +1,12 @@
 /** Operations that both evaluators share: finding modules and tables, reading and writing rows, emitting events. */
+
 import { limits } from "../ir/cost-table.ts";
 import type { IrEvent, IrFunction, NamedShape, Ref, Shape } from "../ir/ir.ts";
 import { bytesOfHex, encoderOf, weigherForAll } from "./codec/canonical.ts";
 import { weight } from "./compare.ts";
 import type { Execution, Linked } from "./execution.ts";
 import { fault } from "./fault.ts";
+import { gasOfStoredParts } from "./parts-gas.ts";
 import type { Row } from "./tables/row.ts";
 import type { Seen, Table } from "./tables/table.ts";
 import { type Closure, type Data, principal, unit, type Value } from "./value.ts";
@@ -44,6 +46,8 @@ export function placeOf(execution: Execution, seen: Seen, key: Value): Row {
   const row = journal.find(seen.table, key);
   // The row may have to be decoded. The price must not depend on whether it was.
   execution.visit(journal.usedBytes - before);
+  execution.spend(gasOfStoredParts(execution, row.value ?? unit, journal.usedBytes - before));
+  row.keyGas = gasOfStoredParts(execution, key, row.bytes.length);
   return row;
 }
 
@@ -105,7 +109,7 @@ const bytesPerWeightMax = 4;
 
 /** Undefined if the row does not exist. */
 export function readRow(execution: Execution, row: Row): Value | undefined {
-  const ofKey = Math.ceil(row.bytes.length / execution.costs.writeBytesPerGas);
+  const ofKey = row.keyGas + Math.ceil(row.bytes.length / execution.costs.writeBytesPerGas);
   execution.spend(execution.costs.get + ofKey + Math.ceil(row.weight / execution.costs.getBytesPerGas));
   execution.visit(row.bytes.length);
   return row.value;
@@ -113,7 +117,7 @@ export function readRow(execution: Execution, row: Row): Value | undefined {
 
 export function takeRow(execution: Execution, row: Row, key: Value): Value | undefined {
   execution.spend(
-    execution.costs.write + Math.ceil((row.bytes.length + row.weight) / execution.costs.writeBytesPerGas),
+    execution.costs.write + row.keyGas + Math.ceil((row.bytes.length + row.weight) / execution.costs.writeBytesPerGas),
   );
   execution.visit(row.bytes.length);
   const { value } = row;
@@ -126,8 +130,11 @@ export function takeRow(execution: Execution, row: Row, key: Value): Value | und
 export function putRow(execution: Execution, row: Row, key: Value, value: Value, exists: string | null): Value {
   const { table } = row;
   const size = table.weigh(value);
-  execution.spend(execution.costs.write + Math.ceil((row.bytes.length + size) / execution.costs.writeBytesPerGas));
+  execution.spend(
+    execution.costs.write + row.keyGas + Math.ceil((row.bytes.length + size) / execution.costs.writeBytesPerGas),
+  );
   execution.visit(row.bytes.length + size);
+  execution.spend(gasOfStoredParts(execution, value, size));
   refuseUnstorable(value, size, table.shape.withFunctions, table.shape.value, table.shapes);
   if (!execution.mayWrite) fault("BadArgument", "QueryWrites");
   if (exists !== null && row.value !== undefined) fault(exists === "Exists" ? "Exists" : "Fail", exists);
@@ -145,6 +152,7 @@ export function emit(execution: Execution, module: Linked, event: Ref, fields: r
     for (const [i, { shape: form }] of shape.fields.entries()) encoderOf(form, home.ir.shapes)(fields[i] ?? unit);
   execution.spend(execution.costs.emit + Math.ceil(size / execution.costs.writeBytesPerGas));
   execution.visit(size);
+  execution.spend(gasOfStoredParts(execution, { items: fields }, size));
   execution.emit({ module: home, event: event.index, fields });
   return unit;
 }

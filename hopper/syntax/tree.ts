@@ -156,6 +156,8 @@ export type Expr =
       readonly item: Binder;
       readonly list: Expr;
       readonly accumulator: { readonly binder: Binder; readonly start: Expr } | null;
+      /** After `while`. */
+      readonly condition: Expr | null;
       readonly body: Expr;
       readonly span: Span;
     }

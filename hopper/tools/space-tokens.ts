@@ -70,6 +70,7 @@ function symbolOf({ kind, text }: Token): string {
 function isUnary(tokens: readonly Token[], i: number): boolean {
   const before = tokens[i - 1];
   if (before === undefined) return true;
+  if (before.text === "while") return tokens.slice(0, i).some(({ text }) => text === "for");
   if (before.text === "after") return tokens.slice(0, i).some(({ text }) => text === "scan");
   if (before.kind === "word") return leadIn.has(before.text);
   return before.kind === "symbol" && ![")", "]", "}"].includes(before.text);

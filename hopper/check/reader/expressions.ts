@@ -313,10 +313,11 @@ function readFor(cursor: Cursor, start: number): Expr {
   const accumulator = take(cursor, ",")
     ? { binder: readBinder(cursor, "="), start: readHead(cursor, () => readBinary(cursor, 0)) }
     : null;
+  const condition = checkerRules() >= 5 && take(cursor, "while") ? readHead(cursor, () => readBinary(cursor, 0)) : null;
   expect(cursor, "{");
   const body = readBody(cursor);
   expect(cursor, "}");
-  return { kind: "for", item, list, accumulator, body, span: { start, end: endOf(cursor) } };
+  return { kind: "for", item, list, accumulator, condition, body, span: { start, end: endOf(cursor) } };
 }
 
 function readBinder(cursor: Cursor, end: string): Binder {

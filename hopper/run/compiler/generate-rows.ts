@@ -1,7 +1,7 @@
 /** Generates the code of `get`, `take`, `find`, `scan` and `put`. Each function returns the name of the operation's value. */
 import type { Code } from "../../ir/ir.ts";
 import { tableOf } from "../steps.ts";
-import { scanKeys } from "../tables/scan.ts";
+import { scanCursor, scanKeys } from "../tables/scan.ts";
 import { convertRow } from "./generate-guards.ts";
 import { aside, type Body, constant, doneAt, foundRow } from "./generated-text.ts";
 
@@ -24,8 +24,8 @@ export function readRowText(body: Body, code: Read, keyText: string, storeAbsent
   return value;
 }
 
-export function scanText(body: Body, code: Scan, args: readonly string[]): string {
-  const [scan, order] = [constant(body.module, scanKeys), constant(body.module, code.order)];
+export function scanText(body: Body, code: Scan, args: readonly string[], isCursor = false): string {
+  const [scan, order] = [constant(body.module, isCursor ? scanCursor : scanKeys), constant(body.module, code.order)];
   return doneAt(body, code.place, `${scan}(x, ${seen(body, code)}, ${order}, [${args.join(", ")}])`);
 }
 

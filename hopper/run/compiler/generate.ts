@@ -345,12 +345,24 @@ function expressionOfFor(body: Body, code: Of<"for">): string {
   const { lines } = body;
   const [items, i, value] = [temporary(body), temporary(body), temporary(body)];
   const [item, acc] = [slotName(body, code.item), slotName(body, code.acc)];
-  lines.push(`${items} = ${expressionOf(body, code.list)}.items;`);
+  const { list, condition } = code;
+  const isCursor = list.op === "scan" && condition !== undefined;
+  const inner = (part: Code): string => expressionOf(body, part);
+  lines.push(`${items} = ${isCursor ? scanText(body, list, list.args.map(inner), true) : `${inner(list)}.items`};`);
   store(body, code.start, acc);
   wasSet(body, item);
   wasSet(body, acc);
-  lines.push(`for (${i} = 0; ${i} < ${items}.length; ${i}++) {`, `${item} = ${items}[${i}];`);
-  aside(body, () => store(body, code.body, acc));
+  if (isCursor) {
+    lines.push("for (;;) {");
+    lines.push(`${item} = ${doneAt(body, list.place, `${items}()`)};`, `if (${item} === undefined) break;`);
+  } else lines.push(`for (${i} = 0; ${i} < ${items}.length; ${i}++) {`, `${item} = ${items}[${i}];`);
+  aside(body, () => {
+    if (condition !== undefined) {
+      store(body, condition, value);
+      lines.push(`if (${value} !== true) break;`);
+    }
+    store(body, code.body, acc);
+  });
   wasSet(body, item);
   wasSet(body, acc);
   lines.push("}", `${value} = ${acc};`);

@@ -1,9 +1,11 @@
 /** Parts of the built-in functions that charge gas for the size of their arguments. */
+
 import { type CostTable, limits } from "../../ir/cost-table.ts";
 import { isAscii, utf8Size } from "../codec/utf8.ts";
 import { weight } from "../compare.ts";
 import type { Execution } from "../execution.ts";
 import { fault } from "../fault.ts";
+import { gasOfParts } from "../parts-gas.ts";
 import type { Int, Rat, Value } from "../value.ts";
 import * as integer from "./integer.ts";
 import * as rational from "./rational.ts";
@@ -71,13 +73,16 @@ export function spendLetters(execution: Execution, text: string): boolean {
 export function spendEqual(execution: Execution, a: Value, b: Value): void {
   const most = a === b ? weight(a) : Math.max(weight(a), weight(b));
   execution.spend(execution.costs.compare + Math.ceil(most / execution.costs.compareBytesPerGas));
-  if (typeof a === "object") execution.visit(most);
+  if (typeof a !== "object") return;
+  execution.visit(most);
+  execution.spend(Math.max(gasOfParts(execution, a), a === b ? 0 : gasOfParts(execution, b)));
 }
 
 /** The weight of a map's key or of a value to digest, which is encoded for each use. */
 export function visitKey(execution: Execution, key: Value): number {
   const size = weight(key);
   execution.visit(size);
+  execution.spend(gasOfParts(execution, key));
   return size;
 }
 

@@ -16,6 +16,8 @@ export class Row {
   isTouched = false;
   /** The number of the last command that looked it up (journal.ts). */
   usedBy = 0;
+  /** The gas for the parts of the key. `placeOf` sets it, since compiled code finds a row once for several uses. */
+  keyGas = 0;
   /** Whether it was looked up as an open row since open-rows.ts last asked. */
   isFoundAgain = false;
   /** Its share of the weight of all open rows (open-rows.ts). */

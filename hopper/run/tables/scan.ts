@@ -3,11 +3,13 @@
  * all but signed numbers: negative ones follow the others there, and descend. So a scan visits the values of each signed part in four
  * ranges, and the keys under each value in turn. Every step is one search, so neither gas nor time grows with the table.
  */
+
 import type { KeyPart, ScanOrder } from "../../ir/ir.ts";
 import { copyOf } from "../codec/byte-strings.ts";
 import { encoderOf, head } from "../codec/canonical.ts";
 import { afterItem } from "../codec/heads.ts";
 import type { Execution } from "../execution.ts";
+import { gasOfStoredParts } from "../parts-gas.ts";
 import { openTable } from "../steps.ts";
 import type { Data, Int, List, Value } from "../value.ts";
 import type { KeyRange } from "./page-order.ts";
@@ -19,8 +21,10 @@ type Scan = {
   readonly order: ScanOrder;
   /** All keys that begin with the prefix. */
   readonly within: KeyRange;
-  readonly limit: number;
+  limit: number;
   readonly keys: Value[];
+  /** The bytes of the key after which the scan goes on. */
+  last: string | undefined;
 };
 
 /** No item starts with this byte, so a piece of a key with it added is above all keys that begin with that piece. */
@@ -44,6 +48,28 @@ const freeKeyBytes = 256;
 
 /** `args` are the columns of the prefix, a Maybe of the key after which the scan starts, and the limit. */
 export function scanKeys(execution: Execution, seen: Seen, order: ScanOrder, args: readonly Value[]): List {
+  const scan = startScan(execution, seen, order, args);
+  visit(scan, 0, "", scan.last);
+  return { items: scan.keys };
+}
+
+/** The same for a loop that may stop early: each call finds one more key in the table as it is then, and pays only for that key. */
+export function scanCursor(
+  execution: Execution,
+  seen: Seen,
+  order: ScanOrder,
+  args: readonly Value[],
+): () => Value | undefined {
+  const scan = startScan(execution, seen, order, args);
+  let left = scan.limit;
+  scan.limit = 1;
+  return () => {
+    if (left-- > 0) visit(scan, 0, "", scan.last);
+    return scan.keys.pop();
+  };
+}
+
+function startScan(execution: Execution, seen: Seen, order: ScanOrder, args: readonly Value[]): Scan {
   const table = openTable(seen);
   const { key } = table.shape;
   const isTuple = order.columns > 1 && key.of === "tuple";
@@ -57,9 +83,7 @@ export function scanKeys(execution: Execution, seen: Seen, order: ScanOrder, arg
   const after = start === undefined ? undefined : encoderOf(key, table.shapes)(start);
   charge(execution, order, after ?? "", execution.costs.write);
   const within = { from: prefix, to: prefix + above };
-  const scan: Scan = { execution, table, order, within, limit: Number(args.at(-1) as Int), keys: [] };
-  visit(scan, 0, "", after);
-  return { items: scan.keys };
+  return { execution, table, order, within, limit: Number(args.at(-1) as Int), keys: [], last: after };
 }
 
 /** Each part of the order takes its own searches. */
@@ -86,7 +110,10 @@ function visit(scan: Scan, level: number, path: string, after: string | undefine
       const piece = upTo(key, path.length, part);
       if (piece === key) {
         charge(execution, order, key, execution.costs.write);
-        keys.push(scan.table.keyOf(key));
+        const value = scan.table.keyOf(key);
+        execution.spend(gasOfStoredParts(execution, value, key.length));
+        keys.push(value);
+        scan.last = key;
       } else visit(scan, level + 1, piece, undefined);
       range = beyond(range, piece, isDown);
     }

@@ -1,10 +1,11 @@
 /** Modules for the tests of the checker: those of the repository, and short texts. */
-import { newestRules } from "../../../hopper/ir/rules.ts";
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CheckedModule } from "../../../hopper/check/checked-module.ts";
 import { type Checked, checkModule, type Imports } from "../../../hopper/check/module.ts";
 import type { Diagnostic } from "../../../hopper/check/report.ts";
+import { newestRules } from "../../../hopper/ir/rules.ts";
 
 const room = join(import.meta.dirname, "../../../hopper");
 

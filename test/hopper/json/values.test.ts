@@ -1,8 +1,8 @@
-import { newestRules } from "../../../hopper/ir/rules.ts";
 import test from "ava";
 import { encodeCall } from "../../../client/contracts/encode-call.ts";
 import { checkSource } from "../../../client/contracts/known-modules.ts";
 import { interfaceOfModule } from "../../../client/contracts/written-call.ts";
+import { newestRules } from "../../../hopper/ir/rules.ts";
 import { argumentsBytesMax, encodeArguments, encodeJson } from "../../../hopper/json/encode-json.ts";
 import { readValue } from "../../../hopper/json/read-value.ts";
 import { readFraction, readInteger, readTime } from "../../../hopper/json/scalars.ts";

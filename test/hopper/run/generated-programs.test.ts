@@ -8,7 +8,7 @@ import type { CheckedModule } from "../../../hopper/check/checked-module.ts";
 import { checkModule } from "../../../hopper/check/module.ts";
 import { limits } from "../../../hopper/ir/cost-table.ts";
 import type { NamedShape, Shape } from "../../../hopper/ir/ir.ts";
-import { type Rules, rules1, rules3, rules4, rulesOf } from "../../../hopper/ir/rules.ts";
+import { defaultRules, type Rules, rules1, rules3, rules4, rulesOf } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { encode, textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import { decode } from "../../../hopper/run/codec/decode.ts";
@@ -119,7 +119,7 @@ const gasLimits = [20_000, 20_000, 20_000, 400, 300_000] as const;
 
 function runProgram(numbers: readonly number[]): void {
   const tape = new Tape(numbers);
-  const rules = tape.one(rules1, rules3, rules4, rules4);
+  const rules = tape.one(rules1, rules3, rules4, defaultRules, defaultRules);
   const { source, commands } = generateProgram(tape, rules.number);
   for (const form of formsOfRules4) if (source.includes(form)) note(form);
   const ir = lowerModule(checked(source, "a", rules), rules);

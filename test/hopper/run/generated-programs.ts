@@ -2,6 +2,7 @@
  * Random Hopper programs that check: a module of types, tables, events, functions, procs and commands, which imports another one.
  * Assets go through commands by rules of their own, each coin used once on each way.
  */
+import { newestRules } from "../../../hopper/ir/rules.ts";
 import { expression, keyOf, typed } from "./generated-expressions.ts";
 import { type FunctionHead, freshName, type Making, type Named, type Scope, withLocals } from "./generated-scope.ts";
 import {
@@ -47,7 +48,7 @@ const faults = ["Refused", "Absent", "Other"];
 
 export type Program = { readonly source: string; readonly commands: readonly string[] };
 
-export function generateProgram(tape: Tape, rules = 1): Program {
+export function generateProgram(tape: Tape, rules: number = newestRules): Program {
   const making: Making = {
     tape,
     data: [],

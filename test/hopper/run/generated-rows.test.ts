@@ -5,7 +5,7 @@
  */
 import test from "ava";
 import { checkModule } from "../../../hopper/check/module.ts";
-import { rules1, rules4 } from "../../../hopper/ir/rules.ts";
+import { defaultRules, rules1, rules4 } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { createMachine, execute, type Machine } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
@@ -34,7 +34,7 @@ function outcomeOf(
 
 function failureOf(numbers: readonly number[]): Error | undefined {
   const tape = new Tape(numbers);
-  const rules = tape.one(rules1, rules4);
+  const rules = tape.one(defaultRules, defaultRules, rules1, rules4);
   const source = generateRows(tape, rules.number);
   const checked = checkModule(source, "a", () => undefined, rules.number);
   if (!checked.ok) return new Error(`does not check: ${checked.diagnostics[0]?.message}\n${source}`);

@@ -2,6 +2,7 @@
  * Random modules whose commands reach the same few rows over and over: by equal keys from several procs that call each other, in
  * branches, loops, cases and parts for rows that are not there. All values are whole numbers, so that any name serves as a key.
  */
+import { newestRules } from "../../../hopper/ir/rules.ts";
 import type { Tape } from "./tape.ts";
 
 /** Recursive functions: with tail calls, calling each other, and as deep as possible. */
@@ -22,7 +23,7 @@ type Where = { readonly making: Making; readonly names: readonly string[]; reado
 
 export const commandArguments = 3;
 
-export function generateRows(tape: Tape, rules = 1): string {
+export function generateRows(tape: Tape, rules: number = newestRules): string {
   const making: Making = { tape, procs: [], rules, names: 0 };
   const procs = tape.times(1, 5, (i) => {
     const params = tape.times(1, 3, (p) => `p${p}`);
@@ -91,11 +92,17 @@ function number(where: Where): string {
     case 11: {
       const [item, sum] = [fresh(making), fresh(making)];
       const body = braces(inner(where, item, sum));
-      return `(for ${item} in range(${tape.below(4)}), ${sum} = ${part()} ${body})`;
+      return `(for ${item} in range(${tape.below(4)}), ${sum} = ${part()} ${condition(inner(where, item, sum))}${body})`;
     }
     default:
       return atom(where);
   }
+}
+
+/** The `while` of a loop, or nothing. It may change rows too. */
+function condition(where: Where): string {
+  const { rules, tape } = where.making;
+  return rules >= 5 && tape.below(3) > 0 ? `while ${number(where)} <= ${atom(where)} ` : "";
 }
 
 /** A loop over keys whose body may change the same table. */
@@ -105,7 +112,7 @@ function scanned(where: Where): string {
   const [a, b, sum] = [fresh(making), fresh(making), fresh(making)];
   const after = tape.one("", `after (${atom(where)}, ${atom(where)}) `);
   const rows = `scan two[${tape.one("", atom(where))}] ${after}${tape.one("", "down ")}limit ${tape.one(3, 1)}`;
-  return `(for (${a}, ${b}) in ${rows}, ${sum} = ${number(inner(where))} ${braces(inner(where, a, b, sum))})`;
+  return `(for (${a}, ${b}) in ${rows}, ${sum} = ${number(inner(where))} ${condition(inner(where, a, b, sum))}${braces(inner(where, a, b, sum))})`;
 }
 
 /** A match that binds, and has several cases. */

@@ -1,7 +1,7 @@
 /** Scans against a sorted list: for keys of many types, while rows are open, packed, taken, put back by a fault, or restored. */
 import test from "ava";
 import type { IrModule, Shape } from "../../../hopper/ir/ir.ts";
-import { rules4 } from "../../../hopper/ir/rules.ts";
+import { defaultRules } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { encode } from "../../../hopper/run/codec/canonical.ts";
 import { createMachine, type Evaluator, execute, type Machine, type Outcome } from "../../../hopper/run/machine.ts";
@@ -22,6 +22,8 @@ function moduleWith(columns: readonly string[], length: number): IrModule {
   const key = columns.length === 1 ? columns.join() : `(${columns.join(", ")})`;
   const names = columns.map((_, i) => `c${i}`);
   const scan = (direction: string) => `scan t[${names.slice(0, length).join(", ")}] after last ${direction} limit n`;
+  const loop = (direction: string) =>
+    `for key in ${scan(direction)}, all = [] while size(all) < 100 { append(all, key) }`;
   const source = `module a
 data Side = Bid | Ask | Both(Nat)
 data Slot = Slot { name : Text, at : Time }
@@ -34,13 +36,15 @@ command go (
   let _ = for key in sought, sum = 0 { sum + find t[key] or 0 }
   let ${columns.length === 1 ? "c0" : `(${names.join(", ")})`} = like
   let keys = if isDown then ${scan("down")} else ${scan("")}
+  let visited = if isDown then ${loop("down")} else ${loop("")}
+  require visited == for key in keys, all = [] while size(all) < 100 { append(all, key) } else OtherKeys
   if fails then fail Undone
   keys`;
-  return lowerModule(accepted(source, 4), rules4);
+  return lowerModule(accepted(source), defaultRules);
 }
 
 function start(ir: IrModule, evaluator: Evaluator): Machine {
-  const machine = createMachine({ sha256, evaluator, rules: rules4 });
+  const machine = createMachine({ sha256, evaluator, rules: defaultRules });
   install(machine, ir, []);
   return machine;
 }
@@ -136,7 +140,7 @@ for (let seed = searchSeed; seed < searchSeed + cases(12); seed++) {
       if (round % 10 !== 5) continue;
       const restored = importState(exportState(cramped), {
         sha256,
-        rules: rules4,
+        rules: defaultRules,
         recompile: () => ({ ir, imports: [] }),
       });
       if (!restored.ok) return t.fail(restored.reason);
@@ -157,7 +161,7 @@ command drain (n : Nat) =
   for _ in range(n), sum = 0 { for key in scan t down limit 1, sum = sum { sum + take t[key] } }`,
     4,
   ),
-  rules4,
+  defaultRules,
 );
 
 test("gas grows with the keys that a scan lists, and not with the table or the limit", (t) => {

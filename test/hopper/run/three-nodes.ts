@@ -1,6 +1,6 @@
 /** Contracts three times over: compiled, by the reference evaluator, and restored from exported bytes after each command. */
 import type { ExecutionContext } from "ava";
-import { type Rules, defaultRules } from "../../../hopper/ir/rules.ts";
+import { defaultRules, type Rules } from "../../../hopper/ir/rules.ts";
 import { encode, textOfBytes } from "../../../hopper/run/codec/canonical.ts";
 import { moduleNamed } from "../../../hopper/run/machine.ts";
 import type { Value } from "../../../hopper/run/value.ts";

@@ -6,7 +6,7 @@ import { deepStrictEqual } from "node:assert";
 import type { CheckedModule } from "../../../hopper/check/checked-module.ts";
 import { type Checked, checkModule } from "../../../hopper/check/module.ts";
 import { checkUpgrade } from "../../../hopper/check/upgrade.ts";
-import { rules2, rules3 } from "../../../hopper/ir/rules.ts";
+import { defaultRules, rules2 } from "../../../hopper/ir/rules.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { createMachine, execute, type Machine, type Outcome } from "../../../hopper/run/machine.ts";
 import { keyOfName } from "../../../hopper/run/primitives/primitives.ts";
@@ -106,9 +106,9 @@ function acceptedPart(
 type Step = (machine: Machine) => Outcome;
 
 function publishing(module: CheckedModule): Step {
-  const [asserting, guarded] = [lowerModule(withAssertions(module), rules2), lowerModule(module, rules3)];
+  const [asserting, guarded] = [lowerModule(withAssertions(module), rules2), lowerModule(module, defaultRules)];
   return (machine) => {
-    const ir = machine.rules === rules3 ? guarded : asserting;
+    const ir = machine.rules === defaultRules ? guarded : asserting;
     return publish(machine, { ir, source: "", imports: module.core.imports }, circumstances);
   };
 }
@@ -127,8 +127,12 @@ function runSteps(source: string, steps: readonly Step[]): Tried {
     return { name, all: outcomes.map(({ failure, gasUsed }) => ({ failure, gasUsed })) };
   };
   const flaw = firstFault(createMachine({ sha256, evaluator: "reference", rules: rules2 })).name;
-  const guarded = firstFault(createMachine({ sha256, evaluator: "reference", rules: rules3 }));
-  deepStrictEqual(firstFault(createMachine({ sha256, rules: rules3 })), guarded, `the evaluators differ:\n${source}`);
+  const guarded = firstFault(createMachine({ sha256, evaluator: "reference", rules: defaultRules }));
+  deepStrictEqual(
+    firstFault(createMachine({ sha256, rules: defaultRules })),
+    guarded,
+    `the evaluators differ:\n${source}`,
+  );
   return flaw === undefined && guarded.name === undefined ? "sound" : { source, flaw, guarded: guarded.name };
 }
 

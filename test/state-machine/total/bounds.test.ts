@@ -1,8 +1,9 @@
 /** Under rules 3 the time, memory and outcome of a command are bounded. With JUNO_COSTLY=all, every costly log is timed. */
-import { newestRules } from "../../../hopper/ir/rules.ts";
+
 import test from "ava";
 import { nameLettersMax } from "../../../hopper/check/reader/tokens.ts";
 import { tightBounds } from "../../../hopper/ir/cost-table.ts";
+import { newestRules } from "../../../hopper/ir/rules.ts";
 import { openRowsMax, openWeightMax } from "../../../hopper/run/tables/open-rows.ts";
 import { takesLessThan } from "../../processor-time.ts";
 import { costlyCalls, costlyModules } from "./costly-logs.ts";

@@ -172,6 +172,16 @@ export const costlyCalls: Logs = {
   "gcds of one limb": () => evaluated("0", "gcd(12200160415121876738, 7540113804746346429)"),
   "comparing many parts": () => evaluated("copies(true, 18)", "a == b"),
   "comparing empty lists": () => evaluated("copies(range(0), 18)", "a == b"),
+  "comparing a thousand parts": () => evaluated("copies(range(0), 10)", "a == b"),
+  "digests of a thousand parts": () => evaluated("copies(range(0), 10)", "digest(a)"),
+  "events of a thousand parts": () => emitted("List(Text)", 'copies("", 10)'),
+  "keys of a thousand parts": () => asKey("List(List(Nat))", "copies(range(0), 10)"),
+  "a loop over keys with a condition": () =>
+    repeated(
+      "for k in range(500) { put t[k, -k, k] = 1 }",
+      "for k in scan t limit 500 while true { () }",
+      "table t : (a : Int, b : Int, c : Int) => Nat",
+    ),
   "comparing empty maps": () => evaluated("copies(map(0), 18)", "a == b"),
   "comparing long numbers": () => evaluated("copies(power(256, 3), 15)", "a == b"),
   "keys of maps with many parts": () =>

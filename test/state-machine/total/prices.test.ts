@@ -1,6 +1,7 @@
 /** No command takes longer than its price allows: followers rely on that when they bound a leader's batches. */
-import { newestRules } from "../../../hopper/ir/rules.ts";
+
 import test, { type ExecutionContext } from "ava";
+import { newestRules } from "../../../hopper/ir/rules.ts";
 import { decodeContractCommand } from "../../../state-machine/contract-command.ts";
 import { expectedWork, slowestFactor } from "../../../state-machine/expected-work.ts";
 import { processorMs, takesLessThan } from "../../processor-time.ts";
@@ -51,6 +52,20 @@ test.serial("expensive calls stay within their prices when they offer little gas
     );
   }
 });
+
+// A single small call would hide within `occasionalMs`.
+for (const [name, log] of Object.entries(costlyCalls).filter(([name]) =>
+  /a thousand parts|moves|condition/.test(name),
+)) {
+  test.serial(`a batch of small calls stays within its price: ${name}`, (t) => {
+    const host = startHost({ rules: newestRules, validators: 1 });
+    const entries = log().map((entry) => withGas(entry, 250_000));
+    t.regex(entries.map((entry) => apply(host, entry).text).at(-1) ?? "", /^Fault OutOfGas/);
+    const batch = entries.slice(-1).flatMap((entry) => Array<Entry>(30).fill(entry));
+    const priceMs = batch.reduce((sum, entry) => sum + boundMs(entry), 0);
+    takesLessThan(t, priceMs + occasionalMs, () => batch.map((entry) => apply(host, entry)));
+  });
+}
 
 test.serial(
   "a short module that exhausts the checker stays within its price, which its length would not explain",
