@@ -1,5 +1,5 @@
 /** `juno bench gas`: processor time that a gas buys, by entry of the cost table. An entry that buys far more than others is underpriced. */
-import { costTableHash } from "../hopper/ir/rules.ts";
+import { costTableHash, defaultRules } from "../hopper/ir/rules.ts";
 import { sha256 } from "../pools/sha256.ts";
 import { type GasCase, gasCases } from "./harness/gas-cases.ts";
 import { nsPerGas, type RunCase, roundsFor, runnerOf } from "./harness/gas-price.ts";
@@ -28,7 +28,7 @@ async function measure(flags: GasFlags, session: Session): Promise<Measured> {
   const median = medianOf(summary);
   const marked = outliers(summary);
   const notes = [
-    `compiled evaluator, about ${shown(gas)} gas a run, without preparation; cost table ${Buffer.from(costTableHash(sha256)).toString("hex")}.`,
+    `compiled evaluator, about ${shown(gas)} gas a run, without preparation; cost table ${Buffer.from(costTableHash(sha256, defaultRules)).toString("hex")}.`,
     `the median is ${shown(median)} ns per gas: 10,000,000 gas of it take ${shown(median / 100)} s.`,
     ...marked.map(({ series, median: ns }) => `underpriced: ${series}, ${shown(ns / median)} times the median.`),
   ];

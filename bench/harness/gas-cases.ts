@@ -268,7 +268,7 @@ export const gasCases: readonly GasCase[] = [
   {
     entry: "writeBytesPerGas",
     name: "put of a long text",
-    source: loop("put texts[mod(i, 100)] = t\na", {
+    source: loop("put texts[mod(i, 40)] = t\na", {
       has: "table texts : Int => Text",
       first: ['let t = double(14, "ab")'],
     }),
@@ -276,7 +276,7 @@ export const gasCases: readonly GasCase[] = [
   {
     entry: "writeBytesPerGas",
     name: "put of a long €",
-    source: loop("put texts[mod(i, 100)] = t\na", {
+    source: loop("put texts[mod(i, 40)] = t\na", {
       has: "table texts : Int => Text",
       first: ['let t = double(14, "€")'],
     }),

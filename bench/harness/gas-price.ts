@@ -1,6 +1,8 @@
 /** Measures the processor time that a gas buys, with commands that repeat mostly one operation in the compiled evaluator. */
+
 import { checkModule } from "../../hopper/check/module.ts";
 import { limits } from "../../hopper/ir/cost-table.ts";
+import { defaultRules, type Rules } from "../../hopper/ir/rules.ts";
 import { lowerModule } from "../../hopper/lower/lower-module.ts";
 import { encode } from "../../hopper/run/codec/canonical.ts";
 import { createMachine, execute, type Outcome } from "../../hopper/run/machine.ts";
@@ -16,12 +18,12 @@ export type RunCase = (rounds: number) => Spent;
 const roundsMax = 250_000;
 
 /** Compiles a case's module and returns a function that runs it; each run starts with empty tables. */
-export function runnerOf({ name, source, byCommands }: GasCase): RunCase {
-  const checked = checkModule(source, "g", () => undefined);
+export function runnerOf({ name, source, byCommands }: GasCase, rules: Rules = defaultRules): RunCase {
+  const checked = checkModule(source, "g", () => undefined, rules.number);
   if (!checked.ok) throw new Error(`${name}: ${checked.diagnostics[0]?.message}`);
-  const ir = lowerModule(checked.module);
+  const ir = lowerModule(checked.module, rules);
   return (rounds) => {
-    const machine = createMachine({ sha256, evaluator: "compiled" });
+    const machine = createMachine({ sha256, evaluator: "compiled", rules });
     install(machine, ir, []);
     const [times, n] = byCommands === true ? [rounds, 0] : [1, rounds];
     let gas = 0;

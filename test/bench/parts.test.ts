@@ -1,4 +1,5 @@
 /** Small parts of benchmarks. */
+
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,6 +13,7 @@ import { askProcess } from "../../bench/harness/measuring-process.ts";
 import { type Row, summarize } from "../../bench/report/series.ts";
 import { costOf, type Equation, fitCosts } from "../../bench/scaling/least-squares.ts";
 import { costTable } from "../../hopper/ir/cost-table.ts";
+import { rules1 } from "../../hopper/ir/rules.ts";
 import { runJuno } from "../cli/juno-process.ts";
 import { sampleRun } from "./sample-run.ts";
 
@@ -39,7 +41,8 @@ test("the quick form measures every entry of the cost table and writes its files
 
 test("gas grows in proportion to the rounds of each case", (t) => {
   for (const one of gasCases) {
-    const run = runnerOf(one);
+    // Later rules charge more after the first mebibyte.
+    const run = runnerOf(one, rules1);
     const [none, two, four] = [0, 2, 4].map((rounds) => run(rounds).gas);
     const [first, next] = [(two ?? 0) - (none ?? 0), (four ?? 0) - (two ?? 0)];
     t.true(first > 0, one.name);

@@ -79,7 +79,7 @@ test("the setup has machine, versions and commit", (t) => {
   t.regex(setup.startedAt, /^\d{4}-\d\d-\d\dT/);
   t.truthy(setup.packages.piscina);
   t.true(setup.memoryGiB > 0 && setup.cpu.length > 0);
-  t.true(setupLine(setup).includes(`engine sodium, commit ${setup.commit}`));
+  t.regex(setupLine({ ...setup, commit: "0123456789" }), /engine sodium, commit 0123456789/);
 });
 
 test("a setup with few cores says that it is no scaling result", (t) => {

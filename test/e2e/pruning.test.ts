@@ -68,6 +68,9 @@ test("pruned nodes start from their checkpoint, serve what they have, and send t
     eventually(`node ${node} to prune its log up to ${index}`, async () => {
       const { logFrom = 1 } = (await cluster.status(node)) ?? {};
       return logFrom > index || undefined;
+    }).catch((error) => {
+      t.log(readdirSync(join(dir, `node${node}/data`)), cluster.processes[node]?.output);
+      throw error;
     });
   await flood(1000);
   await Promise.all([1, 2, 3].map((node) => prunedTo(node, 500)));
@@ -94,8 +97,8 @@ test("pruned nodes start from their checkpoint, serve what they have, and send t
   cluster.start(0, keeping(100));
   await cluster.leader();
   await sendChange(layout, 0, { index: 0 }, [{ $case: "put", value: standby.card }]);
-  // Two checkpoints: nodes keep what follows the one before the last.
-  for (const _ of [1, 2]) {
+  // Nodes keep what follows the checkpoint before the last, and an archive ends at a kept certificate, up to a flood earlier.
+  for (const _ of [1, 2, 3]) {
     const { commitIndex = 0 } = (await cluster.status(0)) ?? {};
     await flood(1000);
     await eventually("a checkpoint", async () => {
@@ -130,22 +133,22 @@ test("pruned nodes start from their checkpoint, serve what they have, and send t
   await cluster.agreement();
   t.regex(healed.output, /state before the log's first entry is missing/);
   const files = readdirSync(join(cluster.layout.nodes[3]?.dir ?? "", "data"));
-  // It may have had some more entries when it was stopped, such as reports of states.
+  // It may have had some more entries when it was stopped, such as reports of states and clocks.
   const ends = files.map((name) => Number(/^ledger-\d+-(\d+)\.sqlite$/.exec(name)?.[1]));
   t.true(
-    ends.some((end) => end >= lastIndex && end < lastIndex + 10),
+    ends.some((end) => end >= lastIndex && end < lastIndex + 50),
     `${ends} after ${lastIndex}`,
   );
 
   // Neither does a gateway get the next entries any more, whether it was down or is new.
   const returned = await readyGateway(t, layout, "early");
-  t.deepEqual(await openLedger(returned.url).accounts(), [{ name: "a", balance: "5100%1" }]);
+  t.deepEqual(await openLedger(returned.url).accounts(), [{ name: "a", balance: "6100%1" }]);
   t.regex(await (await fetch(`${returned.url}/metrics`)).text(), /^juno_behind 0$/m);
   await returned.stop();
   const gateway = await readyGateway(t, layout, "new");
   const ledger = openLedger(gateway.url);
   const accounts = await eventually("the state", () => ledger.accounts().catch(() => undefined));
-  t.deepEqual(accounts, [{ name: "a", balance: "5100%1" }]);
+  t.deepEqual(accounts, [{ name: "a", balance: "6100%1" }]);
   const gone = await t.throwsAsync(ledger.entries(1), { instanceOf: GatewayError });
   t.is(gone.code, "gone");
   const { index } = await ledger.send("ObserveAccount a");

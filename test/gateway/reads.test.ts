@@ -94,8 +94,8 @@ test.serial("pages of entries, and the proof that one is committed", async (t) =
   const { entries } = (await read("/v1/entries?from=1&account=Acct2&text=1&limit=1")).json;
   t.is(entries.length, 1);
   t.like(entries[0], { command: "CreateAccount Acct2", text: 'Created Account: "Acct2"' });
-  const proven = checkProof(await ledger.genesis(), await ledger.proof(2));
-  t.like(proven.ok && proven.value, { index: 2, command: "CreateAccount Acct2" });
+  const proven = checkProof(await ledger.genesis(), await ledger.proof(entries[0].index));
+  t.like(proven.ok && proven.value, { index: entries[0].index, command: "CreateAccount Acct2" });
   t.is((await read("/v1/entries/999999/proof")).status, 404);
   t.is((await read("/v1/entries/0/proof")).status, 400);
 });
@@ -274,12 +274,14 @@ test.serial("after a change and a restart the gateway continues from its own fil
   const { configurationIndex: newest = 0 } = await cluster.agreement();
   await sendChange(cluster.layout, 0, { index: newest }, [{ $case: "remove", value: { role: "client", id: 1 } }]);
   await eventually("the change", async () => (await cluster.agreement()).configurationIndex !== newest || undefined);
-  await ledger.send("CreateAccount Acct3");
-  const [before] = await ledger.entries(-1);
+  const created = await ledger.send("CreateAccount Acct3");
+  const before = await eventually("its time", async () =>
+    (await ledger.entries(created.index, 1)).find(({ time }) => time),
+  );
   await gateway.stop();
   await start(t);
   await ready();
-  t.deepEqual((await ledger.entries(before?.index ?? 0))[0], before);
+  t.deepEqual((await ledger.entries(before.index))[0], before);
   const { index } = await ledger.send("CreateAccount Acct4");
   await eventually("an entry of the next configuration", async () => (await ledger.entries(index))[0]);
   t.is((await ledger.accounts()).length, 5);

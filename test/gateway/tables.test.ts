@@ -81,7 +81,7 @@ async function entries(filter: object) {
 test.serial(
   "the log has every row of a call, and finds a row's history also where nodes shortened its key",
   async (t) => {
-    await publish(source("due : Time", "2027-01-31T12:00Z"));
+    const published = await publish(source("due : Time", "2027-01-31T12:00Z"));
     const small = await send("fill", { book: long, memo: long, count: 31 });
     const large = await send("fill", { book: long, memo: "", count: 1200 });
     const noted = await send("note", { book: long, n: 5, memo: "five", amount: 1 });
@@ -96,7 +96,7 @@ test.serial(
       [{ table, key: ["other", 5] }, []],
       [{ event: "a/books.Noted" }, [noted]],
       [{ event: "Noted", module: "std/money" }, []],
-      [{ module: "a/books" }, [small - 1, small, large, noted]],
+      [{ module: "a/books" }, [published, small, large, noted]],
     ] as const)
       t.deepEqual(
         (await entries(filter)).map(({ index }) => index),

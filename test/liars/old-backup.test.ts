@@ -21,21 +21,22 @@ test("a node that goes on from an old backup of its store ends, and says why", a
   await cluster.end(2, "SIGTERM");
   cpSync(data, backup, { recursive: true });
   cluster.start(2, oneThread);
-  for (const amount of [1, 2, 3]) await client.send(`AdjustAccount a ${amount}`);
+  for (const amount of [1, 2]) await client.send(`AdjustAccount a ${amount}`);
+  const { index } = await client.send("AdjustAccount a 3");
   // Two nodes answer the client, and a commit certificate may wait for the next write: the note has only what is on the disk.
   await eventually(
     "the commits on the disk",
-    async () => (await cluster.status(2))?.durable?.commitIndex === 4 || undefined,
+    async () => ((await cluster.status(2))?.durable?.commitIndex ?? 0) >= index || undefined,
   );
   await cluster.end(2, "SIGTERM");
   rmSync(data, { recursive: true });
   cpSync(backup, data, { recursive: true });
   // The note next to its key is newer than the data folder.
   t.is(await cluster.start(2, oneThread).exited, 1);
-  t.regex(
-    cluster.processes[2]?.output ?? "",
-    /an old copy: it ends at index \d+ in term \d+, and this node was at index 4 in term /,
-  );
+  const output = cluster.processes[2]?.output ?? "";
+  const [, copied, reached] =
+    /an old copy: it ends at index (\d+) in term \d+, and this node was at index (\d+) in term /.exec(output) ?? [];
+  t.true(Number(copied) < index && Number(reached) >= index, output);
   // Where the whole machine was set back, the note is too.
   rmSync(reachedFile(join(layout.nodes[2]?.dir ?? "", "key.pem")));
   const { exited } = cluster.start(2);

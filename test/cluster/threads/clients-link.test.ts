@@ -57,7 +57,8 @@ async function start(t: ExecutionContext, onFrame: OnFrame = () => undefined, wa
   return { link, address, frames, closed, dial };
 }
 
-test("each of many clients gets its own answers in order", async (t) => {
+// These connections never say who they are, so they are closed after ten seconds. The floods of one test must not delay another.
+test.serial("each of many clients gets its own answers in order", async (t) => {
   const { closed, dial } = await start(t, (link, { connection, frame }) => link.reply(connection, frame));
   const clients = await Promise.all(Array.from({ length: 2 * manySendersMin }, dial));
   const sent = numbered(40 * clients.length, 100);
@@ -73,7 +74,7 @@ test("each of many clients gets its own answers in order", async (t) => {
   t.true(closed.every(isOfClient));
 });
 
-test("frames that wait keep a bounded amount of other frames' memory", async (t) => {
+test.serial("frames that wait keep a bounded amount of other frames' memory", async (t) => {
   let waiting = 0;
   const { frames, dial } = await start(
     t,
@@ -98,7 +99,7 @@ const brakes: Record<string, (link: ClientsLink, connection: number, isOn: boole
   "a congested receiver": (link, _, isOn) => link.setCongested(isOn),
 };
 for (const [what, brake] of Object.entries(brakes)) {
-  test(`${what} gets a bounded rest of a flood, and later all of it in order`, async (t) => {
+  test.serial(`${what} gets a bounded rest of a flood, and later all of it in order`, async (t) => {
     let first: number | undefined;
     const { link, frames, dial } = await start(t, (own, { connection }) => {
       if (first === undefined) brake(own, connection, true);
@@ -115,7 +116,7 @@ for (const [what, brake] of Object.entries(brakes)) {
   });
 }
 
-test("floods that together outrun the receiver leave a turn to the newest connection", async (t) => {
+test.serial("floods that together outrun the receiver leave a turn to the newest connection", async (t) => {
   let isSlow = true;
   let quietAt = -1;
   const { frames, dial } = await start(t, (_, { frame }) => {
@@ -135,7 +136,7 @@ test("floods that together outrun the receiver leave a turn to the newest connec
   t.true((quietAt - sentAt) * 8192 <= 7 * aheadMax, `after ${quietAt - sentAt} frames`);
 });
 
-test("no frame follows the one at which the receiver closes a connection", async (t) => {
+test.serial("no frame follows the one at which the receiver closes a connection", async (t) => {
   const { frames, closed, dial } = await start(t, (link, { connection }) => link.close(connection, "forged"));
   const { socket, send } = await dial();
   send(numbered(500));
@@ -143,7 +144,7 @@ test("no frame follows the one at which the receiver closes a connection", async
   t.is(frames.length, 1);
 });
 
-test("answers keep coming after more bytes than may be on their way", async (t) => {
+test.serial("answers keep coming after more bytes than may be on their way", async (t) => {
   const large = new Uint8Array(frameBytesMax);
   const { dial } = await start(t, (link, { connection }) => link.reply(connection, large));
   const { socket, send, answers } = await dial();
@@ -154,7 +155,7 @@ test("answers keep coming after more bytes than may be on their way", async (t) 
   }
 });
 
-test("a port that is taken is reported with its correction", async (t) => {
+test.serial("a port that is taken is reported with its correction", async (t) => {
   const { address } = await start(t);
   const second = startClientsThread(
     { ...setup, listenClients: address },

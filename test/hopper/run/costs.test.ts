@@ -109,7 +109,7 @@ function timesLoop(runs: readonly Sized[]): number[] {
 }
 
 test(`for the same gas, nothing takes ${timesMost} times as long as a loop`, (t) => {
-  for (const [i, times] of timesLoop(gasCases.map(runnerOf).map(sized)).entries())
+  for (const [i, times] of timesLoop(gasCases.map((one) => sized(runnerOf(one)))).entries())
     t.true(times < timesMost, `${gasCases[i]?.name} takes ${times.toFixed(1)} times as long as a loop`);
 });
 
