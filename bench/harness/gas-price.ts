@@ -59,10 +59,13 @@ export function roundsFor(run: RunCase, gas: number): number {
   let rounds = 1;
   for (;;) {
     const each = (run(rounds).gas - base) / rounds;
-    if (each * rounds * 8 >= gas || rounds >= roundsMax)
-      return Math.max(1, Math.min(roundsMax, Math.floor(gas / each)));
-    rounds = Math.min(roundsMax, rounds * 8);
+    const isLast = each * rounds * 8 >= gas || rounds >= roundsMax;
+    rounds = Math.max(1, Math.min(roundsMax, isLast ? Math.floor(gas / each) : rounds * 8));
+    if (isLast) break;
   }
+  // Later rounds may cost more, and a command that runs out of gas has no diff to encode.
+  while (rounds > 1 && run(rounds).gas >= Math.min(limits.gas, base + 2 * gas)) rounds = Math.floor(rounds / 2);
+  return rounds;
 }
 
 /** Nanoseconds per gas of the rounds, without the preparation. */

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import test from "ava";
 import { standardSource, standardTextFor } from "../../client/find-source.ts";
-import { rules3, newestRules } from "../../hopper/ir/rules.ts";
+import { newestRules, rules3 } from "../../hopper/ir/rules.ts";
 import { type ClusterRole, clusterRole, consortium } from "../../hopper/run/consortium.ts";
 import type { Data } from "../../hopper/run/value.ts";
 import { standardForRules } from "../../hopper/tools/standard-for-rules.ts";
