@@ -243,6 +243,7 @@ test("overlapping exports of a bank give each payment one reference, in either o
     t.is(new Set([...(await refsOf(rows.slice(0, 2).flat())), ...(await refsOf(later))]).size, rows.flat().length);
   });
   await fc.assert(holds, seededRuns(20));
+  t.deepEqual(await refsOf(['2026-01-20;-1;"Shop; Tea"']), await refsOf(['2026-01-20;-1;"Tea; Shop"']));
   t.deepEqual(
     await refsOf(["2026-01-20;-3.50;Tea"]),
     ["2026-01-20-be6799aa0052-1"],

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { showAmount } from "../../../sdk/decimals.ts";
 import { flawOfName } from "../limits.ts";
-import { derivedStem, isSamePosting } from "../references.ts";
+import { derivedStem, isSamePosting, spellingKey } from "../references.ts";
 import { addMistake, quoted } from "./mistakes.ts";
 import { type Checking, type ReadRow, rowReader, sumOf, Wrong } from "./read-row.ts";
 import { type Entry, partsOf } from "./split-entry.ts";
@@ -93,9 +93,14 @@ function referenceOf({ columns, options, staging, writer }: Checking, { row, leg
       "looks like a number that a spreadsheet has reformatted; format the column as text, or add --keep-references";
     throw new Wrong(row, "reference", `the reference ${quoted(row.ref)} ${flaw}`);
   }
-  // Without the counterpart: a row that gets another one is still the same payment.
+  // A row is still the same payment with another counterpart, or with its memo's columns in another order.
   const own = legs.slice(0, account === undefined ? 2 : 1).flatMap((leg) => [leg.account, String(leg.units)]);
-  const stem = derivedStem(day, [...own, row.cells.memo ?? ""]);
+  const stem = derivedStem(day, [
+    ...own,
+    ...spellingKey(row.cells.memo ?? "")
+      .split("; ")
+      .sort(),
+  ]);
   const { count, first } = staging.countEqual(stem, day, row);
   if (first !== undefined && !allowRepeats)
     throw new Wrong(
