@@ -148,7 +148,8 @@ export function viewOf(past: PastRows, table: Table, at: number): View | undefin
     old: new Map(),
     removed: [],
     isSorted: true,
-    read: 0,
+    // Otherwise each lookup of one row would pass over all earlier changes.
+    read: past.changes.findLastIndex(({ index }) => index <= at) + 1,
     size: 0,
     usedAt: 0,
     isNeeded: false,
