@@ -9,6 +9,7 @@ import { eraFolder } from "../../gateway/replica/history/volume-files.ts";
 import { proofOf } from "../../gateway/replica/proof.ts";
 import { openResults } from "../../gateway/replica/results.ts";
 import { logRoutes } from "../../gateway/replica/routes/log-routes.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";
 import type { Digest, LogIndex, Term } from "../../wire/types.ts";
 import { temporaryFolder } from "../cli/juno-process.ts";
@@ -81,7 +82,7 @@ test("entries before the first stored one are gone, and the answer names the fir
   });
   const routes = logRoutes({
     replica: { results, progress, written: { index: 0 }, onNews: () => () => undefined, hurry: () => undefined },
-    contracts: keyedLedger(3).machine.contracts,
+    contracts: keyedLedger(newestRules).machine.contracts,
     entries: { write: async ({ first }) => [{ index: first, json: String(first) }] },
   });
   const ask = async (path: string, from: number) => {

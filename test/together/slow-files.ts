@@ -3,18 +3,18 @@
 /** These take over eight seconds. `./scripts/test.sh --times` shows the time of each file. */
 const long = [
   "actors/message-costs",
-  "books/{organisation,released-module,round-trips,routes,verbs}",
+  "books/{organisation,released-module,routes,verbs}",
   "chaos/{abandoned-run,corruption,floods,http-flood,repeats,scenario}",
   "deals/{gateways,mishaps,simulation}",
   "e2e/*",
   "fuzz/targets",
-  "gateway/{calls,exports,new-gateway,reads,tables}",
-  "hopper/check/{conservation,speed}",
+  "gateway/{calls,exports,keys,new-gateway,reads,tables,wishes}",
+  "hopper/check/conservation",
   "hopper/finance/{open-items,state}",
-  "hopper/run/{costs,flags,generated-programs,hostile,straight}",
+  "hopper/run/{costs,flags,hazards}",
   "hopper/soundness/search",
-  "hopper/std/deletion",
-  "hopper/values/{changed,random}",
+  "hopper/std/{deletion,records}",
+  "hopper/values/changed",
   "kept-history/{gaps,generated,recovery}",
   "liars/old-backup",
   "model/*",
@@ -23,7 +23,6 @@ const long = [
   "package/*",
   "pools/{simd,wasm-build}",
   "sim/{beside-a-flood,hand-overs,honest-leaders,markers,worst-leader}",
-  "state-machine/large-state",
   "state-machine/total/{bounds,log-alone,prices}",
   "upgrades/*",
 ];
@@ -31,6 +30,7 @@ const long = [
 /** These use a program that a machine may lack. CI also runs them without it. */
 const withTools = [
   "bench/{peers,shaped}",
+  "books/round-trips",
   "cluster/{outage,prometheus}",
   "cluster/files/key-file",
   "cluster/ops/export/{compose,kubernetes,systemd}",
