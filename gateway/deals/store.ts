@@ -347,9 +347,10 @@ function hold(store: Store, parties: readonly string[], step: Held & { readonly 
   const listed = number === 0 ? parties.join(" ") : null;
   const values = [head, deal, number, state, before, by, time, root, payments, listed, key, command];
   const sql = "INSERT INTO step VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, NULL)";
-  run(store, sql, ...values.map((one) => one ?? null), items.length * itemOverheadBytes);
   const own = number === 0 && store.allowed(decodeContract(contentAt(items, positions.action))?.hash ?? "");
-  if (own) run(store, `INSERT INTO contract VALUES (?, ${padding}, ?)`, head, encodeContract(own));
+  const copy = own ? encodeContract(own) : undefined;
+  run(store, sql, ...values.map((one) => one ?? null), items.length * itemOverheadBytes + (copy?.length ?? 0));
+  if (copy) run(store, `INSERT INTO contract VALUES (?, ${padding}, ?)`, head, copy);
   for (const [position, { seal, opened }] of items.entries()) {
     run(store, "INSERT INTO item (head, position, seal) VALUES (?, ?, ?)", head, position, seal);
     const isDocument = position >= positions.documents;

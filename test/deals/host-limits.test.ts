@@ -3,6 +3,7 @@ import { createPublicKey, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { mock } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import test, { type ExecutionContext } from "ava";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
@@ -17,6 +18,7 @@ import { encodeMessage } from "../../gateway/deals/messages.ts";
 import { partnerAnswers } from "../../gateway/deals/partner-answers.ts";
 import { type Answers, listenToPartners } from "../../gateway/deals/partner-server.ts";
 import { erase, write } from "../../gateway/deals/store.ts";
+import { takeStep } from "../../gateway/deals/take-step.ts";
 import { openParty, type PartyDisk, principalNamed, publicKeyNamed, tab } from "./sim-parts.ts";
 
 const [ann, deal, salt] = [principalNamed("ann"), "ab".repeat(32), new Uint8Array(32)];
@@ -73,6 +75,20 @@ function ask({ socket, closed }: { socket: Socket; closed: Promise<unknown> }): 
   );
   return Promise.race([answer, closed.then(() => "closed")]);
 }
+
+// It runs first: sockets of other tests clear their timers late, which would remove this one from the replaced clock.
+test.serial("a step waits a minute behind one that does not end", async (t) => {
+  using party = openParty("ann");
+  mock.timers.enable({ apis: ["setTimeout"] });
+  const requests = { active: new Map(), queues: new Map([[deal, new Promise<undefined>(() => undefined)]]) };
+  const taken = takeStep(hostOf(party), requests, { deal, documents: [], key: ["shop", "1"], fingerprint: "" });
+  await nextTurn();
+  mock.timers.tick(limits.queueMs - 1);
+  t.is(await Promise.race([taken, nextTurn("waits")]), "waits");
+  mock.timers.tick(1);
+  t.like(await taken, { code: "busy", effect: "never" });
+  t.deepEqual([requests.active.size, requests.queues.size], [0, 1]);
+});
 
 test.serial("strangers have 64 connections of five seconds each, and keep no partner out", async (t) => {
   const port = await openPort(t);

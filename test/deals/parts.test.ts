@@ -31,12 +31,14 @@ import {
   write,
 } from "../../gateway/deals/store.ts";
 import { standardModule } from "../../gateway/replica/published-sources.ts";
+import { rebindsDeal } from "../../hopper/ir/rebinds-deal.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { exportContracts } from "../../state-machine/contracts.ts";
 import { accepted, reasonOf } from "../cluster/reason-of.ts";
 import { testStandardModule } from "../hopper/std/module-cases.ts";
 import fc from "../properties.ts";
 import { seededRuns } from "../search-size.ts";
+import { standard } from "../state-machine/keyed-ledger.ts";
 import { contractOf, openParty, principalNamed, publicKeyNamed, tab, usd } from "./sim-parts.ts";
 
 testStandardModule("std/deal", []);
@@ -460,6 +462,24 @@ test("a machine starts from its snapshot, and a recovery of the cluster undoes t
   follow({ ...party, store: successor }, "step 3", 4);
   t.deepEqual([stateOf(successor), stateOf(successor, machines)], [states[3], states[3]]);
   t.is(stepsFrom(successor, "deal", "lost", 0, 1000).length, last - 3);
+});
+
+test("a store of version 0.4 keeps the contracts of its deals, also those that are no longer allowed", (t) => {
+  using party = openParty("ann");
+  hold(party.store, "deal", undefined, [tab.item, new Uint8Array(0)]);
+  follow(party, "deal", 1);
+  party.store.db.exec("DROP TABLE arrival; DROP TABLE receipt; DROP TABLE contract");
+  party.store.db.close();
+  const store = openStore(party.file, ann, "09", "build");
+  using _ = store.db;
+  t.is(machineAt(new Map(), store, store.deal("deal") as Deal).module.path, "tab");
+});
+
+test("only the standard std/deal can move to another std/money, and only from rules 5 on", (t) => {
+  const first = { path: "std/deal", hash: dealModuleHash, source: standard("std/deal") };
+  const pinned = first.source.replace("use std/money", `$& #"${"a".repeat(64)}"`);
+  t.deepEqual([rebindsDeal(4, first, pinned), rebindsDeal(5, first, pinned)], [false, true]);
+  t.false(rebindsDeal(5, { ...first, hash: "b".repeat(64) }, pinned));
 });
 
 test("a gateway without a card, and every node, imports no code of deals", (t) => {

@@ -127,7 +127,7 @@ export function openParty(name: string, isDurable = false): PartyDisk {
   const folder = mkdtempSync(join(tmpdir(), "juno-party-"));
   const [me, file] = [principalNamed(name), join(folder, "deals.sqlite")];
   const store = openStore(file, me, "09", isDurable ? "write" : "build");
-  store.allowed = () => decodeContract(tab.item);
+  store.allowed = (hash) => [decodeContract(tab.item)].find((one) => one?.hash === hash);
   const machines: Machines = new Map();
   const own: Surroundings = {
     ...{ me, cluster, verify, sha256, disk: store },

@@ -34,6 +34,8 @@ const env = {
   ...mostlyIdle,
   // With this folder, the package runs on another version of Node than the test.
   PATH: [process.env.PACKAGE_NODE_BIN, PATH].filter(Boolean).join(":"),
+  // Node 24.4 itself warns that its SQLite module is experimental.
+  ...(process.env.PACKAGE_NODE_BIN && { NODE_OPTIONS: "--disable-warning=ExperimentalWarning" }),
   TMPDIR,
   NODE_COMPILE_CACHE,
   TEST_OWNER,
