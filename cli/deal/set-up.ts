@@ -2,7 +2,7 @@
 import { createPublicKey, randomBytes, X509Certificate } from "node:crypto";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { readSource, sourceFinder, standardSource } from "../../client/find-source.ts";
+import { readSource, sourceFinder, standardTextFor } from "../../client/find-source.ts";
 import { generateTlsKey, issueCertificate } from "../../cluster/tls/issue-certificate.ts";
 import { unreadable } from "../../config/files/because.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
@@ -27,7 +27,6 @@ import { dealTokenStart } from "../../gateway/deals-link.ts";
 import { parseExactJson } from "../../hopper/json/exact-json.ts";
 import { createLibrary, type FindSource, loadModule } from "../../hopper/tools/load-modules.ts";
 import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
-import { standardForRules } from "../../hopper/tools/standard-for-rules.ts";
 import { opensslEngine } from "../../pools/openssl.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import type { DealCard } from "../../sdk/types.ts";
@@ -253,6 +252,6 @@ export function readContract(file: string, find: FindSource = sourceFinder()): D
 
 /** A private machine accepts only the standard modules of its rules, and not the cluster's own std/money in a file nearby. */
 const findStandardFirst: FindSource = (path, user) => {
-  const standard = standardSource(path);
-  return standard ? { ...standard, text: standardForRules(standard.text, dealRules) } : sourceFinder()(path, user);
+  const text = standardTextFor(path, dealRules);
+  return text === undefined ? sourceFinder()(path, user) : { file: path, text };
 };

@@ -21,7 +21,7 @@ import { sha256 } from "../../pools/sha256.ts";
 import type { Receipt } from "../../sdk/check-receipt.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import type { DealFolder } from "./cards.ts";
-import { retryMs } from "./limits.ts";
+import { retryMs, tickMs } from "./limits.ts";
 import { damageAdvice, isDamage, type Machines } from "./machines.ts";
 import { askPartner, type Dialer } from "./partner-dialer.ts";
 import type { PublicRows, RowQuestion } from "./public-rows.ts";
@@ -108,11 +108,11 @@ function startJob(host: Host, name: string, work: () => Promise<unknown>): void 
   if (!host.jobs.has(name)) inBackground(host, job(host, name, work));
 }
 
-/** True at most once in `retryMs` for each name. */
-function isDue({ pauses }: Host, name: string): boolean {
+/** True at most once in this time for each name. */
+function isDue({ pauses }: Host, name: string, ms = retryMs): boolean {
   const now = performance.now();
   if (now < (pauses.get(name) ?? 0)) return false;
-  pauses.set(name, now + retryMs);
+  pauses.set(name, now + ms);
   return true;
 }
 
@@ -191,14 +191,15 @@ export async function proveDeal(host: Host, id: string): Promise<boolean> {
   return true;
 }
 
+/** Starts at most one round in `tickMs`, so that a quick series of steps shares one receipt. */
 function proveAll(host: Host): void {
   const work = async (): Promise<void> => {
-    for (const id of host.unproven) {
+    for (const id of [...host.unproven]) {
       host.unproven.delete(id);
       if (!(await proveDeal(host, id))) return void host.unproven.add(id);
     }
   };
-  startJob(host, "prove", work);
+  if (host.unproven.size > 0 && isDue(host, "prove", tickMs)) startJob(host, "prove", work);
 }
 
 /** Goes back until it meets a step that the party has. False if no partner sends the next one. */

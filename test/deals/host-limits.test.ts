@@ -138,6 +138,7 @@ function hostOf({ own, store, machines }: PartyDisk, row?: { parties: string[]; 
     party: createParty(),
     unproven: new Set(),
     jobs: new Map(),
+    pauses: new Map(),
     fetched: new Set(),
   } as unknown as Host;
 }
