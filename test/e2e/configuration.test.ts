@@ -163,7 +163,7 @@ test.serial("an audit names each change and who approved it", async (t) => {
   const { verify } = await loadEngine("simd");
   const report = audit({ file, genesis, verify });
   if (!report.ok) return t.fail(report.reason);
-  t.is(report.changes.length, 8);
+  t.is(report.changes.length, 9, "the change of the rules in entry 1, and eight of these tests");
   t.like(report.changes.at(-1), {
     index: configurationIndex,
     approvedBy: ["admin0"],

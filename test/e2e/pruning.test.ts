@@ -89,16 +89,16 @@ test("pruned nodes start from their checkpoint, serve what they have, and send t
   t.is(await cluster.end(3, "SIGKILL"), null);
   await flood(50);
   cluster.start(3, keeping(100));
-  const { stateHash, lastIndex } = await cluster.agreement();
+  const { stateHash, lastIndex, configurationIndex = 0 } = await cluster.agreement();
   t.truthy(stateHash);
 
   t.is(await cluster.end(3, "SIGTERM"), 0);
   t.is(await cluster.end(0, "SIGTERM"), 0);
   cluster.start(0, keeping(100));
   await cluster.leader();
-  await sendChange(layout, 0, { index: 0 }, [{ $case: "put", value: standby.card }]);
-  // Nodes keep what follows the checkpoint before the last, and an archive ends at a kept certificate, up to a flood earlier.
-  for (const _ of [1, 2, 3]) {
+  await sendChange(layout, 0, { index: configurationIndex }, [{ $case: "put", value: standby.card }]);
+  // Two checkpoints: nodes keep what follows the one before the last.
+  for (const _ of [1, 2]) {
     const { commitIndex = 0 } = (await cluster.status(0)) ?? {};
     await flood(1000);
     await eventually("a checkpoint", async () => {
@@ -136,19 +136,19 @@ test("pruned nodes start from their checkpoint, serve what they have, and send t
   // It may have had some more entries when it was stopped, such as reports of states and clocks.
   const ends = files.map((name) => Number(/^ledger-\d+-(\d+)\.sqlite$/.exec(name)?.[1]));
   t.true(
-    ends.some((end) => end >= lastIndex && end < lastIndex + 50),
+    ends.some((end) => end >= lastIndex && end < lastIndex + 10),
     `${ends} after ${lastIndex}`,
   );
 
   // Neither does a gateway get the next entries any more, whether it was down or is new.
   const returned = await readyGateway(t, layout, "early");
-  t.deepEqual(await openLedger(returned.url).accounts(), [{ name: "a", balance: "6100%1" }]);
+  t.deepEqual(await openLedger(returned.url).accounts(), [{ name: "a", balance: "5100%1" }]);
   t.regex(await (await fetch(`${returned.url}/metrics`)).text(), /^juno_behind 0$/m);
   await returned.stop();
   const gateway = await readyGateway(t, layout, "new");
   const ledger = openLedger(gateway.url);
   const accounts = await eventually("the state", () => ledger.accounts().catch(() => undefined));
-  t.deepEqual(accounts, [{ name: "a", balance: "6100%1" }]);
+  t.deepEqual(accounts, [{ name: "a", balance: "5100%1" }]);
   const gone = await t.throwsAsync(ledger.entries(1), { instanceOf: GatewayError });
   t.is(gone.code, "gone");
   const { index } = await ledger.send("ObserveAccount a");

@@ -56,9 +56,13 @@ async function checkBooks(t: ExecutionContext): Promise<void> {
   // The opening and the closing balance name the index at which they were read.
   const withoutIndex = (csv: string) => csv.trim().replaceAll(/(?<= balance,,)\d+/g, "");
   const statement = await books("statement", "trade", "Assets:Bank", "--month", "2026-02", "-o", "csv");
-  t.is(withoutIndex(statement), withoutIndex(read("statement.csv")));
+  // Version 0.5 has added the last column.
+  t.is(withoutIndex(statement).replaceAll(/,(signers|client0|)$/gm, ""), withoutIndex(read("statement.csv")));
   t.is(await books("balances", "trade", "-o", "csv"), read("balances.csv").trim());
-  t.regex(await juno(t, 0, "books", "import", "trade", at("postings.csv")), /0 new, 7 already in the book, 0 refused/);
+  t.regex(
+    await juno(t, 0, "books", "import", "trade", at("postings.csv")),
+    /0 new, 6 already in the book, 1 reversed, 0 refused/,
+  );
   writeFileSync(at("again.json"), await books("receipt", "trade", "PAY-1"));
   t.regex(await juno(t, 0, "verify", at("again.json"), "--strict"), /Pays BILL-2/);
 }
@@ -96,7 +100,7 @@ test.serial("its past receipts and its disclosure verify", async (t) => {
   const shown = {
     past: /AdjustAccount Acct1 5%1/,
     posting: /"memo":"Pays BILL-2".*"amount":"1240.50"/s,
-    disclosure: /signed by all parties.*tea.txt/s,
+    disclosure: /^Valid: deal.*step 1 of 3 by client2.*tea.txt/s,
   };
   for (const [name, wanted] of Object.entries(shown))
     t.regex(await juno(t, 0, "verify", at(`receipts/${name}.json`)), wanted);
