@@ -26,6 +26,8 @@ export type CheckpointFiles = {
   readonly keep: (index: number, certificate?: readonly Uint8Array[]) => void;
   /** Keeps the newest checkpoint for inspection if validators agree on a different state; returns its file, or why it is lost. */
   readonly setAside: (index: number) => Checked<string>;
+  /** Drops a checkpoint that was not agreed on. Its open file would otherwise fail the thread at a garbage collection. */
+  readonly close: () => Promise<void>;
 };
 
 export function createCheckpointFiles(
@@ -35,6 +37,7 @@ export function createCheckpointFiles(
 ): CheckpointFiles {
   let newest: CheckpointWriter | undefined;
   let manifest: Uint8Array | undefined;
+  let keeping: Promise<void> | undefined;
   removeUnfinished(path);
   return {
     begin: (index) => {
@@ -71,10 +74,15 @@ export function createCheckpointFiles(
         );
       };
       // The certificate comes first, so that no crash leaves a checkpoint without its proof.
-      writer.keep(offer).catch((error) => {
+      keeping = writer.keep(offer).catch((error) => {
         warn(`the state at index ${index} is not kept: ${because(error)}; the next start takes longer`);
         return writer.discard();
       });
+    },
+    close: async () => {
+      const writer = newest;
+      newest = undefined;
+      await Promise.allSettled([writer?.discard(), keeping]);
     },
     setAside: (index) => {
       const aside = join(dirname(path), `diverged-${index}`);

@@ -39,7 +39,7 @@ export function openReplicaFiles(
       opened.defer(results.close);
       if (beginning !== undefined) results.begin(beginning);
       const state = stateOf(results);
-      opened.defer(state.close);
+      opened.defer(() => void state.close());
       // The search for a checkpoint goes on after errors.
       for (const damage of found) throw damage;
       opened.move();

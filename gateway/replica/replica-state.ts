@@ -48,7 +48,7 @@ export type ReplicaState = {
   readonly alignWith: (missed: SnapshotManifest) => void;
   /** To be called when the stored entries begin again after the applied one: receipts need the outcome tree up to there. */
   readonly keepTreeEdge: () => void;
-  readonly close: () => void;
+  readonly close: () => Promise<void>;
 };
 
 /** The replica or the validators computed something wrong: nothing that it has stored can be trusted. */
@@ -158,6 +158,7 @@ export function openReplicaState(options: Options): ReplicaState {
     close: () => {
       clearTimeout(timer);
       spill.close();
+      return files.close();
     },
   };
 }

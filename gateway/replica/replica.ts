@@ -172,7 +172,7 @@ export function openReplica(options: ReplicaOptions): Replica {
       clearInterval(alive);
       ring(own);
       await own.follower?.close();
-      own.state.close();
+      await own.state.close();
       if (options.volume === undefined) results.close();
     },
   };
