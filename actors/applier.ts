@@ -8,6 +8,7 @@
  * Owns  the state machine, request windows, results, queries, checkpoints, the right edge of the outcome tree
  * Rule  docs/internals/requests.md, Clients, Validators as clients
  */
+
 import type { RepeatedCommand } from "../consensus/protocol.ts";
 import type { Segment } from "../wire/entries.ts";
 import type { LogIndex, Query } from "../wire/types.ts";
@@ -18,6 +19,7 @@ import { applySegment } from "./applier/apply-segment.ts";
 import { addOwnHash, createCheckpoints } from "./applier/checkpoints.ts";
 import { collectAnswers } from "./applier/collect-answers.ts";
 import { compare, createPace, encode, encodeWait } from "./applier/encode-state.ts";
+import { expiryDefault } from "./applier/expire-results.ts";
 import { createQueries, msUntilDue } from "./applier/queries.ts";
 import { dropAnswers } from "./applier/results-kept.ts";
 import { createResultsMemory } from "./applier/results-memory.ts";
@@ -49,7 +51,7 @@ export type Mail =
   /** No more mail waits: answers are sent now. */
   | { readonly kind: "drained" };
 
-export function start({ restored, checkpointEvery }: Config, io: Io): State {
+export function start({ restored, checkpointEvery, expiry = expiryDefault }: Config, io: Io): State {
   const appliedIndex = restored?.index ?? (0 as LogIndex);
   const checkpoints = createCheckpoints(checkpointEvery, restored, io.machine.boundsStorage?.());
   const clients = new Map(restored?.clients);
@@ -67,6 +69,7 @@ export function start({ restored, checkpointEvery }: Config, io: Io): State {
     differing: new Map(),
     lastToReport: appliedIndex,
     isTimeWanted: false,
+    expiry,
     results: restored?.results ?? createResultsMemory(io.spill),
     spent: createTimeSpent(),
     answered: [],

@@ -73,6 +73,8 @@ export type State = {
   readonly io: Io;
   readonly counters: Counters;
   readonly held: HeldWrites;
+  /** The ticks of the recent hand-overs that late commands have caused. */
+  handOvers: readonly number[];
   /** The term and leader last reported to the receiver, which drops messages of earlier terms and other leaders. */
   reported: { readonly term: Term; readonly leader: NodeId | undefined };
 };
@@ -85,6 +87,7 @@ export function start(config: Config, io: Io): State {
     io,
     counters: {},
     held: createHeldWrites(),
+    handOvers: [],
     reported: noLeader,
   };
 }
@@ -136,11 +139,20 @@ function reportTerm(state: State): readonly Post[] {
   const { term } = state.core;
   const leader = leaderOf(state.core);
   if (term === state.reported.term && leader === state.reported.leader) return [];
+  if (term !== state.reported.term && state.core.isAfterHandOver)
+    state.handOvers = [...recentHandOvers(state), state.core.tick];
   state.reported = { term, leader };
   return [
     { to: "receiver", mail: { kind: "term", term, leader } },
     { to: "sender", mail: { kind: "leader", leader } },
   ];
+}
+
+/** In shortest election timeouts: five minutes by default. */
+const recentTimeouts = 300;
+
+function recentHandOvers({ handOvers, core }: State): number[] {
+  return handOvers.filter((tick) => core.tick - tick < recentTimeouts * core.config.electionTimeoutTicksMin);
 }
 
 function leaderOf({ role, config }: Core): NodeId | undefined {
@@ -211,6 +223,7 @@ export function describe(state: State): object {
     role: role.kind,
     term: core.term,
     endedTerms: { ...core.endedTerms },
+    recentHandOvers: recentHandOvers(state).length,
     leader,
     commitIndex: commitIndexOf(core),
     lastIndex: lastIndex(core.tail),

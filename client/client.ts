@@ -163,6 +163,12 @@ export const limitsDefault: Limits = {
   chunkBytesMax: 1024 * 1024,
 };
 
+/** The waits of a client whose cluster has this `timeoutScale`. */
+export function scaledLimits(scale = 1): Limits {
+  const { minMs, maxMs, lateMs } = limitsDefault;
+  return { ...limitsDefault, minMs: scale * minMs, maxMs: scale * maxMs, lateMs: scale * lateMs };
+}
+
 const { object, number } = kinds;
 const connectNames: Names = {
   known: {
@@ -252,7 +258,7 @@ export async function connectWith(
     flood: (payloads, floodOptions) =>
       run(
         session,
-        { payloads: encodeAll(payloads), batched: floodOptions.batched },
+        { payloads: encodeAll(payloads), batched: floodOptions.batched, isStream: true },
         floodOptions,
         floodNames,
         floodOptions,

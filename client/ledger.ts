@@ -9,7 +9,6 @@
  *     await ledger.close();
  */
 
-import { addAbortListener } from "node:events";
 import { resolveNames, warningsOfNames } from "../hopper/json/member-names.ts";
 import {
   checkCommand,
@@ -43,6 +42,7 @@ import { openClientOf } from "./open-client.ts";
 import type { AskOptions } from "./queries.ts";
 import { queryWithReceipt, receiptOfResult, type WithReceipt } from "./receipts/with-receipt.ts";
 import { showOutcome } from "./shown-outcome.ts";
+import { createTurns } from "./turns.ts";
 
 /** A command's result, as f+1 validators agree on it. */
 export type Result = TypedOutcome &
@@ -141,15 +141,14 @@ const batchNames: Names = { known: ofBatch, guarded: commandGuards, elsewhere: n
 /** The ledger over a client that is connected already. */
 export function ledgerOf(client: JunoClient): Ledger {
   const known = createKnownModules((path) => publishedModules(client, { path }));
+  const inTurn = createTurns();
   const send = async (given: Command, options?: SendOptions & ReceiptOption): Promise<Result> => {
     const { known: command, warnings } = checked(given);
     warnings.push(...checkOptions(options, sendNames));
-    const payload = isPayload(command)
-      ? command
-      : await untilAborted(payloadOf(client, known, command), options?.signal);
-    const result = options?.receipt
-      ? await sendWithReceipt(client, payload, options)
-      : resultOf(await client.send(payload, options));
+    const encoded = isPayload(command) ? command : payloadOf(client, known, command);
+    const result = await inTurn(encoded, options?.signal, (payload) =>
+      options?.receipt ? sendWithReceipt(client, payload, options) : client.send(payload, options).then(resultOf),
+    );
     if (!result.ok) throw new Refused(warned(result, warnings));
     return warned(result, warnings);
   };
@@ -158,10 +157,12 @@ export function ledgerOf(client: JunoClient): Ledger {
     sendAll: async (given, options) => {
       const [read, warnings] = [given.map(checked), checkOptions(options, batchNames)];
       const commands = read.map((one) => one.known);
-      const payloads = commands.every(isPayload)
+      const encoded = commands.every(isPayload)
         ? commands
-        : await untilAborted(Promise.all(commands.map((one) => payloadOf(client, known, one))), options?.signal);
-      const results = await resultsOf(client.sendBatch(payloads, options));
+        : Promise.all(commands.map((one) => payloadOf(client, known, one)));
+      const results = await inTurn(encoded, options?.signal, (payloads) =>
+        resultsOf(client.sendBatch(payloads, options)),
+      );
       return results.map((result, i) => warned(result, [...(read[i]?.warnings ?? []), ...warnings]));
     },
     call: async (module, command, given = {}) => {
@@ -243,13 +244,4 @@ async function relayed(known: KnownModules, file: SignedFile): Promise<Checked<S
   return known.rules < 3
     ? { ok: false, reason: "relaying a signed command needs rules 3" }
     : { ok: true, value: command };
-}
-
-/** Calls share the question for their module, so a signal ends only its own call's wait. Nothing was sent by then. */
-function untilAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (signal === undefined) return work;
-  return new Promise((resolve, reject) => {
-    const listener = addAbortListener(signal, () => reject(new StillPending([], signal.reason)));
-    work.then(resolve, reject).finally(listener[Symbol.dispose]);
-  });
 }

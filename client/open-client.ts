@@ -10,7 +10,7 @@ import type { Environment } from "../config/settings/layers.ts";
 import { readTls } from "../config/settings/tls-setting.ts";
 import { configurationOf } from "../wire/configuration.ts";
 import type { Checked, Configuration, Member } from "../wire/types.ts";
-import { connect, type JunoClient } from "./client.ts";
+import { connect, type JunoClient, scaledLimits } from "./client.ts";
 
 /** Which client to act as: the one of `config`, or the one with the id `client` in the cluster's folder `dir`, by default the first. */
 export type WhichClient = { readonly config?: string; readonly dir: string; readonly client?: number };
@@ -45,6 +45,7 @@ async function connectAs({ file, config }: FoundClient): Promise<Checked<OpenedC
   const { id, name, trust } = config.client;
   try {
     const client = await connect({
+      limits: scaledLimits(config.client.timeoutScale),
       genesis,
       secretSeed,
       client: id,

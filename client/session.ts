@@ -47,7 +47,12 @@ export type JobHandlers = {
 
 /** Payloads to sign, or commands that are signed already. */
 export type Work =
-  | { readonly payloads: Iterable<Uint8Array>; readonly batched: boolean; readonly isShort?: boolean }
+  | {
+      readonly payloads: Iterable<Uint8Array>;
+      readonly batched: boolean;
+      readonly isShort?: boolean;
+      readonly isStream?: boolean;
+    }
   | { readonly commands: readonly SignedCommand[] };
 
 type Running = JobHandlers & {
@@ -128,7 +133,7 @@ export function runJob(session: Session, work: Work, handlers: JobHandlers): Pro
   const isSigned = "commands" in work;
   const job = isSigned
     ? createJob([], false, onSigned !== undefined)
-    : createJob(work.payloads, work.batched, onSigned !== undefined, work.isShort);
+    : createJob(work.payloads, work.batched, onSigned !== undefined, work.isShort, work.isStream);
   const onAbort = (): void => dispatch(session, { kind: "cancel", job });
   const done = Promise.withResolvers<void>();
   session.jobs.set(job, { ...handlers, done, onAbort, refused: [], isBegun: false, thrown: undefined });

@@ -7,7 +7,7 @@ import type { Environment, Overrides } from "./settings/layers.ts";
 import { idMax } from "./settings/node-keys.ts";
 import { type Contradiction, readSettings } from "./settings/read-settings.ts";
 import { renderSettings } from "./settings/render-settings.ts";
-import { passphraseCommand, path, type SectionsOf, shortName, wholeNumber } from "./settings/setting.ts";
+import { passphraseCommand, path, type SectionsOf, shortName, timeoutScale, wholeNumber } from "./settings/setting.ts";
 import { type TlsPaths, tlsSection } from "./settings/tls-setting.ts";
 import { contradictoryTargets, dialUrl } from "./settings/url-setting.ts";
 
@@ -19,6 +19,7 @@ type ClientSettings = {
     readonly genesis: string;
     readonly key: string;
     readonly passphraseCommand?: string;
+    readonly timeoutScale?: number;
     readonly trust?: number;
   };
   readonly node: readonly { readonly id: number; readonly url: string }[];
@@ -40,6 +41,7 @@ const sections: SectionsOf<ClientSettings> = {
       }),
       key: path("Its private key; only its owner may read the file.", { fallback: "key.pem" }),
       passphraseCommand,
+      timeoutScale,
       trust: {
         ...wholeNumber("The id of a node whose answers it trusts without confirmation, such as a read replica.", {
           min: 0,

@@ -127,6 +127,7 @@ function dialTo(config: LinksConfig, node: NodeId, url: string, isOurs: () => bo
     limits: { handshakeMs: 5000, frameMs: 30_000, frameBytesMax, queueBytesMax, queueFramesMax: 65_536 },
     backoffMs: { min: 50, max: 1000 },
     checkMs: 2000,
+    keepMs: 0,
     ...(config.hello === undefined ? {} : { greeting: config.hello(node) }),
     onOpen: () => isOurs() && config.onOpen(node),
     onClose: () => isOurs() && config.onClose(node),

@@ -64,8 +64,9 @@ function isHandOver(state: State): boolean {
 function dueTick(state: State, candidate: NodeId): number {
   const { candidateDelayTicks, electionTimeoutTicksMin } = state.config;
   const rank = rankOf(state, candidate, state.term);
-  // A cluster that hands over is often overloaded: the first candidate's requests may be slow, and a rival would split the votes.
-  const headStart = state.isAfterHandOver && rank > 0 ? electionTimeoutTicksMin / 2 : 0;
+  // A cluster that hands over is often overloaded, and a new one is still connecting: the first candidate's requests may be slow, and a
+  // rival would split the votes.
+  const headStart = (state.isAfterHandOver || state.term === 1) && rank > 0 ? electionTimeoutTicksMin / 2 : 0;
   return state.enteredTick + headStart + rank * scaled(state, candidateDelayTicks);
 }
 

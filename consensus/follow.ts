@@ -47,6 +47,8 @@ export function onAppendEntries(state: State, header: AppendHeader, entries: Ent
     if (proof?.lock === undefined) return [...effects, nack(state, leader)];
     if (state.role.kind === "candidate") effects.push(...doubleVotes(state, state.role, proof));
     state.role = followerOf(leader, proof.lock, state.tick);
+    // Otherwise the leader could commit the entries of earlier terms as slowly as it likes.
+    state.role.suspicion.appended.push({ end: lastIndex(state.tail), since: state.tick });
     restartTimer(state);
     effects.push({ kind: "note", level: "info", text: `node ${leader} leads term ${term}` });
     unmarkRelayed(state.pool);

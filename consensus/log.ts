@@ -72,10 +72,26 @@ export function displaceFrom(state: State, from: LogIndex): Write | undefined {
   const displaced = displacedBy(state, from);
   const changed = displaced !== state.displaced;
   const removed = truncateAfter(state.tail, (from - 1) as LogIndex).map(({ entries }) => entries);
-  markDisplaced(state.pool, removed, state.tick, (client) => mayCommand(state, client));
+  markDisplaced(state.pool, removed, withdrawEntries(state, from), (client) => mayCommand(state, client));
   state.displaced = displaced;
   const truncate: Write = { truncateAfter: (from - 1) as LogIndex };
   return changed ? { ...truncate, displaced } : truncate;
+}
+
+/**
+ * Takes the entries from `from` on out of a follower's suspicion, and returns the tick since which it has known the oldest of their
+ * commands. They keep that age: otherwise a leader could renew them forever by proposing them and taking them back.
+ */
+function withdrawEntries({ role }: State, from: LogIndex): number {
+  if (role.kind !== "follower" || role.leader === undefined) return 0;
+  const { suspicion } = role;
+  const { appended, lateIndex, metTick } = suspicion;
+  const last = (from - 1) as LogIndex;
+  const withdrawn = appended.filter(({ end }) => end > last);
+  suspicion.appended = appended.map((one) => (one.end > last ? { ...one, end: last } : one));
+  if (lateIndex <= last) return Math.min(...withdrawn.map(({ since }) => since));
+  suspicion.lateIndex = last;
+  return metTick;
 }
 
 /** The displaced suffix after cutting the log before `from`. */

@@ -1,7 +1,10 @@
-/** Relays clients' commands to the leader. Source: docs/internals/requests.md, Clients. */
+/**
+ * Relays clients' commands to the leader. Any message may be lost, so each begins with its clients' oldest uncommitted commands: then no
+ * node gets a command without the earlier ones. Source: docs/internals/requests.md, Order.
+ */
 import { gather, type Row } from "../wire/entries.ts";
 import type { NodeId } from "../wire/types.ts";
-import { bytesOf, markRelayed, oldestOfEach, oldestWaiting } from "./pacing/command-pool.ts";
+import { bytesOf, followsUncommitted, markRelayed, oldestOfAll, waitingOfClient } from "./pacing/command-pool.ts";
 import { windowBytes } from "./pacing/link-window.ts";
 import { waitingLines } from "./pacing/turns.ts";
 import type { Effect } from "./protocol.ts";
@@ -14,25 +17,52 @@ import type { State } from "./state.ts";
 export function relayNext(state: State, clients?: Iterable<number>): Effect[] {
   const { role, pool } = state;
   if (pool.waitingCount === 0 || role.kind !== "follower" || role.leader === undefined) return [];
-  // The clients' own shares may add as much again.
-  const bytesMax = windowBytes(state) / 2;
-  return relayWaiting(
+  if (state.tick < role.relaysGatherUntil && isLeaderBehind(state)) return [];
+  role.relaysGatherUntil = state.tick + gatherPart * state.config.electionTimeoutTicksMin;
+  const ids = clients ?? waitingLines(pool.turns).map(({ client }) => client);
+  return relayTo(
     state,
-    [...(clients ?? waitingLines(pool.turns).map(({ client }) => client))].flatMap((client) =>
-      markRelayed(pool, client, bytesMax, state.tick),
-    ),
+    role.leader,
+    Array.from(ids, (client) => nextRun(state, client)),
   );
 }
 
-/** Relays these commands to the leader, if it is known. They stay in the pool until they are in the log. */
-function relayWaiting(state: State, rows: readonly Row[]): Effect[] {
-  const { role } = state;
-  if (role.kind !== "follower" || role.leader === undefined) return [];
-  return relayTo(state, role.leader, rows);
+/**
+ * While a relayed command waits for longer than the first part of an election timeout, further ones gather for up to the second part.
+ * Most of them are late commands of an overloaded cluster, which the leader has already.
+ */
+const [behindPart, gatherPart] = [1 / 20, 1 / 2];
+
+function isLeaderBehind({ pool, tick, config }: State): boolean {
+  return tick - (oldestOfAll(pool)?.relayedTick ?? tick) > behindPart * config.electionTimeoutTicksMin;
 }
 
-function relayTo({ config }: State, to: NodeId, rows: readonly Row[]): Effect[] {
-  return messagesOf(rows, config.batchCommandsMax, config.batchBytesMax).map((part) => {
+/**
+ * The commands of one client that are relayed now: its oldest ones, unless they went within the last election timeout. They may fill
+ * half the link's window, or else an equal share of that. So a client's oldest command never waits for other clients.
+ */
+function nextRun(state: State, client: number): Row[] {
+  const { pool, config, tick } = state;
+  const [oldest] = waitingOfClient(pool, client);
+  if (oldest === undefined || followsUncommitted(pool, oldest)) return [];
+  const { relayedTick } = oldest;
+  if (relayedTick !== undefined && tick - relayedTick < config.electionTimeoutTicksMin) return [];
+  // The leader charges this node for repeats, so those of all clients share one batch.
+  const countMax = config.batchCommandsMax / (relayedTick === undefined ? 1 : pool.turns.clients);
+  const half = windowBytes(state) / 2;
+  let room = Math.min(config.batchBytesMax, Math.max(half - pool.relayedBytes, half / pool.turns.clients));
+  const run: Row[] = [];
+  for (const waiting of waitingOfClient(pool, client)) {
+    room -= bytesOf(waiting);
+    if (run.length >= countMax || (run.length > 0 && room < 0)) break;
+    markRelayed(pool, waiting, tick);
+    run.push(waiting);
+  }
+  return run;
+}
+
+function relayTo({ config }: State, to: NodeId, runs: readonly (readonly Row[])[]): Effect[] {
+  return messagesOf(runs, config.batchCommandsMax, config.batchBytesMax).map((part) => {
     return { kind: "send", message: { kind: "relay", to: [to], entries: gather(part, config.allocate) } };
   });
 }
@@ -45,39 +75,28 @@ export function relayToAny(state: State, rows: readonly Row[]): Effect[] {
   const { configuration, config, validators } = state;
   const to = validators[state.sync.fetchAttempts++ % validators.length];
   if (to === undefined || !configuration.standbys.some(({ id }) => id === config.self)) return [];
-  return relayTo(state, to, rows);
+  return relayTo(
+    state,
+    to,
+    rows.map((row) => [row]),
+  );
 }
 
-/** Splits commands into messages within both bounds; a single command may exceed them. */
-function messagesOf(rows: readonly Row[], countMax: number, bytesMax: number): Row[][] {
+/** Packs whole runs into messages within both bounds; a single run may exceed them. */
+function messagesOf(runs: readonly (readonly Row[])[], countMax: number, bytesMax: number): Row[][] {
   const parts: Row[][] = [];
   let part: Row[] = [];
   let bytes = 0;
-  for (const row of rows) {
-    const size = bytesOf(row);
-    if (part.length === 0 || part.length === countMax || bytes + size > bytesMax) {
+  for (const run of runs) {
+    if (run.length === 0) continue;
+    const size = run.reduce((sum, row) => sum + bytesOf(row), 0);
+    if (part.length === 0 || part.length + run.length > countMax || bytes + size > bytesMax) {
       part = [];
       parts.push(part);
       bytes = 0;
     }
-    part.push(row);
+    part.push(...run);
     bytes += size;
   }
   return parts;
-}
-
-/** Once in an election timeout, relays the first commands again of each client whose oldest one is that old: the message may have been lost. */
-export function relayAgain(state: State): Effect[] {
-  const { config, role, tick, pool } = state;
-  const dueTick = tick - config.electionTimeoutTicksMin;
-  if (role.kind !== "follower" || role.leader === undefined || role.repeatedTick > dueTick) return [];
-  const due = oldestOfEach(pool).filter(({ relayedTick = tick }) => relayedTick <= dueTick);
-  if (due.length === 0) return [];
-  role.repeatedTick = tick;
-  // The leader charges this node for repeats, so all clients share one batch. Each gets a command.
-  const share = Math.ceil(config.batchCommandsMax / due.length);
-  const bytesMax = Math.min(config.batchBytesMax, windowBytes(state)) / due.length;
-  const firstOf = ({ entries, row }: Row): Row[] =>
-    messagesOf(oldestWaiting(pool, entries.clients[row] ?? 0, share), share, bytesMax)[0] ?? [];
-  return relayWaiting(state, due.flatMap(firstOf));
 }

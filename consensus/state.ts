@@ -90,8 +90,8 @@ export type Follower = {
   /** The end of the last AE whose AER waits until earlier work is applied. */
   deferred: Point | undefined;
   readonly suspicion: Suspicion;
-  /** When waiting commands were last relayed again. */
-  repeatedTick: number;
+  /** Until this tick, relays wait if the leader is behind with earlier ones. */
+  relaysGatherUntil: number;
   /** True once the leader has signed a message that proves a lie. */
   hasLied: boolean;
   /** When the leader's connection closed, and when the last AE came since. */
@@ -265,7 +265,7 @@ export function followerOf(leader: NodeId | undefined, lock: Point | undefined, 
   const none = 0 as LogIndex;
   const suspicion = { metTick: tick, lateTicks: 0, appended: [], lateIndex: none, shown: "", showsFromTick: 0 };
   const log = { accepted: [], agreedIndex: none, deferred: undefined };
-  return { kind: "follower", leader, lock, ...log, suspicion, repeatedTick: tick, hasLied: false };
+  return { kind: "follower", leader, lock, ...log, suspicion, relaysGatherUntil: 0, hasLied: false };
 }
 
 export function commitIndexOf(state: State): LogIndex {

@@ -38,7 +38,7 @@ import { applierIsBehind, removeApplied } from "./pacing/backlog.ts";
 import { addCommands, compactWaiting } from "./pacing/command-pool.ts";
 import { fadeCarried } from "./pacing/link-window.ts";
 import type { Effect, Event } from "./protocol.ts";
-import { relayAgain, relayNext } from "./relay.ts";
+import { relayNext } from "./relay.ts";
 import { hasUncommittedWork, type State } from "./state.ts";
 import { watchLeader } from "./suspicion.ts";
 import {
@@ -106,7 +106,7 @@ function react(state: State, event: Event): Effect[] {
     case "replicated":
       return onReplicated(state, event.certificate);
     case "committed":
-      return onCommitted(state, event.certificate);
+      return [...onCommitted(state, event.certificate), ...relayNext(state)];
     case "applied":
       return [...removeApplied(state.backlog, state.pool, event.index, event.spent), ...propose(state)];
   }
@@ -130,7 +130,6 @@ function onTick(state: State, missed: number): Effect[] {
     ...answerHeld(state),
     ...fetchIfDue(state),
     ...askIfStalled(state),
-    ...relayAgain(state),
     ...relayNext(state),
   );
   // A leader waits for its state machine before it orders more, and it may be as busy as this node's.

@@ -7,7 +7,7 @@
 import { gather, type Row } from "../wire/entries.ts";
 import type { LogIndex } from "../wire/types.ts";
 import { appliedIndexOf } from "./pacing/backlog.ts";
-import { bytesOf, oldestOfAll } from "./pacing/command-pool.ts";
+import { bytesOf, followsUncommitted, oldestOfAll } from "./pacing/command-pool.ts";
 import type { Effect } from "./protocol.ts";
 import { commitIndexOf, type State, type Suspicion } from "./state.ts";
 import { lastIndex, slice } from "./tail.ts";
@@ -59,10 +59,13 @@ function lateCommands(state: State, suspicion: Suspicion, lateBefore: number): R
     if (since < lateBefore) suspicion.lateIndex = Math.max(suspicion.lateIndex, end) as LogIndex;
   suspicion.appended = suspicion.appended.filter(({ since }) => since >= lateBefore);
   const first = (commitIndexOf(state) + 1) as LogIndex;
-  const logged = first <= suspicion.lateIndex ? slice(state.tail, first, first) : [];
-  const rows: Row[] = logged.map(({ entries }) => ({ entries, row: 0 }));
+  const head: Row[] = slice(state.tail, first, first).map(({ entries }) => ({ entries, row: 0 }));
+  const rows = first <= suspicion.lateIndex ? head : [];
   const oldest = oldestOfAll(state.pool);
-  return oldest !== undefined && oldest.since < lateBefore ? [...rows, oldest] : rows;
+  if (oldest === undefined || oldest.since >= lateBefore) return rows;
+  if (!followsUncommitted(state.pool, oldest)) return [...rows, oldest];
+  // It waits for the log. Shown alone, it could overtake its client's earlier commands.
+  return head;
 }
 
 /** A command of this size counts twice towards the pause between two late commands that are shown. */

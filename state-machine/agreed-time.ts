@@ -1,7 +1,7 @@
 /**
  * The time that the log agrees on. Validators regularly report their clocks, by commands in the log. The agreed time is the (f+1)-th
  * latest of their newest reports, so f faulty validators can neither put it ahead of all honest clocks nor hold it behind all of them.
- * It never goes back: no validator's reports do, and a change of the validators keeps the time that was reached.
+ * It never goes back: a corrected clock and a change of the validators both keep the time that was reached.
  *
  * Rule   docs/decisions/0013-agreed-time.md
  */
@@ -10,7 +10,7 @@ import { textOfBytes } from "../hopper/run/codec/canonical.ts";
 import type { Table } from "../hopper/run/tables/table.ts";
 import { mayPublish } from "./contract-command.ts";
 
-/** The row with the time reached at the last change of the validators. Their own rows are named by their ids, which are below. */
+/** The row with the time reached at the last such event. The validators' own rows are named by their ids, which are below. */
 const reachedRow = 2 ** 32;
 
 /** Milliseconds since 1970, from clocks of which at most `faulty` are wrong; 0 until enough of them have reported. */
@@ -38,6 +38,19 @@ export function reportClock(clocks: Table, clock: number, time: number): { reado
   if (before !== undefined && before >= time) return false;
   clocks.set(clock, time);
   return { before: before ?? null };
+}
+
+/** From rules 5 on: the same for a report that may show an earlier time. `now` is the agreed time, which stays. */
+export function correctClock(
+  clocks: Table,
+  clock: number,
+  time: number,
+  now: number,
+): { readonly before: number | null } {
+  const before = lastReportedTime(clocks, clock) ?? null;
+  if (before !== null && time < before) keepReachedTime(clocks, now);
+  clocks.set(clock, time);
+  return { before };
 }
 
 /** A clock's newest report; undefined before its first one. */

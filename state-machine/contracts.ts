@@ -26,7 +26,7 @@ import { exportState, importState, type Recompile } from "../hopper/run/tables/s
 import { partsOfKey } from "../hopper/run/tables/table.ts";
 import { giveUp } from "../hopper/run/upgrade.ts";
 import { type ReportedState, reportState } from "./agreed-state.ts";
-import { reachedTime, reportClock } from "./agreed-time.ts";
+import { correctClock, reachedTime, reportClock } from "./agreed-time.ts";
 import {
   beginsCall,
   type ClockCommand,
@@ -38,7 +38,7 @@ import {
 } from "./contract-command.ts";
 import { type Call, decodeCall } from "./decode-call.ts";
 import { demoPath } from "./demo/front.ts";
-import { clockText, type Reporters, reportApplied, stampText, timeMax } from "./entry-times.ts";
+import { appliedBy, clockText, type Reporters, reportApplied, stampText, timeMax } from "./entry-times.ts";
 import { failed, type Outcome } from "./outcome.ts";
 import { applyPublish } from "./publish-command.ts";
 import { importsAmong, publishedSources, type Recheck, recheck, startRecheck } from "./recheck.ts";
@@ -148,11 +148,16 @@ function applyClock(
   { machine }: Contracts,
   { time, applied }: ClockCommand,
   validator: number,
-  { index: entry, reporters = { faulty: 0, quorum: 1, since: 0 } }: CommandContext,
+  { index: entry, now, reporters = { faulty: 0, quorum: 1, since: 0 } }: CommandContext,
 ): Outcome {
   if (machine.rules.number >= 4 && time > timeMax) return failed("Error: this clock shows a time after the year 9999");
   if (applied !== undefined && applied.index >= entry) return failed(`Error: entry ${applied.index} is still to come`);
-  const shown = reportClock(machine.own.clocks, validator, time);
+  // From rules 5 on, the index shows which of a validator's reports is the newest, so that its time may go back.
+  const isOrdered = machine.rules.number >= 5 && applied !== undefined && applied.index >= reporters.since;
+  if (isOrdered && applied.index < appliedBy(machine.applied, validator))
+    return failed("Error: this validator has reported a later entry before");
+  const { clocks } = machine.own;
+  const shown = isOrdered ? correctClock(clocks, validator, time, now) : reportClock(clocks, validator, time);
   if (shown === false) return failed("Error: this clock has shown as late a time before");
   const before = shown.before === null ? null : String(shown.before);
   const stamp = applied && reportApplied(machine.applied, validator, { entry, index: applied.index, time }, reporters);

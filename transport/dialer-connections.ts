@@ -28,7 +28,10 @@ export type DialerConfig = {
   readonly backoffMs: Backoff;
   /** How long frames may go out with nothing coming back before a second connection is tried. Default: forever. */
   readonly checkMs?: number;
-  /** How long a frame is kept at least while the peer is away; it is dropped after at most twice that. Default: forever. */
+  /**
+   * How long a frame is kept at least while the peer is away; it is dropped after at most twice that. Default: forever. With 0, frames
+   * end with their connection, so that none arrives after earlier ones were lost.
+   */
   readonly keepMs?: number;
   /** How the host name is looked up. Default: by the system. */
   readonly lookup?: LookupFunction;
@@ -182,6 +185,7 @@ function onClose(state: DialerState, link: Link, reason: CloseReason): void {
     clearTimeout(state.timer);
     state.timer = undefined;
     state.outbox.rewind();
+    if (config.keepMs === 0) state.outbox.dropAll();
     // A peer that accepts connections and drops them is no better than one that accepts none.
     const lasted = performance.now() - active.since >= config.backoffMs.max;
     state.failedInRow = lasted ? 0 : state.failedInRow + 1;

@@ -32,6 +32,7 @@ export type Outbox = {
   rewind(): void;
   /** Drops the frames that were already waiting at the last call. */
   dropOld(): void;
+  dropAll(): void;
   empty(): boolean;
   stats(): OutboxStats;
 };
@@ -61,6 +62,9 @@ export function createOutbox(limits: OutboxLimits, whenFull: WhenFull): Outbox {
     confirm: () => confirm(queue),
     rewind: () => rewind(queue),
     dropOld: () => dropOld(queue),
+    dropAll: () => {
+      while (dropOldest(queue));
+    },
     empty: () => queuedFrames(queue) === 0,
     stats: () => {
       const { queuedBytes, sent, sentBytes, dropped } = queue;

@@ -1,9 +1,11 @@
 /** The applier's state, configuration and I/O, for the files that it is divided into. */
+
 import type { Entries } from "../../wire/entries.ts";
 import type { ClientId, LogIndex } from "../../wire/types.ts";
 import type { Counters, Post } from "../mailbox.ts";
 import type { Checkpoint, Checkpoints, Hashes, Sink } from "./checkpoints.ts";
 import type { Pace } from "./encode-state.ts";
+import type { Expiry } from "./expire-results.ts";
 import type { LeafQueue } from "./leaf-queue.ts";
 import type { Queries } from "./queries.ts";
 import type { RecentTree } from "./recent-tree.ts";
@@ -60,6 +62,8 @@ export type Config = {
   readonly restored?: Omit<ReadSnapshot, "logHash" | "machine">;
   /** The least number of entries between two checkpoints; the same on every node. */
   readonly checkpointEvery: number;
+  /** When results expire. Only the simulator changes this, since its runs are short. */
+  readonly expiry?: Expiry | undefined;
 };
 
 export type Io = {
@@ -107,6 +111,7 @@ export type State = {
   lastToReport: number;
   /** True while the receiver holds commands until the agreed time is fresh. */
   isTimeWanted: boolean;
+  readonly expiry: Expiry;
   readonly results: ResultsMemory;
   spent: TimeSpent;
   /** Mail for answered queries that is not posted yet. */

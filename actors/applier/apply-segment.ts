@@ -12,7 +12,7 @@ import { answerDue } from "./answer-queries.ts";
 import type { State } from "./applier-state.ts";
 import { isCheckpointDue, keepPace } from "./checkpoints.ts";
 import { startCheckpoint, startHash } from "./encode-state.ts";
-import { expireResults, expiryEntries } from "./expire-results.ts";
+import { expireResults } from "./expire-results.ts";
 import { addLeaf, beginLeaves, createRecentTree, endLeaves } from "./recent-tree.ts";
 import { compareRoot } from "./reported-roots.ts";
 import { keepReport } from "./reported-states.ts";
@@ -34,7 +34,8 @@ export function applySegment(state: State, segment: Segment): void {
   for (const last = lastOf(segment); state.appliedIndex < last; ) {
     applyUpTo(state, segment, nextStop(state, last), verified);
     const index = state.appliedIndex;
-    if (index % expiryEntries === 0 && state.io.machine.boundsStorage?.()) expireResults(state.clients, index);
+    if (index % state.expiry.entries === 0 && state.io.machine.boundsStorage?.())
+      expireResults(state.clients, index, state.expiry);
     if (index === state.queries.next) answerDue(state, index);
     keepPace(state.checkpoints, index);
     if (isCheckpointDue(state.checkpoints, index)) startCheckpoint(state, index, digestAt(hashes, index - first));
@@ -44,8 +45,11 @@ export function applySegment(state: State, segment: Segment): void {
 }
 
 /** The next index after which there may be other work. That work is rare, and in the loop over entries it would make V8 compile the loop again. */
-function nextStop({ appliedIndex, queries, checkpoints, hashes }: State, last: LogIndex): LogIndex {
-  const expiry = appliedIndex + expiryEntries - (appliedIndex % expiryEntries);
+function nextStop(
+  { appliedIndex, queries, checkpoints, hashes, expiry: { entries } }: State,
+  last: LogIndex,
+): LogIndex {
+  const expiry = appliedIndex + entries - (appliedIndex % entries);
   const piece = Math.max(Math.ceil(checkpoints.underWay?.due ?? last), appliedIndex + 1);
   let stop = Math.min(last, expiry, piece);
   for (const next of [queries.next, checkpoints.next, hashes.next]) if (next > appliedIndex && next < stop) stop = next;

@@ -21,16 +21,24 @@ import type { Client } from "./snapshot.ts";
 
 /** Results expire at the multiples of this log index, and only if they are at least this many entries old. */
 export const expiryEntries = 65_536;
-/** Request numbers that are shared equally: up to 16 clients keep their whole windows. */
-const sharedRequests: number = 16 * requestWindowWidth;
 
-export function expireResults(clients: ReadonlyMap<number, Client>, index: number): void {
+/** `sharedRequests` is the number of requests that all clients share equally. */
+export type Expiry = { readonly entries: number; readonly sharedRequests: number };
+
+/** Up to 16 clients keep their whole windows. */
+export const expiryDefault: Expiry = { entries: expiryEntries, sharedRequests: 16 * requestWindowWidth };
+
+export function expireResults(
+  clients: ReadonlyMap<number, Client>,
+  index: number,
+  { entries, sharedRequests }: Expiry,
+): void {
   // A client that has only asked is known to some nodes, and not to others.
   const active = [...clients.values()].filter(({ results }) => results.highest > 0);
   const share = Math.ceil(sharedRequests / active.length);
   if (share >= requestWindowWidth) return;
   for (const { results } of active)
-    expireOfClient(results, { request: results.highest - share, index: index - expiryEntries });
+    expireOfClient(results, { request: results.highest - share, index: index - entries });
 }
 
 /** A result expires if both its request and its log index are at most these. */

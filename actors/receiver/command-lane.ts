@@ -4,6 +4,7 @@
  * becomes free when a command gets its place in the log. So a member that floods the node fills only its own share, in
  * whatever name it does so, and only its own connections are not read.
  */
+
 import type { ExpectedWork } from "../../consensus/pacing/command-cost.ts";
 import {
   addItem,
@@ -17,6 +18,7 @@ import {
   type Turns,
 } from "../../consensus/pacing/turns.ts";
 import type { BatchVerdict } from "../../pools/signature-batch.ts";
+import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { frameBytesMax } from "../../wire/limits.ts";
 import type { ClientId } from "../../wire/types.ts";
 import { type Account, type Accounts, charge, costs, isPeerAccount, voteReserve } from "./accounts.ts";
@@ -158,7 +160,9 @@ function mayGo(lane: CommandLane, { client, payer }: Queued): boolean {
     lane.awaitsIncome = true;
     return false;
   }
-  return client === undefined || mayTake(lane.room, client);
+  if (client === undefined || mayTake(lane.room, client)) return true;
+  // Commands at the time gate may hold all the room, and only validators' reports can release them.
+  return client >= validatorClientsFrom && (lane.room.taken.get(client) ?? 0) === 0;
 }
 
 /** Accounts have had income: parts that waited for it may go on. */

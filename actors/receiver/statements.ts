@@ -7,6 +7,7 @@
  * Owns  their request numbers, and the pauses between repeats
  * Rule  docs/decisions/0013-agreed-time.md, 0020-checkpoints.md
  */
+
 import {
   type ClockCommand,
   encodeContractCommand,
@@ -19,8 +20,11 @@ import { type Configuration, type NodeId, type RequestId, textOfBytes } from "..
 import type { State as Applier } from "../applier/applier-state.ts";
 import { type RecentTree, recentRoot } from "../applier/recent-tree.ts";
 import type { Post } from "../mailbox.ts";
+import { type ClockCheck, checkClock, createClockCheck } from "./clock-check.ts";
 import type { TimeNews } from "./time-gate.ts";
 
+/** The host ticks at each multiple of this on its clock, so that all validators' reports share a batch. */
+export const statementsMs = 100;
 /** How old the last statement of the time may get while a contract asks for it. */
 const sayEveryMs = 5_000;
 /** From rules 4 on, commands that may read `now` wait while it is older than this. It is above `sayEveryMs`, so usually none waits. */
@@ -68,6 +72,7 @@ export type Statements = Config & {
   /** The number of the interval in which the last root was reported. */
   reportedIn: number;
   probe: Probe | undefined;
+  readonly check: ClockCheck;
   /** The agreed time at the last tick, and the latest reading of this node's clock that it is known to have reached. */
   agreed: number;
   freshAt: number;
@@ -77,7 +82,7 @@ export type Statements = Config & {
 export function createStatements(config: Config): Statements {
   const patience = (): Patience => ({ saidAt: 0, heard: -1, waitMs: sayEveryMs });
   const time = { lastClock: undefined, reportedIn: -1, probe: undefined, agreed: 0, freshAt: 0, news: undefined };
-  return { ...config, ...time, clock: patience(), state: patience(), lastRequest: 0 };
+  return { ...config, ...time, check: createClockCheck(), clock: patience(), state: patience(), lastRequest: 0 };
 }
 
 /** The statements that are due. `time` is the clock that contracts see, which may be set back; `now` never goes back. */
@@ -86,11 +91,13 @@ export function tickStatements(own: Statements, time: number, now: number): read
   const { validators, readOnly, rules } = machine.configuration();
   const posts = rules >= 4 ? timeNews(own, time) : [];
   if ((readOnly !== "" && rules < 4) || !validators.some(({ id }) => id === self)) return posts;
-  const { heard, command } = rules >= 4 ? reportDue(own, time) : clockDue(own, time);
+  const peers = () => validators.filter(({ id }) => id !== self).map(({ id }) => machine.reported(id));
+  checkClock(own.check, { time, now, agreed: machine.now(), rules, peers });
+  const { heard, command } = rules >= 4 ? reportDue(own, time, rules) : clockDue(own, time);
   if (command !== undefined && isDue(own.clock, heard, now)) {
     own.lastClock = { frame: signed(own, command), sentAt: now };
     if (command.applied !== undefined) own.reportedIn = Math.floor(time / reportEveryMs);
-    else if (rules >= 4) own.probe ??= { sentAt: time, time: command.time, index: undefined };
+    else if (rules >= 4) own.probe = probeAfter(own.probe, command, time);
     posts.push(ownCommand(own.lastClock.frame));
   } else if (rules >= 4 && heard === own.clock.heard && own.lastClock && now - own.lastClock.sentAt >= sendAgainMs) {
     own.lastClock.sentAt = now;
@@ -102,25 +109,38 @@ export function tickStatements(own: Statements, time: number, now: number): read
   return posts;
 }
 
+/** Any request that is on its way will do, also an earlier one. */
+function probeAfter(before: Probe | undefined, { time }: ClockCommand, sentAt: number): Probe {
+  if (before === undefined || before.index !== undefined) return { sentAt, time, index: undefined };
+  return { ...before, time: Math.min(before.time, time) };
+}
+
 /** `heard` is the time of this validator's last report in the log. */
 type Due = { readonly heard: number; readonly command?: ClockCommand | undefined };
 
 /** Under rules before 4. */
-function clockDue({ machine, self }: Statements, time: number): Due {
+function clockDue({ machine, self, check }: Statements, time: number): Due {
   const heard = machine.clockShown(self);
   const isOld = heard !== undefined && time - heard >= sayEveryMs;
-  return { heard: heard ?? 0, command: isOld ? { kind: "clock", time } : undefined };
+  return { heard: heard ?? 0, command: isOld && check.doubt === undefined ? { kind: "clock", time } : undefined };
 }
 
-function reportDue(own: Statements, clock: number): Due {
+function reportDue(own: Statements, clock: number, rules: number): Due {
   const { self, applier, machine, probe } = own;
+  const { doubt } = own.check;
   const { time: heard, index } = machine.reported(self);
-  // Roots have to be reported also after the clock was set back, and the log takes only later times.
-  const time = Math.max(Math.min(clock, timeMax), heard + 1);
-  const mustAsk = probe === undefined ? applier.isTimeWanted && !isFresh(own, clock) : probe.index === undefined;
-  if (mustAsk) return { heard, command: { kind: "clock", time } };
   const isOld = machine.clockShown(self) !== undefined && clock - heard >= sayEveryMs;
-  const hasNews = applier.lastToReport > index && Math.floor(clock / reportEveryMs) !== own.reportedIn;
+  const isCorrected = rules >= 5 && heard > clock + reportEveryMs;
+  const hasNews = (applier.lastToReport > index || isCorrected) && Math.floor(clock / reportEveryMs) !== own.reportedIn;
+  const mustAsk = probe === undefined ? applier.isTimeWanted && !isFresh(own, clock) : probe.index === undefined;
+  if (doubt !== undefined) {
+    // This request says nothing about the clock.
+    const asks = mustAsk || (doubt.askedIndex === undefined && (isOld || hasNews));
+    return { heard, command: asks ? { kind: "clock", time: heard + 1 } : undefined };
+  }
+  // The log takes only a later time in a request, and under rules 4 in any report.
+  const time = isCorrected ? Math.max(clock, 0) : Math.max(Math.min(clock, timeMax), heard + 1);
+  if (mustAsk && !isCorrected) return { heard, command: { kind: "clock", time } };
   const applied = isOld || hasNews ? appliedIn(applier.tree, applier.appliedIndex) : undefined;
   return { heard, command: applied && { kind: "clock", time, applied } };
 }
@@ -141,9 +161,14 @@ function timeNews(own: Statements, time: number): Post[] {
   // A clock that is behind the others, or was set back, must not take the time for fresh any longer than they do.
   own.freshAt = Math.min(agreed > own.agreed ? Math.max(own.freshAt, agreed) : own.freshAt, time);
   own.agreed = agreed;
-  if (probe !== undefined && heard >= probe.time) probe.index ??= applier.lastToReport;
+  if (probe !== undefined && probe.index === undefined && heard >= probe.time) {
+    // A request that holds the clock back has an old time, so a report from before a restart may be what has passed it.
+    if (heard > probe.time && heard < probe.sentAt) own.probe = undefined;
+    else probe.index = applier.lastToReport;
+    if (own.check.doubt !== undefined) own.check.doubt.askedIndex ??= probe.index;
+  }
   if (probe?.index !== undefined && timedUpTo >= probe.index) {
-    own.freshAt = Math.max(own.freshAt, probe.sentAt);
+    own.freshAt = Math.max(own.freshAt, Math.min(probe.sentAt, time));
     own.probe = undefined;
   }
   const [freshUntil, isAsked] = [own.freshAt + timeAgeMsMax, machine.clockShown(self) !== undefined];

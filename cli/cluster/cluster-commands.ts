@@ -28,6 +28,7 @@ import type { DownFlags } from "./down.ts";
 import type { InitFlags } from "./init.ts";
 import type { StartFlags } from "./start.ts";
 import type { StatusFlags } from "./status.ts";
+import { timeoutScaleFlag } from "./timeout-scale-flag.ts";
 import type { UpFlags } from "./up.ts";
 import type { VersionFlags } from "./version.ts";
 
@@ -65,6 +66,7 @@ const foundingFlags = {
     placeholder: "count",
     optional: true,
   },
+  timeoutScale: timeoutScaleFlag,
   name: { kind: "parsed", parse: textOf, brief: "The cluster's name (juno)", placeholder: "name", optional: true },
   rules: {
     kind: "parsed",

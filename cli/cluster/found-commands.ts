@@ -1,10 +1,12 @@
 /** The verbs of `juno found`, with their flags and help texts. */
+
 import { buildCommand, buildRouteMap, type RouteMap } from "@stricli/core";
 import type { JoinOptions } from "../../cluster/ops/found/join-founders.ts";
 import type { FounderOptions } from "../../cluster/ops/found/new-founder.ts";
 import { adminsMax } from "../../wire/limits.ts";
 import type { Context } from "../context.ts";
 import { dirFlag, pathOf, textOf, wholeNumberIn } from "../flags.ts";
+import { timeoutScaleFlag } from "./timeout-scale-flag.ts";
 
 const card = buildCommand<FounderOptions, [], Context>({
   loader: async () => (await import("./found.ts")).foundCard,
@@ -50,6 +52,7 @@ const join = buildCommand<JoinOptions, string[], Context>({
   parameters: {
     flags: {
       name: { kind: "parsed", parse: textOf, brief: "The cluster's name", placeholder: "name", default: "juno" },
+      timeoutScale: timeoutScaleFlag,
       threshold: {
         kind: "parsed",
         parse: wholeNumberIn(1, adminsMax),

@@ -17,6 +17,7 @@ export type FoundingFlags = {
   readonly transport?: "tcp" | "ipc";
   readonly engine?: EngineName;
   readonly threads?: number;
+  readonly timeoutScale?: number;
   readonly name?: string;
   readonly rules?: number;
 };

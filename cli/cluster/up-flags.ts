@@ -41,6 +41,9 @@ export function flawOfFlags(
     return `${flags.dir}: the cluster there is called "${genesis.value.genesis.name}"; leave --name out, or choose another --dir`;
   }
   const first = configs.find(({ node }) => node.name === nodeName(0)) ?? configs[0];
+  const { timeoutScale = 1 } = first?.consensus ?? {};
+  if ((flags.timeoutScale ?? timeoutScale) !== timeoutScale)
+    return refuse("--timeout-scale", `has timeoutScale ${timeoutScale}`);
   const parsed = parseAddress(first?.listen.peers ?? "");
   if (!parsed.ok) return undefined;
   const { address } = parsed;

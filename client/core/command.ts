@@ -5,7 +5,7 @@
  *       ^                   |
  *       +------ void -------+     after too many lost numbers, or without the key, `void` is an end too
  */
-import type { NodeId, RequestId } from "../../wire/types.ts";
+import type { RequestId } from "../../wire/types.ts";
 
 export type Command = {
   readonly job: Job;
@@ -31,6 +31,8 @@ export type SignedCommand = {
 /** Commands that are begun and cancelled together. */
 export type Job = {
   readonly payloads: Iterator<Uint8Array>;
+  /** A flood, which may never end. Each payload counts as given when it is read, so later jobs get turns. */
+  readonly isStream: boolean;
   /** Many commands share a message; otherwise each has its own. */
   readonly batched: boolean;
   /** Each signed command is sent only after the host has recorded it. */
@@ -43,20 +45,24 @@ export type Job = {
   readonly open: Set<Command>;
   /** Those that need a number, in their order: the ones that have lost theirs, and then the next payload. */
   readonly unsigned: Command[];
-  /** The validator that got its last commands. */
-  node: NodeId | undefined;
 };
 
-export function createJob(payloads: Iterable<Uint8Array>, batched: boolean, isRecorded: boolean, isShort = false): Job {
+export function createJob(
+  payloads: Iterable<Uint8Array>,
+  batched: boolean,
+  isRecorded: boolean,
+  isShort = false,
+  isStream = false,
+): Job {
   return {
     payloads: payloads[Symbol.iterator](),
+    isStream,
     batched,
     isRecorded,
     isShort,
     count: 0,
     open: new Set(),
     unsigned: [],
-    node: undefined,
   };
 }
 

@@ -97,7 +97,7 @@ export function chooseAnother(preference: Preference): void {
   chooseNext(preference);
 }
 
-/** To be called at agreements, between jobs: the commands of one job should take one way, so that they keep their order. */
+/** To be called at agreements, between jobs: the next validator has to get all commands under way again. */
 export function rotate(preference: Preference, now: number): void {
   if (preference.chosen === undefined || preference.chosen === preference.leader) return;
   preference.turnEnd ??= now + turnMs;

@@ -4,6 +4,7 @@
  * Each turn sends a few hundred commands, so that answers are read in between. A command that can no longer take effect, because
  * another process has used its number or a much higher one, is signed again under a new number.
  */
+
 import { maySignAgain } from "../../wire/claim.ts";
 import { batchBytesMax } from "../../wire/limits.ts";
 import type { NodeId, RequestId } from "../../wire/types.ts";
@@ -15,6 +16,7 @@ import { addEarlierRequest, addRequest, dropRequest, numberFor, type Pending, ro
 import { chosenNode, type Preference } from "./preference.ts";
 import type { Emit } from "./protocol.ts";
 import { type Retry, startSilence } from "./retry.ts";
+import { batchCommandsMax, type Chunk, sendFirst, sendSigned } from "./send-in-order.ts";
 
 /** The parts of a client that has its key. */
 export type Signing = { readonly identity: Identity; readonly numbering: Numbering };
@@ -29,25 +31,37 @@ type PumpParts = {
 };
 
 export type Pump = PumpParts & {
-  /** Jobs with unsigned commands; they take turns. */
+  /** Jobs with unsigned commands, in the order in which they were given. */
   readonly queue: Set<Job>;
   /** The commands of `pending`, by number. */
   readonly numbered: Map<RequestId, Command>;
   /** Carried commands that wait because a command under way has the same number. */
   blocked: Command[];
+  /** Signed commands that have not left yet, in the order of their numbers. */
+  readonly chunks: Chunk[];
+  /** The present connection to each node has carried all commands under way up to this number. */
+  readonly sentUpTo: Map<NodeId, number>;
+  newestSent: number;
   /** The next turn is scheduled. */
   isWoken: boolean;
 };
 
-/** Commands of one batch; each batch also costs a signature. */
-const batchCommandsMax = 1000;
 /** Single commands signed in one turn: some 6 ms. */
 const singlesPerTurn = 256;
 /** Upper bound of what the envelope adds to a payload. */
 const envelopeBytes = 256;
 
 export function createPump(parts: PumpParts): Pump {
-  return { ...parts, queue: new Set(), numbered: new Map(), blocked: [], isWoken: false };
+  return {
+    ...parts,
+    queue: new Set(),
+    numbered: new Map(),
+    blocked: [],
+    chunks: [],
+    sentUpTo: new Map(),
+    newestSent: 0,
+    isWoken: false,
+  };
 }
 
 export function startJob(pump: Pump, job: Job): void {
@@ -75,14 +89,13 @@ export function carryCommands(pump: Pump, job: Job, commands: readonly SignedCom
 
 /** To all validators: if the command has taken effect, only those that get it again answer. False if its number is under way. */
 function carry(pump: Pump, command: Command, now: number): boolean {
-  const { pending, retry, numbered, preference, emit } = pump;
+  const { pending, retry, numbered, preference } = pump;
   const { state } = command;
   if (state.kind === "unsigned" || numbered.has(state.request)) return false;
   if (pending.requests.size === 0) startSilence(retry, now);
   addEarlierRequest(pending, state.request, state.envelope, now);
   numbered.set(state.request, command);
-  command.state = { ...state, kind: "sent" };
-  for (const node of preference.connected) emit({ kind: "send", node, frame: state.envelope, isRepeat: false });
+  sendFirst(pump, [{ ...state, position: command.position }], preference.connected, false);
   return true;
 }
 
@@ -101,30 +114,28 @@ function wakePump(pump: Pump, isUrgent: boolean): void {
 export function takeTurn(pump: Pump, now: number): void {
   const { preference, signing, queue } = pump;
   pump.isWoken = false;
-  const node = chosenNode(preference);
   // A connection, or the answers about used numbers, wake the pump again.
-  if (node === undefined || signing === undefined) return;
+  if (chosenNode(preference) === undefined || signing === undefined) return;
   renewNumbersAfterRest(signing.numbering, now);
   if (!signing.numbering.isReady) return;
   let commands = 0;
   // Many jobs have a single command. Together they cost one write, and making records durable only once.
   for (const job of queue) {
     if (commands >= singlesPerTurn || !hasRoom(pump, job)) break;
-    // Through another node, commands could overtake those of their job that are under way.
-    if (job.node !== node && job.open.size > job.unsigned.length) continue;
-    job.node = node;
-    queue.delete(job);
     try {
       const signed = signChunk(pump, signing, job, now);
+      pump.chunks.push({ job, commands: signed, isReady: !job.isRecorded });
       if (job.isRecorded) pump.emit({ kind: "record", job, commands: signed });
-      else sendSigned(pump, job, signed, node);
       commands += signed.length;
+      if (job.unsigned.length > 0 && !job.isStream) break;
+      queue.delete(job);
       if (job.unsigned.length > 0) queue.add(job);
     } catch (error) {
       // The caller's iterator has failed, or has returned a payload that is too long.
       cancelJob(pump, job, error);
     }
   }
+  sendSigned(pump);
   if (commands > 0) wakePump(pump, false);
 }
 
@@ -165,31 +176,6 @@ function signChunk(pump: Pump, { identity, numbering }: Signing, job: Job, now: 
     bytes += envelope.length;
   }
   return signed;
-}
-
-/** Sends those of the commands that are still under way. Without a node they count as lost, and the retry sends them. */
-export function sendSigned(pump: Pump, job: Job, signed: readonly SignedCommand[], node: NodeId | undefined): void {
-  const { numbered, signing, emit } = pump;
-  const envelopes: Uint8Array[] = [];
-  for (const { request, envelope } of signed) {
-    const command = numbered.get(request);
-    if (command?.job !== job) continue;
-    command.state = { kind: "sent", request, envelope };
-    envelopes.push(envelope);
-  }
-  if (node === undefined || envelopes.length === 0) return;
-  const frames = job.batched && signing !== undefined ? [signing.identity.batch(envelopes)] : envelopes;
-  for (const frame of frames) emit({ kind: "send", node, frame, isRepeat: false });
-}
-
-/** The envelopes of those requests that may be sent again: a command whose record is not durable must not leave. */
-export function sentEnvelopes({ numbered }: Pump, requests: Iterable<RequestId>): Uint8Array[] {
-  const envelopes: Uint8Array[] = [];
-  for (const request of requests) {
-    const state = numbered.get(request)?.state;
-    if (state?.kind === "sent") envelopes.push(state.envelope);
-  }
-  return envelopes;
 }
 
 /** Ends the command of an agreement, or lets it wait for a new number. */

@@ -14,10 +14,7 @@ export type RetryLimits = {
   /** Milliseconds of silence before the first repeat; each further silent round doubles it, up to `maxMs`. */
   readonly minMs: number;
   readonly maxMs: number;
-  /**
-   * A command that has been the oldest for this long is shown to all validators. While agreements are usually further apart,
-   * this wait grows, up to `lateFactorMax` times.
-   */
+  /** A command that has had no answer for this long is shown to all validators. */
   readonly lateMs: number;
   /** The most commands, and bytes of them, that one call of `dueRequests` returns. */
   readonly chunkRequestsMax: number;
@@ -46,39 +43,26 @@ export type Retry = {
   /** Of the present round, or of the last one. */
   roundKind: RoundKind;
   agreedAt: number;
-  /** The oldest request under way, and since when it is the oldest. */
-  oldest: { readonly request: RequestId; readonly since: number } | undefined;
-  /** The oldest request is late after this time: about twice the usual wait for the next agreement. */
-  patienceMs: number;
-  /** The newest request that was shown to all validators because it was late. */
+  /** The oldest and the newest of the requests that were last shown to all validators, and when. */
   lateRequest: RequestId;
+  shownUpTo: number;
   lateAt: number;
   /** The first request for which there was no room when several were shown. */
   unshown: RequestId | undefined;
   /** Late requests in a row, apart from those that the leader was the first to answer. */
   lateInRow: number;
-  /** By how much the waits for agreements have exceeded `lateMs`, less what they fell short of it, under this leader and validator. */
-  excessMs: number;
 };
 
 /** From this number on the chosen validator may be the reason. */
 const lateInRowMax = 4;
-/** So it may from this excess on, in units of `minMs`. That is longer than a leader stays whose followers see the waits. */
-const excessMax = 4;
 /** The most commands, and bytes of them, that are shown at once. */
 const shownRequestsMax = 256;
 const shownBytesMax = 64 * 1024;
-/** A leader that delays all commands can make clients this much more patient, and no more. */
-const lateFactorMax = 4;
-/** The oldest request is also late after this many times `lateMs` in all, if no other was late meanwhile. */
-const overdueFactor = 8;
 /**
  * So many rounds of a silence repeat only the late request, as TCP does: if the cluster is overloaded, more copies make it slower.
  * Later rounds repeat all requests, since that one may never get an answer.
  */
 const probesMax = 2;
-/** The weight of the newest agreement in `patienceMs`. */
-const newestWeight = 0.25;
 
 export function createRetry(limits: RetryLimits): Retry {
   const never = Number.NEGATIVE_INFINITY;
@@ -91,13 +75,11 @@ export function createRetry(limits: RetryLimits): Retry {
     isRoundDue: false,
     roundKind: "silence",
     agreedAt: never,
-    oldest: undefined,
-    patienceMs: limits.lateMs,
+    shownUpTo: 0,
     lateRequest: 0 as RequestId,
     lateAt: never,
     unshown: undefined,
     lateInRow: 0,
-    excessMs: 0,
   };
 }
 
@@ -122,27 +104,12 @@ export function repeatAll(retry: Retry): void {
 export function endSilence(retry: Retry, agreements: readonly Agreement[], now: number): void {
   if (agreements.length === 0) return;
   for (const { firstSentAt } of agreements) retry.frontier = Math.max(retry.frontier, firstSentAt);
-  adaptPatience(retry, agreements, now);
   retry.agreedAt = now;
   if (retry.roundKind === "probe") retry.isRoundDue = true;
   if (agreements.every(({ request }) => request === retry.lateRequest)) return;
   retry.quietSince = now;
   retry.silentRounds = 0;
   if (retry.roundKind !== "loss") retry.round = [];
-}
-
-/**
- * A late request may have waited for its turn, or may have been lost: only its wait after it was shown is surely the cluster's. Without
- * that part, a client of a busy cluster would show each command, and would take the answers for silence.
- */
-function adaptPatience(retry: Retry, agreements: readonly Agreement[], now: number): void {
-  const { patienceMs, limits } = retry;
-  const waitedMs = now - Math.max(agreements[0]?.firstSentAt ?? now, retry.agreedAt);
-  retry.excessMs = Math.max(0, retry.excessMs + Math.min(waitedMs, limits.minMs) - limits.lateMs);
-  const nextMs = agreements.some(({ request }) => request === retry.lateRequest)
-    ? patienceMs + 2 * (now - retry.lateAt)
-    : (1 - newestWeight) * patienceMs + newestWeight * 2 * waitedMs;
-  retry.patienceMs = Math.min(Math.max(nextMs, limits.lateMs), lateFactorMax * limits.lateMs);
 }
 
 /** This process was stalled for `ms`, and may not have read answers that have come. */
@@ -158,35 +125,33 @@ type Due = {
 };
 
 /**
- * A late request, to be shown to all validators now: they replace a leader that ignores commands only if they know such a command.
- * This does not count as a repeat.
+ * The requests to show to all validators now: they replace a leader that delays commands only if they know such commands. Once the oldest
+ * request is `lateMs` old, all are shown, as far as there is room. This does not count as a repeat.
  */
-export function lateRequest(retry: Retry, pending: Pending, now: number): RequestId | undefined {
+export function lateRequests(retry: Retry, pending: Pending, now: number): RequestId[] {
   const [first] = pending.requests;
-  if (first === undefined) return undefined;
-  const [id, { firstSentAt, repeats }] = first;
-  // Leaders give clients turns, so the time behind this client's own requests says little about the leader.
-  if (id !== retry.oldest?.request) retry.oldest = { request: id, since: Math.max(firstSentAt, retry.agreedAt) };
-  // Otherwise a leader could release a long queue slowly, and no follower would know of it.
-  const isOverdue = now - Math.max(firstSentAt, retry.lateAt) >= overdueFactor * retry.limits.lateMs;
-  const isStalled = now - retry.oldest.since >= retry.patienceMs;
-  if (id === retry.lateRequest || !(isStalled || isOverdue)) return undefined;
-  // Answers have stopped exactly where the shown requests ended, so the cluster lacks the others.
-  if (isStalled && id === retry.unshown && repeats === 0) repeatAll(retry);
-  retry.lateRequest = id;
+  if (first === undefined) return [];
+  const [oldest, { firstSentAt, repeats }] = first;
+  const { unshown, shownUpTo, lateAt, limits } = retry;
+  if (oldest <= shownUpTo || now - Math.max(firstSentAt, lateAt) < limits.lateMs) return [];
   retry.lateAt = now;
-  return id;
-}
-
-/** The late request, and the next ones that have waited for `lateMs`: a leader must not satisfy its followers by ordering just one. */
-export function shownRequests(retry: Retry, pending: Pending, now: number): RequestId[] {
+  // In a flood the leader serves more requests than showing them could demand, so the copies would be wasted.
+  if (unshown !== undefined && firstSentAt < lateAt && oldest >= unshown + shownRequestsMax) {
+    retry.unshown = (oldest + shownRequestsMax) as RequestId;
+    return [];
+  }
+  // Answers have stopped exactly where the shown requests ended, so the cluster lacks the others.
+  if (oldest === unshown && repeats === 0 && now - retry.agreedAt >= limits.lateMs / 2) repeatAll(retry);
+  retry.lateRequest = oldest;
+  retry.unshown = undefined;
   const shown: RequestId[] = [];
   let bytes = 0;
-  for (const [id, { command, firstSentAt }] of pending.requests) {
+  for (const [id, { command }] of pending.requests) {
     bytes += command.length;
     const isFull = shown.length === shownRequestsMax || bytes > shownBytesMax;
-    if (shown.length > 1 && isFull) retry.unshown = id;
-    if (shown.length > 0 && (isFull || now - firstSentAt < retry.limits.lateMs)) break;
+    if (isFull && shown.length > 1) retry.unshown = id;
+    if (isFull && shown.length > 0) break;
+    retry.shownUpTo = id;
     shown.push(id);
   }
   return shown;
@@ -194,8 +159,7 @@ export function shownRequests(retry: Retry, pending: Pending, now: number): Requ
 
 /**
  * True if another validator may be a better choice. After several late requests in a row, they may have succeeded only because all
- * validators got them; `leader` is the chosen validator if it leads, and then it is only busy if it answers first. After a large excess,
- * a leader may be holding commands back where no follower sees them.
+ * validators got them; `leader` is the chosen validator if it leads, and then it is only busy if it answers first.
  */
 export function isChosenLate(
   retry: Retry,
@@ -204,9 +168,8 @@ export function isChosenLate(
 ): boolean {
   if (request !== retry.lateRequest || first === leader) retry.lateInRow = 0;
   else retry.lateInRow++;
-  if (retry.lateInRow < lateInRowMax && retry.excessMs < excessMax * retry.limits.minMs) return false;
+  if (retry.lateInRow < lateInRowMax) return false;
   retry.lateInRow = 0;
-  retry.excessMs = 0;
   return true;
 }
 
@@ -215,8 +178,9 @@ export function dueRequests(retry: Retry, pending: Pending, now: number): Due {
   if (pending.requests.size === 0) return { requests: [], silent: false };
   const silent = retry.round.length === 0 && now - retry.quietSince >= delayMs(retry.limits, retry.silentRounds);
   if (silent || retry.isRoundDue) {
-    retry.roundKind = nextRoundKind(retry, pending);
-    retry.round = retry.roundKind === "probe" ? [retry.lateRequest] : [...pending.requests.keys()];
+    const [oldest = retry.lateRequest] = pending.requests.keys();
+    retry.roundKind = nextRoundKind(retry, oldest);
+    retry.round = retry.roundKind === "probe" ? [oldest] : [...pending.requests.keys()];
   }
   if (silent) retry.silentRounds++;
   retry.isRoundDue = false;
@@ -229,10 +193,10 @@ export function dueRequests(retry: Retry, pending: Pending, now: number): Due {
   return { requests: nextChunk(retry, pending, skippedRequests(retry, pending, now), now).taken, silent: false };
 }
 
-function nextRoundKind(retry: Retry, pending: Pending): RoundKind {
+function nextRoundKind(retry: Retry, oldest: RequestId): RoundKind {
   // If there were agreements during the silence, the cluster works, but only for the requests that were shown.
   if (retry.isRoundDue || retry.agreedAt > retry.quietSince) return "loss";
-  return retry.silentRounds < probesMax && pending.requests.has(retry.lateRequest) ? "probe" : "silence";
+  return retry.silentRounds < probesMax && oldest <= retry.shownUpTo ? "probe" : "silence";
 }
 
 function* skippedRequests(retry: Retry, pending: Pending, now: number): Generator<RequestId> {

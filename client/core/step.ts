@@ -7,11 +7,12 @@
  * Owns  the commands and queries under way
  * Rule  docs/internals/requests.md, Clients
  */
+
 import { helloIdOf } from "../../wire/answer-tree.ts";
 import { addNode, askNext, askNode, receiveConfiguration, removeNode } from "../../wire/configuration-poll.ts";
 import { helloIdOfLength } from "../../wire/short-answers.ts";
 import { beginsWith } from "../../wire/signed-prefix.ts";
-import type { NodeId, RequestId } from "../../wire/types.ts";
+import type { NodeId } from "../../wire/types.ts";
 import { addJob, updateWish } from "./answer-length.ts";
 import { type Agreement, forgetClaims, matchFrame } from "./matching.ts";
 import { addNumberSource, endNumberingGrace, finishNumbering } from "./numbering.ts";
@@ -26,18 +27,10 @@ import {
   rotate,
 } from "./preference.ts";
 import { type Effect, type Event, tickMs } from "./protocol.ts";
-import {
-  cancelJob,
-  carryCommands,
-  resumePump,
-  sendSigned,
-  sentEnvelopes,
-  settleRequest,
-  startJob,
-  takeTurn,
-} from "./pump.ts";
+import { cancelJob, carryCommands, resumePump, settleRequest, startJob, takeTurn } from "./pump.ts";
 import { askAgain, askNewcomer, continueQueries, fillWindow, forgetQuery, receiveAnswer } from "./queries.ts";
-import { dueRequests, endSilence, excuseStall, isChosenLate, lateRequest, repeatAll, shownRequests } from "./retry.ts";
+import { dueRequests, endSilence, excuseStall, isChosenLate, lateRequests, repeatAll } from "./retry.ts";
+import { markRecorded, repeatRequests, sendSigned, sendUpTo } from "./send-in-order.ts";
 import { chooseSpare, endOfSpare, endSpare, type SpareEnd, shortenPause, sparingRequestsMax } from "./spare-nodes.ts";
 import { answeringNodes, newestOf, type State } from "./state.ts";
 
@@ -56,7 +49,7 @@ export function step(state: State, event: Event, now: number): Effect[] {
 }
 
 function handle(state: State, event: Event, now: number): void {
-  const { pump, queries, preference } = state;
+  const { pump, queries } = state;
   switch (event.kind) {
     case "opened":
       onOpened(state, event.node, now);
@@ -87,7 +80,8 @@ function handle(state: State, event: Event, now: number): void {
       carryCommands(pump, event.job, event.commands, now);
       return;
     case "recorded":
-      sendSigned(pump, event.job, event.commands, chosenNode(preference));
+      markRecorded(pump, event.commands);
+      sendSigned(pump);
       return;
     case "cancel":
       if (event.job.open.size > 0) cancelJob(pump, event.job);
@@ -109,6 +103,7 @@ function handle(state: State, event: Event, now: number): void {
 
 function onOpened(state: State, node: NodeId, now: number): void {
   const { preference, pump, queries, poller } = state;
+  pump.sentUpTo.delete(node);
   greet(state, node);
   addConnected(preference, node);
   if (state.grace === "unbegun") state.grace = now + graceMs;
@@ -144,13 +139,11 @@ function onFrame(state: State, node: NodeId, frame: Uint8Array, now: number): vo
 
 /** Another leader needs the word of spare validators too. A liar can name one at any time, so the pause grows until f+1 agree. */
 function followLeader(state: State, leader: NodeId, now: number): void {
-  const { preference, retry, spare } = state;
+  const { preference, spare } = state;
   const before = preference.leader;
   if (leader !== before) askSpareAgain(state, "missing", now);
   considerLeader(preference, leader);
-  if (preference.leader === before) return;
-  retry.excessMs = 0;
-  shortenPause(spare, now);
+  if (preference.leader !== before) shortenPause(spare, now);
 }
 
 /** Counts only the answers of the newest configuration's nodes from now on. */
@@ -162,6 +155,8 @@ function adoptConfiguration(state: State, now: number): void {
   forgetClaims(matching);
   preference.needed = matching.agreeing;
   preference.named.clear();
+  // Nodes may drop commands at a change.
+  state.pump.sentUpTo.clear();
   for (const node of preference.connected) repeatTo(state, node);
   if (queries !== undefined) askAgain(queries, now);
 }
@@ -210,7 +205,7 @@ function onTick(state: State, now: number): void {
     resumePump(pump, now);
   }
   chooseLength(state, now);
-  showLateRequest(state, now);
+  showLateRequests(state, now);
   const due = dueRequests(retry, pending, now);
   if (due.silent) chooseAnother(preference);
   const spareEnd = due.silent ? "over" : endOfSpare(state.spare, pending, now);
@@ -220,15 +215,13 @@ function onTick(state: State, now: number): void {
   if (poller !== undefined) askNext(poller, now, due.silent);
   if (queries !== undefined) continueQueries(queries, now);
   state.repeated += due.requests.length;
-  repeat(state, due.requests, preference.connected);
+  repeatRequests(pump, due.requests, preference.connected);
 }
 
-/** Sends late commands to all validators but the chosen one, which has them already. */
-function showLateRequest(state: State, now: number): void {
-  const { retry, pending, preference } = state;
-  if (lateRequest(retry, pending, now) === undefined) return;
-  const others = [...preference.connected].filter((node) => node !== preference.chosen);
-  repeat(state, shownRequests(retry, pending, now), others);
+/** Sends late commands to the validators that have not got them from this client. */
+function showLateRequests({ retry, pending, preference, pump }: State, now: number): void {
+  const newest = lateRequests(retry, pending, now).at(-1);
+  if (newest !== undefined) for (const node of preference.connected) sendUpTo(pump, node, newest);
 }
 
 function askSpareAgain(state: State, end: SpareEnd, now: number): void {
@@ -258,16 +251,7 @@ function askForLength({ length: { asked }, pump, emit }: State, node: NodeId): v
 function repeatTo(state: State, node: NodeId): void {
   const { requests, bytes } = state.pending;
   if (requests.size <= greetingRequestsMax && bytes <= state.config.limits.chunkBytesMax)
-    repeat(state, requests.keys(), [node]);
-}
-
-/** A batch needs the client's signature. */
-function repeat({ pump, emit }: State, requests: Iterable<RequestId>, nodes: Iterable<NodeId>): void {
-  const envelopes = sentEnvelopes(pump, requests);
-  if (envelopes.length === 0) return;
-  const frames =
-    pump.signing === undefined || envelopes.length === 1 ? envelopes : [pump.signing.identity.batch(envelopes)];
-  for (const node of nodes) for (const frame of frames) emit({ kind: "send", node, frame, isRepeat: true });
+    repeatRequests(state.pump, [...requests.keys()], [node]);
 }
 
 function survey({ poller }: State, withinMs: number, now: number): void {

@@ -41,6 +41,12 @@ export function metricsText(status: NodeStatus, facts: NodeFacts): string {
       one(endedTerms.planned ?? 0),
     ),
     metric("juno_failed_terms_total", "counter", "Terms that ended for any other reason.", one(endedTerms.failed ?? 0)),
+    metric(
+      "juno_clock_ahead_seconds",
+      "gauge",
+      "How far the clock is ahead while this node does not report it; otherwise 0.",
+      one((status.clockAheadMs ?? 0) / 1000),
+    ),
     metric("juno_is_leader", "gauge", "1 while this node leads.", one(status.role === "leader" ? 1 : 0)),
     ...quorumMetrics(status),
     ...diskMetrics(status),

@@ -46,6 +46,10 @@ export type NodeStatus = {
   readonly readOnly?: string;
   /** The rules of contracts that are in force. */
   readonly rules?: number;
+  /** Hand-overs that late commands have caused in the last minutes, if any. */
+  readonly recentHandOvers?: number;
+  /** Present while the validator holds back its clock, which is this far ahead. */
+  readonly clockAheadMs?: number;
   /** From rules 4 on: the bytes that clients have added to the state, for those that are closest to their quotas, the closest first. */
   readonly quotas?: readonly ClientUse[];
   /** How it gets the entries that it lacks; absent during the start, and before version 0.3. */

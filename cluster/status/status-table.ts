@@ -5,6 +5,7 @@ import { resultsMemoryMax } from "../../actors/applier/results-memory.ts";
 import { juno } from "../../config/juno-command.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { expiryWarning } from "../tls/expiry.ts";
+import { clockWarning } from "./clock-warning.ts";
 import type { NodeStatus } from "./node-status.ts";
 import { showBytes } from "./show-bytes.ts";
 
@@ -102,7 +103,7 @@ export function renderStatusTable(rows: readonly StatusRow[], options: TableOpti
     ...configurations(rows),
     ...keptResults(rows),
     ...quotas(rows).map((text) => (text.startsWith("WARNING") ? paint(text, "yellow") : text)),
-    ...certificates(rows).map((text) => paint(text, "yellow")),
+    ...[...certificates(rows), ...clocks(rows), ...handOvers(rows)].map((text) => paint(text, "yellow")),
     ...[...silences(rows), ...prunings(rows)].map((text) => paint(text, "yellow")),
     ...[...contradictions(rows), ...departures(rows), ...laggards(rows)].map((text) => paint(text, "red")),
   ];
@@ -213,6 +214,24 @@ function certificates(rows: readonly StatusRow[]): string[] {
     const warning = expiryWarning(status?.tlsExpiresMs ?? Number.POSITIVE_INFINITY);
     return warning === undefined ? [] : [`WARNING: ${printable(name)}: ${warning}`];
   });
+}
+
+function clocks(rows: readonly StatusRow[]): string[] {
+  return rows.flatMap(({ name, status }) =>
+    status?.clockAheadMs === undefined ? [] : [`WARNING: ${printable(name)}: ${clockWarning(status.clockAheadMs)}`],
+  );
+}
+
+/** One or two may have replaced a slow leader. */
+const handOversAdvised = 3;
+
+function handOvers(rows: readonly StatusRow[]): string[] {
+  const count = Math.max(0, ...rows.map(({ status }) => status?.recentHandOvers ?? 0));
+  if (count < handOversAdvised) return [];
+  return [
+    `WARNING: late commands have changed the leader ${count} times in the last minutes. ` +
+      "If the network is slow, raise timeoutScale for all nodes and clients",
+  ];
 }
 
 /** Shown from the size on at which results go to a file that no listing of the data folder has. */

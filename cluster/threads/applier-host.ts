@@ -1,11 +1,13 @@
 /** Runs the applier; its state machine holds the demo's accounts and the contracts. */
+
 import { copyFileSync, existsSync } from "node:fs";
+import { uptime } from "node:os";
 import { join } from "node:path";
 import type { Hashes } from "../../actors/applier/checkpoints.ts";
 import type { LeafQueue } from "../../actors/applier/leaf-queue.ts";
 import { describe, type Io, receive } from "../../actors/applier.ts";
 import type { Mailbox, Post } from "../../actors/mailbox.ts";
-import { createStatements, tickStatements } from "../../actors/receiver/statements.ts";
+import { createStatements, statementsMs, tickStatements } from "../../actors/receiver/statements.ts";
 import { runShell, type Shell } from "../../actors/runtime/shell.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
 import { keepSnapshot, snapshotFile } from "../../ledger/snapshots/snapshot-files.ts";
@@ -19,6 +21,7 @@ import { logIn } from "../replica/known-log.ts";
 import type { NodeStateMachine } from "../replica/node-state-machine.ts";
 import { type OpenApplier, openApplier } from "../replica/open-applier.ts";
 import { createHashRequests, type HashRequests } from "../replica/state-hashes.ts";
+import { clockWarning } from "../status/clock-warning.ts";
 import type { ApplierControl, Boot } from "./boot.ts";
 import { watchLongCommands } from "./long-commands.ts";
 import { askerOf } from "./node-asker.ts";
@@ -27,8 +30,6 @@ import { startHasher } from "./start-hasher.ts";
 
 /** How long results may wait here while more entries are applied. */
 const turnMs = 5;
-/** The node checks whether a statement is due at each multiple of this on its clock, so that all validators' reports share a batch. */
-const statementsMs = 100;
 
 type Warn = (text: string) => void;
 
@@ -43,6 +44,7 @@ type HostState = {
   readonly hashes: HashRequests;
   readonly signed: SignedPool;
   readonly isSenderNear: boolean;
+  clockAheadMs: number;
   statementsTimer: NodeJS.Timeout | undefined;
 };
 
@@ -82,6 +84,7 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
     hashes: createHashRequests((at) => shell.deliver({ kind: "hashState", at })),
     signed,
     isSenderNear: ports.get("sender")?.isNear === true,
+    clockAheadMs: 0,
     statementsTimer: undefined,
   };
   return {
@@ -108,7 +111,7 @@ export function host({ setup, ports, notes }: Boot): ApplierControl {
       return {
         edges: shell.status(),
         counters: state?.counters ?? {},
-        facts: state === undefined ? {} : describe(state),
+        facts: state === undefined ? {} : { ...describe(state), clockAheadMs: own.clockAheadMs },
       };
     },
     stop: async () => {
@@ -236,7 +239,12 @@ async function beginStatements(own: HostState, { state: applier, machine }: Open
   const write = commandWriter(cluster, clientIdOf(self), (await askerOf(own.setup)).sign);
   const statements = createStatements({ self, applier, machine, write });
   const tick = (): void => {
-    for (const post of tickStatements(statements, Date.now(), performance.now())) own.shell.send(post);
+    // Unlike `performance.now`, the system's uptime goes on while the machine sleeps.
+    for (const post of tickStatements(statements, Date.now(), uptime() * 1000)) own.shell.send(post);
+    const { aheadMs } = statements.check;
+    if (aheadMs > 0 && own.clockAheadMs === 0) own.warn(clockWarning(aheadMs));
+    if (aheadMs === 0 && own.clockAheadMs > 0) own.warn("the clock no longer counts as wrong");
+    own.clockAheadMs = aheadMs;
     own.statementsTimer = setTimeout(tick, statementsMs - (Date.now() % statementsMs));
   };
   tick();

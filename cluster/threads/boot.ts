@@ -46,6 +46,7 @@ export type NodeSetup = {
   readonly electionTimeoutMs: readonly [number, number];
   readonly candidateDelayMs: number;
   readonly fairnessTimeoutMs: number;
+  readonly timeoutScale?: number;
   readonly windowBatches: number;
   readonly batchDelayMs: number;
   readonly batchCommandsMax: number;

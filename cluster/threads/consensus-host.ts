@@ -71,14 +71,15 @@ export function host({ setup, ports, notes }: Boot): ConsensusControl {
 
 function coreConfig(setup: NodeSetup): CoreConfig {
   const ticks = (ms: number): number => Math.max(1, Math.round(ms / setup.tickMs));
+  const scaled = (ms: number): number => ticks(ms * (setup.timeoutScale ?? 1));
   return {
     self: setup.self,
     publicKey: publicKeyOf(setup.secretSeed),
     heartbeatTicks: ticks(setup.heartbeatMs),
-    electionTimeoutTicksMin: ticks(setup.electionTimeoutMs[0]),
-    electionTimeoutTicksMax: ticks(setup.electionTimeoutMs[1]),
-    candidateDelayTicks: ticks(setup.candidateDelayMs),
-    fairnessTimeoutTicks: ticks(setup.fairnessTimeoutMs),
+    electionTimeoutTicksMin: scaled(setup.electionTimeoutMs[0]),
+    electionTimeoutTicksMax: scaled(setup.electionTimeoutMs[1]),
+    candidateDelayTicks: scaled(setup.candidateDelayMs),
+    fairnessTimeoutTicks: scaled(setup.fairnessTimeoutMs),
     windowBatches: setup.windowBatches,
     batchDelayTicks: setup.batchDelayMs === 0 ? 0 : ticks(setup.batchDelayMs),
     batchCommandsMax: setup.batchCommandsMax,

@@ -11,7 +11,16 @@ import {
 } from "../../wire/limits.ts";
 import { httpOff, parseHttpAddress } from "../http-address.ts";
 import { type Layout, layouts } from "../layouts.ts";
-import { choice, numberRange, passphraseCommand, path, type SectionsOf, shortName, wholeNumber } from "./setting.ts";
+import {
+  choice,
+  numberRange,
+  passphraseCommand,
+  path,
+  type SectionsOf,
+  shortName,
+  timeoutScale,
+  wholeNumber,
+} from "./setting.ts";
 import { type TlsPaths, tlsSection } from "./tls-setting.ts";
 import { dialUrl, listenUrl } from "./url-setting.ts";
 
@@ -44,6 +53,7 @@ export type NodeConfigFile = {
     readonly electionTimeoutMs: readonly [number, number];
     readonly candidateDelayMs: number;
     readonly fairnessTimeoutMs: number;
+    readonly timeoutScale?: number;
     readonly windowBatches: number;
     readonly batchDelayMs: number;
     readonly batchCommandsMax: number;
@@ -172,6 +182,7 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
           fallback: 15_000,
         },
       ),
+      timeoutScale,
       // Guess: enough to hide a round trip between continents behind batches; the benchmark would settle it.
       windowBatches: wholeNumber("Batches a leader sends before the first is answered.", {
         min: 1,

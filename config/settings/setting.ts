@@ -97,6 +97,17 @@ export function shortName(about: string, more: { readonly fallback?: string } = 
   return { about, schema: { type: "string", pattern: namePattern }, expects: nameRule, ...more };
 }
 
+export const timeoutScaleMax = 60;
+
+/** Shared by nodes and clients. */
+export const timeoutScale: Setting<number> = {
+  ...wholeNumber("Multiplies the timeouts by which a leader is judged; 5 suits a cluster across continents.", {
+    min: 1,
+    max: timeoutScaleMax,
+  }),
+  isOptional: true,
+};
+
 /** Shared by nodes, clients and admins. */
 export const passphraseCommand: Setting<string> = {
   about: "A shell command that prints the passphrase, if the key is encrypted; it runs in the key's folder.",

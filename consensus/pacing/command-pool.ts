@@ -34,7 +34,7 @@ export type Waiting = {
   readonly takesRoom: boolean;
   /** True once it left the pool other than by its turn. */
   gone: boolean;
-  /** The tick at which it was first relayed to the present leader, if it was. */
+  /** The tick at which it was last relayed to the present leader, if it was. */
   relayedTick: number | undefined;
 };
 
@@ -51,8 +51,6 @@ type Client = {
   pace: number;
   /** Measured work that has to pass before its pace may fall again. */
   probation: number;
-  /** Bytes of its waiting commands that are relayed. */
-  relayedBytes: number;
 };
 
 export type CommandPool = {
@@ -61,7 +59,7 @@ export type CommandPool = {
   readonly clients: Map<number, Client>;
   readonly turns: Turns<Waiting>;
   waitingCount: number;
-  /** The sum of all clients' `relayedBytes`. */
+  /** Bytes of the waiting commands that are relayed. */
   relayedBytes: number;
   /** Room that became free since this was last emptied, by client (command-cost.ts). */
   left: Map<ClientId, number>;
@@ -99,7 +97,6 @@ export function clientOf(pool: CommandPool, id: number): Client {
     lowestWaiting: Number.POSITIVE_INFINITY,
     pace: 1,
     probation: 0,
-    relayedBytes: 0,
   };
   pool.clients.set(id, client);
   return client;
@@ -197,51 +194,32 @@ export function removeBatch(
   return { rows, work };
 }
 
-/**
- * Marks a client's next commands as relayed and returns them: while fewer than `bytesMax` are relayed in all, or fewer than an equal
- * share of that are the client's. So its oldest command never waits for other clients.
- */
-export function markRelayed(pool: CommandPool, id: number, bytesMax: number, tick: number): Waiting[] {
-  const client = clientOf(pool, id);
-  const { lines, clients } = pool.turns;
-  const hasRoom = (): boolean => pool.relayedBytes < bytesMax || client.relayedBytes < bytesMax / clients;
-  if (!hasRoom()) return [];
-  const { items, head } = lines.get(id) ?? { items: [], head: 0 };
-  const rows: Waiting[] = [];
-  const first = Math.max(head, items.findLastIndex((waiting) => waiting?.relayedTick !== undefined) + 1);
-  for (let at = first; at < items.length && hasRoom(); at++) {
-    const waiting = items[at];
-    if (waiting?.gone !== false) continue;
-    waiting.relayedTick = tick;
-    addRelayed(pool, waiting, bytesOf(waiting));
-    rows.push(waiting);
-  }
-  return rows;
+/** True if the command that its client gave just before this one is in the log, where it may still be displaced. */
+export function followsUncommitted(pool: CommandPool, { entries, row, request }: Waiting): boolean {
+  const { logged, committed } = clientOf(pool, entries.clients[row] ?? 0);
+  return hasRequest(logged, request - 1) && standingOf(committed, (request - 1) as RequestId) === "fresh";
+}
+
+export function markRelayed(pool: CommandPool, waiting: Waiting, tick: number): void {
+  if (waiting.relayedTick === undefined) pool.relayedBytes += bytesOf(waiting);
+  waiting.relayedTick = tick;
 }
 
 /** There is a new leader, which has got no relays yet. */
 export function unmarkRelayed(pool: CommandPool): void {
-  for (const { client, items } of waitingLines(pool.turns)) {
-    clientOf(pool, client).relayedBytes = 0;
+  for (const { items } of waitingLines(pool.turns)) {
     for (const waiting of items) if (waiting !== undefined) waiting.relayedTick = undefined;
   }
   pool.relayedBytes = 0;
 }
 
-function addRelayed(pool: CommandPool, { entries, row }: Row, bytes: number): void {
-  pool.relayedBytes += bytes;
-  clientOf(pool, entries.clients[row] ?? 0).relayedBytes += bytes;
-}
-
-/** The oldest waiting commands of one client; they stay in the pool. */
-export function oldestWaiting(pool: CommandPool, client: number, countMax: number): Waiting[] {
-  const rows: Waiting[] = [];
+/** The waiting commands of one client, the oldest first; they stay in the pool. */
+export function* waitingOfClient(pool: CommandPool, client: number): Generator<Waiting> {
   const { items, head } = pool.turns.lines.get(client) ?? { items: [], head: 0 };
-  for (let at = head; at < items.length && rows.length < countMax; at++) {
+  for (let at = head; at < items.length; at++) {
     const waiting = items[at];
-    if (waiting?.gone === false) rows.push(waiting);
+    if (waiting?.gone === false) yield waiting;
   }
-  return rows;
 }
 
 /** The command that has waited longest, of those whose turn is next for their client. */
@@ -252,7 +230,7 @@ export function oldestOfAll(pool: CommandPool): Waiting | undefined {
 }
 
 /** The oldest waiting command of each client. */
-export function oldestOfEach(pool: CommandPool): Waiting[] {
+function oldestOfEach(pool: CommandPool): Waiting[] {
   dropHeads(pool.turns, isGone);
   return waitingLines(pool.turns).flatMap(({ items, head }) => items[head] ?? []);
 }
@@ -269,12 +247,12 @@ export function markLogged(pool: CommandPool, entries: Entries): number {
 
 /**
  * These commands have lost their place in the log. They wait again in front of their clients' later ones, so that a change of the
- * leader neither loses nor reorders them.
+ * leader neither loses nor reorders them. `since` is the tick from which on this node has known them.
  */
 export function markDisplaced(
   pool: CommandPool,
   parts: readonly Entries[],
-  tick: number,
+  since: number,
   mayEnter: (client: ClientId) => boolean,
 ): void {
   const returned: Waiting[] = [];
@@ -286,7 +264,7 @@ export function markDisplaced(
       for (let row = from; row < to; row++) {
         const request = (entries.requests[row] ?? 0) as RequestId;
         if (standingOf(client.committed, request) !== "fresh" || client.requests.has(request)) continue;
-        const waiting = waitingOf(pool, entries, row, tick, false);
+        const waiting = waitingOf(pool, entries, row, since, false);
         client.requests.set(request, waiting);
         client.lowestWaiting = Math.min(client.lowestWaiting, request);
         returned.push(waiting);
@@ -373,7 +351,7 @@ function isGone({ gone }: Waiting): boolean {
 function leave(pool: CommandPool, waiting: Waiting): void {
   waiting.gone = true;
   pool.waitingCount--;
-  if (waiting.relayedTick !== undefined) addRelayed(pool, waiting, -bytesOf(waiting));
+  if (waiting.relayedTick !== undefined) pool.relayedBytes -= bytesOf(waiting);
   giveRoom(pool, waiting);
 }
 

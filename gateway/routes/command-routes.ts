@@ -73,7 +73,8 @@ export function commandRoutes(parts: Parts): readonly Route[] {
       path: "/v1/batch",
       scope: sendingScopes,
       summary: "Sends up to 1,000 commands at once",
-      about: "They take effect in their order; each has its own result.",
+      about:
+        "Each has its own result. They take effect in their order, unless the leader is faulty, the members change, or another program sends with the same key.",
       query: { wait: waitParameter(waitDefault), short: shortParameter() },
       body: {
         about: "The commands, each in one of the forms of /v1/commands.",

@@ -107,9 +107,9 @@ test("a validator reports after other entries only, once a second, and also afte
   t.like(tick(start - 5_000, 61_000), [{ time: start + 60_101, applied: { index: 3 } }]);
 });
 
-test("a validator whose clock is a year ahead takes the time for fresh once a quorum has answered its request", (t) => {
+test("a validator whose clock is 50 s ahead takes the time for fresh once a quorum has answered its request", (t) => {
   const { applier, log, tick, apply } = validator();
-  const ahead = start + 365 * 86_400_000;
+  const ahead = start + 50_000;
   Object.assign(log, { now: start, time: ahead - 60_000 });
   t.deepEqual(tick(ahead), []);
   applier.isTimeWanted = true;

@@ -7,7 +7,7 @@ import {
   endSilence,
   excuseStall,
   isChosenLate,
-  lateRequest,
+  lateRequests,
   type Retry,
   startSilence,
 } from "../../client/core/retry.ts";
@@ -149,7 +149,7 @@ function run(world: World, untilMs: number, answer: (now: number, shown?: number
   let late: RequestId | undefined;
   for (let now = 0; now <= untilMs; now += 10) {
     for (const request of answer(now, late)) settle(world, request, now);
-    late = lateRequest(world.retry, world.pending, now);
+    [late] = lateRequests(world.retry, world.pending, now);
     if (late !== undefined) seen.shown.push([now, late]);
     for (const request of dueAt(world, now)) seen.repeated.push([now, request]);
   }
@@ -158,7 +158,7 @@ function run(world: World, untilMs: number, answer: (now: number, shown?: number
 
 const sentTogether = (count: number) => worldAt(Array.from({ length: count }, (_, i) => [i + 1, 0]));
 
-test("only the oldest request is shown to all validators, and only once", (t) => {
+test("late requests are shown to all validators only once", (t) => {
   t.deepEqual(run(sentTogether(3), 1900, () => []).shown, [[250, 1]]);
 });
 
@@ -178,14 +178,21 @@ test("a request that the leader leaves out is shown while later ones are answere
   t.deepEqual(run(sentTogether(20), 1000, (now) => (now % 100 === 0 ? [now / 100 + 2] : [])).shown, [[250, 1]]);
 });
 
-test("a client that gets its turn within each second repeats nothing, and shows one request in two seconds", (t) => {
-  for (let turnMs = 10; turnMs < 1000; turnMs += 10) {
+test("a client that gets its turn within each second repeats nothing, and shows its requests once", (t) => {
+  for (let turnMs = 20; turnMs < 1000; turnMs += 10) {
     const answer = (now: number) => (now > 0 && now % turnMs === 0 ? [now / turnMs] : []);
     const { shown, repeated } = run(sentTogether(16), 16 * turnMs, answer);
-    t.deepEqual(repeated, [], `${turnMs} ms`);
-    const periods = (16 * turnMs) / 2000;
-    t.true(shown.length <= periods + 1 && shown.length >= periods - 1.5, `${turnMs} ms: ${shown.length} shown`);
+    t.deepEqual([repeated, shown.length], [[], 1], `${turnMs} ms`);
   }
+});
+
+test("a long queue is shown part by part, unless the leader serves it faster than that", (t) => {
+  const showingsAt = (perTick: number) => {
+    let answered = 0;
+    const answer = () => Array.from({ length: perTick }, () => ++answered);
+    return run(sentTogether(8000), 2000, answer).shown.length;
+  };
+  t.deepEqual([1, 12, 30].map(showingsAt), [1, 8, 1]);
 });
 
 test("the chosen validator is replaced after four late requests in a row that others answer first", (t) => {
@@ -207,19 +214,16 @@ test("the chosen validator is replaced after four late requests in a row that ot
   t.deepEqual(others(4), [false, false, false, true]);
 });
 
-test("commands that were lost together are all repeated, though late ones of them are shown to all and answered one by one", (t) => {
-  const { shown, repeated } = run(sentTogether(9), 2000, (_, late) => (late === undefined ? [] : [late]));
-  t.deepEqual(
-    shown.map(([now]) => now),
-    [250, 530, 830, 1150, 1490, 1850],
-  );
+test("commands that were lost together are all repeated once the answers stop where the shown ones ended", (t) => {
+  const firstShown = Array.from({ length: 256 }, (_, at) => at + 1);
+  const { repeated } = run(sentTogether(259), 1000, (_, late) => (late === 1 ? firstShown : []));
   t.deepEqual(
     repeated,
-    [7, 8, 9].map((request) => [2000, request]),
+    [257, 258, 259].map((request) => [500, request]),
   );
 });
 
-test("a command is late after twice the usual time, and after a second at the latest", (t) => {
+test("a command is late by its age alone, however slow earlier answers were", (t) => {
   const lateAfter = (latencyMs: number) => {
     const world = worldAt([]);
     for (let request = 1; request < 50; request++) {
@@ -228,8 +232,8 @@ test("a command is late after twice the usual time, and after a second at the la
     }
     addRequest(world.pending, id(100), new Uint8Array(1), 1e7);
     let waitedMs = 0;
-    while (lateRequest(world.retry, world.pending, 1e7 + waitedMs) === undefined) waitedMs += 50;
+    while (lateRequests(world.retry, world.pending, 1e7 + waitedMs).length === 0) waitedMs += 50;
     return waitedMs;
   };
-  t.deepEqual([10, 300, 60_000].map(lateAfter), [250, 600, 1000]);
+  t.deepEqual([10, 300, 60_000].map(lateAfter), [250, 250, 250]);
 });

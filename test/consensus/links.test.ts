@@ -144,12 +144,17 @@ function floodedFollower() {
   return { state, requests, first: relayed(step(state, { kind: "commands", entries: commands(requests) })).length };
 }
 
-test("a follower relays half a link's window at a time, and more as the leader orders it", (t) => {
+test("a follower relays half a link's window at a time, and more when that is committed", (t) => {
   const { state, requests, first } = floodedFollower();
-  t.is(first, Math.ceil(32_768 / 10));
+  t.is(first, Math.floor(32_768 / 10));
   t.deepEqual(relayed(ticks(state, 5)), []);
-  step(state, append(state, 1, 1, requests.slice(0, 100)));
-  t.is(relayed(ticks(state, 5)).length, 100);
+  step(state, append(state, 1, 1, requests.slice(0, first)));
+  t.false(
+    messages(ticks(state, 5)).some((text) => text.endsWith(" to 1")),
+    "a new leader could still lack them",
+  );
+  const committed = certificate(1, lastIndex(state.tail), lastHash(state.tail));
+  t.is(relayed(step(state, { kind: "committed", certificate: committed })).length, first);
   t.true(relayed(ticks(state, 50)).length <= 65_536 / 10, "repeats keep the window too");
 });
 

@@ -3,8 +3,8 @@ import test from "ava";
 import type { Effect } from "../../consensus/protocol.ts";
 import type { State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";
-import { lastHash, lastIndex } from "../../consensus/tail.ts";
-import type { NodeId, Term } from "../../wire/types.ts";
+import { hashAt, lastHash, lastIndex } from "../../consensus/tail.ts";
+import type { LogIndex, NodeId, Term } from "../../wire/types.ts";
 import { append, certificate, commands, core, leading, messages, proof, signature, ticks } from "./bench.ts";
 
 const timers = {
@@ -147,11 +147,26 @@ test("a former leader relays its displaced commands before those that still wait
   const relayed = effects.flatMap((one) =>
     one.kind === "send" && one.message.kind === "relay" ? [...one.message.entries.requests] : [],
   );
-  t.deepEqual(relayed, [1, 2, 3, 4, 5]);
+  t.deepEqual(relayed, [1, 2, 3], "as many as one message holds");
   const credit = step(state, append(state, 5, 1, [1, 2, 3, 4, 5])).find(({ kind }) => kind === "credit");
   t.deepEqual<unknown, unknown>(
     credit,
     { kind: "credit", room: [[7, 2]] },
     "the first three gave their room back before",
   );
+});
+
+test("a leader that commits the entries of an earlier term one at a time is given up", (t) => {
+  const state = follower();
+  step(state, append(state, 1, 1, [1, 2, 3, 4, 5, 6, 7, 8]));
+  step(state, append(state, 2, 2, [], { proof: proof(2, 2) }));
+  const waited = ticksUntilAsking(state, (_, wait) => {
+    wait(90);
+    const index = (state.tail.base + 1) as LogIndex;
+    step(state, {
+      kind: "committed",
+      certificate: certificate(2, index, hashAt(state.tail, index) ?? lastHash(state.tail)),
+    });
+  });
+  t.is(waited, 510);
 });

@@ -58,7 +58,16 @@ export function adversaryOf(row: Behaviour, nodes: number, tell: Stage["tell"] =
   };
 }
 
-export function perform(row: Behaviour, { nodes, seed, engine, change, lie, trace }: Casting): Performance {
+export function perform(row: Behaviour, casting: Casting): Performance {
+  const { run, told } = prepare(row, casting);
+  return { report: simulate(run), told };
+}
+
+/** A run that can be simulated once. */
+export function prepare(
+  row: Behaviour,
+  { nodes, seed, engine, change, lie, trace }: Casting,
+): { readonly run: Run; readonly told: Performance["told"] } {
   const story = createStory();
   const told = new Map<string, number>();
   const tell = (what: string): void => void told.set(what, (told.get(what) ?? 0) + 1);
@@ -73,7 +82,7 @@ export function perform(row: Behaviour, { nodes, seed, engine, change, lie, trac
   };
   const adversary = adversaryOf({ ...row, lie: observed }, nodes, tell);
   const rough = row.weather !== false && seed % 2 === 0 ? weather : {};
-  const report = simulate({
+  const run: Run = {
     seed,
     tape: startingTogether(seededTape(seed, false)),
     options: { ...base, ...rough, ...row.options, nodes },
@@ -82,8 +91,8 @@ export function perform(row: Behaviour, { nodes, seed, engine, change, lie, trac
     ...(row.realKeys === true && engine !== undefined ? { crypto: realCrypto(engine) } : {}),
     ...(trace === undefined ? {} : { trace }),
     ...change,
-  });
-  return { report, told };
+  };
+  return { run, told };
 }
 
 /** Node 1 is the first candidate of term 1, node 2 that of term 2: who lies leads at once, and one liar after the other. */

@@ -1,4 +1,5 @@
 /** Every row of the liars' table, in the order of their ids. */
+
 import type { Row } from "./behaviour.ts";
 import { beyond } from "./rows/beyond.ts";
 import { changes } from "./rows/changes.ts";
@@ -6,6 +7,7 @@ import { changingVoters } from "./rows/changing-voters.ts";
 import { clients } from "./rows/clients.ts";
 import { entrances } from "./rows/entrances.ts";
 import { forgers } from "./rows/forgers.ts";
+import { hiddenDelays } from "./rows/hidden-delays.ts";
 import { leaders } from "./rows/leaders.ts";
 import { memory } from "./rows/memory.ts";
 import { slowLeaders } from "./rows/slow-leaders.ts";
@@ -15,6 +17,7 @@ import { waiting } from "./rows/waiting.ts";
 export const rows: readonly Row[] = [
   ...leaders,
   ...slowLeaders,
+  ...hiddenDelays,
   ...voters,
   ...forgers,
   ...clients,

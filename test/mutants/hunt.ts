@@ -1,6 +1,7 @@
 /** Hunts one mutant: schedule after schedule, until the simulator notices it. */
 
-import { adversaryOf } from "../liars/perform.ts";
+import type { Behaviour } from "../liars/behaviour.ts";
+import { adversaryOf, prepare } from "../liars/perform.ts";
 import { rows } from "../liars/registry.ts";
 import { type Adversary, nobody } from "../sim/adversary.ts";
 import type { Run } from "../sim/simulation.ts";
@@ -72,13 +73,22 @@ async function healsQuicklyWithout(mutant: Mutant, seed: number): Promise<boolea
 }
 
 /** Short schedules: a broken rule shows early or not at all, and the next seed is another chance. */
-const sizes = { commands: 12, faultMs: 2_000, burst: 0, checkpointEvery: 0, sourceLie: "" } as const;
+const sizes = {
+  commands: 12,
+  faultMs: 2_000,
+  burst: 0,
+  steadyEveryMs: 0,
+  batches: 0,
+  checkpointEvery: 0,
+  sourceLie: "",
+} as const;
 
 /** Most clusters are small, since a quorum of few is easily fooled. */
 const nodes = [4, 5, 4, 7] as const;
 const nodesOf = (seed: number): number => nodes[seed % nodes.length] ?? 4;
 
 export function runOf(mutant: Mutant, seed: number): Run {
+  if (mutant.observes) return prepare(rowOf(mutant), { nodes: 4, seed }).run;
   const options = { ...sizes, nodes: nodesOf(seed), ...mutant.options };
   if (mutant.malleable === true) return { seed, options, adversary: malleatingRogue, crypto: malleableCrypto() };
   return { seed, options, adversary: liarsFor(mutant, nodesOf(seed)) };
@@ -87,9 +97,13 @@ export function runOf(mutant: Mutant, seed: number): Run {
 function liarsFor({ liars }: Mutant, count: number): Adversary {
   if (liars === false) return nobody;
   if (liars === undefined) return rogue;
+  return adversaryOf(rowOf({ liars }), count);
+}
+
+function rowOf({ liars }: Pick<Mutant, "liars">): Behaviour {
   const row = rows.find(({ id }) => id === liars);
   if (row?.how !== "simulator") throw new Error(`${liars} is no row of the simulator's`);
-  return adversaryOf(row, count);
+  return row;
 }
 
 export function* seedsFrom(first: number, count: number): Generator<number> {

@@ -14,6 +14,8 @@ export type Mutant = {
   readonly options?: Partial<Options>;
   /** Up to f nodes lie as in rogue.ts; or nobody, or the liar of this row in test/liars. */
   readonly liars?: false | string;
+  /** The run is that row's own among four nodes, and the row's expectation counts like an invariant. */
+  readonly observes?: true;
   /** One fixed run has to notice instead of the seeded ones: of a real store (store-run.ts), or of a busy cluster (busy-run.ts). */
   readonly run?: "store" | "busy";
   /** Signatures have a second form, and liars make use of it. */

@@ -57,7 +57,7 @@ export function renderTable(results: Results): string {
     "that a leader claims for its entries (it computes its own), and a node that follows a leader but votes for another candidate of the",
     "same term (no second quorum can form).",
     "",
-    "In the column *liars*, A17 is a row of [the liars' table](../liars/README.md). A real store has to notice the last two mutants, since",
+    "In the column *liars*, an id such as A17 is a row of [the liars' table](../liars/README.md). A real store has to notice the last two mutants, since",
     "the simulator has disks of its own. Those of spare validators and of the choice of the leader need a [busy cluster](busy-run.ts).",
     "",
     "| mutant | what is broken | file | liars | schedules | invariant that noticed |",

@@ -2,17 +2,18 @@
 import type { Agreement } from "../../client/core/matching.ts";
 import type { Limits } from "../../client/core/state.ts";
 import { commandWriter } from "../../wire/command-writer.ts";
+import { beginsWith, signedPrefix } from "../../wire/signed-prefix.ts";
 import type { Body, ClientId, NodeId } from "../../wire/types.ts";
-import { type Client, connect, createClient, disconnect, receive, restart, sendWishes } from "./client.ts";
+import { type Client, connect, createClient, disconnect, receive, restart, sendWishes, type Wish } from "./client.ts";
 import { clientName } from "./cluster.ts";
 import { type SimCrypto, seedFor } from "./crypto.ts";
 import type { Membership } from "./membership.ts";
 import type { Options } from "./options.ts";
 import type { Random } from "./random.ts";
-import type { Schedule } from "./schedule.ts";
+import { inOrder, type Pace, type Schedule } from "./schedule.ts";
 import { closeConnection, type SimNode } from "./sim-node.ts";
 import { createWorkload } from "./workload.ts";
-import type { Operation } from "./world.ts";
+import { key, type Operation } from "./world.ts";
 
 type Around = {
   readonly crypto: SimCrypto;
@@ -78,6 +79,9 @@ type State = Around & {
   readonly clients: Map<number, Client>;
   readonly signedPayloads: Set<string>;
   readonly operations: Operation[];
+  readonly wires: Pace;
+  /** With `Options.streams`: the open connections, each with the life of the node that accepted it. */
+  readonly streams: Map<string, { readonly life: number }>;
   readonly nextText: () => string;
   readonly tally: ClientTally;
 };
@@ -89,7 +93,9 @@ export function createClients(around: Around): ClientTraffic {
     clients: new Map(),
     signedPayloads: new Set(),
     operations: [],
-    nextText: createWorkload(choose),
+    nextText: createWorkload(choose, options.readsTime),
+    wires: inOrder(around.schedule),
+    streams: new Map(),
     tally: { again: 0, closed: 0, badBatches: 0, burst: 0, restarts: 0, tooOld: 0 },
   };
   const { clients, signedPayloads, operations, tally } = traffic;
@@ -103,7 +109,7 @@ export function createClients(around: Around): ClientTraffic {
     operations,
     plan: () => plan(traffic),
     greet: (node) => {
-      for (const client of clients.values()) if (node.actors !== undefined) connect(client, node.id);
+      for (const [connection, client] of clients) reconnect(traffic, connection, client, node);
     },
     answer: (from, connection, frame) => answer(traffic, from, connection, frame),
     close: (node, connection) => close(traffic, node, connection),
@@ -133,7 +139,8 @@ function addClient(traffic: State, id: ClientId, connection: number): void {
     transmit: (chosen, frame, isNew) => {
       if (client.core.retry.silentRounds > 0) tally.again++;
       const to = isNew && choose.chance(options.detour) ? choose.pick(nodes).id : chosen;
-      const isBad = isNew && choose.chance(options.badBatch);
+      const isBad =
+        isNew && beginsWith(frame, signedPrefix("command", client.members.cluster)) && choose.chance(options.badBatch);
       toNode(traffic, connection, to, isBad ? badBatchOf(traffic, client, frame) : frame);
     },
   });
@@ -158,26 +165,48 @@ function plan(traffic: State): void {
       for (let i = 0; i < options.burst; i++) send(traffic);
     });
   }
-  if (options.clientRestartEveryMs > 0 && traffic.clients.size > 0) planRestart(traffic);
+  const clients = [...traffic.clients.values()];
+  const [steady] = clients;
+  if (steady === undefined) return;
+  for (let ms = options.steadyEveryMs; ms > 0 && ms < options.faultMs; ms += options.steadyEveryMs)
+    schedule.after(ms, () => sendJob(traffic, steady, 1));
+  for (let i = 0; i < options.batches; i++) {
+    const [client, ms] = [choose.pick(clients), choose.next() * options.faultMs];
+    for (const part of [0.94, 0.97, 1]) schedule.after(part * ms, () => sendJob(traffic, client, choose.between(2, 6)));
+  }
+  if (options.clientRestartEveryMs > 0) planRestart(traffic);
 }
 
 function planRestart(traffic: State): void {
   const { options, schedule, choose, clients, nodes, healed, tally } = traffic;
   schedule.after(options.clientRestartEveryMs * (0.2 + 1.6 * choose.next()), () => {
     if (healed()) return;
-    const client = choose.pick([...clients.values()]);
+    const [connection, client] = choose.pick([...clients]);
     tally.restarts++;
     restart(client);
-    for (const node of nodes) if (node.actors !== undefined) connect(client, node.id);
+    for (const node of nodes) reconnect(traffic, connection, client, node);
     planRestart(traffic);
   });
 }
 
 /** A client sends a new command. */
 function send(traffic: State): Operation | undefined {
-  const { clients, choose, tally } = traffic;
+  const { clients, choose, operations } = traffic;
   if (clients.size === 0) return undefined;
-  const client = choose.pick([...clients.values()]);
+  sendJob(traffic, choose.pick([...clients.values()]), 1);
+  return operations.at(-1);
+}
+
+function sendJob(traffic: State, client: Client, count: number): void {
+  sendWishes(
+    client,
+    Array.from({ length: count }, () => nextWish(traffic, client)),
+    count > 1,
+  );
+}
+
+function nextWish(traffic: State, client: Client): Wish {
+  const { tally } = traffic;
   const payload = traffic.nextText();
   traffic.signedPayloads.add(payload);
   const operation: Operation = { client: client.id, payload, sentAt: traffic.event(), ...unanswered };
@@ -187,8 +216,7 @@ function send(traffic: State): Operation | undefined {
     if (refusal === undefined) Object.assign(operation, { request, answeredAt: traffic.event(), index, outcome });
     else operation.refusal = refusal;
   };
-  sendWishes(client, [{ payload: Buffer.from(payload), onEnd }], false);
-  return operation;
+  return { payload: Buffer.from(payload, "latin1"), onEnd };
 }
 
 const unanswered = {
@@ -202,8 +230,29 @@ const unanswered = {
 /** Both copies of a twin get the frame. */
 function toNode(traffic: State, connection: number, to: NodeId, frame: Uint8Array): void {
   for (const node of traffic.nodes) {
-    if (node.id === to) travel(traffic, () => node.actors && traffic.arrive(node, connection as ClientId, frame));
+    if (node.id !== to) continue;
+    const arrive = (): void => node.actors && traffic.arrive(node, connection as ClientId, frame);
+    if (traffic.options.streams && traffic.clients.has(connection)) stream(traffic, connection, node, arrive);
+    else travel(traffic, arrive);
   }
+}
+
+/** As over TCP, a frame arrives only if all earlier ones of its connection have. */
+function stream(traffic: State, connection: number, node: SimNode, arrive: () => void): void {
+  const { streams, wires, choose, options, healed } = traffic;
+  const name = key(node.id, node.copy, connection);
+  const open = streams.get(name);
+  wires(name, 0.1 + choose.next() * 3, () => {
+    if (open?.life !== node.life || streams.get(name) !== open) return;
+    if (healed() || !choose.chance(options.clientLoss / 4)) arrive();
+    else close(traffic, node, connection);
+  });
+}
+
+function reconnect({ streams }: State, connection: number, client: Client, node: SimNode): void {
+  if (node.actors === undefined) return;
+  streams.set(key(node.id, node.copy, connection), { life: node.life });
+  connect(client, node.id);
 }
 
 function answer(traffic: State, from: SimNode, connection: number, frame: Uint8Array): void {
@@ -217,13 +266,15 @@ function travel({ healed, choose, options, schedule }: State, arrive: () => void
   schedule.after(0.1 + choose.next() * 3, arrive);
 }
 
-function close({ clients, tally, schedule }: State, node: SimNode, connection: number): void {
+function close(traffic: State, node: SimNode, connection: number): void {
+  const { clients, tally, schedule, streams } = traffic;
   const client = clients.get(connection);
   if (client === undefined) return;
   tally.closed++;
+  streams.delete(key(node.id, node.copy, connection));
   schedule.after(0, () => {
-    closeConnection(node, connection);
+    closeConnection(node, connection + 1);
     disconnect(client, node.id);
   });
-  schedule.after(reconnectMs, () => node.actors && connect(client, node.id));
+  schedule.after(reconnectMs, () => reconnect(traffic, connection, client, node));
 }

@@ -2,14 +2,16 @@
  * A cluster with default settings whose threads take virtual time, to measure how long clients wait: during floods, or under a faulty
  * leader. Clients use the real client's core.
  */
+
 import type { Members } from "../../actors/receiver/members.ts";
-import { limitsDefault } from "../../client/client.ts";
+import { scaledLimits } from "../../client/client.ts";
 import { wireBounds } from "../../consensus/bounds.ts";
 import { encodeSigned, open } from "../../wire/envelope.ts";
 import { splitHints } from "../../wire/hints.ts";
 import { seal } from "../../wire/signature-input.ts";
 import type { Body, ClientId } from "../../wire/types.ts";
 import { type Client, connect, createClient, receive, sendWishes, type Wish } from "./client.ts";
+import { rightClocks } from "./clocks.ts";
 import { nodeName, simMembers } from "./cluster.ts";
 import { idealCrypto, type SimCrypto, seedFor } from "./crypto.ts";
 import { createDisk } from "./disk.ts";
@@ -34,6 +36,9 @@ export type ClosedLoopClusterOptions = {
   readonly nodes?: number;
   /** The rate of each node's link in each direction, for all peers and clients together. */
   readonly linkBitsPerSecond?: number;
+  /** Between any two members. Default: 1. */
+  readonly roundTripMs?: number;
+  readonly timeoutScale?: number;
   /** Followers forget at once that commands were late: the baseline for the cost of hand-overs. */
   readonly isForgiving?: boolean;
 };
@@ -68,22 +73,21 @@ export type ClosedLoopCluster = {
   readonly term: () => number;
 };
 
-/** Milliseconds from one member to another, and of a verifier's thread for one signature. */
-const frameMs = 0.5;
+/** Milliseconds of a verifier's thread for one signature. */
 const checkMs = 0.02;
 /** The connection of client 0 to each node; peers' are numbered from 1. */
 const firstConnection = 100;
 
-const core: Surroundings["core"] = {
+const coreOf = ({ timeoutScale = 1 }: ClosedLoopClusterOptions): Surroundings["core"] => ({
   heartbeatTicks: 10,
-  electionTimeoutTicksMin: 100,
-  electionTimeoutTicksMax: 200,
-  candidateDelayTicks: 5,
-  fairnessTimeoutTicks: 1500,
+  electionTimeoutTicksMin: 100 * timeoutScale,
+  electionTimeoutTicksMax: 200 * timeoutScale,
+  candidateDelayTicks: 5 * timeoutScale,
+  fairnessTimeoutTicks: 1500 * timeoutScale,
   windowBatches: 4,
   batchDelayTicks: 2,
   batchCommandsMax: 2000,
-};
+});
 
 type State = {
   readonly crypto: SimCrypto;
@@ -158,7 +162,7 @@ export function createClosedLoopCluster(
 function addClient(state: State, id: ClientId): void {
   const { crypto, members, schedule, nodes, clients, entrances } = state;
   const client = createClient({
-    ...{ id, crypto, members, schedule, limits: limitsDefault },
+    ...{ id, crypto, members, schedule, limits: scaledLimits(state.options.timeoutScale) },
     ...{ nodes: nodes.map((node) => node.id), readsPaths: true, followsMembers: false, recordMs: undefined },
     transmit: (chosen, frame, isNew) => fromClient(state, id, isNew ? (entrances.get(id) ?? chosen) : chosen, frame),
   });
@@ -174,15 +178,15 @@ function surroundingsOf(state: State, apply: (payload: Uint8Array) => number): S
     crypto,
     members,
     tickMs: 10,
-    core,
+    core: coreOf(state.options),
     chunkCommandsMax: 2000,
     load: {
       commandsWaitingMax: 20_000,
-      checkpointEvery: 1_000_000,
       bounds: wireBounds,
       check: checkMs,
       apply,
     },
+    clock: rightClocks(schedule.now).read,
     remember: (durable) => durable,
     transmit: (from, to, frame) => {
       const copy = frame.slice();
@@ -223,9 +227,16 @@ function shownBy({ liars, members, crypto }: State, node: number, frame: Uint8Ar
 }
 
 /** Takes a frame through the links of both ends. Clients are numbered from `firstConnection`, and their links have no limit. */
-function carry({ links, wires }: State, from: number, to: number, frame: Uint8Array, arrive: () => void): void {
+function carry(
+  { links, wires, options: { roundTripMs = 1 } }: State,
+  from: number,
+  to: number,
+  frame: Uint8Array,
+  arrive: () => void,
+): void {
   const [up, down] = [links[from]?.up, links[to]?.down];
-  const travel = (): void => wires(`${from} to ${to}`, frameMs, down ? () => down(from, frame.length, arrive) : arrive);
+  const travel = (): void =>
+    wires(`${from} to ${to}`, roundTripMs / 2, down ? () => down(from, frame.length, arrive) : arrive);
   if (up === undefined) travel();
   else up(to, frame.length, travel);
 }

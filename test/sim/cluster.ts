@@ -1,5 +1,7 @@
 /** Who is in a simulated cluster: ids, keys and the genesis that lists them. */
+
 import { type Members, membersOf } from "../../actors/receiver/members.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { inForceAtFirst } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
@@ -40,6 +42,7 @@ function createMembers(crypto: SimCrypto, nodes: number, clients: number, change
     validators: Array.from({ length: nodes }, (_, id) => member(id, nodeName(id))),
     clients: Array.from({ length: clients }, (_, id) => member(id, clientName(id))),
     admins: changes ? admins.map((id) => member(id, adminName(id))) : [],
+    rules: newestRules,
   };
   const cluster = clusterIdOf(sha256, genesis);
   const checks = { cluster, verify: crypto.engine.verify, flawOfKey: () => undefined };

@@ -1,8 +1,10 @@
 /** Sets up a run: draws its cluster, and connects nodes, clients, network, faults and liars. */
+
 import { faultyMax } from "../../wire/quorum.ts";
 import type { Body, NodeId } from "../../wire/types.ts";
 import { nobody } from "./adversary.ts";
 import { createClients } from "./client-traffic.ts";
+import { planSlips } from "./clocks.ts";
 import { simMembers } from "./cluster.ts";
 import { idealCrypto } from "./crypto.ts";
 import { planCuts } from "./cuts.ts";
@@ -41,7 +43,22 @@ export function createStage(run: Run): Stage {
     arrive: (node, client, frame) => hear(stage, node, client, frame),
   });
   const { signedPayloads, operations } = clients;
-  const world: World = { members, membership, crypto, nodes: honest, liars, signedPayloads, operations };
+  const clocks = planSlips({
+    ...{ options, schedule, nodes },
+    choose: tape.stream("slips"),
+    tell: (node, text) => trace.line(node, () => text),
+  });
+  const world: World = {
+    options,
+    clocks,
+    members,
+    membership,
+    crypto,
+    nodes: honest,
+    liars,
+    signedPayloads,
+    operations,
+  };
   const marks = createMarkers();
   const invariants: readonly Invariant[] = [...allInvariants(), marks.watch, ...(run.watch ?? [])];
   const network = createNetwork({
@@ -105,6 +122,7 @@ export function createStage(run: Run): Stage {
     describe: trace.isOn ? frameDescriber(members.cluster) : () => "",
     watchers: watchersOf(invariants),
     markers: marks.counts,
+    paused: nodes.map(() => []),
     events: 0,
     clientDeliveries: 0,
     healed: false,
@@ -122,7 +140,16 @@ function drawGround(run: Run): Ground {
   const fixed =
     run.adversary === undefined || run.adversary === nobody
       ? {}
-      : { changeEveryMs: 0, checkpointEvery: 0, sourceLie: "", processes: 1, clientRestartEveryMs: 0 };
+      : {
+          changeEveryMs: 0,
+          checkpointEvery: 0,
+          sourceLie: "",
+          processes: 1,
+          clientRestartEveryMs: 0,
+          expiryEntries: 0,
+          steadyEveryMs: 0,
+          batches: 0,
+        };
   const options = swarm(tape.stream("options"), { ...fixed, ...run.options });
   const changes = options.changeEveryMs > 0;
   const members = simMembers(crypto, options.nodes, options.clients, changes);
@@ -153,6 +180,8 @@ function watchersOf(invariants: readonly Invariant[]): Watchers {
     sign: invariants.flatMap(({ onSign }) => onSign ?? []),
     step: invariants.flatMap(({ onStep }) => onStep ?? []),
     apply: invariants.flatMap(({ onApply }) => onApply ?? []),
+    applied: invariants.flatMap(({ onApplied }) => onApplied ?? []),
+    report: invariants.flatMap(({ onReport }) => onReport ?? []),
     boot: invariants.flatMap(({ onBoot }) => onBoot ?? []),
     survey: invariants.flatMap(({ onSurvey }) => onSurvey ?? []),
   };

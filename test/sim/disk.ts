@@ -41,6 +41,8 @@ export type Disk = Store & {
   readonly evidence: Evidence[];
   /** The proofs of all configurations after the first. */
   readonly proofs: () => readonly ConfigurationProof[];
+  /** The configuration that decides about the entry after this one. */
+  readonly configurationAfter: (index: number) => InForce["configuration"];
   readonly commitIndex: () => LogIndex;
   /** The log begins after this index. */
   readonly baseIndex: () => number;
@@ -107,6 +109,8 @@ export function createDisk(
     hashAt: (index) => hashAt(disk, index),
     lastIndex: () => lastIndex(disk),
     proofs: () => disk.proofs,
+    configurationAfter: (index) =>
+      disk.changes.findLast((change) => change.origin.index <= index)?.configuration ?? configuration,
     commitIndex: () => commitIndex(disk),
     baseIndex: () => disk.base?.index ?? 0,
     snapshots: [],

@@ -1,7 +1,7 @@
 /** An overloaded cluster changes its honest leader now and then. That must be cheap and harmless. Whole nodes in virtual time. */
 import test from "ava";
 import { type ClosedLoopClusterOptions, createClosedLoopCluster } from "./closed-loop-cluster.ts";
-import { applyMs, heavyCall } from "./worst-leader.ts";
+import { applyMs, heavyCall, sendSteadily } from "./worst-leader.ts";
 
 const transfer = new TextEncoder().encode("transfer(Acct1->Acct2, 1%1)");
 
@@ -34,7 +34,7 @@ test("the commands of a flood that is longer than the client's window keep their
   cluster.until(() => cluster.open(0) === 0, 60_000);
   t.true(cluster.ended().planned >= 2);
   t.is(
-    indices.findIndex((index, at) => index !== at + 1),
+    indices.findIndex((index, at) => index <= (indices[at - 1] ?? 0)),
     -1,
   );
 });
@@ -70,3 +70,15 @@ for (const [name, clients, payload, options, handOversMin] of floods) {
     t.true(changing.commands >= 0.95 * stable.commands, `${changing.commands} of ${stable.commands}`);
   });
 }
+
+test("with round trips of 160 ms, the leader keeps changing unless timeoutScale is 5", (t) => {
+  const [usual, scaled] = [1, 5].map((timeoutScale) => {
+    const cluster = createClosedLoopCluster(1, applyMs, { roundTripMs: 160, timeoutScale });
+    const waits = sendSteadily(cluster, 0, 50);
+    cluster.until(() => cluster.now() >= 60_000, 60_000);
+    return { ...cluster.ended(), medianMs: waits().sort((a, b) => a - b)[600] ?? Number.NaN };
+  });
+  t.true((usual?.planned ?? 0) >= 3 && usual?.failed === 0, JSON.stringify(usual));
+  t.like(scaled, { planned: 0, failed: 0 });
+  t.true(scaled !== undefined && scaled.medianMs < 500, JSON.stringify(scaled));
+});

@@ -2,21 +2,15 @@
 import test from "ava";
 import { createStory } from "../liars/story.ts";
 import { cases } from "../search-size.ts";
-import { calm, type Options } from "./options.ts";
+import { calm, type Options, realTimers } from "./options.ts";
 import { simulate } from "./simulation.ts";
 
-/** With the timers of a real node. */
 const busy: Options = {
   ...calm,
   commands: 150,
   clients: 3,
   faultMs: 5_000,
-  tickMs: 10,
-  heartbeatTicks: 10,
-  electionTicksMin: 100,
-  electionTicksMax: 200,
-  candidateDelayTicks: 5,
-  fairnessTicks: 1_500,
+  ...realTimers,
 };
 
 /** With an election timeout that suits the distance. */
@@ -24,7 +18,7 @@ const distant = { distanceMs: 150, delayMs: 10, electionTicksMin: 500, electionT
 
 const places: Readonly<Record<string, Partial<Options>>> = {
   "under overload": { burst: 150, batchCommandsMax: 2 },
-  "on slow disks": { syncMs: 60 },
+  "on slow disks, with timeoutScale 2": { syncMs: 60, electionTicksMin: 200, electionTicksMax: 400 },
   "on disks that are slow at times": { syncMs: 3, slowSync: 0.05 },
   "between continents": distant,
   "between continents, under overload": { ...distant, burst: 150 },

@@ -1,12 +1,12 @@
 /**
- * The simulator's sockets, files and timers for catching up, reports of checkpoints and pruning. All decisions are those of real nodes:
+ * The simulator's sockets, files and timers for catching up and pruning. All decisions are those of real nodes:
  * requests are signed frames, which pass the source's receiver and reader.
  */
 
 import { reportPayload, snapshotFormat } from "../../actors/applier/snapshot.ts";
 import type { Question } from "../../actors/reader.ts";
 import type { Members } from "../../actors/receiver/members.ts";
-import { createStatements, ownCommand, type Statements, tickStatements } from "../../actors/receiver/statements.ts";
+import { ownCommand } from "../../actors/receiver/statements.ts";
 import { sessionOf } from "../../consensus/catch-up/catch-up.ts";
 import { prunePoint } from "../../consensus/catch-up/log-base.ts";
 import {
@@ -21,7 +21,6 @@ import { faultyIn } from "../../consensus/catch-up/offers.ts";
 import type { Event, Install } from "../../consensus/catch-up/protocol.ts";
 import { newestOf } from "../../consensus/catch-up/session.ts";
 import { commandWriter } from "../../wire/command-writer.ts";
-import { clientIdOf } from "../../wire/commanders.ts";
 import { encodeSigned, open } from "../../wire/envelope.ts";
 import { seal } from "../../wire/signature-input.ts";
 import { chunksOf } from "../../wire/snapshot.ts";
@@ -71,7 +70,6 @@ type Host = {
   readonly node: SimNode;
   readonly life: number;
   readonly askReader: (question: Question) => void;
-  readonly statements: Statements;
   /** Its settings when catching up was started. */
   peers: SimNode["peers"];
   catchUp: NodeCatchUp;
@@ -91,8 +89,8 @@ const reportMs = 400;
 export function createHosts(around: Around): Hosts {
   const run: Run = { ...around, hosts: new Map(), links: new Map(), lastConnection: connectionsFrom };
   return {
-    tick: (node) => node.actors && tick(run, hostOf(run, node, node.actors), node.actors),
-    askReader: (node, question) => node.actors && hostOf(run, node, node.actors).askReader(question),
+    tick: (node) => node.actors && tick(run, hostOf(run, node), node.actors),
+    askReader: (node, question) => node.actors && hostOf(run, node).askReader(question),
     onClosed: (connection) => {
       const link = run.links.get(connection);
       if (link !== undefined) closeLink(run, link);
@@ -109,7 +107,7 @@ function frameOf(run: Run, node: SimNode, signer: number, body: Body): Uint8Arra
   return seal(run.members.hash, body.$case, encodeSigned(run.members.cluster, signer, body), signerOf(run, node));
 }
 
-function hostOf(run: Run, node: SimNode, { applier, machine }: Actors): Host {
+function hostOf(run: Run, node: SimNode): Host {
   const known = run.hosts.get(node);
   if (known?.life === node.life) return known;
   const { id: self, disk, life, peers } = node;
@@ -120,20 +118,13 @@ function hostOf(run: Run, node: SimNode, { applier, machine }: Actors): Host {
     now: run.schedule.now,
     after: (ms, act) => run.schedule.after(ms, () => node.life === life && act()),
     reply: (connection, frame) =>
-      connection < connectionsFrom ? run.answerClient(node, connection, frame) : reply(run, connection, frame),
-  });
-  const statements = createStatements({
-    self,
-    applier,
-    machine,
-    write: commandWriter(cluster, clientIdOf(self), sign),
+      connection < connectionsFrom ? run.answerClient(node, connection - 1, frame) : reply(run, connection, frame),
   });
   const catchUp = startCatchUp(run, node);
   const host: Host = {
     node,
     life,
     askReader,
-    statements,
     peers,
     catchUp,
     wanted: [],
@@ -174,7 +165,6 @@ function tick(run: Run, host: Host, { consensus }: Actors): void {
   for (const effect of tickNode(host.catchUp, consensus.core, now, isReachedBy)) carryOut(run, host, effect);
   for (const id of host.wanted) dial(run, host, id);
   if (run.options.checkpointEvery === 0) return;
-  for (const post of tickStatements(host.statements, now, now)) postNow(node, post);
   prune(run, node);
 }
 
@@ -197,7 +187,7 @@ function dial(run: Run, asker: Host, id: NodeId): void {
   if (known !== undefined) {
     if (!isAlive(known.source) || (!isReached && run.healed())) closeLink(run, known);
   } else if (isReached && node.actors !== undefined) {
-    const link = { connection: ++run.lastConnection, asker, source: hostOf(run, node, node.actors) };
+    const link = { connection: ++run.lastConnection, asker, source: hostOf(run, node) };
     run.links.set(link.connection, link);
     asker.links.set(id, link);
     deliver(run, asker, { kind: "opened", node: id });

@@ -64,6 +64,10 @@ export type Options = {
   readonly drift: number;
   /** Mean time between jumps of a clock: many ticks at once. */
   readonly jumpEveryMs: number;
+  /** Mean time from one slip of a wall clock to the next. Each is corrected before the next one. */
+  readonly slipEveryMs: number;
+  /** Whether clients publish and call a contract that reads the time, so that commands pass the time gate. */
+  readonly readsTime: boolean;
 
   /** Mean time of a sync, and of syncs those that take a hundred times as long (D15). */
   readonly syncMs: number;
@@ -83,6 +87,14 @@ export type Options = {
   readonly badBatch: number;
   /** C07: commands that come all at once in the middle. */
   readonly burst: number;
+  /** One client sends a command this often, without waiting for answers. */
+  readonly steadyEveryMs: number;
+  /** How often a client sends several batches, one shortly after the other. */
+  readonly batches: number;
+  /** Whether clients' connections behave like TCP: frames keep their order, and a loss breaks the connection. */
+  readonly streams: boolean;
+  /** Entries after which results may expire; 0 for the number of real nodes, which no run reaches. */
+  readonly expiryEntries: number;
 
   /** Mean time between changes of the validators; 0 for none. */
   readonly changeEveryMs: number;
@@ -167,6 +179,8 @@ export const calm: Options = {
   pauseMs: 0,
   drift: 0,
   jumpEveryMs: 0,
+  slipEveryMs: 0,
+  readsTime: false,
   syncMs: 1,
   slowSync: 0,
   failSync: 0,
@@ -176,6 +190,10 @@ export const calm: Options = {
   clientRestartEveryMs: 0,
   badBatch: 0,
   burst: 0,
+  steadyEveryMs: 0,
+  batches: 0,
+  streams: false,
+  expiryEntries: 0,
   changeEveryMs: 0,
   formerCutEveryMs: 0,
   checkpointEvery: 0,
@@ -184,6 +202,16 @@ export const calm: Options = {
   coreOnly: false,
   totalRestart: false,
 };
+
+/** The default timers of a real node. */
+export const realTimers = {
+  tickMs: 10,
+  heartbeatTicks: 10,
+  electionTicksMin: 100,
+  electionTicksMax: 200,
+  candidateDelayTicks: 5,
+  fairnessTicks: 1_500,
+} as const;
 
 /** Swarm testing: each fault is on with p = 1/2, then its strength is drawn. */
 export function swarm(choose: Random, given: Partial<Options> = {}): Options {
@@ -244,8 +272,28 @@ export function swarm(choose: Random, given: Partial<Options> = {}): Options {
     processes: choose.pick([1, 2, 1, 3]),
     clientRestartEveryMs: maybe(from(100, 1_500)),
   };
-  return { ...drawn, ...catchingUp, processEnds, ...ofClients, ...given };
+  const ofTime = {
+    slipEveryMs: maybe(from(400, 2_000)),
+    readsTime: choose.chance(0.5),
+    expiryEntries: maybe(from(8, 40)),
+  };
+  const inOrder = {
+    steadyEveryMs: maybe(from(60, 300)),
+    batches: maybe(from(1, 2)),
+    ...(choose.chance(0.4) && orderly),
+  };
+  return { ...drawn, ...catchingUp, processEnds, ...ofClients, ...ofTime, ...inOrder, ...given };
 }
+
+/** The conditions under which the commands of a client have to keep their order, if nobody lies. */
+export const orderly = {
+  streams: true,
+  detour: 0,
+  badBatch: 0,
+  processes: 1,
+  clientRestartEveryMs: 0,
+  changeEveryMs: 0,
+} as const;
 
 /** Variants of a run's options with one fault less each, for the shrinker. */
 export function milder(options: Options): Options[] {
@@ -273,6 +321,11 @@ export function milder(options: Options): Options[] {
     { clientRestartEveryMs: 0 },
     { badBatch: 0 },
     { burst: 0 },
+    { steadyEveryMs: 0 },
+    { batches: 0 },
+    { slipEveryMs: 0 },
+    { readsTime: false },
+    { expiryEntries: 0 },
     { changeEveryMs: 0 },
     { formerCutEveryMs: 0 },
     { checkpointEvery: 0 },

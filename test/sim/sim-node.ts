@@ -1,5 +1,6 @@
 /** One node in the simulator: a real node's actors in one thread (see life.ts). */
 
+import type { Expiry } from "../../actors/applier/expire-results.ts";
 import type * as applier from "../../actors/applier.ts";
 import type * as commitTracker from "../../actors/commit-tracker.ts";
 import type * as consensus from "../../actors/consensus.ts";
@@ -7,8 +8,10 @@ import type * as log from "../../actors/log.ts";
 import type { ActorName, Mailbox, Post } from "../../actors/mailbox.ts";
 import type { Question } from "../../actors/reader.ts";
 import type { Members } from "../../actors/receiver/members.ts";
+import { type Statements, statementsMs, tickStatements } from "../../actors/receiver/statements.ts";
 import type * as receiver from "../../actors/receiver.ts";
 import type * as sender from "../../actors/sender.ts";
+import type { NodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
 import type { Bounds } from "../../consensus/bounds.ts";
 import type { Config as CoreConfig } from "../../consensus/state.ts";
 import { partsBetween } from "../../consensus/tail.ts";
@@ -19,9 +22,9 @@ import { createDisk, type Disk } from "./disk.ts";
 import { beginIntervalLater, beginLife, deliver, isAlive, type Life, later } from "./life.ts";
 import type { Random } from "./random.ts";
 import type { Pace } from "./schedule.ts";
-import type { SimMachine } from "./sim-machine.ts";
 import { openSnapshot } from "./snapshots.ts";
 import { startActors } from "./start-actors.ts";
+import type { Applied } from "./world.ts";
 
 export type Actors = {
   readonly receiver: receiver.State;
@@ -30,7 +33,8 @@ export type Actors = {
   readonly tracker: commitTracker.State;
   readonly applier: applier.State;
   readonly sender: sender.State;
-  readonly machine: SimMachine;
+  readonly machine: NodeStateMachine;
+  readonly statements: Statements;
   /** The index of the checkpoint from which they started. */
   readonly restoredIndex: number;
 };
@@ -68,6 +72,9 @@ export type Surroundings = {
   readonly load?: Load;
   /** Entries between two checkpoints that validators report; without it they report none. */
   readonly checkpointEvery?: number;
+  readonly expiry?: Expiry;
+  /** A node's wall clock and its monotonic one. Without them, validators report nothing, so that a scenario shows only its own messages. */
+  readonly clock?: (node: SimNode) => { readonly time: number; readonly now: number };
   readonly askReader?: (question: Question) => void;
   readonly remember: (durable: Durable) => Durable;
   readonly transmit: (from: NodeId, to: NodeId, frame: Uint8Array) => void;
@@ -81,6 +88,9 @@ export type Surroundings = {
   /** Called after each piece of mail that the node has outlived. */
   readonly onStep: (node: SimNode, actor: ActorName, mail: Mailbox[ActorName]) => void;
   readonly onApply: (node: SimNode, payload: Uint8Array) => void;
+  readonly onApplied?: (node: SimNode, applied: Applied) => void;
+  /** A validator signs a report of its clock or its state. */
+  readonly onReport?: (node: SimNode, payload: Uint8Array) => void;
   readonly onNote: (node: SimNode, text: string) => void;
   /** Peers show the node a message with its signature that its disk has lost. */
   readonly onForgotten: (node: SimNode, what: string) => void;
@@ -90,7 +100,6 @@ export type Surroundings = {
 
 export type Load = {
   readonly commandsWaitingMax: number;
-  readonly checkpointEvery: number;
   readonly bounds: Bounds;
   /** Virtual milliseconds of the verifier's thread for a signature, and of the applier's for a command. */
   readonly check: number;
@@ -138,6 +147,15 @@ export function boot(node: SimNode, around: Surroundings, secretSeed: Uint8Array
   if (commit !== undefined && commit.index > restoredIndex) replay(life, restoredIndex, commit.index);
   later(life, "clock", around.random.next() * around.tickMs, () => tick(life));
   lives.set(node, life);
+  report(life);
+}
+
+function report(life: Life): void {
+  const { node, around } = life;
+  if (around.clock === undefined || node.actors === undefined) return;
+  const { time, now } = around.clock(node);
+  for (const post of tickStatements(node.actors.statements, time, now)) postNow(node, post);
+  later(life, "statements", statementsMs - (time % statementsMs), () => report(life));
 }
 
 function replay(life: Life, after: number, commitIndex: LogIndex): void {

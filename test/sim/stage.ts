@@ -42,6 +42,8 @@ export type Stage = Ground & {
   readonly ending: Ending;
   /** Undefined in runs without changes of the members and without agreed checkpoints. */
   readonly hosts: Hosts | undefined;
+  /** By slot: what waits for the end of a pause. */
+  readonly paused: readonly (() => void)[][];
   events: number;
   clientDeliveries: number;
   healed: boolean;
@@ -73,23 +75,32 @@ export type Watchers = {
   readonly sign: readonly NonNullable<Invariant["onSign"]>[];
   readonly step: readonly NonNullable<Invariant["onStep"]>[];
   readonly apply: readonly NonNullable<Invariant["onApply"]>[];
+  readonly applied: readonly NonNullable<Invariant["onApplied"]>[];
+  readonly report: readonly NonNullable<Invariant["onReport"]>[];
   readonly boot: readonly NonNullable<Invariant["onBoot"]>[];
   readonly survey: readonly NonNullable<Invariant["onSurvey"]>[];
 };
 
-/** Runs a function at a node once it is not paused. */
+/** Runs a function at a node once it is not paused. One queue keeps the order, also if the pause is extended. */
 export function atNode(stage: Stage, node: SimNode, act: () => void): void {
-  const until = stage.faults.pausedUntil[node.slot] ?? 0;
-  if (until > stage.schedule.now()) stage.schedule.at(until, () => atNode(stage, node, act));
-  else act();
+  const waiting = stage.paused[node.slot] ?? [];
+  if (waiting.length === 0 && (stage.faults.pausedUntil[node.slot] ?? 0) <= stage.schedule.now()) act();
+  else if (waiting.push(act) === 1) resume(stage, node, waiting);
 }
 
-/** A frame of a client arrives at a node. */
+function resume(stage: Stage, node: SimNode, waiting: (() => void)[]): void {
+  const until = stage.faults.pausedUntil[node.slot] ?? 0;
+  if (until > stage.schedule.now()) stage.schedule.at(until, () => resume(stage, node, waiting));
+  else for (const act of waiting.splice(0)) act();
+}
+
+/** A frame of a client arrives at a node. The node numbers the connection one higher, since 0 is that of its own reports. */
 export function hear(stage: Stage, node: SimNode, client: ClientId, frame: Uint8Array): void {
   stage.clientDeliveries++;
   stage.trace.line(node, () => `<- c${client} ${stage.describe(frame)}`);
   const isHeard = stage.isHonest[node.slot] === true || (stage.tricks.listen?.(node.id, client, frame) ?? true);
-  if (isHeard) atNode(stage, node, () => deliverFrame(node, "client", client, frame));
+  const { life } = node;
+  if (isHeard) atNode(stage, node, () => node.life === life && deliverFrame(node, "client", client + 1, frame));
 }
 
 /** A frame of another node arrives. */
@@ -181,14 +192,16 @@ function aroundOf(stage: Stage, node: SimNode): Surroundings {
     core: coreOf(stage.options),
     chunkCommandsMax: stage.options.chunkCommandsMax,
     ...(stage.options.checkpointEvery > 0 ? { checkpointEvery: stage.options.checkpointEvery } : {}),
+    ...(stage.options.expiryEntries > 0 && { expiry: { entries: stage.options.expiryEntries, sharedRequests: 24 } }),
+    clock: stage.world.clocks.read,
     askReader: (question) => stage.hosts?.askReader(node, question),
     remember: (durable) =>
       watched ? (stage.run.remember?.(durable) ?? durable) : (stage.tricks.remember?.(node.id, durable) ?? durable),
     transmit: (_, to, frame) => transmit(stage, node, to, frame),
-    reply: (_, connection, frame) => reply(stage, node, connection, frame),
+    reply: (_, connection, frame) => reply(stage, node, connection - 1, frame),
     close: (_, connection) => {
       stage.hosts?.onClosed(connection);
-      if (connection < peerConnections) stage.clients.close(node, connection);
+      if (connection < peerConnections) stage.clients.close(node, connection - 1);
       else stage.schedule.after(0, () => closeConnection(node, connection));
     },
     onSign: (_, signed) => {
@@ -211,6 +224,12 @@ function aroundOf(stage: Stage, node: SimNode): Surroundings {
     },
     onApply: (_, payload) => {
       if (watched) for (const look of stage.watchers.apply) look(stage.world, node, payload);
+    },
+    onApplied: (_, applied) => {
+      if (watched) for (const look of stage.watchers.applied) look(stage.world, node, applied);
+    },
+    onReport: (_, payload) => {
+      if (watched) for (const look of stage.watchers.report) look(stage.world, node, payload);
     },
     onNote: (_, text) => stage.trace.line(node, () => text),
     onForgotten: (_, what) => {

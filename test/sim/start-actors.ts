@@ -7,20 +7,22 @@ import * as commitTracker from "../../actors/commit-tracker.ts";
 import * as consensus from "../../actors/consensus.ts";
 import * as log from "../../actors/log.ts";
 import { membersOf } from "../../actors/receiver/members.ts";
+import { createStatements } from "../../actors/receiver/statements.ts";
 import * as receiver from "../../actors/receiver.ts";
 import * as sender from "../../actors/sender.ts";
+import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { checkCount, type SignatureBatch } from "../../pools/signature-batch.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";
 import { expectedWork } from "../../state-machine/expected-work.ts";
-import { validatorClientsFrom } from "../../wire/commanders.ts";
+import { commandWriter } from "../../wire/command-writer.ts";
+import { clientIdOf, validatorClientsFrom } from "../../wire/commanders.ts";
 import type { InForce } from "../../wire/configuration.ts";
 import { committedPoint, type Durable } from "../../wire/durable.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { fileInMemory, idleIo } from "../actors/echo-machine.ts";
 import { simBounds } from "./disk.ts";
 import { beginIntervalLater, deliver, isAlive, type Life, later } from "./life.ts";
-import { plainMachine, reportingMachine } from "./sim-machine.ts";
 import type { Actors } from "./sim-node.ts";
 import { checkpointIo, type Snapshot } from "./snapshots.ts";
 
@@ -33,12 +35,24 @@ export function startActors(
 ): Actors {
   const { node, around } = life;
   const commitIndex = committedPoint(durable)?.index ?? (0 as LogIndex);
+  const applying = startApplier(life, snapshot);
+  const write = commandWriter(around.members.cluster, clientIdOf(node.id), (input) =>
+    around.crypto.engine.sign(input, secretSeed),
+  );
   return {
+    statements: createStatements({
+      ...applying,
+      self: node.id,
+      write: (request, payload) => {
+        around.onReport?.(node, payload);
+        return write(request, payload);
+      },
+    }),
     receiver: startReceiver(life, durable, commitIndex),
     consensus: startConsensus(life, durable),
     log: log.start({ chunkCommandsMax: around.chunkCommandsMax }, { store: node.disk }),
     tracker: commitTracker.start({ ...durable, commitIndex }),
-    ...startApplier(life, snapshot),
+    ...applying,
     restoredIndex: snapshot?.index ?? 0,
     sender: startSender(life, durable, secretSeed),
   };
@@ -47,6 +61,7 @@ export function startActors(
 function startReceiver(life: Life, durable: Durable, commitIndex: LogIndex): receiver.State {
   const { node, around } = life;
   const { engine } = around.crypto;
+  const { clock } = around;
   const { hash, checks } = around.members;
   return receiver.start(
     {
@@ -64,6 +79,7 @@ function startReceiver(life: Life, durable: Durable, commitIndex: LogIndex): rec
       reply: (connection, frame) => around.reply(node.id, connection, frame),
       later: () => beginIntervalLater(life),
       askReader: (question) => around.askReader?.(question),
+      ...(clock && { clock: () => clock(node).time }),
       hold: () => undefined,
       known: () => undefined,
       close: (connection) => around.close?.(node, connection),
@@ -101,31 +117,33 @@ function startConsensus({ node, around }: Life, durable: Durable): consensus.Sta
 
 function startApplier(life: Life, snapshot: Snapshot | undefined): Pick<Actors, "applier" | "machine"> {
   const { node, around } = life;
-  const { checkpointEvery, members, load } = around;
+  const { checkpointEvery = Number.MAX_SAFE_INTEGER, expiry, members, load } = around;
   const spill = fileInMemory();
   const source = snapshot && {
     length: snapshot.state.length,
     read: (at: number, length: number) => snapshot.state.slice(at, at + length),
   };
   const restored = source && decodeSnapshot(source, createResultsMemory(spill));
-  const isReporting = checkpointEvery !== undefined;
-  const machine = isReporting
-    ? reportingMachine(members.configuration, restored?.machine)
-    : plainMachine(members.configuration);
+  const configuration = node.disk.configurationAfter(snapshot?.index ?? 0);
+  const machine = createNodeStateMachine(members.cluster, configuration, restored?.machine);
   const state = applier.start(
-    { checkpointEvery: checkpointEvery ?? load?.checkpointEvery ?? 7, ...(restored && { restored }) },
+    { checkpointEvery, expiry, ...(restored && { restored }) },
     {
       machine: {
         ...machine,
         apply: (payload, client, index) => {
           // Watchers tell commands apart by their payloads, and validators' reports are equal.
-          if (!isReporting || client < validatorClientsFrom) around.onApply(node, payload);
-          life.appliedMs += load?.apply(payload) ?? 0;
-          return machine.apply(payload, client, index);
+          if (client < validatorClientsFrom) {
+            around.onApply(node, payload);
+            life.appliedMs += load?.apply(payload) ?? 0;
+          }
+          const outcome = machine.apply(payload, client, index);
+          around.onApplied?.(node, { payload, client, index, outcome });
+          return outcome;
         },
       },
       ...idleIo,
-      ...(isReporting ? checkpointIo(node.disk) : {}),
+      ...checkpointIo(node.disk),
       spill,
       now: () => life.appliedMs,
       later: (ms) =>

@@ -5,14 +5,18 @@ import type { Members } from "../../actors/receiver/members.ts";
 import { textOfRange } from "../../hopper/run/codec/byte-strings.ts";
 import type { Refusal } from "../../wire/refusal.ts";
 import type { Body, ClientId, NodeId, RequestId } from "../../wire/types.ts";
+import type { Clocks } from "./clocks.ts";
 import type { SimCrypto } from "./crypto.ts";
 import type { Membership } from "./membership.ts";
+import type { Options } from "./options.ts";
 import type { SimNode } from "./sim-node.ts";
 
 export type World = {
   /** Those of the genesis. */
   readonly members: Members;
   readonly membership: Membership;
+  readonly options: Options;
+  readonly clocks: Clocks;
   readonly crypto: SimCrypto;
   /** Honest nodes only. */
   readonly nodes: readonly SimNode[];
@@ -38,6 +42,14 @@ export type Operation = {
   refusal: Refusal | undefined;
 };
 
+/** A command that has taken effect. Its bytes are valid only during the call of a hook. */
+export type Applied = {
+  readonly payload: Uint8Array;
+  readonly client: ClientId;
+  readonly index: number;
+  readonly outcome: Uint8Array;
+};
+
 /** One invariant with its state. Each hook throws if the invariant is broken; all hooks see honest nodes only. */
 export type Invariant = {
   readonly name: string;
@@ -49,6 +61,10 @@ export type Invariant = {
   readonly onStep?: (world: World, node: SimNode, actor: ActorName, mail: Mailbox[ActorName]) => void;
   /** The state machine of a node is about to take a command; `life` tells its incarnations apart. */
   readonly onApply?: (world: World, node: SimNode, payload: Uint8Array) => void;
+  /** Unlike `onApply`, this comes after the command, and for validators' reports too. */
+  readonly onApplied?: (world: World, node: SimNode, applied: Applied) => void;
+  /** A validator signs a report. */
+  readonly onReport?: (world: World, node: SimNode, payload: Uint8Array) => void;
   /** A node starts again, or for the first time, and has read its disk. */
   readonly onBoot?: (world: World, node: SimNode) => void;
   /** A node answers a client. */

@@ -47,6 +47,7 @@ const hidden: readonly Strategy[] = [
   { ...forAll("command from", 900), ...forAll("relay from", 90) },
   { ...forAll("command from", 500), answers: 0 },
   { dripMs: 240 },
+  { "command from 3": 1900, rampMs: 4000 },
 ];
 
 test("no faulty leader keeps a command for 10 s, or stays while it adds half a second on average", (t) => {

@@ -19,10 +19,12 @@ const toPeers = ["entries", "heartbeat", "appendEntriesResponse", "commitVote", 
 const choices: Readonly<Record<string, readonly number[]>> = {
   ...Object.fromEntries(followers.flatMap((follower) => toPeers.map((kind) => [`${kind} to ${follower}`, delaysMs]))),
   ...Object.fromEntries(followers.map((follower) => [`relay from ${follower}`, delaysMs])),
-  ...Object.fromEntries([0, 1, 2].map((client) => [`command from ${client}`, delaysMs])),
+  ...Object.fromEntries([0, 1, 2, 3].map((client) => [`command from ${client}`, delaysMs])),
   answers: delaysMs,
   /** It takes in the commands of each client one at a time, so far apart. */
   dripMs: [0, 0, 45, 90, 240, 900],
+  /** Its delays grow to their full length over this time, so that the gaps between answers stay short. */
+  rampMs: [0, 0, 4000],
   /** It misbehaves for so long, and then is honest for so long, so that followers forget. */
   faultyMs: [never, never, 900, 2400, 4900],
   honestMs: [200, 1000, 4000, 16_000],
@@ -35,7 +37,7 @@ export type Strategy = Readonly<Record<string, number>>;
 export type Verdict = {
   /** Of any honest command, answered or not. */
   readonly longestMs: number;
-  /** The highest mean wait of a client that sends one command after the other; 0 if the leader was replaced. */
+  /** The highest mean wait of a client that sends single commands; 0 if the leader was replaced. */
   readonly meanIfKeptMs: number;
   /** When the leader was replaced, counted from the first command. */
   readonly goneMs: number | undefined;
@@ -52,13 +54,17 @@ const workloads = [
   { count: 1, pauseMs: 400 },
   { count: 100, pauseMs: 8000 },
 ];
-const accomplice = workloads.length;
+/** One more sends a command this often, without waiting for answers. */
+const steadyEveryMs = 100;
+const steady = workloads.length;
+const accomplice = steady + 1;
 
 export function play(strategy: Strategy, forMs: number): Verdict {
-  const cluster = createClosedLoopCluster(workloads.length + 1, applyMs);
+  const cluster = createClosedLoopCluster(accomplice + 1, applyMs);
   const [leader, term, startMs] = [cluster.leader(), cluster.term(), cluster.now()];
   cluster.corrupt(leader, holdOf(strategy, cluster, leader));
   const clients = workloads.map(({ count, pauseMs }, client) => keepSending(cluster, client, count, pauseMs));
+  clients.unshift(sendSteadily(cluster, steady, steadyEveryMs));
   const flood = (): void => {
     if (cluster.term() > term) return;
     cluster.send(accomplice, leader, Array(strategy.accompliceCalls).fill(heavyCall), true);
@@ -72,7 +78,7 @@ export function play(strategy: Strategy, forMs: number): Verdict {
     return cluster.now() - startMs >= (goneMs === undefined ? forMs : goneMs + 3000);
   }, 2 * forMs);
   const waits = clients.map((waitsOf) => waitsOf());
-  const means = waits.slice(0, 2).map((some) => some.reduce((sum, ms) => sum + ms, 0) / some.length);
+  const means = waits.slice(0, 3).map((some) => some.reduce((sum, ms) => sum + ms, 0) / some.length);
   return { longestMs: Math.max(...waits.flat()), meanIfKeptMs: goneMs === undefined ? Math.max(...means) : 0, goneMs };
 }
 
@@ -91,13 +97,28 @@ function keepSending(cluster: ClosedLoopCluster, client: number, count: number, 
   return () => (cluster.open(client) > 0 ? [...waits, cluster.now() - sentAt] : waits);
 }
 
+/** The same for a client that does not wait for answers. */
+export function sendSteadily(cluster: ClosedLoopCluster, client: number, everyMs: number): () => number[] {
+  const commands: { readonly sentAt: number; endedAt?: number }[] = [];
+  const send = (): void => {
+    const command: (typeof commands)[number] = { sentAt: cluster.now() };
+    commands.push(command);
+    cluster.send(client, undefined, [transfer], false, () => {
+      command.endedAt = cluster.now();
+    });
+    cluster.after(everyMs, send);
+  };
+  send();
+  return () => commands.map(({ sentAt, endedAt = cluster.now() }) => endedAt - sentAt);
+}
+
 function holdOf(strategy: Strategy, cluster: ClosedLoopCluster, leader: number): Hold {
-  const { dripMs = 0, faultyMs = never, honestMs = 0 } = strategy;
+  const { dripMs = 0, rampMs = 0, faultyMs = never, honestMs = 0 } = strategy;
   const nextDripAt = new Map<number, number>();
   return (passage) => {
     const now = cluster.now();
     if (faultyMs !== never && now % (faultyMs + honestMs) >= faultyMs) return 0;
-    const delayMs = strategy[choiceOf(passage, leader)] ?? 0;
+    const delayMs = (strategy[choiceOf(passage, leader)] ?? 0) * Math.min(1, now / rampMs);
     const { other, body } = passage;
     if (body.$case !== "command" || !("client" in other) || delayMs === never) return delayMs;
     const at = Math.max(now + delayMs, nextDripAt.get(other.client) ?? 0);

@@ -103,6 +103,10 @@ groups:
         expr: juno_tls_expiry_timestamp_seconds - time() < 30 * 86400
         annotations:
           summary: "a TLS certificate of {{ $labels.instance }} expires within 30 days"
+      - alert: JunoClockAhead
+        expr: juno_clock_ahead_seconds > 0
+        annotations:
+          summary: "the clock of {{ $labels.instance }} is far ahead, and is not reported: correct it"
       - alert: JunoQuotaNearlyUsed
         expr: max by (client) (juno_quota_used_bytes / juno_quota_bytes) > 0.8
         annotations:

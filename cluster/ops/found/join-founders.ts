@@ -21,7 +21,12 @@ import { httpUrls } from "../init/urls-of-nodes.ts";
 import { adminConfig, clientConfig, nodeConfig } from "../init/write-cluster.ts";
 import { authorityOf, type FounderCard, type FounderRole, founderRoles, memberName } from "./founder-card.ts";
 
-export type JoinOptions = { readonly dir: string; readonly name: string; readonly threshold?: number };
+export type JoinOptions = {
+  readonly dir: string;
+  readonly name: string;
+  readonly threshold?: number;
+  readonly timeoutScale?: number;
+};
 /** `own` is the name of this machine's founder. */
 export type Joined = { readonly genesis: Genesis; readonly own: string };
 
@@ -47,7 +52,7 @@ export async function joinFounders(options: JoinOptions, given: readonly Founder
   const inFolder = flawOfFolder(dir, own);
   if (inFolder !== undefined) return { ok: false, reason: inFolder };
   try {
-    await writeOwnFiles(dir, genesis, cards, own);
+    await writeOwnFiles(dir, genesis, cards, own, options.timeoutScale);
     return { ok: true, value: { genesis, own: own.name } };
   } catch (error) {
     return { ok: false, reason: because(error) };
@@ -115,6 +120,7 @@ async function writeOwnFiles(
   genesis: Genesis,
   cards: readonly FounderCard[],
   own: FounderCard,
+  timeoutScale: number | undefined,
 ): Promise<void> {
   const position = cards.indexOf(own);
   const tls = tlsOf(cards);
@@ -127,7 +133,7 @@ async function writeOwnFiles(
   const { port } = tcpAddress(own.peers);
   const [http = httpOff] = await httpUrls([own], port);
   const configOf = (role: FounderRole): string => join(dir, memberName(own.name, role), "config.toml");
-  const node = nodeConfig({ dir, nodes: 1, tls }, addresses, http, memberOf(own, position, "node"));
+  const node = nodeConfig({ dir, nodes: 1, tls, timeoutScale }, addresses, http, memberOf(own, position, "node"));
   writeFileSync(configOf("node"), renderNodeConfig(node));
   writeFileSync(
     configOf("admin"),
@@ -136,7 +142,10 @@ async function writeOwnFiles(
   for (const role of ["client", "gateway"] as const)
     writeFileSync(
       configOf(role),
-      renderClientConfig({ ...clientConfig(addresses, memberOf(own, position, role)), ...sectionWith(tls) }),
+      renderClientConfig({
+        ...clientConfig(addresses, memberOf(own, position, role), undefined, timeoutScale),
+        ...sectionWith(tls),
+      }),
     );
   if (tls !== undefined)
     for (const role of founderRoles) writeFileSync(join(dir, memberName(own.name, role), tlsPaths.ca), tls.ca);

@@ -1,6 +1,7 @@
 /** Creates a cluster's files: keys, the genesis, and a folder with a configuration for each node and client. */
 
 import { adminName, type ClusterLayout, clientName, nodeName } from "../../../config/files/cluster-layout.ts";
+import { timeoutScaleMax } from "../../../config/settings/setting.ts";
 import { newestRules } from "../../../hopper/ir/rules.ts";
 import type { EngineName } from "../../../pools/engine.ts";
 import { generateKeyPair, type KeyPair } from "../../../pools/public-key.ts";
@@ -35,6 +36,8 @@ export type InitOptions = {
   readonly engine?: EngineName;
   /** Threads that check signatures, for each node; 0 uses half of the processors. */
   readonly threads?: number;
+  /** The setting of that name, for nodes and clients. */
+  readonly timeoutScale?: number | undefined;
   /** The cluster's name in the genesis. */
   readonly name?: string;
   /** The rules of contracts; default: the newest. Any but rules 1 are put into force by the first entry of the log. */
@@ -80,6 +83,8 @@ function flawOfOptions(options: InitOptions): string | undefined {
   if (!whole(admins, 0, adminsMax)) return `admins: must be a whole number from 0 to ${adminsMax}; is ${admins}`;
   if (threshold !== undefined && !whole(threshold, 1, admins))
     return `threshold: ${threshold} of ${admins} admins cannot approve a change; give a number from 1 to ${admins}, or more --admins`;
+  if (!whole(options.timeoutScale ?? 1, 1, timeoutScaleMax))
+    return `timeoutScale: must be a whole number from 1 to ${timeoutScaleMax}; is ${options.timeoutScale}`;
   if (!whole(threads, 0, 256)) return `threads: must be a whole number from 0 to 256; is ${threads}`;
   if (!whole(rules, 1, newestRules)) return `rules: this version knows rules 1 to ${newestRules}; is ${rules}`;
   return undefined;

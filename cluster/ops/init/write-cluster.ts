@@ -77,7 +77,10 @@ export async function writeCluster(
       write(
         layout.clients[i]?.dir,
         member,
-        renderClientConfig({ ...clientConfig(addresses, member, commandOf(member)), ...sectionWith(tls) }),
+        renderClientConfig({
+          ...clientConfig(addresses, member, commandOf(member), options.timeoutScale),
+          ...sectionWith(tls),
+        }),
       );
     for (const [i, member] of admins.entries())
       write(
@@ -148,12 +151,13 @@ export function nodeConfig(
   http: string | undefined,
   { id, name }: Member,
 ): NodeConfig {
-  const { engine, threads } = options;
+  const { engine, threads, timeoutScale } = options;
   const defaults = nodeDefaults(id, name);
   const own = addresses.find((one) => one.id === id);
   if (own === undefined) throw new Error(`${name} has no address`);
   return {
     ...defaults,
+    ...(timeoutScale && { consensus: { ...defaults.consensus, timeoutScale } }),
     ...options.settingsOf?.(id),
     ...sectionWith(options.tls),
     listen: {
@@ -168,7 +172,12 @@ export function nodeConfig(
   };
 }
 
-export function clientConfig(addresses: readonly Addresses[], { id, name }: Member, command?: string): ClientConfig {
+export function clientConfig(
+  addresses: readonly Addresses[],
+  { id, name }: Member,
+  command?: string,
+  timeoutScale?: number,
+): ClientConfig {
   return {
     client: {
       id,
@@ -176,6 +185,7 @@ export function clientConfig(addresses: readonly Addresses[], { id, name }: Memb
       genesis: "../genesis.json",
       key: "key.pem",
       ...(command === undefined ? {} : { passphraseCommand: command }),
+      ...(timeoutScale && { timeoutScale }),
     },
     nodes: addresses.map(({ id: node, clients }) => ({ id: node, url: clients })),
   };

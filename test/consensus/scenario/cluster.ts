@@ -2,14 +2,17 @@
  * The cluster of a scenario: the simulator's nodes, whose clocks, disks and network move only when the script says so. All that goes
  * on inside a node happens at once, in order. Every invariant of the simulator that bears liars is checked at each step.
  */
+
 import { hash } from "node:crypto";
 import { type Members, membersOf } from "../../../actors/receiver/members.ts";
+import { newestRules } from "../../../hopper/ir/rules.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import { inForceAtFirst } from "../../../wire/configuration.ts";
 import { encodeSigned } from "../../../wire/envelope.ts";
 import { clusterIdOf } from "../../../wire/genesis.ts";
 import { seal } from "../../../wire/signature-input.ts";
 import type { Body, Genesis, NodeId } from "../../../wire/types.ts";
+import { rightClocks } from "../../sim/clocks.ts";
 import { type SimCrypto, seedFor } from "../../sim/crypto.ts";
 import type { Disk } from "../../sim/disk.ts";
 import { stateMachineSafety } from "../../sim/invariants/answers.ts";
@@ -18,6 +21,7 @@ import { durableBeforeSent } from "../../sim/invariants/durability.ts";
 import { agreementOnCommit, createChainBook, hashChain } from "../../sim/invariants/log.ts";
 import { electionSafety, oneChainPerTermAck, oneVotePerTerm } from "../../sim/invariants/votes.ts";
 import { createMembership } from "../../sim/membership.ts";
+import { calm } from "../../sim/options.ts";
 import { boot, crash, createNode, deliverFrame, type SimNode } from "../../sim/sim-node.ts";
 import type { Invariant } from "../../sim/world.ts";
 import { type Client, clientId, clientPublicKey, createClient } from "./client.ts";
@@ -107,6 +111,8 @@ function createState(crypto: SimCrypto, count: number, tell: (line: string) => v
   return {
     world: {
       members,
+      options: calm,
+      clocks: rightClocks(() => 0),
       membership: createMembership(members),
       crypto,
       nodes,
@@ -137,6 +143,7 @@ function scenarioMembers(crypto: SimCrypto, count: number): Members {
     })),
     clients: [{ id: clientId, name: "client", publicKey: clientPublicKey(crypto) }],
     admins: [],
+    rules: newestRules,
   };
   const cluster = clusterIdOf((bytes) => hash("sha256", bytes, "buffer"), genesis);
   const checks = { cluster, verify: crypto.engine.verify, flawOfKey: () => undefined };

@@ -8,6 +8,8 @@ import { changeMutants } from "./changes.ts";
 import { clientMutants } from "./clients.ts";
 import { commitMutants } from "./commits.ts";
 import { electionMutants } from "./elections.ts";
+import { reportMutants } from "./reports.ts";
+import { waitMutants } from "./waits.ts";
 
 export const allMutants: readonly Mutant[] = [
   ...certificateMutants,
@@ -15,6 +17,8 @@ export const allMutants: readonly Mutant[] = [
   ...appendMutants,
   ...commitMutants,
   ...clientMutants,
+  ...waitMutants,
+  ...reportMutants,
   ...catchUpMutants,
   ...changeMutants,
 ];

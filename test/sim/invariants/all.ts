@@ -18,6 +18,7 @@
 import type { Invariant } from "../world.ts";
 import {
   answeredIsForever,
+  clientOrder,
   neverIsTrue,
   realTimeOrder,
   repliesAgree,
@@ -36,6 +37,7 @@ import {
   leaderAppendOnly,
   lockChainKept,
 } from "./log.ts";
+import { jumpsHeldBack, rootsAgree, timeIsRight, timeNeverFalls } from "./reports.ts";
 import { promisesKept, stateKept } from "./snapshots.ts";
 import { backedByVotes, electionSafety, oneChainPerTermAck, oneVotePerTerm } from "./votes.ts";
 
@@ -71,6 +73,11 @@ export function allInvariants(): Invariant[] {
     bounded(),
     fitsAFrame(),
     realTimeOrder(),
+    clientOrder(),
+    rootsAgree(),
+    timeNeverFalls(),
+    timeIsRight(),
+    jumpsHeldBack(),
     answeredIsForever(),
     replayedFromGenesis(),
   ];

@@ -1,5 +1,7 @@
 /** Invariants of the answers to clients. */
+import { isDeepStrictEqual } from "node:util";
 import { payloadAt } from "../../../wire/entries.ts";
+import { orderly } from "../options.ts";
 import { broken, type Invariant, keyOf, lifeKey } from "../world.ts";
 
 /** I48: a command with f+1 equal answers is committed at that index, forever, on every node that has reached it. */
@@ -12,7 +14,7 @@ export function answeredIsForever(): Invariant {
         const log = new Map<number, string>();
         for (const { first, entries } of node.disk.segments()) {
           for (let row = 0; row < entries.count; row++) {
-            log.set(first + row, Buffer.from(payloadAt(entries, row)).toString());
+            log.set(first + row, keyOf(payloadAt(entries, row)));
           }
         }
         const committed = node.disk.commitIndex();
@@ -119,6 +121,25 @@ export function realTimeOrder(): Invariant {
             `${payload} took effect at ${index}, though ${highest.payload} was answered at ${highest.index} before`,
           );
         }
+      }
+    },
+  };
+}
+
+/** With honest leaders, the commands of one client object take effect in the order in which they were given. */
+export function clientOrder(): Invariant {
+  const name = "ClientOrder";
+  const indexes = new Map<string, number>();
+  return {
+    name,
+    onApplied: (_, __, { payload, index }) => void indexes.set(keyOf(payload), index),
+    atEnd: ({ operations, options, liars }) => {
+      if (liars.size > 0 || !isDeepStrictEqual(options, { ...options, ...orderly })) return;
+      const last = new Map<number, number>();
+      for (const { client, payload } of operations) {
+        const [index = 0, before = 0] = [indexes.get(payload), last.get(client)];
+        if (index <= before) broken(name, `client ${client} gave the command at ${index} after the one at ${before}`);
+        last.set(client, index);
       }
     },
   };

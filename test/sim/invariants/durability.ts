@@ -1,14 +1,17 @@
 /** Invariants of the disk. */
+import { createNodeStateMachine } from "../../../cluster/replica/node-state-machine.ts";
 import { requestWindowWidth } from "../../../consensus/request-window.ts";
+import { isContractCommand } from "../../../state-machine/contract-command.ts";
 import { parse } from "../../../state-machine/demo/parse.ts";
+import { encodeOutcome } from "../../../state-machine/outcome-bytes.ts";
 import { isOfConfiguration } from "../../../wire/domain.ts";
 import { digestAt, lastOf, payloadAt } from "../../../wire/entries.ts";
 import { type Certificate, sameBytes } from "../../../wire/types.ts";
 import { inOrder } from "../../state-machine/demo/model-accounts.ts";
-import { apply, createLedger, stateHash } from "../../state-machine/demo/model-ledger.ts";
+import { apply, createLedger } from "../../state-machine/demo/model-ledger.ts";
 import { add, formatRational, rationalOf, zero } from "../../state-machine/demo/rational.ts";
 import type { SimNode } from "../sim-node.ts";
-import { broken, hex, type Invariant, key, keyOf } from "../world.ts";
+import { broken, hex, type Invariant, key, keyOf, type World } from "../world.ts";
 
 /**
  * I20, I21, I24: a node signs a message only after the data it depends on is durable; locks only rise, across crashes.
@@ -109,10 +112,18 @@ function isOnDisk({ disk }: SimNode, { term, index, hash }: Certificate): boolea
 export function replayedFromGenesis(): Invariant {
   const name = "StateHashEqual, Conservation";
 
-  function check(node: SimNode): void {
+  /** One replay is enough for nodes with the same index and state. */
+  const checked = new Set<string>();
+
+  function check({ members }: World, node: SimNode): void {
     // The state of a pruned node is compared with that of the others: StateMachineSafety.
     if (node.actors === undefined || node.disk.baseIndex() > 0) return;
     const { appliedIndex, io } = node.actors.applier;
+    if (node.disk.lastIndex() < appliedIndex) return;
+    const own = hex(io.machine.stateHash());
+    if (checked.has(`${appliedIndex} ${own}`)) return;
+    checked.add(`${appliedIndex} ${own}`);
+    const machine = createNodeStateMachine(members.cluster, members.configuration);
     const ledger = createLedger();
     const done = new Set<string>();
     const highest = new Map<number, number>();
@@ -121,19 +132,22 @@ export function replayedFromGenesis(): Invariant {
       for (let row = 0; row < entries.count && first + row <= appliedIndex; row++) {
         const [client = 0, number = 0] = [entries.clients[row], entries.requests[row]];
         const request = `${client}/${number}`;
-        if (done.has(request) || number <= (highest.get(client) ?? 0) - requestWindowWidth) continue;
+        const isUsed = done.has(request) || number <= (highest.get(client) ?? 0) - requestWindowWidth;
+        if (isUsed && !machine.isChange(client)) continue;
         highest.set(client, Math.max(number, highest.get(client) ?? 0));
         done.add(request);
         const payload = payloadAt(entries, row);
-        const { ok } = apply(ledger, payload);
+        const outcome = machine.apply(payload, client, first + row).slice();
+        if (machine.isChange(client) || isContractCommand(payload)) continue;
+        const modelled = apply(ledger, payload);
+        if (!sameBytes(outcome, encodeOutcome(modelled)))
+          broken(name, `the model has another outcome at ${first + row}`);
         const parsed = parse(Buffer.from(payload).toString());
-        if (ok && parsed.ok && parsed.command.kind === "adjustAccount")
+        if (modelled.ok && parsed.ok && parsed.command.kind === "adjustAccount")
           paidIn = add(paidIn, rationalOf(parsed.command.amount));
       }
     }
-    if (node.disk.lastIndex() < appliedIndex) return;
-    const own = hex(io.machine.stateHash());
-    const replayed = hex(stateHash(ledger));
+    const replayed = hex(machine.stateHash());
     if (own !== replayed) broken(name, `node ${node.id} is at state ${own}, its log gives ${replayed}`);
     let held = zero;
     for (const { balance } of inOrder(ledger.accounts)) {
@@ -145,5 +159,10 @@ export function replayedFromGenesis(): Invariant {
     }
   }
 
-  return { name, atEnd: ({ nodes }) => nodes.forEach(check) };
+  return {
+    name,
+    atEnd: (world) => {
+      for (const node of world.nodes) check(world, node);
+    },
+  };
 }
