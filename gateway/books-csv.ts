@@ -58,8 +58,11 @@ export function journalCsv({ book, postings }: Journal, members: Members, isFirs
   return csvOf(isFirst ? [[...journalTitles], ...rows] : rows, bom && isFirst);
 }
 
-/** One page's rows. The first row has the opening balance and the last one the closing balance, each with the statement's log index. */
-export function statementCsv(page: Statement, members: Members, isFirst: boolean, bom: boolean): string {
+/**
+ * One page's rows. The first row has the opening balance and the last one the closing balance, each with the statement's log index.
+ * Programs rely on the columns, so the one of signers is added only with `members`.
+ */
+export function statementCsv(page: Statement, members: Members | undefined, isFirst: boolean, bom: boolean): string {
   const rows = page.lines.map(({ day, ref, memo, others, amount, balance, index, time, signers }): CsvCell[] => [
     day,
     ref,
@@ -69,22 +72,15 @@ export function statementCsv(page: Statement, members: Members, isFirst: boolean
     time ?? null,
     { decimal: amount },
     { decimal: balance },
-    signerNames(members, signers).join(", "),
+    ...(members ? [signerNames(members, signers).join(", ")] : []),
   ]);
-  const titles = ["day", "reference", "memo", "other_accounts", "index", "recorded", "amount", "balance", "signers"];
+  const titles = ["day", "reference", "memo", "other_accounts", "index", "recorded", "amount", "balance"];
+  const balanceRow = (day: string | null, memo: string, decimal: string): CsvCell[] => {
+    const cells = [day, null, memo, null, page.index, null, null, { decimal }];
+    return members ? [...cells, null] : cells;
+  };
   if (isFirst)
-    rows.unshift(titles, [
-      page.from,
-      null,
-      "Opening balance",
-      null,
-      page.index,
-      null,
-      null,
-      { decimal: page.opening },
-      null,
-    ]);
-  if (page.next === null)
-    rows.push([page.to, null, "Closing balance", null, page.index, null, null, { decimal: page.closing }, null]);
+    rows.unshift(members ? [...titles, "signers"] : titles, balanceRow(page.from, "Opening balance", page.opening));
+  if (page.next === null) rows.push(balanceRow(page.to, "Closing balance", page.closing));
   return csvOf(rows, bom && isFirst);
 }

@@ -252,7 +252,7 @@ const balances = buildCommand<BalancesFlags, [string], Context>({
 const statement = buildCommand<StatementFlags, [string, string], Context>({
   loader: async () => (await import("./read-books.ts")).statement,
   parameters: {
-    flags: reporting,
+    flags: { signers: switchOf("Add a column of signers to the CSV; the other forms always have them"), ...reporting },
     aliases: { o: "output" },
     positional: { kind: "tuple", parameters: [book, argument("account", "The account's whole name")] },
   },

@@ -1,10 +1,12 @@
 /** Finds out by their references which postings of a file a book has already. */
 import { usedReferences } from "../../sdk/books.ts";
+import { GatewayError } from "../../sdk/errors.ts";
 import type { Book, JournalPosting, UsedReference } from "../../sdk/types.ts";
 import { isSamePosting, legsKey, revisionOf, undoOf } from "./references.ts";
 import type { Session } from "./session.ts";
 import { quoted } from "./sheet/mistakes.ts";
 import type { CheckedPosting } from "./sheet/staging.ts";
+import { OldGateway } from "./stop.ts";
 
 /**
  *   new       the reference is free, or its posting was undone, or was reversed and has other contents
@@ -30,8 +32,31 @@ export async function lookUp(
   { session, book }: Omit<Comparing, "isInFile">,
   refs: readonly string[],
 ): Promise<Map<string, UsedReference>> {
-  const used = book.accounts === 0 ? [] : await usedReferences(session.gateway, book, refs);
+  if (book.accounts === 0) return new Map();
+  const used = await usedReferences(session.gateway, book, refs).catch((error: unknown) => {
+    if (error instanceof OldGateway) return usedOneByOne(session, book, refs);
+    throw error;
+  });
   return new Map(used.map((one) => [one.ref, one]));
+}
+
+async function usedOneByOne(
+  { books }: Session,
+  { name, keeper }: Book,
+  refs: readonly string[],
+): Promise<UsedReference[]> {
+  const used: UsedReference[] = [];
+  for (const ref of refs) {
+    try {
+      const posting = await books.posting(name, ref, { keeper });
+      used.push({ ref, isReversed: posting.isReversed, posting });
+    } catch (error) {
+      const code = error instanceof GatewayError ? error.code : undefined;
+      if (code === "gone") used.push({ ref, isReversed: false, posting: null });
+      else if (code !== "not-found") throw error;
+    }
+  }
+  return used;
 }
 
 /** In the order of `postings`. */

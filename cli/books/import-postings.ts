@@ -5,7 +5,7 @@
  */
 import { because } from "../../config/files/because.ts";
 import { commandLine } from "../../config/juno-command.ts";
-import { postingCall } from "../../sdk/books.ts";
+import { type NewPosting, postingCall } from "../../sdk/books.ts";
 import type { Context } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { openSpool, type Spool } from "../mirror/spool.ts";
@@ -13,6 +13,7 @@ import { visible } from "../print-data.ts";
 import { type Compared, compare, type Status, whyConflict } from "./compare.ts";
 import { type FileFlags, type FileJob, withFile, wordsOf } from "./file-job.ts";
 import { addToPlan, changesTable, requireRoom } from "./plan.ts";
+import { legsKey } from "./references.ts";
 import { batchesOf, counted, sendAll, startProgress } from "./send-all.ts";
 import { reasonOf, type Sent } from "./sender.ts";
 import { addMistake, quoted, showMistakes } from "./sheet/mistakes.ts";
@@ -42,12 +43,14 @@ export function importPostings(this: Context, flags: ImportFlags, name: string, 
   return withFile(this, flags, name, file, async (job) => {
     const { session, book, checked, plan, mistakes, sender } = job;
     using batches = openSpool<readonly CheckedPosting[]>();
-    const counts = await compareAll(job, flags, batches);
+    const { counts, edited } = await compareAll(job, flags, batches);
     if (flags.check) {
       const found = `${counts.new} new, ${counts.present + counts.unknown} already in the book, ${counts.reversed} reversed, ${counts.conflict} in conflict`;
       this.process.stdout.write(`${changesTable(plan)}${counted(checked.postings)}: ${found}. Nothing was sent.\n`);
     }
-    if (mistakes.count > 0) throw new Stop(showMistakes(file, mistakes));
+    const canContinue = (): boolean =>
+      !flags.check && mistakes.count === edited.length && !isRenumbered(edited, counts, batches.values());
+    if (mistakes.count > 0 && !canContinue()) throw new Stop(showMistakes(file, mistakes));
     await requireRoom(session, plan);
     if (sender === undefined) return;
     const refusedPath = flags.refused ?? refusedPathFor(file);
@@ -55,7 +58,7 @@ export function importPostings(this: Context, flags: ImportFlags, name: string, 
     try {
       await sendAll(session, sender, {
         batches: batches.values(),
-        count: counts.new + counts.unknown,
+        count: counts.new + counts.unknown + edited.length,
         callOf: (posting) => postingCall(book, posting),
         onResult: (posting, sent) => addResult(run, posting, sent),
       });
@@ -65,14 +68,38 @@ export function importPostings(this: Context, flags: ImportFlags, name: string, 
   });
 }
 
-/** Fills the job's plan and mistakes, and `batches` with the postings to send. */
+function contentsOf(posting: NewPosting): string {
+  return posting.day + legsKey(posting);
+}
+
+/** True if a conflict may concern this posting alone. Numbers of rows, parts of entries and a new year's numbers affect the others too. */
+function mayBeEdited({ checked }: FileJob, { split }: ImportFlags, posting: NewPosting, found: NewPosting): boolean {
+  return checked.references === "given" && split === undefined && found.day.startsWith(posting.day.slice(0, 4));
+}
+
+/** True if most known references have other contents, or if the contents of one have moved to another reference. */
+function isRenumbered(
+  edited: readonly string[],
+  { present }: Counts,
+  batches: Iterable<readonly NewPosting[]>,
+): boolean {
+  if (edited.length >= renumberedMin && edited.length > present) return true;
+  const former = new Set(edited);
+  return Iterator.from(batches).some((batch) => batch.some((one) => former.has(contentsOf(one))));
+}
+
+/**
+ * Fills the job's plan and mistakes, and `batches` with the postings to send. These include postings that were edited after their import,
+ * which the ledger will refuse; `edited` has their contents in the book.
+ */
 async function compareAll(
   job: FileJob,
   flags: ImportFlags,
   batches: Spool<readonly CheckedPosting[]>,
-): Promise<Counts> {
+): Promise<{ readonly counts: Counts; readonly edited: readonly string[] }> {
   const { session, staging, checked, plan, mistakes } = job;
   const counts: Counts = { new: 0, present: 0, reversed: 0, conflict: 0, unknown: 0 };
+  const edited: string[] = [];
   const notes = new Map<string, { readonly first: CheckedPosting; readonly count: number }>();
   using finder = openSimilarFinder({
     ...job,
@@ -87,11 +114,15 @@ async function compareAll(
       const similar = await finder.find(flags.allowSimilar ? [] : compared.filter(({ status }) => status === "new"));
       const sent: CheckedPosting[] = [];
       for (const one of compared) {
-        const { posting, ref, status } = one;
+        const { posting, ref, status, found } = one;
         const text = conflictOf(one, similar.get(one));
         counts[text === undefined ? status : "conflict"]++;
         if (text !== undefined) {
           addMistake(mistakes, { line: posting.line, column: checked.referenceColumn, text });
+          if (found !== undefined && mayBeEdited(job, flags, posting, found)) {
+            edited.push(contentsOf(found));
+            sent.push({ ...posting, ref });
+          }
           continue;
         }
         const note = noteOn(job, one, similar.get(one));
@@ -113,7 +144,7 @@ async function compareAll(
     session.context.process.stderr.write(
       `${note}: ${counted(count)}, such as ${visible(quoted(first.ref))} in line ${first.line}.\n`,
     );
-  return counts;
+  return { counts, edited };
 }
 
 function conflictOf({ posting, status, found }: Compared, similar: Similar | undefined): string | undefined {
@@ -159,10 +190,9 @@ function report({ process }: Context, run: Run, flags: ImportFlags, name: string
   const { counts, refused, refusedPath, checked, entries } = run;
   const refusals = refused.values().reduce((sum, count) => sum + count, 0);
   const done = counts.new + counts.present + counts.reversed + refusals;
-  const reversed = counts.reversed > 0 ? `, ${counts.reversed} reversed` : "";
   const open = done < checked.postings ? `, ${checked.postings - done} without a result` : "";
   process.stdout.write(
-    `${counted(done)}: ${counts.new} new, ${counts.present} already in the book${reversed}, ${refusals} refused${open}.\n`,
+    `${counted(done)}: ${counts.new} new, ${counts.present + counts.reversed} already in the book, ${refusals} refused${open}.\n`,
   );
   if (entries !== undefined && open === "") {
     const same = wordsOf({ ...flags, refused: undefined, allowSimilar: undefined, timeout: undefined });

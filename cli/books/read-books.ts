@@ -17,8 +17,8 @@ import { layoutOf, showRows, showTable, widen } from "./text-table.ts";
 export type ListFlags = Omit<BooksFlags, "keeper"> & { readonly output: OutputForm };
 type PeriodFlags = { readonly year?: number; readonly month?: string; readonly from?: string; readonly to?: string };
 type ReportFlags<Form> = BooksFlags & PeriodFlags & { readonly output: Form | "csv"; readonly bom: boolean };
-export type StatementFlags = ReportFlags<OutputForm>;
-export type BalancesFlags = StatementFlags & {
+export type StatementFlags = ReportFlags<OutputForm> & { readonly signers?: boolean };
+export type BalancesFlags = ReportFlags<OutputForm> & {
   readonly at?: string;
   readonly depth?: number;
   readonly search?: string;
@@ -183,7 +183,7 @@ async function similarAccounts({ books }: Session, { name, keeper }: Book, accou
 
 function* statementPieces(
   session: Session,
-  { output, bom }: StatementFlags,
+  { output, bom, signers }: StatementFlags,
   pages: () => Iterable<Statement>,
 ): Generator<string> {
   const layout = layoutOf(3);
@@ -192,7 +192,7 @@ function* statementPieces(
   for (const page of pages()) {
     const { lines, next, ...head } = page;
     const items = lines.map((line) => JSON.stringify(line));
-    if (output === "csv") yield statementCsv(page, session.members, isFirst, bom);
+    if (output === "csv") yield statementCsv(page, signers ? session.members : undefined, isFirst, bom);
     else if (output === "ndjson") yield items.map((item) => `${item}\n`).join("");
     else if (output === "json")
       yield `${isFirst ? `${JSON.stringify(head).slice(0, -1)},"lines":[` : ","}\n${items.join(",\n")}${next === null ? "\n]}\n" : ""}`;

@@ -26,7 +26,7 @@ import { exitCodes } from "../exit-codes.ts";
 import { type GatewayFlags, gatewayOf, Unavailable } from "../mirror/gateway-flags.ts";
 import { NoRoom } from "../mirror/spool.ts";
 import { visible } from "../print-data.ts";
-import { Stop } from "./stop.ts";
+import { OldGateway, Stop } from "./stop.ts";
 
 export type BooksFlags = GatewayFlags & WhichClient & { readonly timeout: number; readonly keeper?: string };
 export type SenderFlags = BooksFlags & { readonly viaGateway?: boolean };
@@ -80,7 +80,7 @@ function patient(gateway: Gateway, seconds: number): Gateway {
       } catch (error) {
         // The book was found a moment ago, so it is the route that is missing.
         if (error instanceof GatewayError && error.status === 404 && /\/(journal|references)\?/.test(path))
-          throw new Stop("this needs a gateway of version 0.5; upgrade it", exitCodes.failed);
+          throw new OldGateway();
         const cause = error instanceof Unavailable ? error.cause : undefined;
         const isTransient = cause instanceof GatewayError && cause.retryAfter !== undefined;
         if (!isTransient || (seconds > 0 && performance.now() > until)) throw error;

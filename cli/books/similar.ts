@@ -8,7 +8,7 @@ import { type Compared, type Comparing, lookUp } from "./compare.ts";
 import { isDerived, legsKey, referenceKey, withoutRevision } from "./references.ts";
 import type { CheckedFile } from "./sheet/check-file.ts";
 import { quoted } from "./sheet/mistakes.ts";
-import { Stop } from "./stop.ts";
+import { OldGateway, Stop } from "./stop.ts";
 
 export type Search = Comparing & {
   readonly from: string;
@@ -99,6 +99,10 @@ async function load(db: DatabaseSync, { session, book, from, to, isInFile }: Sea
       }
     }
   } catch (error) {
+    if (error instanceof OldGateway) {
+      const warning = `warning: the book is not searched for the same postings under other references: ${error.message}\n`;
+      return void session.context.process.stderr.write(warning);
+    }
     if (!(error instanceof GatewayError && error.code === "gone")) throw error;
     const remedy =
       "If you are sure that the book has none of these postings under another reference, add --allow-similar";

@@ -9,3 +9,10 @@ export class Stop extends Error {
     this.code = code;
   }
 }
+
+/** The gateway is of version 0.4, and lacks a route. */
+export class OldGateway extends Stop {
+  constructor() {
+    super("this needs a gateway of version 0.5; upgrade it", exitCodes.failed);
+  }
+}

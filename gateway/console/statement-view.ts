@@ -44,7 +44,8 @@ export function StatementView({
   const period = { from: from ?? value?.from ?? undefined, to: to ?? value?.to ?? undefined };
   return panel(
     [link(hrefOf(["books", book], { keeper: address.query.keeper }), isolated(book)), " / ", isolated(account)],
-    value && h(Download, { text: "Download CSV", load: () => api.bookFile(book, "statement", query) }),
+    value &&
+      h(Download, { text: "Download CSV", load: () => api.bookFile(book, "statement", { ...query, signers: 1 }) }),
     filterForm({ ...address, query: { ...address.query, ...period } }, filters, ["month", "after"]),
     value === undefined
       ? missing(error)

@@ -1,5 +1,9 @@
 /** A cluster with the `std/books` of version 0.4 keeps working, and upgrades by the steps of docs/operating/upgrading.md. */
+
+import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
+import { createServer, get } from "node:http";
+import type { AddressInfo } from "node:net";
 import test from "ava";
 import { openLedger, postingCall } from "../../sdk/index.ts";
 import { runJunoHere } from "../cli/juno-here.ts";
@@ -34,11 +38,39 @@ test.serial("under rules 4, books work with the released module", async (t) => {
   t.regex(await must("import", "trade", at("sorted.csv")), /0 new, 1 already/);
   t.regex((await books("reverse", "trade", "1", "--day", "2026-01-29")).stderr, /cannot be earlier/);
   t.regex((await books("debits", "trade", "Sales", "anyone")).stderr, /of version 0\.4/);
-  t.regex(await must("statement", "trade", "South", "-o", "csv"), /,5\.00,client0\n/);
+  t.regex(await must("statement", "trade", "South", "-o", "csv", "--signers"), /,5\.00,client0\n/);
   writeFileSync(at("receipt.json"), await must("receipt", "trade", "1"));
   t.regex(await juno("verify", at("receipt.json")), /leg +5\.00 EUR {2}South.*balance = 5\.00/s);
-  for (const id of ["0", "2"]) await must("open", "both", "--currency", "EUR", "--client", id);
-  await t.throwsAsync(reader.balances("both"), { code: "malformed", message: /2 keepers/ });
+});
+
+test.serial("a name stays with its first book, whichever keeper's key is the lower one", async (t) => {
+  for (const [first, second] of [
+    ["0", "2"],
+    ["2", "0"],
+  ] as const) {
+    await must("open", `of${first}`, "--currency", "EUR", "--client", first);
+    await must("open", `of${first}`, "--currency", "USD", "--client", second);
+    t.is((await reader.balances(`of${first}`)).book.code, "EUR");
+    t.regex(await must("balances", `of${first}`, "--client", "1"), /in EUR/);
+  }
+});
+
+test.serial("import, post and reverse work without the routes that a gateway of version 0.4 lacks", async (t) => {
+  await using proxy = createServer((request, response) => {
+    get(`${url()}${request.url?.replace(/\/(journal|references)\?/, "/absent?")}`, (answer) =>
+      answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers)),
+    );
+  }).listen(0, "127.0.0.1");
+  await once(proxy, "listening");
+  const old = verbsOf({ ...running, url: () => `http://127.0.0.1:${(proxy.address() as AddressInfo).port}` });
+  await old.must("post", "of0", "1", "Cash=5", "Sales=-5", ...day);
+  writeFileSync(at("two.csv"), "ref,date,from,to,amount\n1,2026-01-30,Sales,Cash,5\n2,2026-01-30,Sales,Cash,7");
+  const { stdout, stderr } = await old.books("import", "of0", at("two.csv"));
+  t.is(stdout, "2 postings: 1 new, 1 already in the book, 0 refused.\n");
+  t.regex(stderr, /warning: the book is not searched/);
+  await old.must("reverse", "of0", "1", ...day);
+  t.regex(await old.must("balances", "of0"), /Cash +7\.00/);
+  t.regex((await old.books("export", "of0")).stderr, /needs a gateway of version 0\.5/);
 });
 
 test.serial("after the admins' upgrade, old postings stay, and a debt needs both sides", async (t) => {
@@ -50,10 +82,14 @@ test.serial("after the admins' upgrade, old postings stay, and a debt needs both
   await must("open", "trade", "--currency", "EUR", "--client", "1");
   const { book } = await reader.balances("trade");
   t.is(book.keeper, client.principal());
+  t.is((await reader.balances("of2")).book.code, "EUR");
   const [sorted] = await client.sendAll([postingCall(book, posting("1", "2026-01-30", "-5", "", "Sales", "South"))]);
   t.is(sorted?.fault?.name, "AlreadyPosted");
   t.regex((await books("reverse", "trade", "1", ...day, "--client", "2")).stderr, /NotOwner/);
   t.regex((await books("post", "trade", "2", "South=7", "Sales=-7", ...day)).stderr, /NotOwner/);
   await together("reversal.json", "reverse", "trade", "1", ...day);
-  t.regex(await must("statement", "trade", "South", "-o", "csv"), /,5\.00,client0\n.*,0\.00,"client0, client2"\n/);
+  t.regex(
+    await must("statement", "trade", "South", "-o", "csv", "--signers"),
+    /,5\.00,client0\n.*,0\.00,"client0, client2"\n/,
+  );
 });

@@ -44,7 +44,7 @@ test.serial("a second import never doubles a book, and --check says what it woul
     t.is(code, 2);
     t.regex(stderr, /line 2, column \d .* in the book already, as "01001"/);
   }
-  const corrected = await books("import", "twice", payments("01001,2026-01-30,Bank,Rent,805"));
+  const corrected = await books("import", "twice", payments("01001,2026-01-30,Bank,Rent,805"), "--check");
   t.regex(corrected.stderr, /other contents .* reverse it and import this file again\n/);
   const nextYear = payments("01001,2027-01-29,Bank,Rent,870", "01002,2027-01-30,Bank,Tea,5");
   const checked = await books("import", "twice", nextYear, "--check");
@@ -60,11 +60,38 @@ test.serial("a second import never doubles a book, and --check says what it woul
   t.regex((await books("import", "twice", renumbered)).stderr, /line 2, .* under other references.*\nNothing was sent/);
   t.regex(await must("import", "twice", payments("01003,2026-01-30,Bank,Rent,850")), /1 new/, "an equal payment");
   await must("reverse", "twice", "01001", "--day", "2026-01-30");
-  t.regex(await must("import", "twice", first), /0 new, 0 already in the book, 1 reversed/);
+  t.regex(await must("import", "twice", first, "--check"), /0 new, 0 already in the book, 1 reversed/);
+  t.regex(await must("import", "twice", first), /0 new, 1 already in the book, 0 refused/);
   t.is(
     await must("balances", "twice", "--year", "2027", "--search", "bank", "-o", "csv"),
     "account,opening,debits,credits,closing\nBank,-850.00,0.00,-875.00,-1725.00\n",
   );
+});
+
+test.serial("an edited posting is refused alone, but a file whose numbers have moved sends nothing", async (t) => {
+  await open("edited");
+  const numbered = (...amounts: number[]) => payments(...amounts.map((n, i) => `${i},2026-01-30,Bank,Rent,${n}`));
+  await must("import", "edited", numbered(1, 2, 4));
+  for (const moved of [numbered(1, 2, 8, 4), numbered(10, 20, 40, 80)])
+    t.like(await books("import", "edited", moved), { code: 2, stdout: "" });
+  const edited = numbered(1, 20, 40, 8);
+  t.like(await books("import", "edited", edited), {
+    code: 1,
+    stdout: "4 postings: 1 new, 1 already in the book, 2 refused.\n",
+  });
+  t.is(await balanceOf("edited", "Rent"), "15.00");
+  for (const ref of ["1", "2"]) await must("reverse", "edited", ref, "--day", "2026-01-30");
+  await must("import", "edited", edited.replace(/csv$/, "refused.csv"));
+  t.regex(await must("import", "edited", edited), /0 new, 4 already/);
+  t.is(await balanceOf("edited", "Rent"), "69.00");
+});
+
+test.serial("a negative payment is a refund only if the same accounts have a positive one", async (t) => {
+  await open("refund");
+  const rows = ["1,2026-01-30,Bank,Rent,-50", "2,2026-01-30,Bank,Rent,850"];
+  t.regex((await books("import", "refund", payments(...rows, "3,2026-01-30,Bank,Tea,-5"))).stderr, /--minus ignore/);
+  t.regex((await books("import", "refund", payments(...rows))).stderr, /read as refunds/);
+  t.is(await balanceOf("refund", "Rent"), "800.00");
 });
 
 test.serial("a single posting gets the import's checks", async (t) => {
@@ -102,7 +129,7 @@ test.serial("an import is undone, also in two runs, and the corrected file then 
   t.regex(await must("undo", "undo", wrong, ...entries), /: 0 reversed/);
   t.regex(
     await must("import", "undo", fileOf(await must("export", "undo"))),
-    /0 new, 5 already in the book, 2 reversed/,
+    /0 new, 7 already in the book, 0 refused/,
   );
   t.is(await balanceOf("undo", "Cash"), "47.00");
   await must("close", "undo", "2026-01-31");

@@ -198,8 +198,8 @@ test.serial(
     t.regex(time ?? "", /^20\d\d-.*Z$/);
     t.is(
       await answer.text(),
-      `day,reference,memo,other_accounts,index,recorded,amount,balance,signers\n2016-03-01,,Opening balance,,${index},,,-1234.50,\n` +
-        `2016-03-01,'@2,"'${memo.replaceAll('"', '""')}",'-Bank,${atLeast},${time},-0.05,-1234.55,client0\n,,Closing balance,,${index},,,-1234.55,\n`,
+      `day,reference,memo,other_accounts,index,recorded,amount,balance\n2016-03-01,,Opening balance,,${index},,,-1234.50\n` +
+        `2016-03-01,'@2,"'${memo.replaceAll('"', '""')}",'-Bank,${atLeast},${time},-0.05,-1234.55\n,,Closing balance,,${index},,,-1234.55\n`,
     );
     t.is(
       await (await get("a%2Fb%20€/balances?format=csv&depth=1")).text(),

@@ -56,13 +56,9 @@ async function checkBooks(t: ExecutionContext): Promise<void> {
   // The opening and the closing balance name the index at which they were read.
   const withoutIndex = (csv: string) => csv.trim().replaceAll(/(?<= balance,,)\d+/g, "");
   const statement = await books("statement", "trade", "Assets:Bank", "--month", "2026-02", "-o", "csv");
-  // Version 0.5 has added the last column.
-  t.is(withoutIndex(statement).replaceAll(/,(signers|client0|)$/gm, ""), withoutIndex(read("statement.csv")));
+  t.is(withoutIndex(statement), withoutIndex(read("statement.csv")));
   t.is(await books("balances", "trade", "-o", "csv"), read("balances.csv").trim());
-  t.regex(
-    await juno(t, 0, "books", "import", "trade", at("postings.csv")),
-    /0 new, 6 already in the book, 1 reversed, 0 refused/,
-  );
+  t.regex(await juno(t, 0, "books", "import", "trade", at("postings.csv")), /0 new, 7 already in the book, 0 refused/);
   writeFileSync(at("again.json"), await books("receipt", "trade", "PAY-1"));
   t.regex(await juno(t, 0, "verify", at("again.json"), "--strict"), /Pays BILL-2/);
 }

@@ -7,7 +7,7 @@ import type { Book } from "../../../sdk/types.ts";
 import { visible } from "../../print-data.ts";
 import { spellingKey } from "../references.ts";
 import { Stop } from "../stop.ts";
-import { currencyOf, type DecimalMark } from "./amounts.ts";
+import { currencyOf, type DecimalMark, readDecimal } from "./amounts.ts";
 import { checkPostings, type Totals } from "./check-postings.ts";
 import { positionsOf } from "./columns.ts";
 import { decoded, encodingOf } from "./decode.ts";
@@ -18,7 +18,7 @@ import { findTable } from "./read-table.ts";
 import { readingsOf } from "./readings.ts";
 import { isRefusedFile } from "./refused-file.ts";
 import { type Sheet, stageRows } from "./stage-rows.ts";
-import type { Staging } from "./staging.ts";
+import type { StagedRow, Staging } from "./staging.ts";
 
 /** `accounts` are the names that the book has already. */
 export type Target = Pick<Book, "code" | "decimals"> & { readonly accounts: readonly string[] };
@@ -111,15 +111,30 @@ async function checkCopy(
   }
   const notation = await stageRows(sheet, text);
   if (notation === undefined) return undefined;
-  const checking = { ...sheet, ...notation, decimals };
+  const refunds = hasRefunds(sheet, notation.mark) ? ({ minus: "reverse" } as const) : undefined;
+  const checking = { ...sheet, ...notation, decimals, options: { ...options, ...refunds } };
   return {
     ...checkPostings(checking),
     mark: notation.mark,
-    notes: [encoding.note ?? [], notesOn(sheet)].flat(),
+    notes: [encoding.note ?? [], notesOn(sheet), refunds ? refundsNote : []].flat(),
     readings: readingsOf(checking),
     references: reference === undefined ? "made" : prefix || reference.more.length > 0 ? "composed" : "given",
     referenceColumn: reference ?? date,
   };
+}
+
+const refundsNote = "Negative payments are read as refunds, since the same accounts also have positive ones.";
+
+/** A minus cannot be repeating the direction if each negative payment has a positive one from and to the same accounts. */
+function hasRefunds({ columns, options, staging, style }: Sheet, mark: DecimalMark): boolean {
+  if (columns.to === undefined || columns.side !== undefined || options.minus !== undefined) return false;
+  const amountOf = ({ cells }: StagedRow): number => Number(readDecimal(cells.amount ?? "", mark, style));
+  const accountsOf = ({ cells }: StagedRow): string => `${cells.from}\n${cells.to}`;
+  const doubtful = new Set<string>();
+  for (const row of staging.rows()) if (amountOf(row) < 0) doubtful.add(accountsOf(row));
+  if (doubtful.size === 0) return false;
+  for (const row of staging.rows()) if (amountOf(row) > 0) doubtful.delete(accountsOf(row));
+  return doubtful.size === 0;
 }
 
 function notesOn({ titles: { cells }, columns, writer, options }: Sheet): string[] {

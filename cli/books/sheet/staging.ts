@@ -74,7 +74,7 @@ export function openStaging(): Staging {
     },
     addRow: (row) => void addRow.run(row.line, row.ref, JSON.stringify(row)),
     rows: () => {
-      db.exec("CREATE INDEX of_ref ON row (ref)");
+      db.exec("CREATE INDEX IF NOT EXISTS of_ref ON row (ref)");
       const isFirst = "first.line = (SELECT min(line) FROM row WHERE ref = first.ref)";
       return parsed(
         `SELECT row.json FROM row AS first CROSS JOIN row ON row.ref = first.ref WHERE ${isFirst} ORDER BY first.line, row.line`,

@@ -8,12 +8,16 @@ import { type ProblemCode, problem } from "../../http/problems.ts";
 import type { Answer } from "../../http/route.ts";
 import { rowsPerPageMax } from "../../limits.ts";
 import type { Replica } from "../replica.ts";
+import type { Results } from "../results.ts";
 import { findTable, readPage } from "../table-pages.ts";
 import { textOfDay } from "./days.ts";
+import { firstOpened } from "./first-book.ts";
 import { justOf, keyOfBook } from "./read-outcome.ts";
 
 /** `at` is an index that the replica has applied a moment ago. */
 export type StateAt = Pick<Replica, "state"> & { readonly at: number };
+
+type StateAndLog = StateAt & { readonly log: Results };
 
 export type AccountRow = {
   readonly name: string;
@@ -62,11 +66,11 @@ export async function readDebitable(source: StateAt, { keeper, name }: Book): Pr
 }
 
 /** `key` is empty, a name, or a name and a keeper. */
-export async function readBooks(source: StateAt, key: readonly unknown[]): Promise<Book[]> {
+export async function readBooks(source: StateAndLog, key: readonly unknown[]): Promise<Book[]> {
   const firsts = new Set(
     (await rowsIfAny(source, "firsts", key.slice(0, 1))).map((row) => keyOfBook(row.key[0], row.value)),
   );
-  return (await rowsOf(source, "books", key)).map(({ key: [name, keeper = ""], value }) => {
+  const books = (await rowsOf(source, "books", key)).map(({ key: [name, keeper = ""], value }): Book => {
     const closed = justOf(memberOf(value, "closed"));
     return {
       name: String(name),
@@ -78,10 +82,17 @@ export async function readBooks(source: StateAt, key: readonly unknown[]): Promi
       ...(firsts.has(keyOfBook(name, keeper)) && { isFirst: true }),
     };
   });
+  const table = findTable(source.state.machine.contracts, `${booksModule}.books`);
+  const byLog = new Set<Book | undefined>();
+  for (const named of Map.groupBy(books, ({ name }) => name).values()) {
+    if (table.ok && named.length > 1 && !named.some(({ isFirst }) => isFirst))
+      byLog.add(await firstOpened(source.log, table.value, named));
+  }
+  return books.map((book) => (byLog.has(book) ? { ...book, isFirst: true } : book));
 }
 
-/** Anyone can open a book of any name, so a name alone means the first such book, if the module has recorded which that is. */
-export async function readBook(source: StateAt, name: string, keeper: unknown): Promise<Book> {
+/** Anyone can open a book of any name, so a name alone means the first such book, if the state or the log shows which that is. */
+export async function readBook(source: StateAndLog, name: string, keeper: unknown): Promise<Book> {
   const named = await readBooks(source, keeper === undefined ? [name] : [name, keeper]);
   const first = named.filter(({ isFirst }) => isFirst);
   const [book, ...others] = first.length > 0 ? first : named;

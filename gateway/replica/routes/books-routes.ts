@@ -6,7 +6,7 @@ import { booksModule } from "../../../sdk/books.ts";
 import { namedMembersOf } from "../../../sdk/named-members.ts";
 import type { Book, Journal, JournalPosting, Statement } from "../../../sdk/types.ts";
 import { principalOfJson } from "../../../state-machine/typed-call.ts";
-import { balancesCsv, journalCsv, statementCsv } from "../../books-csv.ts";
+import { balancesCsv, journalCsv, type Members, statementCsv } from "../../books-csv.ts";
 import { journalHledger } from "../../books-hledger.ts";
 import { problem } from "../../http/problems.ts";
 import { type Answer, json, type Route, route, type Values } from "../../http/route.ts";
@@ -113,6 +113,7 @@ const statementQuery = {
     .max(1)
     .default(0)
     .describe("1: waits briefly for the `time` of the newest postings, as CSV always does."),
+  signers: z.int().min(0).max(1).default(0).describe("1: the CSV has a last column with each line's signers."),
   ...formats,
 };
 
@@ -164,7 +165,9 @@ export function booksRoutes(parts: Parts): readonly Route[] {
         answer(parts, { signal, atLeast }, async () => {
           const at = parts.state.appliedIndex();
           const key = name === undefined ? [] : [name];
-          const books = hasBooks(parts) ? await readBooks({ state: parts.state, at }, key) : [];
+          const books = hasBooks(parts)
+            ? await readBooks({ state: parts.state, at, log: parts.books.history.live }, key)
+            : [];
           return withList(json({ index: at }), "books", books, JSON.stringify);
         }),
     }),
@@ -291,16 +294,21 @@ function requireModule(parts: Parts, { name }: Wanted): void {
   throw new Refusal("not-found", `there is no book ${JSON.stringify(name)}: ${why}`);
 }
 
-async function bookAt({ state, newest }: Parts, at: number, { name, keeper }: Wanted): Promise<Book> {
-  if (keeper === undefined || !/^[{@]/.test(keeper)) return readBook({ state, at }, name, keeper);
+async function bookAt(
+  { state, newest, books: { history } }: Parts,
+  at: number,
+  { name, keeper }: Wanted,
+): Promise<Book> {
+  const source = { state, at, log: history.live };
+  if (keeper === undefined || !/^[{@]/.test(keeper)) return readBook(source, name, keeper);
   const text = keeper.startsWith("@") ? JSON.stringify(keeper) : keeper;
   const members = namedMembersOf(newest().configuration);
   const principal = principalOfJson(members, text);
   if (!principal.ok) throw new Refusal("malformed", `keeper: ${principal.reason}`);
-  if (!keeper.startsWith("@")) return readBook({ state, at }, name, principal.value);
+  if (!keeper.startsWith("@")) return readBook(source, name, principal.value);
   // A book keeps the keys that it was opened with, so a name also finds it by former keys.
-  const books = (await readBooks({ state, at }, [name])).filter((one) => hasName(members, one.keeper, keeper.slice(1)));
-  if (books.length <= 1) return books[0] ?? readBook({ state, at }, name, principal.value);
+  const books = (await readBooks(source, [name])).filter((one) => hasName(members, one.keeper, keeper.slice(1)));
+  if (books.length <= 1) return books[0] ?? readBook(source, name, principal.value);
   const several = `${keeper} has ${books.length} books ${JSON.stringify(name)}, under different keys`;
   throw new Refusal("malformed", `${several}; give the keeper as /v1/books lists it`);
 }
@@ -353,54 +361,57 @@ async function balancesAnswer(parts: Parts, wanted: Wanted, query: Values<typeof
   return write({ state: parts.state, at, book: await bookAt(parts, at, wanted) });
 }
 
-async function statementAnswer(parts: Parts, wanted: Wanted, query: Values<typeof statementQuery>): Promise<Answer> {
-  const request = { ...query, ...periodOf(query) };
-  const complete = recordsFor(parts, wanted, query);
-  const pageAfter = async (after: string | undefined, of: Wanted): Promise<Statement> => {
-    const page = await withLines(parts, of, (source) => readStatement(source, { ...request, after }));
-    return { ...page, lines: await complete(page.lines) };
-  };
-  const first = await pageAfter(query.after, wanted);
-  const { lines, ...head } = first;
-  if (query.format === "json") return withList(json(head), "lines", lines, JSON.stringify);
-  const members = namedMembersOf(parts.newest().configuration);
-  const pieces = piecesOf(first, wanted, pageAfter, (page) =>
-    statementCsv(page, members, page === first && query.after === undefined, query.bom === 1),
-  );
-  return fileAnswer([first.book.name, query.account, first.from, first.to], first.index, pieces);
+function statementAnswer(parts: Parts, wanted: Wanted, query: Values<typeof statementQuery>): Promise<Answer> {
+  return pagedAnswer(parts, wanted, query, {
+    title: query.account,
+    list: "lines",
+    read: (source, after) => readStatement(source, { ...query, ...periodOf(query), after }),
+    write: (page, members, isFirst, bom) => statementCsv(page, query.signers === 1 ? members : undefined, isFirst, bom),
+  });
 }
 
-async function journalAnswer(parts: Parts, wanted: Wanted, query: Values<typeof journalQuery>): Promise<Answer> {
-  const request = { ...query, ...periodOf(query) };
-  const complete = recordsFor(parts, wanted, query);
-  const pageAfter = async (after: string | undefined, of: Wanted): Promise<Journal> => {
-    const page = await withLines(parts, of, (source) => readJournal(source, { ...request, after }));
-    return { ...page, postings: await complete(page.postings) };
-  };
-  const first = await pageAfter(query.after, wanted);
-  const { postings, ...head } = first;
-  if (query.format === "json") return withList(json(head), "postings", postings, JSON.stringify);
-  const members = namedMembersOf(parts.newest().configuration);
-  const write = query.format === "csv" ? journalCsv : journalHledger;
-  const pieces = piecesOf(first, wanted, pageAfter, (page) =>
-    write(page, members, page === first && query.after === undefined, query.bom === 1),
-  );
-  return fileAnswer([first.book.name, "journal", first.from, first.to], first.index, pieces, query.format);
+function journalAnswer(parts: Parts, wanted: Wanted, query: Values<typeof journalQuery>): Promise<Answer> {
+  return pagedAnswer(parts, wanted, query, {
+    title: "journal",
+    list: "postings",
+    read: (source, after) => readJournal(source, { ...query, ...periodOf(query), after }),
+    write: query.format === "csv" ? journalCsv : journalHledger,
+  });
 }
 
-/** Reads each further page when the caller has taken the one before. */
-async function* piecesOf<Page extends Statement | Journal>(
-  first: Page,
+/** `title` is a part of the file's name, and `list` is the field with a page's items. */
+type Report<List, Page> = {
+  readonly title: string;
+  readonly list: List;
+  readonly read: (source: Source, after: string | undefined) => Promise<Page>;
+  readonly write: (page: Page, members: Members, isFirst: boolean, bom: boolean) => string;
+};
+
+/** One page as JSON, or a file that reads each further page when the caller has taken the one before. */
+async function pagedAnswer<List extends string, Page extends (Statement | Journal) & Record<List, readonly Recorded[]>>(
+  parts: Parts,
   wanted: Wanted,
-  pageAfter: (after: string, of: Wanted) => Promise<Page>,
-  write: (page: Page) => string,
-): AsyncGenerator<string> {
-  const { keeper } = first.book;
-  const same = { ...wanted, keeper: typeof keeper === "string" ? keeper : JSON.stringify(keeper) };
-  for (let page = first; ; page = await pageAfter(page.next, same)) {
-    yield write(page);
-    if (page.next === null) return;
+  query: Pick<Values<typeof journalQuery>, "after" | "timed" | "format" | "bom">,
+  { title, list, read, write }: Report<List, Page>,
+): Promise<Answer> {
+  const complete = recordsFor(parts, wanted, query);
+  const pageAfter = async (after: string | undefined, keeper: string | undefined): Promise<Page> => {
+    const page = await withLines(parts, { ...wanted, keeper }, (source) => read(source, after));
+    return { ...page, [list]: await complete(page[list]) };
+  };
+  const first = await pageAfter(query.after, wanted.keeper);
+  const { [list]: items, ...head } = first;
+  if (query.format === "json") return withList(json(head), list, items, JSON.stringify);
+  const members = namedMembersOf(parts.newest().configuration);
+  const { name, keeper } = first.book;
+  const sameKeeper = typeof keeper === "string" ? keeper : JSON.stringify(keeper);
+  async function* pieces(): AsyncGenerator<string> {
+    for (let page = first; ; page = await pageAfter(page.next, sameKeeper)) {
+      yield write(page, members, page === first && query.after === undefined, query.bom === 1);
+      if (page.next === null) return;
+    }
   }
+  return fileAnswer([name, title, first.from, first.to], first.index, pieces(), query.format);
 }
 
 type Recorded = Pick<JournalPosting, "index" | "time" | "signers">;
