@@ -166,7 +166,11 @@ const reading = {
   },
   split: optional(textOf, "account", "Post an entry with too many legs or days in parts, which this account balances"),
   ignore: { ...optional(textOf, "title", "A column that does not matter, by its title or number"), variadic: true },
-  titlesLine: optional(wholeNumberIn(1, 1_000_000), "line", "The line of the titles; all above it is skipped"),
+  titlesLine: optional(
+    wholeNumberIn(0, 1_000_000),
+    "line",
+    "The line of the titles, or 0 if there are none; all above it is skipped",
+  ),
   allowRepeats: switchOf("Accept rows that look like repeats within the file"),
 } as const;
 const file = argument("file", "A CSV file, or - for the standard input", pathOf);

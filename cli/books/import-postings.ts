@@ -72,9 +72,16 @@ function contentsOf(posting: NewPosting): string {
   return posting.day + legsKey(posting);
 }
 
-/** True if a conflict may concern this posting alone. Numbers of rows, parts of entries and a new year's numbers affect the others too. */
-function mayBeEdited({ checked }: FileJob, { split }: ImportFlags, posting: NewPosting, found: NewPosting): boolean {
-  return checked.references === "given" && split === undefined && found.day.startsWith(posting.day.slice(0, 4));
+/** True if a conflict may concern this posting alone. With other kinds of references, or in a new year, the rest is doubtful too. */
+function mayBeEdited(
+  { checked }: FileJob,
+  { split, account }: ImportFlags,
+  posting: NewPosting,
+  found: NewPosting,
+): boolean {
+  return (
+    checked.references === "given" && (split ?? account) === undefined && found.day.startsWith(posting.day.slice(0, 4))
+  );
 }
 
 /** True if most known references have other contents, or if the contents of one have moved to another reference. */

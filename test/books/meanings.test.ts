@@ -287,3 +287,18 @@ test("a FEC is numbered by journal, and its opening entry is split in the same w
     t.deepEqual(postingsOf(await read(folder, fec(rows.toReversed()), options)).map(legsKey), parts.map(legsKey));
   }
 });
+
+test("titles that name the direction decide it, also in a cash book", async (t) => {
+  const folder = temporaryFolder(t);
+  const file = "Date,Paid in,Paid out\n2026-01-30,20,\n2026-01-31,,5";
+  const ways: FileOptions[] = [{}, { moneyIn: "debit" }, { column: [{ debit: "2" }, { credit: "3" }] }];
+  for (const way of ways) t.is(balanceOf(await read(folder, file, { ...bank, ...way }), "Bank"), 15);
+});
+
+test("a file without titles is read by the numbers of its columns", async (t) => {
+  const folder = temporaryFolder(t);
+  const file = "30.01.2026;-5,50;a, b, c\n31.01.2026;20,50;";
+  const options = { ...bank, titlesLine: 0, column: [{ date: "1" }, { amount: "2" }] };
+  t.is(balanceOf(await read(folder, file, options), "Bank"), 15);
+  t.regex(String(await read(folder, "2026-01-30,-5,x", bank)), /--titles-line 0/);
+});

@@ -9,7 +9,7 @@ import { spellingKey } from "../references.ts";
 import { Stop } from "../stop.ts";
 import { currencyOf, type DecimalMark, readDecimal } from "./amounts.ts";
 import { checkPostings, type Totals } from "./check-postings.ts";
-import { positionsOf } from "./columns.ts";
+import { moneyInByTitles, positionsOf } from "./columns.ts";
 import { decoded, encodingOf } from "./decode.ts";
 import { addMistake, type Column, type Mistakes, quoted, showMistakes, Unreadable } from "./mistakes.ts";
 import type { FileOptions } from "./options.ts";
@@ -112,7 +112,13 @@ async function checkCopy(
   const notation = await stageRows(sheet, text);
   if (notation === undefined) return undefined;
   const refunds = hasRefunds(sheet, notation.mark) ? ({ minus: "reverse" } as const) : undefined;
-  const checking = { ...sheet, ...notation, decimals, options: { ...options, ...refunds } };
+  const titled = moneyInByTitles(table.columns, currency);
+  const checking = {
+    ...sheet,
+    ...notation,
+    decimals,
+    options: { ...options, ...refunds, ...(titled && { moneyIn: titled }) },
+  };
   return {
     ...checkPostings(checking),
     mark: notation.mark,

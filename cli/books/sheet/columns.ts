@@ -58,6 +58,14 @@ export function normalTitle(title: string, { signs }: Currency): string {
     .join(" ");
 }
 
+/** Titles such as "Paid in" and "Withdrawal" give the direction, whoever wrote the file. */
+export function moneyInByTitles({ debit, credit }: Columns, currency: Currency): "debit" | "credit" | undefined {
+  const isTitled = (column: Column | undefined, role: Role): boolean =>
+    `,${bankTitles[role]},`.includes(`,${normalTitle(column?.title ?? "", currency)},`);
+  if (isTitled(credit, "credit") || isTitled(debit, "debit")) return "credit";
+  return isTitled(debit, "credit") || isTitled(credit, "debit") ? "debit" : undefined;
+}
+
 /** `name` is a title or a number. */
 export function isCalled({ title, position }: Column, name: string): boolean {
   return /^\d+$/.test(name) ? Number(name) === position + 1 : signOf(name) === signOf(title);

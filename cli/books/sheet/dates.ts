@@ -32,6 +32,10 @@ export function readDay(cell: string, order: DateOrder): string | undefined {
   return order === "dmy" ? dayOf(c, b, a) : order === "mdy" ? dayOf(c, a, b) : dayOf(a, b, c);
 }
 
+export function isDay(cell: string): boolean {
+  return assumedOrders.some((order) => readDay(cell, order) !== undefined);
+}
+
 function partsOf(text: string, order: DateOrder): string[] {
   if (/^\d{8}$/.test(text)) return (order === "ymd" ? /(....)(..)(..)/ : /(..)(..)(....)/).exec(text)?.slice(1) ?? [];
   if (/^\W/.test(text)) return [];
@@ -80,7 +84,6 @@ function* monthNames(): Generator<readonly [name: string, month: number]> {
 export function whyNoDay(cell: string, order: DateOrder): string {
   if (/^\d{5}([.,]\d+)?$/.test(cell))
     return `${quoted(cell)} looks like a spreadsheet's serial number; format the column as dates, or add --dates serial`;
-  if (assumedOrders.some((other) => readDay(cell, other) !== undefined))
-    return `${quoted(cell)} is not a day in the order ${order}; correct it, or change --dates`;
+  if (isDay(cell)) return `${quoted(cell)} is not a day in the order ${order}; correct it, or change --dates`;
   return `${quoted(cell)} is not a day of the years ${yearMin} to ${yearMax}; write it like 2016-03-31`;
 }

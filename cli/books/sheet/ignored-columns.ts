@@ -50,7 +50,7 @@ function suspicionsOf({ columns, style: { currency }, options }: Sheet, column: 
         yieldsToSigns: options.account !== undefined,
       },
     isUnchecked &&
-      /^(fees?|fee amount|gebuhr(en)?|frais|commission)$/.test(title) && {
+      /^(fees?|fee amount|amount fee|gebuhr(en)?|frais|commission)$/.test(title) && {
         fits: always,
         matters: (cell) => /[1-9]/.test(cell),
         text: "is a fee, which the amount may not include; give each fee a row of its own",

@@ -123,7 +123,9 @@ function signOfDebit({ options: { account, moneyIn }, columns }: Checking, { lin
   if (account === undefined || moneyIn === "debit") return 1n;
   if (moneyIn === "credit") return -1n;
   const text =
-    "add --money-in credit if deposits are credits, as on a bank's statement, or --money-in debit, as in a cash book";
+    columns.debit && columns.credit
+      ? `add --money-in credit if deposits are in ${quoted(columns.credit.title)}, or --money-in debit if they are in ${quoted(columns.debit.title)}`
+      : "add --money-in credit if deposits are credits, as on a bank's statement, or --money-in debit, as in a cash book";
   throw new Unreadable({
     line,
     column: columns.side ?? columns.debit,

@@ -2,6 +2,7 @@
 import { finished } from "node:stream/promises";
 import { CsvError, type Options, parse } from "csv-parse";
 import { type ColumnChoice, type Columns, columnsOf, knownTitles } from "./columns.ts";
+import { isDay } from "./dates.ts";
 import { lineEndsIn } from "./decode.ts";
 import { Unreadable } from "./mistakes.ts";
 
@@ -78,12 +79,18 @@ export async function findTable(text: Text, choice: ColumnChoice): Promise<Table
   let broken: Unreadable | undefined;
   for (const delimiter of delimiters) {
     const onRow = (titles: Row): boolean => {
-      if (titles.line > (titlesLine ?? headingLinesMax)) return true;
+      if (titles.line > (titlesLine || headingLinesMax)) return true;
       const filled = titles.cells.filter((cell) => cell !== "").length;
       if (filled === 0 || titles.line < (titlesLine ?? 0) || /^sep=/i.test(titles.cells[0] ?? "")) return false;
       // Without a known title, the message should show the widest row.
       const known = filled < (account === undefined ? 3 : 2) ? 0 : knownTitles(titles.cells, choice);
-      const rank = known > 1 ? 1000 * known : Math.min(filled, 999);
+      // Without titles, the right delimiter is the one that leaves the date in a cell of its own.
+      const rank =
+        titlesLine === 0
+          ? (titles.cells.some(isDay) ? cellsMax : 0) + titles.cells.length
+          : known > 1
+            ? 1000 * known
+            : Math.min(filled, 999);
       if (rank > (best?.rank ?? 0)) best = { delimiter, titles, rank };
       return false;
     };
@@ -92,13 +99,25 @@ export async function findTable(text: Text, choice: ColumnChoice): Promise<Table
       broken ??= error;
     });
   }
-  const nothing =
-    titlesLine === undefined
-      ? "the file is empty; export the table again"
-      : "no row begins here; correct --titles-line";
-  if (best === undefined) throw broken ?? new Unreadable({ line: titlesLine ?? 1, text: nothing });
-  const { delimiter, titles } = best;
-  const columns = columnsOf(titles.cells, titles.line, choice);
+  const nothing = !titlesLine
+    ? "the file is empty; export the table again"
+    : "no row begins here; correct --titles-line";
+  if (best === undefined) throw broken ?? new Unreadable({ line: titlesLine || 1, text: nothing });
+  const { delimiter, titles: found } = best;
+  const titles = titlesLine === 0 ? { line: 0, cells: found.cells.map((_, i) => `#${i + 1}`) } : found;
+  const columns = columnsOf(titles.cells, found.line, choice);
+  const date =
+    "text" in columns
+      ? titles.cells.map((title, position) => ({ title, position })).find(({ title }) => isDay(title))
+      : columns.date;
+  if (isDay(date?.title ?? "")) {
+    const remedy = "add --titles-line 0, and name the columns by number, as in --column date=1 --column amount=2";
+    throw new Unreadable({
+      line: titles.line,
+      column: date,
+      text: `this is a posting, so the file has no titles; ${remedy}`,
+    });
+  }
   if ("text" in columns) throw new Unreadable(columns);
   return { delimiter, titles, columns };
 }

@@ -3,7 +3,7 @@
 import { unescapeText } from "../../../gateway/csv.ts";
 import { type AmountStyle, type DecimalMark, decimalMarks, readDecimal } from "./amounts.ts";
 import { knownTitles, positionsOf } from "./columns.ts";
-import { assumedOrders, type DateOrder, readDay } from "./dates.ts";
+import { assumedOrders, type DateOrder, isDay, readDay } from "./dates.ts";
 import { mistakesOf, watchesOf, watchRow } from "./ignored-columns.ts";
 import { addMistake, type Mistake, type Mistakes, quoted, Unreadable } from "./mistakes.ts";
 import { chooseNotation, notationsOf, observeCell } from "./notation.ts";
@@ -85,7 +85,7 @@ export async function stageRows(sheet: Sheet, text: Text): Promise<Notation | un
 /** In a file about one account, the signs may be all that gives a direction. */
 function checkSigns({ options: { account, moneyIn }, columns, titles, mistakes }: Sheet, hasSigns: boolean): void {
   if (account === undefined || columns.amount === undefined || columns.side !== undefined) return;
-  const place = { line: titles.line, column: columns.amount };
+  const place = { line: titles.line || 1, column: columns.amount };
   const remedy =
     "add --money-in positive if all rows are deposits, --money-in negative if all are payments, or --column side=TITLE";
   if (!hasSigns && moneyIn === undefined)
@@ -120,18 +120,8 @@ function cellReader({ columns, writer }: Sheet): (row: Row) => Partial<Record<Ro
   };
 }
 
-function isDay(cell: string): boolean {
-  return assumedOrders.some((order) => readDay(cell, order) !== undefined);
-}
-
 /** The rows up to the titles are not imported, so none of them may be a posting. */
 function checkHeading({ titles, columns, style, options }: Sheet, { line, cells }: Row): void {
-  if (line === titles.line && isDay(columns.date?.title ?? ""))
-    throw new Unreadable({
-      line,
-      column: columns.date,
-      text: "this is a posting, so the file has no titles; add a first line with titles",
-    });
   if (line === titles.line || options.titlesLine !== undefined) return;
   // An export with another delimiter has all its cells in one.
   const ways = [cells, ...[",", ";", "\t", "|"].map((other) => cells.join().replaceAll('"', "").split(other))];
