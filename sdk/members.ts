@@ -78,7 +78,7 @@ export function membersOf(file: GenesisFile, changes: readonly string[] = []): C
 
 /**
  * The members by the bare proofs of the changes, in base64. No node confirms these, so they only serve to check a past entry: a quorum
- * of its own configuration has signed for that.
+ * of its own configuration has signed for that. Changes that are known of this genesis count too, since the proofs can leave them out.
  */
 export function membersByProofs(file: GenesisFile, proofs: readonly string[]): Checked<Members> {
   const founding = readGenesis(file);
@@ -92,7 +92,16 @@ export function membersByProofs(file: GenesisFile, proofs: readonly string[]): C
       return { ok: false, reason: `a change of the members is not proved: ${next?.reason ?? "malformed"}` };
     way.push(next.value);
   }
-  return membersOn(founding.value.cluster, way, trustedIn(file));
+  const before = membersOf(file);
+  if (!before.ok) return before;
+  const end = way.at(-1)?.origin.index ?? 0;
+  const omitted = before.value.configurations.filter((one) => !way.some((other) => isSame(one, other)));
+  const index = omitted[0]?.origin.index ?? Number.POSITIVE_INFINITY;
+  return index <= end ? contradiction(index) : membersOn(founding.value.cluster, [...way, ...omitted], trustedIn(file));
+}
+
+function contradiction(index: number): Checked<never> {
+  return { ok: false, reason: `its changes of the members contradict your configuration of entry ${index}` };
 }
 
 function noChanges({ genesis, cluster }: Founding): ProvenChanges {
@@ -128,8 +137,7 @@ function membersOn(cluster: Digest, way: readonly InForce[], trusted: InForce | 
   if (trusted === undefined || reached !== undefined)
     return { ok: true, value: { cluster, configurations: way, trusted: reached } };
   const { index } = trusted.origin;
-  if (way.some(({ origin }) => origin.index >= index))
-    return { ok: false, reason: `its changes of the members contradict your configuration of entry ${index}` };
+  if (way.some(({ origin }) => origin.index >= index)) return contradiction(index);
   return { ok: true, value: { cluster, configurations: [...way, trusted], trusted } };
 }
 

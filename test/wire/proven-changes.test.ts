@@ -8,12 +8,13 @@ import { checksFor } from "../../pools/change-checks.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { generateKeyPair } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { membersOf, withConfiguration } from "../../sdk/members.ts";
+import { membersByProofs, membersOf, withConfiguration } from "../../sdk/members.ts";
 import { encodeChange, type Step } from "../../wire/change.ts";
 import { commandWriter } from "../../wire/command-writer.ts";
 import { changerIdOf, inForceAtFirst } from "../../wire/configuration.ts";
 import { configurationFileOf } from "../../wire/configuration-json.ts";
 import { encodeSigned } from "../../wire/envelope.ts";
+import { ConfigurationProof } from "../../wire/gen/juno.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import {
   addCommitted,
@@ -198,4 +199,25 @@ test("a reader with a configuration of its own refuses other changes, and follow
   t.regex(String(newestBy(stolen, [0, 1, 2])), /contradict your configuration of entry/);
   t.deepEqual(newestBy(log, [4, 5]), log.newest().origin);
   t.deepEqual(newestBy(log, [4, 5]), log.newest().origin);
+});
+
+test("bare proofs can neither hide nor replace the changes that a reader knows", (t) => {
+  const [log, stolen] = [createChangeLog(genesis, keys, engine), createChangeLog(genesis, keys, engine, 1)];
+  for (const one of [log, stolen]) replaceThree(one);
+  const base64Of = (bytes: Uint8Array) => Buffer.from(bytes).toString("base64");
+  const proofsOf = (from: ChangeLog) =>
+    from.proofsAfter(0 as LogIndex).map((one) => base64Of(ConfigurationProof.encode(one).finish()));
+  const reused = JSON.parse(renderGenesis(genesis));
+  membersOf(
+    reused,
+    [4, 5].map((id) => base64Of(answer(log, id, 0))),
+  );
+  for (const file of [reused, withConfiguration(reused, configurationFileOf(cluster, log.newest()))]) {
+    const newestBy = (proofs: string[]) => {
+      const members = membersByProofs(file, proofs);
+      return members.ok ? members.value.configurations.at(-1)?.origin : members.reason;
+    };
+    for (const count of [0, 1, undefined]) t.deepEqual(newestBy(proofsOf(log).slice(0, count)), log.newest().origin);
+    t.regex(String(newestBy(proofsOf(stolen))), /contradict your configuration/);
+  }
 });
