@@ -3,6 +3,7 @@
 import { existsSync, rmSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { flawOfState } from "../../cluster/replica/check-state.ts";
+import { spansText } from "../../cluster/replica/spans.ts";
 import { because } from "../../config/files/because.ts";
 import { findCluster } from "../../config/files/cluster-layout.ts";
 import { type Founding, readGenesisFile } from "../../config/files/genesis-file.ts";
@@ -12,7 +13,7 @@ import { readNodeConfig } from "../../config/node-config.ts";
 import type { Environment } from "../../config/settings/layers.ts";
 import { backUpKeys, keysFileIn } from "../../gateway/commands/keys.ts";
 import { backUpDeals, dealsFileIn } from "../../gateway/deals/store.ts";
-import { backUp } from "../../ledger/backup/backup.ts";
+import { backUp, waitForCertificate } from "../../ledger/backup/backup.ts";
 import { explain } from "../../ledger/sqlite.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { encodeGenesis } from "../../wire/genesis.ts";
@@ -22,6 +23,9 @@ import { exitCodes } from "../exit-codes.ts";
 import { createProgress } from "../progress.ts";
 
 export type BackupFlags = { readonly dir: string; readonly config?: string };
+
+/** A working node needs a few ticks. */
+const certificateMs = 5_000;
 
 export async function backup(this: Context, { dir, config }: BackupFlags, node: string, file: string): Promise<void> {
   const { env, stderr, stdout } = this.process;
@@ -40,6 +44,7 @@ export async function backup(this: Context, { dir, config }: BackupFlags, node: 
   try {
     const [store, checkpoint] = [join(data, "ledger.sqlite"), join(data, "checkpoint")];
     const bytes = encodeGenesis(genesis);
+    const stored = await waitForCertificate(store, certificateMs);
     const made = backUp({ store, checkpoint, genesis: bytes, cluster, target, onProgress: progress.update });
     progress.finish();
     if (made === undefined) return fail(this, exitCodes.failed, `${name} has no committed entries yet`);
@@ -54,6 +59,10 @@ export async function backup(this: Context, { dir, config }: BackupFlags, node: 
     }
     const state = stateIndex === 0 ? "" : `, and the state at index ${stateIndex}`;
     stdout.write(`${target}: entries ${first} to ${last}${state}; ${megabytes(statSync(target).size)}\n`);
+    if (last < stored)
+      stderr.write(
+        `warning: the backup lacks ${spansText([{ first: last + 1, last: stored }])}, for which ${name} has no commit certificate yet. Clients may have had their answers: back up again while the cluster runs\n`,
+      );
     stderr.write(`Next: ${commandLine("audit", file, "--genesis", genesisFile)}\n`);
   } catch (error) {
     progress.finish();
@@ -61,7 +70,7 @@ export async function backup(this: Context, { dir, config }: BackupFlags, node: 
   }
 }
 
-/** All else in a gateway's folder can be read from the nodes again. */
+/** A gateway's history is not copied: the nodes' backups and archives have it. */
 function backUpGateway(context: Context, { data, client }: GatewayConfig["gateway"], target: string): void {
   const deals = existsSync(dealsFileIn(data)) ? target.replace(/(\.sqlite)?$/, ".deals.sqlite") : undefined;
   if (deals !== undefined && existsSync(deals)) {
@@ -75,7 +84,7 @@ function backUpGateway(context: Context, { data, client }: GatewayConfig["gatewa
     backUpKeys(data, target);
     context.process.stdout.write(`${target}: the gateway's idempotency keys; ${megabytes(statSync(target).size)}\n`);
     context.process.stderr.write(
-      `To restore them, stop the gateway, empty ${data}, and copy this file to ${keysFileIn(data)}\n`,
+      `To restore them, stop the gateway, delete keys.sqlite* in ${data}, and copy this file to ${keysFileIn(data)}. Leave the other files: they may have history that the nodes have pruned\n`,
     );
     if (deals === undefined) return;
     context.process.stdout.write(`${deals}: its private deals, not encrypted; ${megabytes(statSync(deals).size)}\n`);

@@ -5,11 +5,12 @@
 
 import { closeSync, existsSync, openSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Digest, LogIndex } from "../../wire/types.ts";
 import { checkpointIndexIn, headBytes, readCheckpointIndex } from "../snapshots/checkpoint-file.ts";
 import { readSnapshotPart, snapshotFile } from "../snapshots/snapshot-files.ts";
 import { proofsName, readProofs } from "../snapshots/snapshot-proofs.ts";
-import type { Database } from "../sqlite.ts";
+import { type Database, integerOf, openDatabase } from "../sqlite.ts";
 import { attachBytes, attachFile, writeAttached } from "./attachments.ts";
 import { type Copy, copyLog, type Range } from "./copy-log.ts";
 
@@ -27,6 +28,19 @@ export type BackupOptions = {
 
 /** `stateIndex` is the log index of the state in the backup; 0 if it has none. */
 export type Backup = Copy & { readonly stateIndex: number };
+
+/**
+ * A node answers a command before it stores the commit certificate (actors/held-writes.ts), and a backup ends at a certificate. So this
+ * waits up to `ms` until one covers the store's present last entry, and returns that entry's index.
+ */
+export async function waitForCertificate(store: string, ms: number): Promise<number> {
+  using db = openDatabase(store, "read");
+  const last = integerOf(db.prepare("SELECT last FROM log ORDER BY first DESC LIMIT 1").get()?.last) ?? 0;
+  const covering = db.prepare("SELECT 1 FROM certificate WHERE commit_index >= ?");
+  const until = performance.now() + ms;
+  while (last > 0 && covering.get(last) === undefined && performance.now() < until) await sleep(20);
+  return last;
+}
 
 /** Undefined if nothing is committed. Throws an error of one line. */
 export function backUp(options: BackupOptions): Backup | undefined {

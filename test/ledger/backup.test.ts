@@ -3,7 +3,7 @@ import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from "no
 import { join } from "node:path";
 import test from "ava";
 import { audit } from "../../ledger/audit/audit.ts";
-import { backUp } from "../../ledger/backup/backup.ts";
+import { backUp, waitForCertificate } from "../../ledger/backup/backup.ts";
 import { readBackup, restoreBackup } from "../../ledger/backup/restore.ts";
 import { createCheckpointWriter } from "../../ledger/snapshots/checkpoint-file.ts";
 import { encodeGenesis } from "../../wire/genesis.ts";
@@ -100,3 +100,16 @@ test("a backup of a pruned log needs the state", async (t) => {
 function reasonOf(outcome: ReturnType<typeof readBackup>): string {
   return outcome.ok ? "ok" : outcome.reason;
 }
+
+test("a backup waits for the certificate of the last entries, but not forever", async (t) => {
+  const file = join(folderFor(t), "ledger.sqlite");
+  const store = opened(file, { create: true });
+  t.teardown(store.close);
+  const entries = segment(1, cluster, 10);
+  store.write([{ append: entries }]);
+  t.is(await waitForCertificate(file, 50), 10);
+  setTimeout(() => store.write([{ commit: certificate("commit", 1, 10, headOf(entries)) }]), 100);
+  await waitForCertificate(file, 60_000);
+  const files = { store: file, checkpoint: `${file}.none`, target: `${file}.backup` };
+  t.like(backUp({ ...files, genesis: encodeGenesis(genesis), cluster }), { last: 10 });
+});
