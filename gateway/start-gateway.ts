@@ -191,6 +191,7 @@ async function startOnce(
     cluster,
     keys: keys.value,
     searchLog: replica.value.searchLog,
+    progress: replica.value.progress,
     relayLimits: config.gateway,
     stopped: stopping.signal,
     onSettled: ({ latencyMs }) => observe(metrics.commands, latencyMs),

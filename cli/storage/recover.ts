@@ -14,6 +14,7 @@ import { backUpDeals, dealsFileIn } from "../../gateway/deals/store.ts";
 import { copyHistory } from "../../gateway/replica/history/copy-history.ts";
 import { openResultsCopies } from "../../gateway/replica/history/results-copy.ts";
 import { eraFolder } from "../../gateway/replica/history/volume-files.ts";
+import { isDamage } from "../../ledger/backup/survivor.ts";
 import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { thresholdOf } from "../../wire/configuration.ts";
@@ -53,14 +54,7 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
     verify,
     onProgress: progress.update,
     onWarning,
-    copyGatewayKeys: (from, to, index) => {
-      if (existsSync(dealsFileIn(from))) backUpDeals(from, dealsFileIn(to));
-      if (!existsSync(keysFileIn(from)))
-        return onWarning(`${keysFileIn(from)} is missing: a repeated request takes effect again`);
-      const lost = carryKeysOver(from, to, index);
-      if (lost > 0)
-        onWarning(`the log lacks ${lost} of the commands that the gateway answered: callers can repeat them`);
-    },
+    copyGatewayKeys: (from, to, index) => copyGatewayKeys(from, to, index, onWarning),
   });
   progress.finish();
   if (!made.ok) return fail(this, exitCodes.failed, made.reason);
@@ -71,6 +65,29 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
     onWarning(`the gateway has entries up to ${reached}: to keep them, recover again with ${data} as a source`);
   stdout.write(`${(await carryHistory(this, old.value, made.value)).join("\n")}\n`);
   stderr.write(`Never start the old cluster's nodes again. Next: ${commandLine("up", "--dir", flags.dir)}\n`);
+}
+
+/** A damaged file does not prevent the recovery. */
+function copyGatewayKeys(from: string, to: string, index: number, warn: (text: string) => void): void {
+  const unlessDamaged = (file: string, consequence: string, copy: () => void): void => {
+    try {
+      copy();
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      warn(`${file} is damaged: ${consequence}. If you have a backup, put it in that file's place and recover again`);
+    }
+  };
+  const [deals, keys, repeats] = [dealsFileIn(from), keysFileIn(from), "a repeated request takes effect again"];
+  if (existsSync(deals))
+    unlessDamaged(deals, `${commandLine("deal", "restore")} gets only the deals that partners have`, () =>
+      backUpDeals(from, dealsFileIn(to)),
+    );
+  if (!existsSync(keys)) warn(`${keys} is missing: ${repeats}`);
+  else
+    unlessDamaged(keys, repeats, () => {
+      const lost = carryKeysOver(from, to, index);
+      if (lost > 0) warn(`the log lacks ${lost} of the commands that the gateway answered: callers can repeat them`);
+    });
 }
 
 /** Gives the successor's gateway the earlier entries, and says what carries over. The cluster is complete without them. */
@@ -94,7 +111,9 @@ async function carryHistory(context: Context, old: OldCluster, { layout, index }
   const lines = [
     state,
     `${existsSync(keysFileIn(data)) ? "" : "NOT "}carried over: the gateway's idempotency keys`,
-    ...(existsSync(dealsFileIn(data)) ? ["carried over: the gateway's private deals"] : []),
+    ...(existsSync(dealsFileIn(own))
+      ? [`${existsSync(dealsFileIn(data)) ? "" : "NOT "}carried over: the gateway's private deals`]
+      : []),
   ];
   try {
     for (const from of new Set([own, ...old.replicas])) copyHistory(from, data, cluster);

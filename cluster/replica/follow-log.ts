@@ -25,6 +25,7 @@ export type FollowOptions = HostOptions & {
   /** It waits for the next entry however long that takes, and fetches no snapshot. */
   readonly isLogOnly?: boolean;
   readonly onOpened?: (node: NodeId) => void;
+  readonly onClosed?: (node: NodeId) => void;
   /** More than f validators lie, or their old keys were stolen. Nothing more is followed. */
   readonly onConflict: (reason: string) => void;
 };
@@ -63,6 +64,7 @@ export function followLog(options: FollowOptions): LogFollower {
       else carryOut(host, effect);
     }
     if (event.kind === "opened") options.onOpened?.(event.node);
+    if (event.kind === "closed") options.onClosed?.(event.node);
   }
 
   const tick = (): void => handle({ kind: "tick", position: { ...position(), needsLearner: true } });

@@ -15,6 +15,7 @@ import { type Failure, failureOf, notSent, undecided } from "../http/command-ans
 import { inSlices } from "../in-slices.ts";
 import { resultsBytesMax, resultsMax } from "../limits.ts";
 import type { SearchLog } from "../replica/search-log.ts";
+import { createForkGate, type ForkGate, passGate } from "./fork-gate.ts";
 import { addLatency, createGrouping, type Grouping } from "./grouping.ts";
 import { type Keys, queueFailure, queueResult, queueSigned } from "./keys.ts";
 
@@ -57,6 +58,7 @@ type Parts = {
   readonly cluster: Digest;
   readonly keys: Keys;
   readonly searchLog: SearchLog;
+  readonly progress: ForkGate["progress"];
   /** From then on, commands under way stay unfinished on disk: the next start sends them again. */
   readonly stopped: AbortSignal;
   readonly onSettled: (receipt: AgreedResult) => void;
@@ -69,6 +71,7 @@ export type Commands = Parts & {
   readonly known: Map<number, Sent>;
   underWay: number;
   readonly grouping: Grouping;
+  readonly gate: ForkGate;
   resultBytes: number;
   /** Resolves when nothing of an earlier process is under way any more: until then no command may get a number. */
   recovered: Promise<unknown>;
@@ -83,6 +86,7 @@ export function createCommands(parts: Parts): Commands {
     known: new Map(),
     underWay: 0,
     grouping: createGrouping(),
+    gate: createForkGate({ ...parts, isConnected: () => parts.client.status().preferred !== undefined }),
     resultBytes: 0,
     recovered: Promise.resolve(),
   };
@@ -110,7 +114,10 @@ export function sendPayloads(commands: Commands, submission: Submission, payload
   for (const one of sent) begin(commands, one);
   // The rest of a batch takes effect after its beginning.
   const earlier = sendAgain(commands, submission.sent);
-  void Promise.all([commands.recovered, earlier]).then(() => sign(commands, sent, payloads));
+  void Promise.all([passGate(commands.gate, submission.cancel), commands.recovered, earlier]).then(([fork]) => {
+    if (fork === undefined) void sign(commands, sent, payloads);
+    else for (const one of sent) end(commands, one, notSent("read-only", fork));
+  });
 }
 
 /** Sends those envelopes again that wait for their caller, and resolves at their end. The same bytes take effect at most once. */

@@ -3,7 +3,7 @@
  * outcome of each entry, which the log does not hold.
  */
 
-import { writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { alignCheckpoints } from "../../actors/applier/checkpoints.ts";
 import { type Mail, receive } from "../../actors/applier.ts";
@@ -14,13 +14,16 @@ import { createHashRequests } from "../../cluster/replica/state-hashes.ts";
 import { standingOf } from "../../consensus/request-window.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
 import { snapshotFile, snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
+import { sha256 } from "../../pools/sha256.ts";
 import { checkAhead } from "../../state-machine/publish-command.ts";
 import type { StateMachine } from "../../state-machine/state-machine.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { lastOf, payloadAt, type Segment, sliceSegment } from "../../wire/entries.ts";
+import { clusterIdOf } from "../../wire/genesis.ts";
 import type { ClientId, Genesis, LogIndex, RequestId, SnapshotManifest } from "../../wire/types.ts";
 import { checkpointEntries } from "../limits.ts";
-import { linkFile } from "./history/volume-files.ts";
+import { forkInState } from "./fork-watch.ts";
+import { linkFile, setMark } from "./history/volume-files.ts";
 import { createPastRows, type PastRows, watchEntry } from "./past-rows.ts";
 import { logOfResults } from "./replica-log.ts";
 import type { Beginning, Results } from "./results.ts";
@@ -69,6 +72,8 @@ export class Discontinued extends Error {
 type Options = Trust & {
   readonly results: Results;
   readonly folder: string;
+  /** Present for a volume. Nobody reads its tables, so their past rows are not kept. */
+  readonly volume?: Results;
   readonly warn: (text: string) => void;
   /** Called with what `apply` would throw, if it turns out later. */
   readonly onFailure: (error: unknown) => void;
@@ -100,9 +105,8 @@ export function openReplicaState(options: Options): ReplicaState {
     machine: {
       ...machine,
       apply: (payload, client, index) => {
-        const outcome = watchEntry(past, machine.contracts.machine.home, index, () =>
-          machine.apply(payload, client, index),
-        );
+        const apply = (): Uint8Array => machine.apply(payload, client, index);
+        const outcome = options.volume ? apply() : watchEntry(past, machine.contracts.machine.home, index, apply);
         outcomes.set(index, outcome.slice());
         return outcome;
       },
@@ -179,6 +183,12 @@ function openWithResults(options: Options, parts: Omit<ApplierOptions, "log">): 
   const applier = openApplier({ ...parts, log });
   const from = applier?.from;
   const isAhead = from !== undefined && from.point.index > results.last;
+  const fork = isAhead && applier && forkInState(results, applier, clusterIdOf(sha256, options.genesis));
+  if (fork) {
+    setMark(options.folder, "forked", fork);
+    dropDownload(options.folder, from.point.index);
+    return openWithResults(options, parts);
+  }
   const next = isAhead ? { ...from.point, configurations: from.configurations.slice(1) } : undefined;
   if (results.last > 0 && (applier === undefined || isAhead)) throw new Discontinued(results.last, next);
   if (next !== undefined) results.begin(next);
@@ -189,4 +199,12 @@ function openWithResults(options: Options, parts: Omit<ApplierOptions, "log">): 
     writeFileSync(`${file}.head`, from.originHead);
   }
   return applier ?? startEmpty({ ...parts, log });
+}
+
+/** Goes back to the gateway's own state, so that its folder holds only its side of a fork. */
+function dropDownload(folder: string, index: number): void {
+  const [checkpoint, snapshot] = [join(folder, "checkpoint"), snapshotFile(folder, index)];
+  for (const file of [`${snapshot}.head`, snapshot, checkpoint]) rmSync(file, { force: true });
+  const [own] = snapshotsIn(folder);
+  if (own !== undefined) linkFile(snapshotFile(folder, own), checkpoint);
 }

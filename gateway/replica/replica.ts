@@ -12,7 +12,7 @@ import type { Certificate, Digest, LogIndex, Term } from "../../wire/types.ts";
 import type { Health } from "../health.ts";
 import { aliveMs, applyMs, applyMsMax, chunkBytesMax, chunkEntriesMax, entriesWaitingMax } from "../limits.ts";
 import { bytesOfChunk, type Chunk, lastIndexOf } from "./chunk.ts";
-import { compareWith, Forked, type ForkWatch, rollbackOf } from "./fork-watch.ts";
+import { compareWith, createForkWatch, Forked, type ForkWatch, isUncompared, rollbackOf } from "./fork-watch.ts";
 import { markOf, setMark } from "./history/volume-files.ts";
 import { type FilesOptions, openReplicaFiles, repairNote } from "./replica-files.ts";
 import { Diverged, type ReplicaState } from "./replica-state.ts";
@@ -55,6 +55,8 @@ export type Progress = {
   readonly health?: readonly Health[];
   /** Present if the failure is that the validators no longer have the replica's log. */
   readonly isForked?: true;
+  /** Present while it has compared its log with no connected validator's. */
+  readonly isUncompared?: true;
   /** Earlier entries that the gateway should have, and lacks. */
   readonly gaps?: readonly Span[];
   /** Present for an interim replica (interim-replica.ts): it has the entries from `first` on, and the full one those up to `fetched`. */
@@ -130,7 +132,7 @@ export function openReplica(options: ReplicaOptions): Replica {
     options,
     results,
     state,
-    forks: { results, verify: options.verify, probe, newest, isOver, warn, comparing: new Set(), dissent: new Map() },
+    forks: createForkWatch({ results, verify: options.verify, probe, newest, isOver, warn }),
     fork: undefined,
     listeners: new Set(),
     follower: undefined,
@@ -195,6 +197,7 @@ function progressOf(own: Own): Progress {
     stage,
     failure,
     ...(fork !== undefined && { isForked: true }),
+    ...(isUncompared(own.forks) && { isUncompared: true }),
     ...(fetchedHistory && { history: { first: own.results.first, fetched: fetchedHistory() } }),
   };
 }
@@ -315,6 +318,7 @@ function follow(own: Own): LogFollower {
   return (options.follow ?? followLog)({
     ...options,
     onOpened: (node) => void compareWith(own.forks, node).catch((error) => fail(own, error)),
+    onClosed: (node) => void own.forks.compared.delete(node),
     position: () => ({
       committed,
       inForce,

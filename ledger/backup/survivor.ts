@@ -77,6 +77,6 @@ export function openSurvivor(
 }
 
 /** SQLite's ERROR (of a changed schema), CORRUPT and NOTADB. Other failures, such as a missing permission, can be fixed. */
-function isDamage(error: unknown): boolean {
+export function isDamage(error: unknown): boolean {
   return [1, 11, 26].includes(resultCodeOf(error) ?? 0);
 }

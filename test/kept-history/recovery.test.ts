@@ -1,5 +1,5 @@
 /** The only validator's disk is damaged, or put back to an earlier state. */
-import { cpSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { askAt } from "../gateway/configured-gateway.ts";
@@ -13,6 +13,9 @@ import {
   juno,
   openSite,
   post,
+  pruneAll,
+  pruning,
+  receipts,
   recover,
   startGateway,
   startNode,
@@ -34,12 +37,16 @@ test.serial("a recovery takes the sound parts of a damaged store and a backup, a
   await refusing.exited;
   t.regex(refusing.output, /juno recover NODE_FOLDER/);
 
+  mkdirSync(at(site, "gateway/data"), { recursive: true });
+  for (const name of ["keys", "deals"]) writeFileSync(at(site, `gateway/data/${name}.sqlite`), "text".repeat(2000));
   const alone = await recover(site, node);
   t.regex(
     alone.stdout,
     new RegExp(`every command that was answered.*\nno source has a sound copy of entr.* ${early.index}\\b`),
   );
   t.regex(alone.stdout, /^NOT carried over: the statements and receipts of entries/m);
+  t.regex(alone.stdout, /^NOT carried over: .*idempotency keys\nNOT carried over: .*private deals$/m);
+  t.regex(alone.stderr, /deals.sqlite is damaged.*keys.sqlite is damaged/s);
 
   const both = await recover(site, node, backup);
   t.regex(both.stdout, /^carried over: the statements and receipts of entries 1 to \d+$/m);
@@ -73,7 +80,12 @@ test.serial("a gateway stops at a fork and keeps its copy, from which the cluste
   await site.cluster.end(0, "SIGTERM");
   rmSync(node, { recursive: true });
   cpSync(copy, node, { recursive: true });
+  await untilText(site, "/readyz?verbose", /0 of 1 connected/);
+  // Its answer brings the replica's standing with it.
+  await ask(site, "/v1/entries?limit=1");
+  const waiting = askAt(`${site.gateway?.url}/v1/commands?wait=60`, { body: "CreateAccount early" });
   startNode(site);
+  t.like(await waiting, { status: 503, code: "read-only", effect: "never" });
   const [, index] = await untilText(
     site,
     "/readyz?verbose",
@@ -107,4 +119,35 @@ test.serial("a gateway stops at a fork and keeps its copy, from which the cluste
     await stopGateway(site);
     await site.cluster.end(0, "SIGTERM");
   }
+});
+
+test.serial("a gateway finds a fork in the state of a validator that has pruned past it", async (t) => {
+  const site = await openSite(t, [{}]);
+  const [node, copy] = [at(site, "node0"), join(site.root, "copy")];
+  await post(site, "2016-01-01");
+  const answered = await fill(site, 250);
+  const { stdout } = await juno(0, "backup", node, join(site.root, "backup.sqlite"));
+  t.true(Number(/entries 1 to (\d+)/.exec(stdout)?.[1]) >= answered, stdout);
+  await site.cluster.end(0, "SIGTERM");
+  cpSync(node, copy, { recursive: true });
+  startNode(site);
+  await startGateway(site);
+  const { index } = await askAt(`${site.gateway?.url}/v1/commands?wait=60`, { body: "CreateAccount lost" });
+  await post(site, "2016-02-01");
+  t.true(await hasAll(site));
+  await stopGateway(site);
+  await site.cluster.end(0, "SIGTERM");
+  rmSync(node, { recursive: true });
+  cpSync(copy, node, { recursive: true });
+  startNode(site, 0, pruning);
+  await pruneAll(site);
+  await startGateway(site);
+  await untilText(site, "/readyz?verbose", new RegExp(`has forked at index ${index} or before`));
+  t.deepEqual(await receipts(site), ["r0", "r1"]);
+  await stopGateway(site);
+  await site.cluster.end(0, "SIGTERM");
+  await recover(site, at(site, "gateway"));
+  startNode(site);
+  await startGateway(site);
+  t.true(await hasAll(site));
 });
