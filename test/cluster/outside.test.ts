@@ -6,7 +6,10 @@ import test from "ava";
 import { metricsText } from "../../cluster/http/metrics.ts";
 import { commandLine, commandOf, juno, shellWord } from "../../config/juno-command.ts";
 import { expandHome } from "../../config/settings/home-path.ts";
+import { healthGauges, healthOf } from "../../gateway/health.ts";
 import { countRequest, createMetrics, metricsText as gatewayMetricsText, keyGauges } from "../../gateway/metrics.ts";
+import { progressGauges } from "../../gateway/replica/progress.ts";
+import type { LogIndex } from "../../wire/types.ts";
 import { sampleStatus } from "./sample-status.ts";
 
 test("hints name the command as this person can type it", (t) => {
@@ -46,7 +49,13 @@ const status = sampleStatus({
   catchUp: { stage: "learning", isBehind: false, knownIndex: 1 },
   quotas: [{ client: 0, usedBytes: 1, quotaBytes: 2 }],
 });
-const shown = metricsText(status, facts) + gatewayMetricsText(gateway, facts, keyGauges({ bytes: 1, keyBytesMax: 2 }));
+const progress = { applied: 3 as LogIndex, committed: undefined, isReady: true, isBehind: false, failure: undefined };
+const gauges = {
+  ...keyGauges({ bytes: 1, keyBytesMax: 2 }),
+  ...healthGauges([healthOf("keys", undefined)], {}),
+  ...progressGauges({ ...progress, stage: "learning", gaps: [{ first: 1, last: 2 }] }),
+};
+const shown = metricsText(status, facts) + gatewayMetricsText(gateway, facts, gauges);
 const known = new Set(shown.match(/^[a-z_]+/gm));
 
 for (const name of ["grafana.json", "alerts.yml"]) {

@@ -1,4 +1,4 @@
-/** Calls of contracts over HTTP and by the SDK, at the gateway of a real node. All tests share one ledger, which begins under rules 2. */
+/** Calls of contracts over HTTP and by the SDK, at the gateway of a real node. All tests share one ledger, which the first takes from rules 2 to the newest. */
 
 import { execFile } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
@@ -10,6 +10,7 @@ import { generateApi } from "swagger-typescript-api";
 import { connect } from "../../client/index.ts";
 import { problemSchema, resultSchema } from "../../gateway/http/schemas.ts";
 import { startGateway } from "../../gateway/start-gateway.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { readGenesis } from "../../sdk/genesis.ts";
 import {
   checkProof,
@@ -77,6 +78,36 @@ test.after.always(async () => {
   await Promise.all([running.stop(), client.close()]);
   await cluster.dispose();
 });
+
+test.serial(
+  "an end user's command is relayed only from rules 3 on, with valid signatures, and no publication",
+  async (t) => {
+    const money = (await read("/v1/modules/std/money")).interface;
+    const sign = (owner: string) =>
+      signCall({ genesis, interface: money, call: pay(owner, "shop"), keys: [user.pair], after: 0 });
+    const signed = await sign(user.principal);
+    t.like(await post("/v1/commands", { signed }), { code: "off", effect: "never" });
+    await t.throwsAsync(signing().send({ signed }), { message: /only under rules 3/ });
+    const raised = await runJunoHere(["rules", String(newestRules), "--dir", dir, "--force"]);
+    t.is(raised.code, 0);
+    t.regex(raised.stderr, /Upgrade every gateway first/);
+    await running.stop();
+    running = await start(url, false);
+    for (const [wrong, message] of [
+      [{ until: signed.until + 1 }, /signatures\[0\]: not valid/],
+      [{ signatures: [null] }, /has not signed/],
+      [{ command: Buffer.from(bank.founding[0]).toString("hex") }, /calls and policies only/],
+    ] as const)
+      await t.throwsAsync(ledger.send({ signed: { ...signed, ...wrong } }), { code: "malformed", message });
+    await t.throwsAsync(ledger.batch([{ signed }, "ObserveAccounts"]), { code: "unsigned" });
+    await ledger.send({ signed });
+    await t.throwsAsync(signing().send({ signed }), { instanceOf: Refused, message: /has run before/ });
+    await t.throwsAsync(ledger.send({ signed: await sign(principal(1)) }), { message: /NotSigned/ });
+    t.is(await balanceOf("shop"), "1");
+    await running.stop();
+    running = await start(url);
+  },
+);
 
 test.serial("values arrive unchanged, results are typed, and `expect` holds, with and without a signer", async (t) => {
   const name = '12" pipes\r\n"), 500) -- José 🧾';
@@ -196,34 +227,6 @@ command fill (n : Nat) = for i in range(4000) { put cells[i] = append(range(18),
   );
   t.is((await ledger.send({ module: "till", command: "double(twice(21))" })).value, "84");
 });
-
-test.serial(
-  "an end user's command is relayed only under rules 3, with valid signatures, and no publication",
-  async (t) => {
-    const money = (await read("/v1/modules/std/money")).interface;
-    const sign = (owner: string) =>
-      signCall({ genesis, interface: money, call: pay(owner, "shop"), keys: [user.pair], after: 0 });
-    const signed = await sign(user.principal);
-    t.like(await post("/v1/commands", { signed }), { code: "off", effect: "never" });
-    await t.throwsAsync(signing().send({ signed }), { message: /only under rules 3/ });
-    t.like(await runJunoHere(["rules", "3", "--dir", dir, "--force"]), { code: 0 });
-    await running.stop();
-    running = await start(url, false);
-    for (const [wrong, message] of [
-      [{ until: signed.until + 1 }, /signatures\[0\]: not valid/],
-      [{ signatures: [null] }, /has not signed/],
-      [{ command: Buffer.from(bank.founding[0]).toString("hex") }, /calls and policies only/],
-    ] as const)
-      await t.throwsAsync(ledger.send({ signed: { ...signed, ...wrong } }), { code: "malformed", message });
-    await t.throwsAsync(ledger.batch([{ signed }, "ObserveAccounts"]), { code: "unsigned" });
-    await ledger.send({ signed });
-    await t.throwsAsync(signing().send({ signed }), { instanceOf: Refused, message: /has run before/ });
-    await t.throwsAsync(ledger.send({ signed: await sign(principal(1)) }), { message: /NotSigned/ });
-    t.is(await balanceOf("shop"), "1");
-    await running.stop();
-    running = await start(url);
-  },
-);
 
 test.serial("with a signer, the key of StillPending pays once, also in another run of the program", async (t) => {
   const patience = new AbortController();

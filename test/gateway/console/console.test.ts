@@ -122,10 +122,14 @@ run(
     const layout = findCluster(dir);
     if (!layout.ok) return t.fail(layout.reason);
     const status = () => readStatus(join(dir, "node1", "data"), 1_000, "brief");
-    await sendChange(layout.value, 1, { index: 0 }, [{ $case: "threshold", value: 1 }]);
+    const index = await eventually("the configuration", async () => {
+      const read = await status();
+      return read.ok ? read.value.configurationIndex : undefined;
+    });
+    await sendChange(layout.value, 1, { index }, [{ $case: "threshold", value: 1 }]);
     await eventually("the change", async () => {
       const read = await status();
-      return (read.ok && read.value.configurationIndex) || undefined;
+      return (read.ok && (read.value.configurationIndex ?? 0) > index) || undefined;
     });
     const pem = readFileSync(join(dir, "client0", "key.pem"), "utf8");
     const key = /BEGIN PRIVATE KEY-----([^-]*)/.exec(pem)?.[1]?.replaceAll(/\s/g, "");
