@@ -55,7 +55,7 @@ const quick = {
 
 const transfersPart = moduleFile("bench/harness/against-transfers");
 
-export const againstBenchmark: Benchmark<AgainstFlags> = { name: "against", measure, pictures };
+export const againstBenchmark: Benchmark<AgainstFlags> = { name: "against", headline: /./, measure, pictures };
 
 /** Of two versions: `this` is the checkout that measures. */
 type Side = "this" | "other";
@@ -70,7 +70,7 @@ async function measure(flags: AgainstFlags, session: Session): Promise<Measured>
   const checkouts = { this: ownRoot, other };
   const workload = workloadOf(flags);
   const isAll = flags.workload === undefined;
-  const rows = session.keptRows();
+  const rows: Row[] = [];
   const canRun = workload.name === "demo" || hasMoney(other);
   if (!canRun && !isAll) throw new Error(`${other} has no std/money; use --workload demo`);
   for (const one of [...(isAll ? [demoOf(1)] : []), ...(canRun ? [workload] : [])])
@@ -108,7 +108,7 @@ async function measureClusters(
       if (isDemo) await measureOneByOne(one, sizes.warmUpAlone / warmUpParts);
     }
   }
-  const rows: Row[] = [];
+  const rows = session.keptRows();
   const bar = session.bar("runs", runs);
   for (let run = 1; run <= runs; run++) {
     const figures: Partial<Record<Side, readonly Figure[]>> = {};

@@ -64,10 +64,14 @@ function partsOf(
     against:
       against === undefined ? async () => true : part(againstBenchmark, { ...onFour, checkout: against }, { runs: 9 }),
     hosts: part(hostsBenchmark, onFour),
-    cores: part(coresBenchmark, onFour, { runs: 3, seconds: 1, commands: 2000 }),
+    cores: part(coresBenchmark, onFour, { runs: 3 }),
     throughput: part(throughputBenchmark, { ...common, workload: "demo" }, { nodes: [4, 7, 10, 16], runs: 3 }),
-    latency: part(latencyBenchmark, onFour, { rates, seconds: 3, runs: 1 }),
-    flood: part(floodBenchmark, { ...onFour, batched: false, every: 100 }, { runs: 1, commands: 20_000 }),
+    latency: part(latencyBenchmark, common, { rates, runs: 3 }),
+    flood: part(
+      floodBenchmark,
+      { ...common, batched: false, every: common.quick ? 100 : 2000 },
+      { runs: 1, seconds: 300 },
+    ),
     recovery: part(recoveryBenchmark, { ...onFour, rate: 500 }, { runs: 3 }),
     history: part(historyBenchmark, common),
     hopper: part(hopperBenchmark, common, { runs: 5 }),

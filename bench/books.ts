@@ -12,16 +12,22 @@ import { exitCodes } from "../cli/exit-codes.ts";
 import { createKnownModules, resolveCall } from "../client/contracts/known-modules.ts";
 import { openClient } from "../client/open-client.ts";
 import { showOutcome } from "../client/shown-outcome.ts";
-import { listenToStopSignals } from "../cluster/ops/launch/stop-signals.ts";
 import { readGatewayConfig } from "../config/gateway-config.ts";
 import { type Books, type NewPosting, postingCall } from "../sdk/books.ts";
 import { showAmount } from "../sdk/decimals.ts";
 import { openLedger } from "../sdk/ledger.ts";
 import { encodeContractCommand } from "../state-machine/contract-command.ts";
-import { endChild, mustHave, spawnLogged, startBenchCluster } from "./harness/bench-cluster.ts";
+import { mustHave, startBenchCluster } from "./harness/bench-cluster.ts";
 import { junoEntry } from "./harness/installation.ts";
+import { endChild, spawnLogged } from "./harness/machine.ts";
+import { openSession } from "./harness/session.ts";
 
-export type BooksBenchFlags = { readonly nodes: number; readonly postings: number; readonly runs: number };
+export type BooksBenchFlags = {
+  readonly nodes: number;
+  readonly postings: number;
+  readonly runs: number;
+  readonly set?: readonly string[];
+};
 
 type Bench = { readonly dir: string; readonly books: Books; readonly signal: AbortSignal };
 
@@ -170,22 +176,30 @@ async function measure(
 }
 
 export async function benchBooks(this: Context, flags: BooksBenchFlags): Promise<void> {
-  await using cleaning = new AsyncDisposableStack();
-  const { stop } = cleaning.adopt(listenToStopSignals(), ({ dispose }) => dispose());
-  const { layout, signal } = cleaning.use(
-    await startBenchCluster({ nodes: flags.nodes, gateway: true, engine: "simd", signal: stop }),
-  );
-  const command = [process.execPath, junoEntry(), "gateway", "--config", layout.gateway];
-  cleaning.adopt(spawnLogged(command, join(layout.dir, "gateway.log")), endChild);
-  const { books } = openLedger(mustHave(readGatewayConfig(layout.gateway, {}, {})).gateway.listen);
-  try {
-    await untilAnswered(books.list, signal);
-    const holds = await measure({ dir: layout.dir, books, signal }, flags, (line) =>
-      this.process.stdout.write(`${line}\n`),
+  await openSession(this, { name: "books" }, { ...flags, seed: 1 }, async (session) => {
+    await using cleaning = new AsyncDisposableStack();
+    const { layout, signal } = cleaning.use(
+      await startBenchCluster({
+        nodes: flags.nodes,
+        gateway: true,
+        engine: session.engine,
+        set: session.set,
+        signal: session.signal,
+      }),
     );
-    if (!holds) fail(this, exitCodes.failed, "A ratio is outside its bound.");
-  } catch (error) {
-    if (!signal.aborted) throw error;
-    fail(this, exitCodes.failed, `stopped: ${signal.reason}`);
-  }
+    const command = [process.execPath, junoEntry(), "gateway", "--config", layout.gateway];
+    cleaning.adopt(spawnLogged(command, join(layout.dir, "gateway.log")), endChild);
+    const { books } = openLedger(mustHave(readGatewayConfig(layout.gateway, {}, {})).gateway.listen);
+    try {
+      await untilAnswered(books.list, signal);
+      const holds = await measure({ dir: layout.dir, books, signal }, flags, (line) =>
+        this.process.stdout.write(`${line}\n`),
+      );
+      if (!holds) fail(this, exitCodes.failed, "A ratio is outside its bound.");
+    } catch (error) {
+      if (!signal.aborted) throw error;
+      fail(this, exitCodes.failed, `stopped: ${signal.reason}`);
+    }
+    return true;
+  });
 }

@@ -10,7 +10,7 @@ import { placement, readSetup, setupLine } from "./harness/setup.ts";
 import type { Measured } from "./report/run-file.ts";
 import { type Row, summarize } from "./report/series.ts";
 
-export type CheckFlags = Pick<CommonFlags, "runs" | "engine" | "seed" | "json" | "quick"> & {
+export type CheckFlags = Pick<CommonFlags, "runs" | "set" | "engine" | "seed" | "json" | "quick"> & {
   readonly bounds?: string;
   readonly commands?: number;
   readonly only?: readonly RatioGroupName[];
@@ -20,7 +20,7 @@ const full = { runs: 5, commands: 5000, alone: 100, dealSteps: stepsMax, ms: 300
 const quick = { runs: 5, commands: 4000, alone: 40, dealSteps: 500, ms: 100, warmUps: 3, libraryNodes: 1 };
 
 /** The ratios as a run file, for `juno bench all`. */
-export const checkBenchmark: Benchmark<CheckFlags> = { name: "check", measure, pictures: () => [] };
+export const checkBenchmark: Benchmark<CheckFlags> = { name: "check", headline: /./, measure, pictures: () => [] };
 
 export async function check(context: Context, flags: CheckFlags): Promise<void> {
   const bounds = readBounds(flags.bounds ?? boundsFile);
@@ -28,14 +28,14 @@ export async function check(context: Context, flags: CheckFlags): Promise<void> 
     fail(context, exitCodes.usage, bounds.reason);
     return;
   }
-  await openSession(context, "check", flags, async (session) => {
+  await openSession(context, checkBenchmark, flags, async (session) => {
     const setup = readSetup(session.engine, flags.seed);
     session.say(`${setupLine(setup)}; ${placement(setup.cores)}`);
     const { rows, errors } = await measure(flags, session);
     session.endBar();
     const verdicts = judge(ratiosOf(rows, flags), bounds.value);
     const { stdout } = context.process;
-    stdout.write(flags.json ? `${JSON.stringify({ setup, verdicts })}\n` : renderVerdicts(verdicts));
+    stdout.write(flags.json ? `${JSON.stringify({ setup, set: session.set, verdicts })}\n` : renderVerdicts(verdicts));
     for (const error of errors) fail(context, exitCodes.failed, `check: ${error}`);
     if (!verdicts.every(({ kept }) => kept)) context.process.exitCode = exitCodes.failed;
     return true;

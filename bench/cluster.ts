@@ -10,9 +10,11 @@ import { readGatewayConfig } from "../config/gateway-config.ts";
 import { readClientIdentity } from "../config/identity.ts";
 import { mustHave } from "./harness/bench-cluster.ts";
 import type { WorkloadFlags } from "./harness/flags.ts";
+import { floodSeconds, generatorNotes } from "./harness/measure-flood.ts";
 import { commandsSent, measureFromOutside, type OutsideSizes } from "./harness/measure-from-outside.ts";
 import { ownerOf } from "./harness/money-accounts.ts";
-import { type CommonFlags, runBenchmark, type Session } from "./harness/session.ts";
+import { readNodeSettings } from "./harness/node-settings.ts";
+import { type Benchmark, type CommonFlags, runBenchmark, type Session } from "./harness/session.ts";
 import {
   at,
   preparationOf,
@@ -23,11 +25,17 @@ import {
   workloadOf,
   workloadTitle,
 } from "./harness/workloads.ts";
+import { latencyBenchmark, latencyNotes, measureWays, warmUpSeconds } from "./latency.ts";
 import { barPanel, type Picture, picture } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric } from "./report/series.ts";
 
-export type ClusterFlags = CommonFlags & WorkloadFlags & { readonly commands?: number; readonly yes: boolean };
+export type ClusterFlags = Omit<CommonFlags, "set"> &
+  WorkloadFlags &
+  Pick<OutsideSizes, "commands" | "seconds" | "open" | "batch"> & {
+    readonly rates?: readonly number[];
+    readonly yes: boolean;
+  };
 
 type Plan = {
   /** The configurations of the clients that send. */
@@ -36,16 +44,28 @@ type Plan = {
   readonly urls: readonly string[];
   readonly workload: Workload;
   readonly sizes: OutsideSizes;
+  /** Steady rates, which replace the floods. */
+  readonly steady: { readonly rates: readonly number[]; readonly seconds: number; readonly runs: number } | undefined;
 };
 
 const full = { commands: 5000, alone: 100, runs: 3, warmUp: 10_000 };
 const quick = { commands: 200, alone: 10, runs: 1, warmUp: 0 };
 const answerWithinMs = 15_000;
 
+export const clusterReport: Omit<Benchmark<ClusterFlags>, "measure"> = {
+  name: "cluster",
+  headline: /^(rate|answered|latency .*)$/,
+  nodes: "none",
+  pictures,
+};
+
 /** Connects to nothing before the user has agreed. */
 export async function cluster(context: Context, flags: ClusterFlags, paths: readonly string[]): Promise<void> {
   let plan: Plan;
   try {
+    const [setting] = readNodeSettings([], context.process.env).keys();
+    if (setting !== undefined)
+      throw new Error(`the environment sets ${setting}, but running nodes keep their settings; unset it`);
     plan = planOf(flags, paths);
   } catch (error) {
     return fail(context, exitCodes.usage, `cluster: ${error instanceof Error ? error.message : String(error)}`);
@@ -56,7 +76,7 @@ export async function cluster(context: Context, flags: ClusterFlags, paths: read
     return fail(context, exitCodes.usage, "Nothing was sent. To agree without this question, add --yes");
   const placed = `clients on this machine, nodes of "${plan.name}" wherever they run`;
   const measure = (_: ClusterFlags, session: Session) => measurePlan(plan, session);
-  await runBenchmark(context, { name: "cluster", placed, measure, pictures }, flags);
+  await runBenchmark(context, { ...clusterReport, placed, measure }, flags);
 }
 
 function planOf(flags: ClusterFlags, paths: readonly string[]): Plan {
@@ -68,7 +88,10 @@ function planOf(flags: ClusterFlags, paths: readonly string[]): Plan {
     throw new Error("two configurations have the same client's id; name each client once, and all of one cluster");
   const { keys = given.length } = flags;
   if (keys > given.length) throw new Error(`--keys ${keys}: only ${given.length} clients are given; name more`);
-  const base = flags.quick ? quick : full;
+  const { commands: usual, ...base } = flags.quick ? quick : full;
+  const { rates, seconds, open, batch, runs = base.runs, commands = seconds === undefined ? usual : undefined } = flags;
+  if (rates !== undefined && (flags.commands ?? open ?? batch) !== undefined)
+    throw new Error("--rates sends single commands for a time; leave out --commands, --open and --batch");
   const first = at(configs, 0);
   const names = configs.map(({ client }) => client.genesis);
   const founded = [...new Set(names)].map((file) => mustHave(readClientIdentity(at(configs, names.indexOf(file)))));
@@ -79,7 +102,19 @@ function planOf(flags: ClusterFlags, paths: readonly string[]): Plan {
     name: at(founded, 0).genesis.name,
     urls: first.nodes.map(({ url }) => url),
     workload: workloadOf({ ...flags, keys }),
-    sizes: { ...base, commands: flags.commands ?? base.commands, runs: flags.runs ?? base.runs },
+    sizes: {
+      ...base,
+      runs,
+      ...(commands && { commands }),
+      ...(seconds && { seconds }),
+      ...(open && { open }),
+      ...(batch && { batch }),
+    },
+    steady: rates && {
+      rates: rates.toSorted((a, b) => a - b),
+      seconds: seconds ?? (flags.quick ? 1 : floodSeconds),
+      runs,
+    },
   };
 }
 
@@ -91,9 +126,15 @@ function configsAt(path: string): string[] {
   return clients.map(({ config }) => config).filter((file) => !its.ok || file !== its.value.gateway.client);
 }
 
-function announcement({ name, urls, workload, sizes }: Plan): string {
-  const count = commandsSent(sizes, workload).toLocaleString("en");
-  const transfers = workload.name === "balances" ? [] : [`up to ${count} transfers between these accounts`];
+function announcement({ name, urls, workload, sizes, steady }: Plan): string {
+  const count =
+    steady?.rates.reduce((sum, rate) => sum + rate * steady.runs * (steady.seconds + warmUpSeconds), workload.keys) ??
+    commandsSent(sizes, workload);
+  const what = workload.file === undefined ? "transfers between these accounts" : `commands of ${workload.name}`;
+  const sent = Number.isFinite(count)
+    ? `up to ${count.toLocaleString("en")} ${what}`
+    : `as many ${what} as the cluster takes in a warm-up and ${2 * sizes.runs} floods of ${sizes.seconds} s`;
+  const transfers = workload.name === "balances" ? [] : [sent];
   return [
     `This writes to the ledger of "${name}" at ${urls.join(", ")}, and it cannot be undone:`,
     ...[...preparationOf(workload), ...transfers].map((line) => `  - ${line}`),
@@ -102,7 +143,7 @@ function announcement({ name, urls, workload, sizes }: Plan): string {
   ].join("\n");
 }
 
-async function measurePlan({ files, name, urls, workload, sizes }: Plan, session: Session): Promise<Measured> {
+async function measurePlan({ files, name, urls, workload, sizes, steady }: Plan, session: Session): Promise<Measured> {
   await using opened = new AsyncDisposableStack();
   const senders: Sender[] = [];
   for (const file of files) {
@@ -118,18 +159,26 @@ async function measurePlan({ files, name, urls, workload, sizes }: Plan, session
       throw new Error(`no answer within ${answerWithinMs / 1000} s from ${urls.join(", ")}; start the cluster first`);
     });
   const driver = await startDriver(senders, workload, session);
-  const rows = await measureFromOutside(driver, sizes, session, session.bar("runs", sizes.runs));
-  const notes = ["processor, cores and version are those of the clients' machine."];
+  const [rows, samples] = [session.keptRows(), session.keptRows("samples")];
+  const target = { driver, signal: session.signal, cpuMs: async () => 0 };
+  if (steady) await measureWays([{ via: "library", target }], steady, { rows, samples, label: "" }, session);
+  else await measureFromOutside(driver, sizes, session, (run) => session.say(`run ${run} of ${sizes.runs}`), rows);
+  const notes = [
+    "processor, cores and version are those of the clients' machine.",
+    ...(steady ? latencyNotes(rows, ["library"]) : generatorNotes(rows)),
+  ];
   return {
-    settings: { cluster: name, nodes: urls.length, ...settingsOf(workload), ...sizes },
+    settings: { cluster: name, nodes: urls.length, ...settingsOf(workload), ...(steady ?? sizes) },
     rows,
-    samples: [],
+    samples,
     errors: [],
     notes,
   };
 }
 
-function pictures({ setup, settings, summary }: RunFile): Picture[] {
+function pictures(file: RunFile): readonly Picture[] {
+  const { setup, settings, summary } = file;
+  if (settings.rates !== undefined) return latencyBenchmark.pictures(file);
   const panels = [
     barPanel("Rate", ofMetric(summary, "rate")),
     barPanel("Latency, p50", ofMetric(summary, "latency p50")),

@@ -32,6 +32,7 @@ export type CoresFlags = CommonFlags &
     readonly cores?: readonly number[];
     readonly commands?: number;
     readonly seconds?: number;
+    readonly warmUp?: number;
   };
 
 const full = { commands: 5000, seconds: 3, runs: 5, warmUp: warmUpCommands };
@@ -40,7 +41,12 @@ const quick = { commands: 400, seconds: 1, runs: 1, warmUp: 100 };
 const startMs = 1500;
 const part = moduleFile("bench/harness/cores-part");
 
-export const coresBenchmark: Benchmark<CoresFlags> = { name: "cores", measure, pictures };
+export const coresBenchmark: Benchmark<CoresFlags> = {
+  name: "cores",
+  headline: /^(rate|speed-up|ceiling)$/,
+  measure,
+  pictures,
+};
 
 async function measure(flags: CoresFlags, session: Session): Promise<Measured | undefined> {
   const usable = usableProcessors();

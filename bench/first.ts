@@ -20,7 +20,7 @@ export type FirstFlags = CommonFlags & {
 const full = { commands: 5000, runs: 5, alone: 200, warmUp: 40_000, warmUpAlone: 8000 };
 const quick = { commands: 1000, runs: 2, alone: 50, warmUp: 200, warmUpAlone: 10 };
 
-export const firstBenchmark: Benchmark<FirstFlags> = { name: "first", measure, pictures };
+export const firstBenchmark: Benchmark<FirstFlags> = { name: "first", headline: /./, measure, pictures };
 
 async function measure(flags: FirstFlags, session: Session): Promise<Measured> {
   const base = flags.quick ? quick : full;

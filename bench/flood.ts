@@ -1,64 +1,69 @@
-/** `juno bench flood`: batch sizes, queues and memory of the nodes during a long flood. */
+/** `juno bench flood`: batch sizes, queues and memory of the nodes during a flood. */
 
 import type { NodeStatus } from "../cluster/status/node-status.ts";
-import { startLoadedCluster } from "./harness/bench-cluster.ts";
-import type { WorkloadFlags } from "./harness/flags.ts";
-import { measureFlood } from "./harness/measure-flood.ts";
+import type { ExtentFlags, SweepFlags, WorkloadFlags } from "./harness/flags.ts";
+import { busyMetric, extentsOf, generatorNotes, measureFlood } from "./harness/measure-flood.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
+import { type SweptCluster, sweepSettings, type Variant, variantsOf, withVariant } from "./harness/sweep.ts";
 import { electionsIn, peakMemoryMiB, type Sample, watchNodes } from "./harness/watch-nodes.ts";
-import { settingsOf, workloadOf, workloadTitle } from "./harness/workloads.ts";
-import { type Panel, type Picture, type Point, picture, samplePoints } from "./report/charts.ts";
+import { loadTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
+import { barPanel, type Panel, type Picture, type Point, picture, samplePoints } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
-import type { Row } from "./report/series.ts";
+import { labelled, ofMetric, type Row } from "./report/series.ts";
 
 export type FloodFlags = CommonFlags &
-  WorkloadFlags & {
-    readonly nodes: number;
-    readonly commands?: number;
-    readonly batched: boolean;
-    readonly every: number;
-    readonly threads?: number;
-  };
+  WorkloadFlags &
+  SweepFlags &
+  ExtentFlags & { readonly batched: boolean; readonly every: number };
 
-const full = { commands: 50_000, runs: 3 };
-const quick = { commands: 5000, runs: 1 };
-const warmUp = 2000;
-
-export const floodBenchmark: Benchmark<FloodFlags> = { name: "flood", measure, pictures };
+export const floodBenchmark: Benchmark<FloodFlags> = {
+  name: "flood",
+  headline: /^(throughput|latency p99|batch size|greatest memory)/,
+  nodes: "swept",
+  measure,
+  pictures,
+};
 
 async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
-  const base = flags.quick ? quick : full;
-  const { nodes, batched, every } = flags;
-  const commands = flags.commands ?? base.commands;
-  const runs = flags.runs ?? base.runs;
-  const rows = session.keptRows();
-  const samples: Row[] = [];
-  const workload = workloadOf(flags);
-  const bar = session.bar("commands", runs * commands);
-  for (let run = 1; run <= runs; run++) {
-    // A new cluster for each run, whose memory and log come from this flood alone.
-    await using cluster = await startLoadedCluster({ nodes, threads: flags.threads }, workload, session);
-    await measureFlood(cluster, { batched, count: warmUp });
-    const watch = await watchNodes(cluster, every);
-    const progress = (done: number) => bar((run - 1) * commands + done);
-    const figures = await measureFlood(cluster, { batched, count: commands }, progress).finally(watch.stop);
-    const seen = await watch.samples;
-    const startedAt = seen[0]?.atMs ?? 0;
-    const shifted = seen.map(({ atMs, statuses }) => ({ atMs: atMs - startedAt, statuses }));
-    samples.push(...sampleRows(shifted, run));
+  const { every, runs = flags.quick ? 1 : 3 } = flags;
+  const batched = flags.batched || flags.batch !== undefined;
+  const [rows, samples] = [session.keptRows(), session.keptRows("samples")];
+  const [workload, extents, variants] = [workloadOf(flags), extentsOf(flags), variantsOf(flags, session.settings)];
+  const flood = async (cluster: SweptCluster, { label, open, batch }: Variant, run: number): Promise<void> => {
     const row = (metric: string, unit: string, value: number) =>
-      rows.push({ series: "", xName: "", x: "", run, metric, unit, value });
-    row("throughput", "commands/s", figures.commandsPerSecond);
-    row("latency p50", "ms", figures.p50Ms);
-    row("latency p99", "ms", figures.p99Ms);
-    row("CPU of all nodes per command", "µs", figures.cpuUsPerCommand);
-    for (const [metric, unit, value] of totals(shifted)) row(metric, unit, value);
-    session.say(
-      `run ${run} of ${runs}: ${Math.round(figures.commandsPerSecond)}/s, p99 ${figures.p99Ms.toFixed(0)} ms`,
-    );
+      rows.push({ series: label, xName: "", x: "", run, metric, unit, value });
+    await measureFlood(cluster, { batched, open, batch, ...extents.warmUp });
+    const watch = await watchNodes(cluster, every);
+    try {
+      const figures = await measureFlood(cluster, { batched, open, batch, ...extents.measured });
+      row("throughput", "commands/s", figures.commandsPerSecond);
+      row("latency p50", "ms", figures.p50Ms);
+      row("latency p99", "ms", figures.p99Ms);
+      row("CPU of all nodes per command", "µs", figures.cpuUsPerCommand);
+      row(busyMetric, "%", 100 * figures.busy);
+      session.say(
+        `${labelled(`run ${run} of ${runs}`, label)}: ${Math.round(figures.commandsPerSecond)}/s, p99 ${figures.p99Ms.toFixed(0)} ms`,
+      );
+    } finally {
+      // An interrupted flood keeps its samples too.
+      watch.stop();
+      const seen = await watch.samples;
+      const shifted = seen.map(({ atMs, statuses }) => ({ atMs: atMs - (seen[0]?.atMs ?? 0), statuses }));
+      for (const one of sampleRows(shifted, run)) samples.push({ ...one, series: labelled(label, one.series) });
+      for (const [metric, unit, value] of totals(shifted)) row(metric, unit, value);
+    }
+  };
+  const bar = session.bar("floods", runs * variants.length);
+  let done = 0;
+  for (let run = 1; run <= runs; run++) {
+    // The first run gives tables their order. Each flood gets a new cluster, whose memory and log come from it alone.
+    for (const variant of run === 1 ? variants : session.random.shuffled(variants)) {
+      await withVariant(variant, { ...flags, workload }, session, (cluster) => flood(cluster, variant, run));
+      bar(++done);
+    }
   }
-  const settings = { ...settingsOf(workload), nodes, commands, runs, batched, every, warmUp };
-  const notes = ["a batch is what the leader appends and sends at once: entries by segments of its log."];
+  const settings = { ...settingsOf(workload), ...sweepSettings(flags), ...extents.settings, runs, batched, every };
+  const notes = ["a batch is what the leader appends and sends at once.", ...generatorNotes(rows)];
   return { settings, rows, samples, errors: [], notes };
 }
 
@@ -123,9 +128,27 @@ function counter(status: NodeStatus, actor: string, name: string): number {
   return status.counters[actor]?.[name] ?? 0;
 }
 
-function pictures({ setup, settings, samples }: RunFile): Picture[] {
+function pictures(file: RunFile): Picture[] {
+  const { setup, settings, summary } = file;
+  if (ofMetric(summary, "throughput").length < 2) return overTime(file);
+  const titles = {
+    throughput: "Throughput",
+    "latency p99": "Latency, p99",
+    "batch size, mean": "Mean batch size of the leader",
+    "greatest memory of a node": "Greatest memory of a node",
+  };
+  const panels = Object.entries(titles).map(([metric, title]) =>
+    barPanel(title, ofMetric(summary, metric), ({ series }) => series),
+  );
+  return [
+    picture("flood", setup, ["Which variant handles a flood best?", loadTitle(settings), setup.placed], panels, 2),
+  ];
+}
+
+function overTime({ setup, settings, samples }: RunFile): Picture[] {
   const runs = Number(settings.runs);
-  const of = (metric: string) => samples.filter((row) => row.metric === metric);
+  const of = (metric: string) =>
+    samples.filter((row) => row.metric === metric).map((row) => ({ ...row, x: Number(row.x) / 1000 }));
   // A metric with one series gets a line for each run; one with several shows the last run only.
   const points = (metric: string) => {
     const rows = of(metric);
@@ -136,7 +159,7 @@ function pictures({ setup, settings, samples }: RunFile): Picture[] {
   const panel = (title: string, metric: string, unit: string): Panel => ({
     title,
     height: 180,
-    x: { title: "ms from the start of the flood" },
+    x: { title: "seconds from the start of the flood" },
     y: { title: unit },
     marks: [{ kind: "line", dots: false, points: points(metric) }],
   });
@@ -148,12 +171,12 @@ function pictures({ setup, settings, samples }: RunFile): Picture[] {
   };
   const throughput = panel("Throughput, over the last second", "throughput", "commands/s");
   const kind = settings.batched === true ? "batched" : "single";
-  const title = `How do ${settings.nodes} nodes handle a flood of ${Number(settings.commands).toLocaleString("en")} ${kind} commands?`;
+  const title = `How does a cluster handle a flood of ${kind} commands?`;
   return [
     picture(
       "flood",
       setup,
-      [title, workloadTitle(settings), setup.placed],
+      [title, loadTitle(settings), setup.placed],
       [
         { ...throughput, marks: throughput.marks.map((mark) => ({ ...mark, points: overLastSecond(mark.points) })) },
         panel("Batch size of the leader", "batch size", "commands"),
@@ -170,7 +193,7 @@ function pictures({ setup, settings, samples }: RunFile): Picture[] {
 function overLastSecond(points: readonly Point[]): Point[] {
   return points.map((point) => {
     const near = points.filter(
-      ({ series, x }) => series === point.series && x <= point.x && Number(x) > Number(point.x) - 1000,
+      ({ series, x }) => series === point.series && x <= point.x && Number(x) > Number(point.x) - 1,
     );
     return { ...point, y: near.reduce((sum, { y }) => sum + y, 0) / near.length };
   });

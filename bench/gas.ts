@@ -18,7 +18,7 @@ const metric = "processor time";
 /** An entry above this multiple of the median is marked as underpriced. */
 export const outlierTimes = 4;
 
-export const gasBenchmark: Benchmark<GasFlags> = { name: "gas", measure, pictures };
+export const gasBenchmark: Benchmark<GasFlags> = { name: "gas", headline: /./, nodes: "none", measure, pictures };
 
 async function measure(flags: GasFlags, session: Session): Promise<Measured> {
   const base = flags.quick ? quick : full;

@@ -9,10 +9,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { ledgerOf } from "../client/ledger.ts";
 import { keptCheckpoints } from "../cluster/replica/checkpoint-files.ts";
-import { type BenchCluster, environmentWithoutSettings, startBenchCluster } from "./harness/bench-cluster.ts";
+import { type BenchCluster, startBenchCluster } from "./harness/bench-cluster.ts";
 import { startBenchGateway } from "./harness/bench-gateway.ts";
 import { junoEntry } from "./harness/installation.ts";
 import { keepOpen } from "./harness/keep-open.ts";
+import { environmentWithoutSettings } from "./harness/machine.ts";
 import { balanceExpression, issueCall, moneyPath, payloadOf, transferCall } from "./harness/money-accounts.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { at, openMoneyAccounts, sendPayloads } from "./harness/workloads.ts";
@@ -32,7 +33,7 @@ type Sizes = { readonly tail: number; readonly accounts: number; readonly checkp
 const full = { entries: [60_000, 600_000], tail: 5000, accounts: 10_000, runs: 3 };
 const quick = { entries: [500, 5000], tail: 50, accounts: 100, runs: 1, checkpointEntries: 500 };
 
-export const historyBenchmark: Benchmark<HistoryFlags> = { name: "history", measure, pictures };
+export const historyBenchmark: Benchmark<HistoryFlags> = { name: "history", headline: /^time$/, measure, pictures };
 
 /** A running cluster with a long log, and a balance that its last transfers have changed. */
 export type LongLedger = {
@@ -58,7 +59,9 @@ async function measure(flags: HistoryFlags, session: Session): Promise<Measured>
   const ledgers: LongLedger[] = [];
   for (const entries of sizes.entries) {
     const settings = "checkpointEntries" in sizes ? [`consensus.checkpointEntries=${sizes.checkpointEntries}`] : [];
-    const cluster = opened.use(await startBenchCluster({ nodes: 1, gateway: true, engine, settings, signal }));
+    const cluster = opened.use(
+      await startBenchCluster({ set: session.set, nodes: 1, gateway: true, engine, settings, signal }),
+    );
     ledgers.push(await fillLedger(cluster, entries, sizes, session));
   }
   const rows = session.keptRows();

@@ -21,7 +21,13 @@ const metric = "transfers by processor time";
 /** Prepares a transfer, and returns the function that applies it. */
 type Prepare = () => () => Uint8Array;
 
-export const hopperBenchmark: Benchmark<HopperFlags> = { name: "hopper", measure, pictures };
+export const hopperBenchmark: Benchmark<HopperFlags> = {
+  name: "hopper",
+  headline: /by processor time/,
+  nodes: "none",
+  measure,
+  pictures,
+};
 
 async function measure(flags: HopperFlags, session: Session): Promise<Measured> {
   const { warmUps, blocks, ...base } = flags.quick ? quick : full;

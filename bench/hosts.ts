@@ -1,6 +1,7 @@
 /** `juno bench hosts`: a cluster whose nodes are hosts in network namespaces, over limited and delayed links. */
-import type { WorkloadFlags } from "./harness/flags.ts";
+import type { ExtentFlags, WorkloadFlags } from "./harness/flags.ts";
 import { measureOnHosts, type Network } from "./harness/hosts-part.ts";
+import { extentsOf } from "./harness/measure-flood.ts";
 import { namespacesObstacle } from "./harness/network-namespace.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { demoOf, settingsOf, workloadOf } from "./harness/workloads.ts";
@@ -9,11 +10,11 @@ import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric } from "./report/series.ts";
 
 export type HostsFlags = CommonFlags &
-  WorkloadFlags & {
+  WorkloadFlags &
+  ExtentFlags & {
     readonly nodes: number;
     readonly mbit?: number;
     readonly delay?: number;
-    readonly commands?: number;
   };
 
 const networks: readonly Network[] = [
@@ -22,10 +23,15 @@ const networks: readonly Network[] = [
   { mbit: 1000, delayMs: 40 },
 ];
 /** Few accounts, since the outcomes of opening them pass the narrow links too. */
-const full = { commands: 3000, alone: 10, runs: 1, warmUp: 1000, accounts: 2000 };
-const quick = { commands: 200, alone: 3, runs: 1, warmUp: 0, accounts: 100 };
+const full = { alone: 100, runs: 1, accounts: 2000 };
+const quick = { alone: 3, runs: 1, accounts: 100 };
 
-export const hostsBenchmark: Benchmark<HostsFlags> = { name: "hosts", measure, pictures };
+export const hostsBenchmark: Benchmark<HostsFlags> = {
+  name: "hosts",
+  headline: /^(rate|elections)$/,
+  measure,
+  pictures,
+};
 
 async function measure(flags: HostsFlags, session: Session): Promise<Measured | undefined> {
   const obstacle = namespacesObstacle();
@@ -34,8 +40,8 @@ async function measure(flags: HostsFlags, session: Session): Promise<Measured | 
     return undefined;
   }
   const { accounts, ...base } = flags.quick ? quick : full;
-  const { nodes, mbit, delay, runs = base.runs, commands = base.commands } = flags;
-  const sizes = { ...base, runs, commands };
+  const { nodes, mbit, delay, runs = base.runs } = flags;
+  const sizes = { ...base, runs, ...extentsOf(flags).settings };
   const workload = workloadOf(
     flags.workload === "demo" ? flags : { ...flags, accounts: flags.accounts ?? Math.max(accounts, flags.keys ?? 0) },
   );

@@ -14,7 +14,7 @@ export type MicroFlags = CommonFlags & { readonly sizes?: readonly number[]; rea
 const full = { sizes: [1, 8, 64, 256, 1000], ms: 200, runs: 5 };
 const quick = { sizes: [1, 64], ms: 40, runs: 1 };
 
-export const microBenchmark: Benchmark<MicroFlags> = { name: "micro", measure, pictures };
+export const microBenchmark: Benchmark<MicroFlags> = { name: "micro", headline: /./, nodes: "none", measure, pictures };
 
 async function measure(flags: MicroFlags, session: Session): Promise<Measured | undefined> {
   if (!isInstalled("tinybench")) {

@@ -12,8 +12,9 @@ import { type Put, put, putAll } from "./harness/etcd-calls.ts";
 import { type EtcdCluster, findEtcd, startEtcdCluster } from "./harness/etcd-cluster.ts";
 import { steadyMark, type WorkloadFlags } from "./harness/flags.ts";
 import { hasH2load, putByH2load } from "./harness/h2load.ts";
-import { createLatencyHistogram, percentileMs, recordMs } from "./harness/hdr.ts";
-import { keepOpen, type Load, type LoadFigures, silenceMs } from "./harness/keep-open.ts";
+import { createLatencyHistogram, recordMs } from "./harness/hdr.ts";
+import { keepOpen, type Load, type LoadFigures, loadFiguresOf, silenceMs } from "./harness/keep-open.ts";
+import { floodSeconds } from "./harness/measure-flood.ts";
 import { payloadOf, transferCall } from "./harness/money-accounts.ts";
 import { runOpenLoop } from "./harness/open-loop.ts";
 import { findPostgres, type PostgresCluster, startPostgresCluster } from "./harness/postgres-cluster.ts";
@@ -23,14 +24,12 @@ import { colouredBarPanel, type Picture, picture } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric, type Row } from "./report/series.ts";
 
-export type PeersFlags = CommonFlags & WorkloadFlags & { readonly rates?: readonly number[] };
+export type PeersFlags = CommonFlags &
+  WorkloadFlags & { readonly seconds?: number; readonly rates?: readonly number[] };
 
-/**
- * In each run, each place of a load sends `singles` commands or `batches`; a load has at least `alone` commands. With 256 places, the
- * warm-ups of each load have about `warmUpCommands`. A steady rate lasts for `seconds`.
- */
-const full = { runs: 5, singles: 40, batches: 3, alone: 400, warmUps: 4, rates: [500, 1000], seconds: 3 };
-const quick = { runs: 2, singles: 1, batches: 0.125, alone: 20, warmUps: 0, rates: [100], seconds: 0.5 };
+/** Each load lasts for `seconds` in each run, and in each warm-up. */
+const full = { runs: 3, warmUps: 1, rates: [500, 1000], seconds: floodSeconds };
+const quick = { runs: 2, warmUps: 0, rates: [100], seconds: 0.5 };
 type Sizes = Omit<typeof full, "rates"> & { readonly rates: readonly number[] };
 
 const members = 4;
@@ -55,7 +54,12 @@ type Systems = {
   readonly postgres: PostgresCluster | undefined;
 };
 
-export const peersBenchmark: Benchmark<PeersFlags> = { name: "peers", measure, pictures };
+export const peersBenchmark: Benchmark<PeersFlags> = {
+  name: "peers",
+  headline: /^(rate|latency p50)$/,
+  measure,
+  pictures,
+};
 
 /** Runs the benchmark; without etcd, says how to install it. */
 export async function peers(context: Context, flags: PeersFlags): Promise<void> {
@@ -71,10 +75,17 @@ async function measure(flags: PeersFlags, session: Session): Promise<Measured | 
     return undefined;
   }
   if (flags.workload === "balances") throw new Error("etcd gets writes only; use --workload money or demo");
+  if (workloadOf(flags).file !== undefined)
+    throw new Error("etcd cannot run your workload; use --workload money or demo");
   if (!hasH2load())
     session.say("peers: etcd is driven from Node only, without h2load (Debian: apt-get install nghttp2-client)");
   const base = flags.quick ? quick : full;
-  const sizes = { ...base, runs: flags.runs ?? base.runs, rates: flags.rates ?? base.rates };
+  const sizes = {
+    ...base,
+    runs: flags.runs ?? base.runs,
+    seconds: flags.seconds ?? base.seconds,
+    rates: flags.rates ?? base.rates,
+  };
   const { engine, signal } = session;
   const { keys } = workloadOf({ ...flags, workload: "money" });
   const workload = workloadOf({ ...flags, keys });
@@ -82,7 +93,7 @@ async function measure(flags: PeersFlags, session: Session): Promise<Measured | 
   const found = findPostgres();
   if (!found.ok) session.say(`peers: without PostgreSQL, since ${found.reason}`);
   await using postgres = found.ok ? await startPostgresCluster(found.value, keys, signal) : undefined;
-  await using juno = await startBenchCluster({ nodes: members, clients: keys, engine, signal });
+  await using juno = await startBenchCluster({ set: session.set, nodes: members, clients: keys, engine, signal });
   const loads = await loadsOf(juno, workload, flags.workload === undefined, session);
   const steady = sizes.rates.map((rate) => ({
     ...at(loads, 0),
@@ -152,11 +163,9 @@ async function measureInTurn(
   const bar = session.bar("runs", warmUps + runs);
   for (let run = 1 - warmUps; run <= runs; run++) {
     for (const load of session.random.shuffled(loads)) {
-      const { open, perMessage, rate } = load;
+      const { perMessage, rate } = load;
       // Floods have warmed the systems up.
       if (rate !== undefined && run < 1) continue;
-      const flood = Math.max(sizes.alone, open * perMessage * (perMessage === 1 ? sizes.singles : sizes.batches));
-      const count = rate === undefined ? flood : rate * sizes.seconds;
       const measures = {
         Juno: measureJuno,
         etcd: measureEtcd,
@@ -167,7 +176,8 @@ async function measureInTurn(
       if (withH2load && run > 0 && perMessage === 1 && rate === undefined) names.push(byH2load);
       if (systems.postgres !== undefined) names.push("PostgreSQL");
       const figures = new Map<string, readonly Figure[]>();
-      for (const name of session.random.shuffled(names)) figures.set(name, await measures[name](systems, load, count));
+      for (const name of session.random.shuffled(names))
+        figures.set(name, await measures[name](systems, load, sizes.seconds));
       if (run > 0) rows.push(...names.flatMap((name) => rowsOf(run, load.name, name, figures)));
     }
     bar(warmUps + run);
@@ -176,11 +186,11 @@ async function measureInTurn(
   return rows.sort((a, b) => order.indexOf(a.x) - order.indexOf(b.x));
 }
 
-function measureJuno({ juno }: Systems, load: PeerLoad, count: number): Promise<Figure[]> {
-  return figuresOf(juno, load, count, (commands, key) => load.driver.send(key, commands));
+function measureJuno({ juno }: Systems, load: PeerLoad, seconds: number): Promise<Figure[]> {
+  return figuresOf(juno, load, seconds, (commands, key) => load.driver.send(key, commands));
 }
 
-async function measureEtcd({ etcd }: Systems, load: PeerLoad, count: number): Promise<Figure[]> {
+async function measureEtcd({ etcd }: Systems, load: PeerLoad, seconds: number): Promise<Figure[]> {
   const url = await etcd.leaderUrl();
   using opened = new DisposableStack();
   // Its calls reject with the same error.
@@ -192,15 +202,15 @@ async function measureEtcd({ etcd }: Systems, load: PeerLoad, count: number): Pr
   const sessions = Array.from({ length: load.driver.workload.keys }, open);
   await Promise.all(sessions.map((one) => once(one, "remoteSettings", { signal: etcd.signal })));
   const next = () => nextPut(load.bytes);
-  return await figuresOf(etcd, load, count, (length, key) =>
+  return await figuresOf(etcd, load, seconds, (length, key) =>
     length === 1 ? put(at(sessions, key), next()) : putAll(at(sessions, key), Array.from({ length }, next)),
   );
 }
 
-function measurePostgres({ postgres }: Systems, load: PeerLoad, count: number): Promise<Figure[]> {
+function measurePostgres({ postgres }: Systems, load: PeerLoad, seconds: number): Promise<Figure[]> {
   if (postgres === undefined) throw new Error("assert: only a running system is measured");
   // A connection runs one transaction at a time, so a client with many under way needs as many connections.
-  return figuresOf(postgres, load, count, (length, key) =>
+  return figuresOf(postgres, load, seconds, (length, key) =>
     postgres.putAll(
       key,
       Array.from({ length }, () => nextPut(load.bytes)),
@@ -208,8 +218,12 @@ function measurePostgres({ postgres }: Systems, load: PeerLoad, count: number): 
   );
 }
 
-async function measureByH2load({ etcd }: Systems, { driver, open, bytes }: PeerLoad, count: number): Promise<Figure[]> {
-  const value = await putByH2load(etcd, nextPut(bytes), { connections: driver.workload.keys, open, count });
+async function measureByH2load(
+  { etcd }: Systems,
+  { driver, open, bytes }: PeerLoad,
+  seconds: number,
+): Promise<Figure[]> {
+  const value = await putByH2load(etcd, nextPut(bytes), { connections: driver.workload.keys, open, seconds });
   return [{ metric: "rate", unit: "commands/s", value }];
 }
 
@@ -217,14 +231,14 @@ async function measureByH2load({ etcd }: Systems, { driver, open, bytes }: PeerL
 async function figuresOf(
   { cpuMs, signal }: BenchCluster | EtcdCluster | PostgresCluster,
   load: PeerLoad,
-  count: number,
+  seconds: number,
   send: (commands: number, key: number) => Promise<void>,
 ): Promise<Figure[]> {
   const cpuBefore = await cpuMs();
   const clientBefore = process.cpuUsage();
   const { commands, commandsPerSecond, p50Ms, p99Ms } = await (load.rate === undefined
-    ? keepOpen(load, count, send, signal)
-    : sendSteadily(load.rate, count, send, signal));
+    ? keepOpen(load, { seconds }, send, signal)
+    : sendSteadily(load.rate, seconds, send, signal));
   const { user, system } = process.cpuUsage(clientBefore);
   const cpuUs = ((await cpuMs()) - cpuBefore) * 1000;
   return [
@@ -239,18 +253,17 @@ async function figuresOf(
 /** Latencies count from when a command was due. */
 async function sendSteadily(
   rate: number,
-  count: number,
+  seconds: number,
   send: (commands: number, key: number) => Promise<void>,
   signal: AbortSignal,
 ): Promise<LoadFigures> {
-  const options = { rate, seconds: count / rate, drainSeconds: silenceMs / 1000, signal };
+  const options = { rate, seconds, drainSeconds: silenceMs / 1000, signal };
   const { answers, unanswered, refused, endedMs } = await runOpenLoop({ send: (key) => send(1, key) }, options);
   if (unanswered.length + refused > 0)
     throw new Error(`at ${rate}/s, ${unanswered.length + refused} commands failed or got no answer`);
   const latencies = createLatencyHistogram();
   for (const { dueMs, answeredMs } of answers) recordMs(latencies, answeredMs - dueMs);
-  const [p50Ms, p99Ms] = [percentileMs(latencies, 50), percentileMs(latencies, 99)];
-  return { commands: answers.length, commandsPerSecond: (answers.length * 1000) / endedMs, p50Ms, p99Ms };
+  return loadFiguresOf(answers.length, (answers.length * 1000) / endedMs, latencies);
 }
 
 /** The figures of one system, and for the others their ratios to Juno's. */

@@ -22,7 +22,7 @@ const quick = { runs: 1, secondsBefore: 1, secondsAfter: 3 };
 const binMs = 50;
 const drainSeconds = 20;
 
-export const recoveryBenchmark: Benchmark<RecoveryFlags> = { name: "recovery", measure, pictures };
+export const recoveryBenchmark: Benchmark<RecoveryFlags> = { name: "recovery", headline: /./, measure, pictures };
 
 export type Recovery = {
   /** From the kill to the first answer to a command that was due after it, which only a new leader can commit. */

@@ -54,23 +54,43 @@ const packetBytesMax = 1500;
 const machineNote =
   "predictions are for nodes on machines of their own, each with cores like those measured here; clients do not limit them.";
 
-export const scalingBenchmark: Benchmark<ScalingFlags> = { name: "scaling", measure, pictures };
+export const scalingBenchmark: Benchmark<ScalingFlags> = {
+  name: "scaling",
+  headline: /^predicted throughput/,
+  measure,
+  pictures,
+};
 
 async function measure(flags: ScalingFlags, session: Session): Promise<Measured> {
   const base = flags.quick ? quick : full;
   const rounds = flags.runs ?? base.rounds;
   const { engine, signal, say } = session;
+  const fixed = ["consensus.windowBatches", "consensus.batchCommandsMax"].find((key) => session.settings.has(key));
+  if (fixed !== undefined)
+    throw new Error(`the model assumes the default of ${fixed}; leave it out, or use juno bench flood`);
   const made = makeNetworkNamespace();
   if (!made.ok) say(`skipping narrow networks and byte counts: ${made.reason}`);
   using network: NetworkNamespace | undefined = made.ok ? made.value : undefined;
   const { idleMs, warmUp } = base;
   const samples: Sample[] = [];
+  const soFar = session.keptRows();
   const bar = session.bar("clusters", base.nodes.length);
   for (const [done, nodes] of session.random.shuffled(base.nodes).entries()) {
     // The layout of machines with many cores, which is what the model predicts.
-    const job = { nodes, engine, layout: "spread", rounds, idleMs, warmUp, flood: 0, alone: 0 } as const;
+    const job = {
+      nodes,
+      engine,
+      set: session.set,
+      layout: "spread",
+      rounds,
+      idleMs,
+      warmUp,
+      flood: 0,
+      alone: 0,
+    } as const;
     const shuffled = session.random.shuffled(base.waves);
     samples.push(...(await runShapedProcess({ ...job, waves: shuffled }, network, signal)).samples);
+    soFar.splice(0, soFar.length, ...constantRows(fitModel(samples), measureSync()));
     bar(done + 1);
   }
   const model = fitModel(samples);

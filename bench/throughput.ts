@@ -1,73 +1,75 @@
 /** `juno bench throughput`: throughput by cluster size, for client batching and leader batching, as the original Juno's README plots it. */
 
-import { startLoadedCluster } from "./harness/bench-cluster.ts";
-import type { WorkloadFlags } from "./harness/flags.ts";
-import { measureFlood } from "./harness/measure-flood.ts";
+import type { ExtentFlags, SweepFlags, WorkloadFlags } from "./harness/flags.ts";
+import { busyMetric, extentsOf, generatorNotes, measureFlood } from "./harness/measure-flood.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
-import { settingsOf, workloadOf, workloadTitle } from "./harness/workloads.ts";
+import { type SweptCluster, sweepSettings, type Variant, variantsOf, withVariant } from "./harness/sweep.ts";
+import { loadTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
-import { ofMetric } from "./report/series.ts";
+import { labelled, ofMetric } from "./report/series.ts";
 
-export type ThroughputFlags = CommonFlags &
-  WorkloadFlags & {
-    readonly nodes?: readonly number[];
-    readonly commands?: number;
-    readonly threads?: number;
-  };
+export type ThroughputFlags = CommonFlags & WorkloadFlags & SweepFlags & ExtentFlags;
 
-/** `warmUp` commands of each kind run before the first measured one, so that V8 has compiled most hot paths. */
-const full = { nodes: [4, 7, 10, 13, 16, 20], commands: 5000, runs: 5, warmUp: 10_000 };
-const quick = { nodes: [1, 4, 7], commands: 1000, runs: 1, warmUp: 1000 };
+const full = { nodes: [4, 7, 10, 13, 16, 20], runs: 3 };
+const quick = { nodes: [1, 4, 7], runs: 1 };
 
 const seriesNames = { batched: "client batching (batch test)", single: "leader batching (many test)" } as const;
 
-export const throughputBenchmark: Benchmark<ThroughputFlags> = { name: "throughput", measure, pictures };
+export const throughputBenchmark: Benchmark<ThroughputFlags> = {
+  name: "throughput",
+  headline: /^throughput$/,
+  nodes: "swept",
+  measure,
+  pictures,
+};
 
 async function measure(flags: ThroughputFlags, session: Session): Promise<Measured> {
   const base = flags.quick ? quick : full;
   const sizes = flags.nodes ?? base.nodes;
-  const commands = flags.commands ?? base.commands;
   const runs = flags.runs ?? base.runs;
-  const warmUp = Math.min(2 * commands, base.warmUp);
   const rows = session.keptRows();
-  const workload = workloadOf(flags);
-  const bar = session.bar("commands", runs * sizes.length * 2 * (warmUp + commands));
-  let before = 0;
-  const progress = (done: number) => bar(before + done);
-  // Each run visits all sizes, so that load from other processes affects all alike. Each size gets a new cluster: clusters that run
-  // at the same time share the processors.
+  const [workload, extents] = [workloadOf(flags), extentsOf(flags)];
+  const variants = sizes.flatMap((nodes) => variantsOf({ ...flags, nodes: [nodes] }, session.settings));
+  const flood = async (
+    cluster: SweptCluster,
+    { label, nodes, down = 0, open, batch }: Variant,
+    run: number,
+  ): Promise<void> => {
+    const rates: string[] = [];
+    for (const batched of [true, false]) await measureFlood(cluster, { batched, open, batch, ...extents.warmUp });
+    for (const kind of session.random.shuffled(["batched", "single"] as const)) {
+      const figures = await measureFlood(cluster, { batched: kind === "batched", open, batch, ...extents.measured });
+      const row = (metric: string, unit: string, value: number) =>
+        rows.push({ series: labelled(label, seriesNames[kind]), xName: "nodes", x: nodes, run, metric, unit, value });
+      row("throughput", "commands/s", figures.commandsPerSecond);
+      row("CPU per command and node", "µs", figures.cpuUsPerCommand / (nodes - down));
+      row("latency p50 in the flood", "ms", figures.p50Ms);
+      row("latency p99 in the flood", "ms", figures.p99Ms);
+      row(busyMetric, "%", 100 * figures.busy);
+      rates.push(`${kind} ${Math.round(figures.commandsPerSecond)}/s`);
+    }
+    session.say(`${labelled(`run ${run} of ${runs}, ${nodes} nodes`, label)}: ${rates.join(", ")}`);
+  };
+  const bar = session.bar("clusters", runs * variants.length);
+  let done = 0;
+  // Each run visits all variants, so that load from other processes affects all alike.
   for (let run = 1; run <= runs; run++) {
-    for (const nodes of session.random.shuffled(sizes)) {
-      await using cluster = await startLoadedCluster({ nodes, threads: flags.threads }, workload, session);
-      for (const batched of [true, false]) {
-        await measureFlood(cluster, { batched, count: warmUp }, progress);
-        before += warmUp;
-      }
-      const rates: string[] = [];
-      for (const kind of session.random.shuffled(["batched", "single"] as const)) {
-        const figures = await measureFlood(cluster, { batched: kind === "batched", count: commands }, progress);
-        before += commands;
-        const { commandsPerSecond, cpuUsPerCommand, p50Ms, p99Ms } = figures;
-        const row = (metric: string, unit: string, value: number) =>
-          rows.push({ series: seriesNames[kind], xName: "nodes", x: nodes, run, metric, unit, value });
-        row("throughput", "commands/s", commandsPerSecond);
-        row("CPU per command and node", "µs", cpuUsPerCommand / nodes);
-        row("latency p50 in the flood", "ms", p50Ms);
-        row("latency p99 in the flood", "ms", p99Ms);
-        rates.push(`${kind} ${Math.round(commandsPerSecond)}/s`);
-      }
-      session.say(`run ${run} of ${runs}, ${nodes} nodes: ${rates.join(", ")}`);
+    for (const variant of session.random.shuffled(variants)) {
+      await withVariant(variant, { ...flags, workload }, session, (cluster) => flood(cluster, variant, run));
+      bar(++done);
     }
   }
   // Metrics keep their order, so the throughput is printed first.
   const metrics = [...new Set(rows.map(({ metric }) => metric))];
   rows.sort(
     (a, b) =>
-      metrics.indexOf(a.metric) - metrics.indexOf(b.metric) || a.series.localeCompare(b.series) || a.run - b.run,
+      metrics.indexOf(a.metric) - metrics.indexOf(b.metric) ||
+      a.series.localeCompare(b.series, "en", { numeric: true }) ||
+      a.run - b.run,
   );
-  const settings = { ...settingsOf(workload), nodes: sizes, commands, runs, warmUp };
-  return { settings, rows, samples: [], errors: [], notes: notesFor(sizes) };
+  const settings = { ...settingsOf(workload), ...sweepSettings(flags), nodes: sizes, ...extents.settings, runs };
+  return { settings, rows, samples: [], errors: [], notes: [...notesFor(sizes), ...generatorNotes(rows)] };
 }
 
 function notesFor(sizes: readonly number[]): string[] {
@@ -87,7 +89,7 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
     y: { title: unit },
     marks: [{ kind: "line", dots: true, points: pointsOf(ofMetric(summary, metric)) }],
   });
-  const title = ["How does throughput change with cluster size?", workloadTitle(settings), setup.placed] as const;
+  const title = ["How does throughput change with cluster size?", loadTitle(settings), setup.placed] as const;
   return [
     picture("throughput", setup, title, [
       panel("Throughput", "throughput", "commands/s"),

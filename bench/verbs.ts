@@ -27,9 +27,11 @@ import {
   commonFlags,
   listFlag,
   namesFlag,
+  nodeFlags,
   nodesFlag,
   partNames,
   ratioGroupNames,
+  secondsFlag,
   workloadFlags,
 } from "./harness/flags.ts";
 import { gasCommand, hopperCommand, microCommand } from "./harness/part-commands.ts";
@@ -53,6 +55,7 @@ const checkCommand = buildCommand<CheckFlags, [], Context>({
       },
       only: namesFlag("Only these groups of ratios", ratioGroupNames),
       runs: commonFlags.runs,
+      set: nodeFlags.set,
       commands: commandsFlag("5000, or 4000 with --quick"),
       engine: commonFlags.engine,
       seed: commonFlags.seed,
@@ -103,7 +106,7 @@ const againstCommand: Command<Context> = buildCommand<Omit<AgainstFlags, "checko
       nodes: nodesFlag,
       ...workloadFlags,
       workload: { ...workloadFlags.workload, brief: "Only this load (the demo's from one key, then money)" },
-      ...commonFlags,
+      ...nodeFlags,
     },
     aliases: { n: "nodes" },
     positional: {
@@ -132,8 +135,9 @@ const peersCommand: Command<Context> = buildCommand<PeersFlags, [], Context>({
         brief: "Only this load from many keys (money, the demo, and the demo from one key)",
       },
       keys: { ...workloadFlags.keys, brief: "Clients of Juno, and connections to the others (256)" },
+      seconds: secondsFlag("Seconds of each load (10)"),
       rates: listFlag("Steady commands per second (500,1000)", 1, 1_000_000),
-      ...commonFlags,
+      ...nodeFlags,
     },
   },
   docs: {
@@ -159,7 +163,7 @@ const allCommand: Command<Context> = buildCommand<AllFlags, [], Context>({
         optional: true,
       },
       only: namesFlag("Only these parts", partNames),
-      ...commonFlags,
+      ...nodeFlags,
     },
   },
   docs: {
@@ -173,6 +177,7 @@ const booksCommand: Command<Context> = buildCommand<BooksBenchFlags, [], Context
   parameters: {
     flags: {
       nodes: nodesFlag,
+      set: nodeFlags.set,
       postings: {
         kind: "parsed",
         parse: wholeNumberIn(30_000, 400_000),

@@ -1,18 +1,14 @@
-/** Starts clusters to measure: real node processes on the loopback, in a temporary folder that is removed with them. */
+/** Starts clusters to measure: real node processes on this machine or on others, with a temporary folder that is removed with them. */
 
-import { type ChildProcess, execFile, spawn } from "node:child_process";
-import { once } from "node:events";
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { execFile } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
-import { nodeEnvironment } from "../../cluster/ops/launch/node-environment.ts";
-import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
-import { readStatus } from "../../cluster/status/read-status.ts";
 import { readClientConfig } from "../../config/client-config.ts";
 import { type ClusterLayout, findCluster } from "../../config/files/cluster-layout.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
@@ -21,13 +17,13 @@ import type { Layout } from "../../config/layouts.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import type { Checked } from "../../wire/types.ts";
 import { junoEntry, moduleFile, ownRoot } from "./installation.ts";
+import { environmentWithoutSettings, type Machine, machineAt } from "./machine.ts";
 import type { Target } from "./measure-flood.ts";
 import { hasMoney, ownerOf } from "./money-accounts.ts";
 import type { Session } from "./session.ts";
-import { processUs, threadsObstacle } from "./thread-times.ts";
 import { at, type Sender, startDriver, type Workload } from "./workloads.ts";
 
-export type Host = { readonly address: string; readonly enter: readonly string[] };
+export type Host = { readonly address: string; readonly enter: readonly string[]; readonly machine?: Machine };
 
 export type BenchClusterOptions = {
   /** 1 to 32. */
@@ -41,11 +37,19 @@ export type BenchClusterOptions = {
   readonly gateway?: boolean;
   /** As each node chooses unless given. */
   readonly layout?: Layout | undefined;
-  /** Further settings of each node, as for `--set`. */
+  /** The user's settings of each node, as KEY=VALUE. */
+  readonly set: readonly string[];
+  /** The newest unless given. */
+  readonly rules?: number;
+  /** Replaces each client's limit of commands in flight. */
+  readonly openMax?: number | undefined;
+  /** The first port on `hosts`. */
+  readonly basePort?: number | undefined;
+  /** Settings that the measurement depends on. */
   readonly settings?: readonly string[];
   /** Runs the nodes and clients of this checkout, with rules that have std/money if it knows them. */
   readonly checkout?: string;
-  /** For each node its address, and the command that enters its network. */
+  /** For each node its address, and the command that enters its network or the machine that runs it. */
   readonly hosts?: readonly Host[];
   /** May change the cluster's files before the nodes start. */
   readonly prepare?: (layout: ClusterLayout) => Promise<void>;
@@ -75,8 +79,6 @@ export type BenchCluster = AsyncDisposable & {
 };
 
 const leaderWithinMs = 120_000;
-/** A node that takes longer to stop is killed. */
-const stopMs = 10_000;
 
 /** Creates and starts a cluster, and waits for its leader; cleans up if that fails. */
 export async function startBenchCluster(options: BenchClusterOptions): Promise<BenchCluster> {
@@ -92,18 +94,19 @@ export async function startBenchCluster(options: BenchClusterOptions): Promise<B
   const needsRules = options.checkout !== undefined && hasMoney(options.checkout);
   if (needsRules && (await cluster.statuses()).some(({ rules = 1 }) => rules === 1))
     await runJuno(options, ["rules", "2", "--dir", dir]);
+  const pids = (await cluster.statuses()).map(({ pid }) => pid);
   cleaning.move();
-  return cluster;
+  return { ...cluster, pids };
 }
 
 /** Starts a cluster with a client for each key of the workload, and prepares its ledger. */
 export async function startLoadedCluster(
-  options: Omit<BenchClusterOptions, "clients" | "engine" | "signal">,
+  options: Omit<BenchClusterOptions, "clients" | "engine" | "signal" | "set">,
   workload: Workload,
-  { engine, signal, random }: Pick<Session, "engine" | "signal" | "random">,
+  { engine, signal, random, set }: Pick<Session, "set" | "engine" | "signal" | "random">,
 ): Promise<BenchCluster & Target> {
   await using cleaning = new AsyncDisposableStack();
-  const cluster = cleaning.use(await startBenchCluster({ ...options, clients: workload.keys, engine, signal }));
+  const cluster = cleaning.use(await startBenchCluster({ ...options, clients: workload.keys, engine, signal, set }));
   const senders = await cluster.senders(workload.keys);
   const driver = await startDriver(senders, workload, { ...options, random, signal: cluster.signal });
   cleaning.move();
@@ -111,10 +114,20 @@ export async function startLoadedCluster(
 }
 
 async function initFiles(dir: string, options: BenchClusterOptions): Promise<Checked<ClusterLayout>> {
-  const { nodes, clients = 1, engine, threads, gateway = false, hosts, checkout = ownRoot } = options;
+  const { nodes, clients = 1, engine, threads, gateway = false, hosts, rules, basePort, checkout = ownRoot } = options;
   if (checkout === ownRoot) {
     const where = hosts === undefined ? { basePort: 0 } : { hosts: hosts.map(({ address }) => address) };
-    return initCluster({ dir, nodes, clients, engine, gateway, ...where, ...(threads !== undefined && { threads }) });
+    return initCluster({
+      dir,
+      nodes,
+      clients,
+      engine,
+      gateway,
+      ...where,
+      ...(rules && { rules }),
+      ...(basePort && { basePort }),
+      ...(threads !== undefined && { threads }),
+    });
   }
   const flags = Object.entries({ dir, nodes, clients, engine, "base-port": 0 });
   await runJuno(options, ["init", ...flags.flatMap(([name, value]) => [`--${name}`, String(value)])]);
@@ -131,122 +144,96 @@ export function mustHave<Value>(outcome: Checked<Value>): Value {
   return outcome.value;
 }
 
-function runCluster(layout: ClusterLayout, options: BenchClusterOptions): BenchCluster {
-  const { signal: given, checkout } = options;
+/** Throws if the user sets something else than the measurement needs. */
+function nodeSettingsOf({ layout, threads, settings = [], set }: BenchClusterOptions): string[] {
+  const needed = [
+    ...(layout ? [`threads.layout=${layout}`] : []),
+    ...(threads ? [`verifier.threads=${threads}`] : []),
+    ...settings,
+  ];
+  for (const one of needed) {
+    const other = set.find((given) => given !== one && given.split("=")[0] === one.split("=")[0]);
+    if (other !== undefined) throw new Error(`this measurement runs with ${one}; leave out ${other}`);
+  }
+  const quiet = set.some((one) => one.startsWith("log.level=")) ? [] : ["log.level=warn"];
+  return [...new Set([...quiet, ...needed, ...set])];
+}
+
+function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<BenchCluster, "pids"> {
   const broken = new AbortController();
-  const signal = AbortSignal.any([given, broken.signal]);
-  const started: ChildProcess[] = [];
-  const start = (id: number, version = checkout): ChildProcess => {
-    const child = spawnNode(layout, id, { ...options, ...(version && { checkout: version }) }, (error) => {
-      if (children[id] === child && stopping === undefined && !given.aborted) broken.abort(error);
-    });
-    started.push(child);
-    return child;
+  const signal = AbortSignal.any([options.signal, broken.signal]);
+  const [here, settings] = [machineAt(layout.dir), nodeSettingsOf(options)];
+  const nodes = layout.nodes.map(({ name }, id) => ({ name, machine: here, enter: [], ...options.hosts?.[id] }));
+  /** The ends of the nodes that are meant to run. */
+  const running = new Map<number, Promise<void>>();
+  const start = (id: number, checkout = options.checkout): void => {
+    const { name, machine, enter } = at(nodes, id);
+    const onEnd = (error: unknown): void => {
+      if (running.get(id) === ended) broken.abort(error);
+    };
+    const ended = machine.run(name, { settings, enter, checkout }).then((reason) => onEnd(new Error(reason)), onEnd);
+    running.set(id, ended);
   };
-  /** Undefined for a node that was killed on purpose. */
-  const children: (ChildProcess | undefined)[] = layout.nodes.map((_, id) => start(id));
+  const end = (id: number, by: "SIGKILL" | "SIGTERM"): Promise<void> => {
+    const { name, machine } = at(nodes, id);
+    running.delete(id);
+    // A host that cannot be reached stops its nodes by itself.
+    return machine.stop(name, by).catch(() => undefined);
+  };
+  const alive = () => nodes.filter((_, id) => running.has(id));
+  const statuses = (): Promise<NodeStatus[]> => Promise.all(alive().map(({ name, machine }) => machine.status(name)));
   const senders: Sender[] = [];
-  let stopping: Promise<void> | undefined;
-
-  function statuses(): Promise<NodeStatus[]> {
-    const running = layout.nodes.filter((_, id) => children[id] !== undefined);
-    return Promise.all(
-      running.map(async (node) => {
-        const status = await readStatus(join(node.dir, "data"), 10_000, "brief");
-        if (!status.ok) throw new Error(status.reason);
-        return status.value;
-      }),
-    );
-  }
-
-  async function stop(): Promise<void> {
+  const stop = async (): Promise<void> => {
     await Promise.all(senders.map(({ client }) => client.close()));
-    await Promise.all(started.map(endChild));
+    await Promise.all(nodes.map((_, id) => end(id, "SIGTERM")));
     rmSync(layout.dir, { recursive: true, force: true });
-  }
-
-  const stopOnce = (): Promise<void> => {
-    stopping ??= stop();
-    return stopping;
   };
+  for (const id of nodes.keys()) start(id);
   return {
     layout,
     signal,
     senders: async (count) => {
-      senders.push(...(await connectSenders(layout, count, { checkout })));
+      senders.push(...(await connectSenders(layout, count, options)));
       return senders;
     },
     statuses,
-    // Asking disturbs a node: before 0.3 it may hash its whole state for the answer.
     cpuMs: async () =>
-      threadsObstacle() === undefined
-        ? children.reduce((sum, child) => sum + (child?.pid === undefined ? 0 : processUs(child.pid) / 1000), 0)
-        : (await statuses()).reduce((sum, { cpuMs }) => sum + cpuMs, 0),
-    pids: started.flatMap(({ pid }) => pid ?? []),
+      (await Promise.all(alive().map(({ name, machine }) => machine.cpuMs(name)))).reduce((sum, ms) => sum + ms, 0),
     leader: () => untilLed(statuses, signal),
     kill: (node, by) => {
-      const child = children[node];
-      if (child === undefined) throw new Error(`node ${node} does not run`);
-      children[node] = undefined;
-      child.kill(by);
+      void end(node, by);
       return performance.now();
     },
     restart: async (node, version) => {
-      const child = children[node];
-      children[node] = undefined;
-      if (child !== undefined) await endChild(child);
+      await end(node, "SIGTERM");
       const startedAt = performance.now();
-      children[node] = start(node, version);
-      await untilStarted(join(at(layout.nodes, node).dir, "data"), signal);
+      start(node, version);
+      const { name, machine } = at(nodes, node);
+      while (
+        await machine.status(name).then(
+          ({ starting }) => starting !== undefined,
+          () => true,
+        )
+      )
+        await sleep(20, undefined, { signal });
       const seconds = (performance.now() - startedAt) / 1000;
       await untilLed(statuses, signal);
       return seconds;
     },
-    stop: stopOnce,
-    [Symbol.asyncDispose]: stopOnce,
+    stop,
+    [Symbol.asyncDispose]: stop,
   };
 }
 
-/** `onEnd` gets the reason when the process ends, or cannot start. */
-function spawnNode(
-  layout: ClusterLayout,
-  id: number,
-  options: BenchClusterOptions,
-  onEnd: (error: Error) => void,
-): ChildProcess {
-  const { checkout, hosts, settings = [] } = options;
-  const { name, config } = at(layout.nodes, id);
-  const all = [
-    "log.level=warn",
-    ...(options.layout === undefined ? [] : [`threads.layout=${options.layout}`]),
-    ...settings,
-  ];
-  const command = [...(hosts?.[id]?.enter ?? []), process.execPath, junoEntry(checkout), "start", "--config", config];
-  const log = join(layout.dir, `${name}.log`);
-  const child = spawnLogged([...command, ...all.flatMap((one) => ["--set", one])], log);
-  child.once("exit", (code, by) => {
-    const last = readFileSync(log, "utf8").trimEnd().split("\n").at(-1);
-    onEnd(new Error(`${name} ended by itself (${by ?? code}): ${last ?? ""}`));
-  });
-  return child.once("error", onEnd);
-}
-
-async function untilStarted(dataFolder: string, signal: AbortSignal): Promise<void> {
-  for (;;) {
-    const status = await readStatus(dataFolder, 10_000, "brief");
-    if (status.ok && status.value.starting === undefined) return;
-    await sleep(20, undefined, { signal });
-  }
-}
-
 /** Waits for a leader that most nodes follow; nodes that do not answer yet are ignored. */
-export async function untilLed(statuses: () => Promise<NodeStatus[]>, signal: AbortSignal): Promise<number> {
+async function untilLed(statuses: () => Promise<NodeStatus[]>, signal: AbortSignal): Promise<number> {
   const deadline = performance.now() + leaderWithinMs;
   for (;;) {
     signal.throwIfAborted();
     const found = await statuses().then(leaderOf, () => undefined);
     if (found !== undefined) return found;
-    if (performance.now() > deadline) throw new Error(`no leader within ${leaderWithinMs / 1000} s`);
+    if (performance.now() > deadline)
+      throw new Error(`no leader within ${leaderWithinMs / 1000} s; check that the nodes can reach each other`);
     await sleep(50);
   }
 }
@@ -257,35 +244,6 @@ function leaderOf(statuses: readonly NodeStatus[]): number | undefined {
   if (newest === undefined) return undefined;
   const agreed = statuses.filter(({ leader, term }) => leader === newest.id && term === newest.term);
   return agreed.length * 2 > statuses.length ? newest.id : undefined;
-}
-
-/** Settings from the environment would override the configuration file, unseen in the reported setup. */
-export function environmentWithoutSettings(): NodeJS.ProcessEnv {
-  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("JUNO_")));
-}
-
-/** Starts a node or a gateway, whose messages go to a file. */
-export function spawnLogged([program = "", ...args]: readonly string[], logFile: string): ChildProcess {
-  const log = openSync(logFile, "a");
-  try {
-    // Nodes stop when this pipe closes, also if this process dies.
-    return spawn(program, args, {
-      stdio: ["pipe", "ignore", log],
-      env: { ...nodeEnvironment, ...environmentWithoutSettings(), ...launchedMark },
-    });
-  } finally {
-    closeSync(log);
-  }
-}
-
-/** Stops a process that was started here, and waits for its end. */
-export async function endChild(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null || child.pid === undefined) return;
-  const ended = once(child, "exit");
-  child.kill("SIGTERM");
-  const late = setTimeout(() => child.kill("SIGKILL"), stopMs);
-  await ended;
-  clearTimeout(late);
 }
 
 /**

@@ -6,8 +6,9 @@ import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
-import { endChild, mustHave, spawnLogged } from "./bench-cluster.ts";
+import { mustHave } from "./bench-cluster.ts";
 import { junoEntry } from "./installation.ts";
+import { endChild, spawnLogged } from "./machine.ts";
 import { processUs, threadsObstacle } from "./thread-times.ts";
 
 export type BenchGateway = AsyncDisposable & {

@@ -14,14 +14,18 @@ import type { RecoveryFlags } from "../recovery.ts";
 import type { ScalingFlags } from "../scaling.ts";
 import type { ThroughputFlags } from "../throughput.ts";
 import {
+  clientFlags,
   commandsFlag,
   commonFlags,
   countFlag,
+  extentFlags,
   listFlag,
   namesFlag,
+  nodeFlags,
   nodesFlag,
   nodesMax,
   secondsFlag,
+  sweepFlags,
   threadsFlag,
   toggle,
   viaNames,
@@ -32,7 +36,7 @@ import { loaderOf } from "./load-benchmark.ts";
 export const firstCommand: Command<Context> = buildCommand<FirstFlags, [], Context>({
   loader: loaderOf<FirstFlags>(async () => (await import("../first.ts")).firstBenchmark),
   parameters: {
-    flags: { nodes: nodesFlag, commands: commandsFlag("5000"), threads: threadsFlag, ...commonFlags },
+    flags: { nodes: nodesFlag, commands: commandsFlag("5000"), threads: threadsFlag, ...nodeFlags },
     aliases: { n: "nodes" },
   },
   docs: {
@@ -45,11 +49,12 @@ export const throughputCommand: Command<Context> = buildCommand<ThroughputFlags,
   loader: loaderOf<ThroughputFlags>(async () => (await import("../throughput.ts")).throughputBenchmark),
   parameters: {
     flags: {
+      ...sweepFlags,
       nodes: listFlag("Sizes of clusters (4,7,10,13,16,20)", 1, nodesMax),
-      commands: commandsFlag("5000"),
+      ...extentFlags,
+      ...clientFlags,
       ...workloadFlags,
-      threads: threadsFlag,
-      ...commonFlags,
+      ...nodeFlags,
     },
     aliases: { n: "nodes" },
   },
@@ -65,10 +70,9 @@ export const coresCommand: Command<Context> = buildCommand<CoresFlags, [], Conte
     flags: {
       nodes: nodesFlag,
       cores: listFlag("How many cores (1, 2, 3, 4, 8, ... and all)", 1, 1024),
-      commands: commandsFlag("5000"),
-      seconds: secondsFlag("Seconds for the verifier pool on each number of cores (3)"),
+      ...extentFlags,
       ...workloadFlags,
-      ...commonFlags,
+      ...nodeFlags,
     },
     aliases: { n: "nodes" },
   },
@@ -82,8 +86,9 @@ export const floodCommand: Command<Context> = buildCommand<FloodFlags, [], Conte
   loader: loaderOf<FloodFlags>(async () => (await import("../flood.ts")).floodBenchmark),
   parameters: {
     flags: {
-      nodes: nodesFlag,
-      commands: commandsFlag("50000"),
+      ...sweepFlags,
+      ...extentFlags,
+      ...clientFlags,
       ...workloadFlags,
       batched: {
         kind: "boolean",
@@ -98,14 +103,16 @@ export const floodCommand: Command<Context> = buildCommand<FloodFlags, [], Conte
         placeholder: "ms",
         default: "100",
       },
-      threads: threadsFlag,
-      ...commonFlags,
+      ...nodeFlags,
     },
     aliases: { n: "nodes" },
   },
   docs: {
-    brief: "Throughput, batch sizes, queues and memory during a long flood",
-    customUsage: [{ input: "--commands 200000 --runs 1", brief: "a long one" }],
+    brief: "Throughput, batch sizes, queues and memory during a flood",
+    customUsage: [
+      { input: "--seconds 300 --every 1000 --runs 1", brief: "a long one" },
+      { input: "--workload load.mjs --set consensus.batchCommandsMax=16,128,1024", brief: "three batch limits" },
+    ],
   },
 });
 
@@ -113,18 +120,18 @@ export const latencyCommand: Command<Context> = buildCommand<LatencyFlags, [], C
   loader: loaderOf<LatencyFlags>(async () => (await import("../latency.ts")).latencyBenchmark),
   parameters: {
     flags: {
-      nodes: nodesFlag,
+      ...sweepFlags,
       rates: listFlag("Offered commands per second, up to the first saturating rate (50 to 16000)", 1, 1_000_000),
       via: namesFlag("Only these ways of sending; keyed is the gateway with idempotency keys", viaNames),
-      seconds: secondsFlag("Seconds at each rate (5)"),
+      seconds: secondsFlag("Seconds at each rate (10)"),
+      warmUp: extentFlags.warmUp,
       ...workloadFlags,
-      threads: threadsFlag,
-      ...commonFlags,
+      ...nodeFlags,
     },
     aliases: { n: "nodes" },
   },
   docs: {
-    brief: "Latency at fixed rates, from when each command was due, up to saturation",
+    brief: "Latency against throughput, at steady rates up to saturation",
     customUsage: [
       { input: "--rates 100,1000,3000 --seconds 10", brief: "three rates" },
       { input: "--via gateway,keyed", brief: "only through the gateway" },
@@ -145,7 +152,7 @@ export const recoveryCommand: Command<Context> = buildCommand<RecoveryFlags, [],
         default: "500",
       },
       threads: threadsFlag,
-      ...commonFlags,
+      ...nodeFlags,
     },
     aliases: { n: "nodes" },
   },
@@ -162,7 +169,7 @@ export const historyCommand: Command<Context> = buildCommand<HistoryFlags, [], C
       entries: listFlag("Minimum lengths of the log (60000,600000)", 100, 100_000_000),
       tail: countFlag("Entries after the last checkpoint (5000)", 0, 1_000_000),
       accounts: { ...workloadFlags.accounts, brief: "Accounts of std/money (10000)" },
-      ...commonFlags,
+      ...nodeFlags,
     },
   },
   docs: {
@@ -178,11 +185,11 @@ export const hostsCommand: Command<Context> = buildCommand<HostsFlags, [], Conte
       nodes: nodesFlag,
       mbit: countFlag("Megabits a second of each node's link (10, 100 and 1000 in turn)", 1, 10_000),
       delay: countFlag("Milliseconds one way (0, 5 and 40 in turn)", 0, 200),
-      commands: commandsFlag("3000"),
+      ...extentFlags,
       ...workloadFlags,
       workload: { ...workloadFlags.workload, brief: "Only this load (the demo's from one key, then money)" },
       accounts: { ...workloadFlags.accounts, brief: "Accounts of std/money (2000)" },
-      ...commonFlags,
+      ...nodeFlags,
     },
     aliases: { n: "nodes" },
   },
@@ -202,6 +209,10 @@ export const clusterCommand: Command<Context> = buildCommand<ClusterFlags, strin
   parameters: {
     flags: {
       commands: commandsFlag("5000"),
+      seconds: secondsFlag("Seconds of each flood instead, or at each rate (10)"),
+      rates: listFlag("Steady commands per second, instead of floods", 1, 1_000_000),
+      open: countFlag(clientFlags.open.brief, 1, 100_000),
+      batch: countFlag(clientFlags.batch.brief, 1, 1000),
       ...workloadFlags,
       keys: { ...workloadFlags.keys, brief: "How many of the clients send (all)" },
       yes: toggle("Write to the ledger without asking"),
@@ -233,7 +244,7 @@ export const scalingCommand: Command<Context> = buildCommand<Omit<ScalingFlags, 
         default: false,
         withNegated: false,
       },
-      ...commonFlags,
+      ...nodeFlags,
     },
   },
   docs: {

@@ -133,7 +133,12 @@ async function measureCluster(
   { engine, nodes, workload, sizes }: CoresJob & { part: "cluster" },
   signal: AbortSignal,
 ): Promise<CoresFigure[]> {
-  await using cluster = await startLoadedCluster({ nodes }, workload, { engine, signal, random: createRandom(1) });
+  await using cluster = await startLoadedCluster({ nodes }, workload, {
+    engine,
+    set: [],
+    signal,
+    random: createRandom(1),
+  });
   await warmUp(cluster, sizes.warmUp);
   const figures: CoresFigure[] = [];
   for (let run = 1; run <= sizes.runs; run++) {

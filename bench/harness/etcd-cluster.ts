@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import type { Checked } from "../../wire/types.ts";
-import { endChild } from "./bench-cluster.ts";
 import { readEtcdStatus } from "./etcd-calls.ts";
+import { endChild } from "./machine.ts";
 import { processUs } from "./thread-times.ts";
 
 export type EtcdCluster = AsyncDisposable & {

@@ -58,21 +58,21 @@ export const threadsFlag: Parsed<number> & Optional = countFlag(
 export const workloadNames = ["money", "balances", "demo"] as const;
 export type WorkloadName = (typeof workloadNames)[number];
 
-export type WorkloadFlags = { readonly workload?: WorkloadName; readonly keys?: number; readonly accounts?: number };
+export type WorkloadFlags = { readonly workload?: string; readonly keys?: number; readonly accounts?: number };
 
 export const workloadFlags: {
-  readonly workload: {
-    readonly kind: "enum";
-    readonly values: readonly WorkloadName[];
-    readonly brief: string;
-  } & Optional;
+  readonly workload: Parsed<string> & Optional;
   readonly keys: Parsed<number> & Optional;
   readonly accounts: Parsed<number> & Optional;
 } = {
   workload: {
-    kind: "enum",
-    values: workloadNames,
-    brief: "Transfers of std/money, queries of its balances, or the demo's transfer (money)",
+    kind: "parsed",
+    parse: (text) => {
+      if (/\.m?[jt]s$/.test(text) || workloadNames.some((name) => name === text)) return text;
+      throw new RangeError(`must be one of ${workloadNames.join(", ")}, or a file that ends in .mjs`);
+    },
+    brief: "money (the default), balances, demo, or your own FILE.mjs",
+    placeholder: "name",
     optional: true,
   },
   keys: countFlag("Clients that send, each with its own key (256; for the demo 1)", 1, 1000),
@@ -184,4 +184,55 @@ export const commonFlags: {
   },
   json: toggle("Print the run file, not a table"),
   quick: toggle("Few runs of small sizes, to see that it works"),
+};
+
+/** Of every verb that starts nodes. */
+export const nodeFlags: typeof commonFlags & { readonly set: Parsed<string> & Optional & { readonly variadic: true } } =
+  {
+    set: {
+      kind: "parsed",
+      parse: textOf,
+      brief: "A setting of all nodes; flood, throughput and latency compare a list of values",
+      placeholder: "key=value",
+      optional: true,
+      variadic: true,
+    },
+    ...commonFlags,
+  };
+
+export type ExtentFlags = {
+  readonly seconds?: number | undefined;
+  readonly commands?: number | undefined;
+  readonly warmUp?: number | undefined;
+};
+
+export const extentFlags: Readonly<Record<keyof ExtentFlags, Parsed<number> & Optional>> = {
+  seconds: secondsFlag("Seconds of each flood (10)"),
+  commands: commandsFlag("instead of a time"),
+  warmUp: countFlag("Seconds of load before the measurement (as --seconds, at most 10)", 0, 3600),
+};
+
+type List = Parsed<readonly number[]> & Optional;
+
+export type SweepFlags = {
+  readonly nodes?: readonly number[];
+  readonly down?: readonly number[];
+  readonly payload?: readonly number[];
+  readonly open?: readonly number[];
+  readonly batch?: readonly number[];
+  readonly threads?: number;
+};
+
+export const sweepFlags: Readonly<Record<"nodes" | "down" | "payload", List>> & {
+  readonly threads: typeof threadsFlag;
+} = {
+  nodes: listFlag("Sizes of clusters (4)", 1, nodesMax),
+  down: listFlag("Followers that are stopped (0)", 0, nodesMax),
+  payload: listFlag("Bytes of text in each command, which a contract discards", 0, 60_000),
+  threads: threadsFlag,
+};
+
+export const clientFlags: Readonly<Record<"open" | "batch", List>> = {
+  open: listFlag("Messages in flight, of all clients together (256)", 1, 100_000),
+  batch: listFlag("Commands in each of a client's batches (16)", 1, 1000),
 };

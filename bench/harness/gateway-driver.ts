@@ -38,5 +38,6 @@ export function gatewayDriver(driver: Driver, gateway: BenchGateway, { accounts,
         expression: balanceExpression(accounts, random.below(accounts.count)),
       }),
   }[driver.workload.name];
+  if (sendOne === undefined) throw new Error("assert: only built-in workloads go through the gateway");
   return { ...driver, send: async (_, count) => void (await Promise.all(Array.from({ length: count }, sendOne))) };
 }

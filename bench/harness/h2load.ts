@@ -11,18 +11,18 @@ export function hasH2load(): boolean {
   return spawnSync("h2load", ["--version"], { stdio: "ignore" }).status === 0;
 }
 
-/** Stores the same key `count` times, with `open` puts under way over all connections; returns the puts a second. */
+/** Stores the same key for `seconds`, with `open` puts under way over all connections; returns the puts a second. */
 export async function putByH2load(
   etcd: EtcdCluster,
   put: Put,
-  { connections, open, count }: { readonly connections: number; readonly open: number; readonly count: number },
+  { connections, open, seconds }: { readonly connections: number; readonly open: number; readonly seconds: number },
 ): Promise<number> {
   using cleaning = new DisposableStack();
   const folder = mkdtempSync(join(tmpdir(), "juno-bench-h2load-"));
   cleaning.defer(() => rmSync(folder, { recursive: true, force: true }));
   const body = join(folder, "put");
   writeFileSync(body, frameOf(encodePut(put)));
-  const sizes = ["-n", count, "-c", connections, "-m", Math.ceil(open / connections)].map(String);
+  const sizes = ["-D", `${seconds * 1000}ms`, "-c", connections, "-m", Math.ceil(open / connections)].map(String);
   const headers = ["-H", "content-type: application/grpc", "-H", "te: trailers"];
   const args = [...sizes, ...headers, "-d", body, `${await etcd.leaderUrl()}${putPath}`];
   const before = await readRevision(await etcd.leader());
@@ -30,6 +30,7 @@ export async function putByH2load(
   // h2load does not read gRPC's status, so a refused put would count.
   const stored = (await readRevision(await etcd.leader())) - before;
   const rate = Number(/^finished in \S+ ([\d.]+) req\/s/m.exec(stdout)?.[1]);
-  if (stored < count || !(rate > 0)) throw new Error(`etcd stored ${stored} of ${count} puts of h2load`);
+  const count = Number(/ (\d+) succeeded/.exec(stdout)?.[1]);
+  if (!(stored >= count) || !(rate > 0)) throw new Error(`etcd stored ${stored} of ${count} puts of h2load`);
   return rate;
 }

@@ -1,7 +1,10 @@
 /** Floods a cluster and measures rate, latency, and the nodes' processor time. */
-import { runFlood } from "../../client/flood.ts";
-import { keepOpen, type Load, type LoadFigures, silenceMs } from "./keep-open.ts";
-import { at, type Driver } from "./workloads.ts";
+import type { Settings } from "../report/run-file.ts";
+import { type Row, summarize } from "../report/series.ts";
+import type { ExtentFlags } from "./flags.ts";
+import { generatorOf, type LoadGenerator, mergeTallies, type Offer, type Progress, type Tally } from "./generator.ts";
+import type { Extent, Load } from "./keep-open.ts";
+import type { Driver } from "./workloads.ts";
 
 /** A cluster under a workload. */
 export type Target = {
@@ -12,28 +15,62 @@ export type Target = {
   readonly cpuMs: () => Promise<number>;
 };
 
-export type FloodFigures = LoadFigures & {
+/** The same, with generators that may run on other hosts. */
+export type Generated = Omit<Target, "driver"> & { readonly generators: readonly LoadGenerator[] };
+
+export type FloodFigures = Tally & {
   /** Processor microseconds of all nodes together, for each command. */
   readonly cpuUsPerCommand: number;
 };
 
-type Progress = (done: number) => void;
-
-/** Messages under way in a flood, or one for each key if there are more keys. */
-const openMin = 256;
-/** With `openMin` messages, half of what one client may have under way. */
-const batchCommands = 16;
-
 /** Rejects if a command is refused, the measurement is cancelled, a node ends, or no command is answered for `silenceMs`. */
-export function measureFlood(
-  target: Target,
-  { batched, count }: { readonly batched: boolean; readonly count: number },
-  onProgress: Progress = () => undefined,
+export async function measureFlood(
+  target: Target | Generated,
+  offer: Offer,
+  onProgress?: Progress,
 ): Promise<FloodFigures> {
-  const { name, keys } = target.driver.workload;
-  if (name === "demo" && keys === 1) return withCpu(target, () => floodAsPrompt(target, batched, count, onProgress));
-  const load = { open: Math.max(openMin, keys), perMessage: batched ? batchCommands : 1 };
-  return measureLoad(target, load, count, onProgress);
+  const generators = "generators" in target ? target.generators : [generatorOf(target.driver, target.signal)];
+  const before = await target.cpuMs();
+  const parts = generators.map((send, place) => send(offer, { place, places: generators.length }, onProgress));
+  const tally = mergeTallies(await Promise.all(parts));
+  return { ...tally, cpuUsPerCommand: (((await target.cpuMs()) - before) * 1000) / Math.max(1, tally.commands) };
+}
+
+/** Shorter floods vary by a factor of two. */
+export const floodSeconds = 10;
+
+export type Extents = { readonly measured: Extent; readonly warmUp: Extent; readonly settings: Settings };
+
+/** Floods run for a time, unless the flags give a number of commands. */
+export function extentsOf(flags: ExtentFlags & { readonly quick: boolean }): Extents {
+  const { commands: count, seconds = count === undefined ? (flags.quick ? 1 : floodSeconds) : undefined } = flags;
+  const warmUpSeconds = flags.warmUp ?? (seconds && Math.min(seconds, floodSeconds));
+  const warmUp = Math.min(2 * (count ?? 0), warmUpCommands / 4);
+  return {
+    measured: { count, seconds },
+    warmUp: warmUpSeconds === undefined ? { count: warmUp } : { seconds: warmUpSeconds },
+    settings: {
+      ...(count && { commands: count }),
+      ...(seconds && { seconds }),
+      ...(warmUpSeconds === undefined ? { warmUp } : { warmUpSeconds }),
+    },
+  };
+}
+
+export const busyMetric = "load generator busy";
+/** A generator that waits for less than a tenth of the time cannot send much more. */
+export const busyPercentMax = 90;
+
+/** Names the measurements among these rows in which a generator had no time to spare. */
+export function generatorNotes(rows: readonly Row[]): string[] {
+  const limited = summarize(rows).filter(({ metric, median }) => metric === busyMetric && median > busyPercentMax);
+  if (limited.length === 0) return [];
+  const where = limited
+    .map(({ series, xName, x }) => [series, `${xName} ${x}`.trim()].filter(Boolean).join(", "))
+    .join("; ");
+  return [
+    `the load generator was the limit${where && ` (${where})`}, so the nodes may be able to do more. Give generators their own machines with --hosts.`,
+  ];
 }
 
 /** Commands until V8 has compiled a node's hot paths. */
@@ -53,45 +90,5 @@ export function measureOneByOne(target: Target, count: number, onProgress?: Prog
 
 /** The keys share the messages under way. */
 export function measureLoad(target: Target, load: Load, count: number, onProgress?: Progress): Promise<FloodFigures> {
-  const { driver, signal } = target;
-  return withCpu(target, () =>
-    keepOpen(load, count, (commands, key) => driver.send(key, commands), signal, onProgress),
-  );
-}
-
-async function withCpu({ cpuMs }: Target, work: () => Promise<LoadFigures>): Promise<FloodFigures> {
-  const before = await cpuMs();
-  const figures = await work();
-  return { ...figures, cpuUsPerCommand: (((await cpuMs()) - before) * 1000) / figures.commands };
-}
-
-/** `batch test:N` and `many test:N` of the prompt, which keep as many commands under way as the client allows. */
-async function floodAsPrompt(
-  target: Target,
-  batched: boolean,
-  count: number,
-  onProgress: Progress,
-): Promise<LoadFigures> {
-  const silence = new AbortController();
-  const timer = setTimeout(
-    () => silence.abort(new Error(`no command was answered for ${silenceMs / 1000} s`)),
-    silenceMs,
-  );
-  const signal = AbortSignal.any([target.signal, silence.signal]);
-  try {
-    const report = await runFlood(at(target.driver.senders, 0).client, { batched, count }, signal, (done) => {
-      // Once for a hundred answers, so that it costs nothing measurable.
-      if (done % 100 === 0) timer.refresh();
-      onProgress(done);
-    });
-    const { seconds, p50Ms, p99Ms, failed, firstFailure } = report;
-    if (failed > 0) throw new Error(`${failed} of ${count} commands were refused, the first with: ${firstFailure}`);
-    return { commands: count, commandsPerSecond: count / seconds, p50Ms, p99Ms };
-  } catch (error) {
-    // If the signal ended the flood, its reason says more than the client's error about pending commands.
-    signal.throwIfAborted();
-    throw error;
-  } finally {
-    clearTimeout(timer);
-  }
+  return measureFlood(target, { batched: true, open: load.open, batch: load.perMessage, count }, onProgress);
 }

@@ -1,45 +1,54 @@
 /** Measures a cluster by its clients alone: floods of both kinds, and commands one at a time. */
 import type { Row } from "../report/series.ts";
-import { measureFlood, measureOneByOne, type Target } from "./measure-flood.ts";
+import { busyMetric, measureFlood, measureOneByOne, type Target } from "./measure-flood.ts";
 import type { Session } from "./session.ts";
 import type { Driver, Workload } from "./workloads.ts";
 
 export type OutsideSizes = {
   /** In each flood. */
-  readonly commands: number;
+  readonly commands?: number;
+  readonly seconds?: number;
+  readonly open?: number;
+  readonly batch?: number;
   readonly alone: number;
   readonly runs: number;
   /** Single commands before the first run. */
-  readonly warmUp: number;
+  readonly warmUp?: number;
+  readonly warmUpSeconds?: number;
 };
 
 const kinds = ["batches", "singles", "one at a time"] as const;
 
 /** The most commands that a measurement sends, since a flood fills up its last message. */
-export function commandsSent({ commands, alone, runs, warmUp }: OutsideSizes, { keys }: Workload): number {
-  return keys + warmUp + runs * (2 * commands + 15 + alone);
+export function commandsSent(
+  { commands = Infinity, batch = 16, alone, runs, warmUp = 0 }: OutsideSizes,
+  { keys }: Workload,
+): number {
+  return keys + warmUp + runs * (2 * commands + batch - 1 + alone);
 }
 
 /** Rows whose series is the workload, and whose x is the kind of sending. */
 export async function measureFromOutside(
   driver: Driver,
-  { commands, alone, runs, warmUp }: OutsideSizes,
+  { commands, seconds, open, batch, alone, runs, warmUp, warmUpSeconds }: OutsideSizes,
   { random, signal }: Pick<Session, "random" | "signal">,
   onRun: (run: number) => void = () => undefined,
+  rows: Row[] = [],
 ): Promise<Row[]> {
   const target: Target = { driver, signal, cpuMs: async () => 0 };
-  if (warmUp > 0) await measureFlood(target, { batched: false, count: warmUp });
-  const rows: Row[] = [];
+  if (warmUp || warmUpSeconds)
+    await measureFlood(target, { batched: false, open, count: warmUp, seconds: warmUpSeconds });
   for (let run = 1; run <= runs; run++) {
     for (const x of random.shuffled(kinds)) {
-      const { commandsPerSecond, p50Ms, p99Ms } = await (x === "one at a time"
+      const { commandsPerSecond, p50Ms, p99Ms, busy } = await (x === "one at a time"
         ? measureOneByOne(target, alone)
-        : measureFlood(target, { batched: x === "batches", count: commands }));
+        : measureFlood(target, { batched: x === "batches", open, batch, count: commands, seconds }));
       const same = { series: driver.workload.name, xName: "sending", x, run };
       rows.push(
         { ...same, metric: "rate", unit: "commands/s", value: commandsPerSecond },
         { ...same, metric: "latency p50", unit: "ms", value: p50Ms },
         { ...same, metric: "latency p99", unit: "ms", value: p99Ms },
+        { ...same, metric: busyMetric, unit: "%", value: 100 * busy },
       );
     }
     onRun(run);

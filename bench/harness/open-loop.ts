@@ -28,7 +28,7 @@ export type OpenLoop = {
   /** The start, on the clock of `performance.now`. */
   readonly startedAt: number;
   readonly sent: number;
-  /** In the order of arrival. */
+  /** Of the commands that succeeded, in the order of arrival. */
   readonly answers: readonly Answer[];
   /** Due times of the commands that were not answered in time. */
   readonly unanswered: readonly number[];
@@ -66,7 +66,7 @@ export async function runOpenLoop(driver: Pick<Driver, "send">, options: OpenLoo
   const elapsed = (): number => performance.now() - startedAt;
 
   function recordAnswer(number: number, isOk: boolean): void {
-    answers.push({ dueMs: dueAt(rate, number), answeredMs: elapsed() });
+    if (isOk) answers.push({ dueMs: dueAt(rate, number), answeredMs: elapsed() });
     open.delete(number);
     if (!isOk) refused++;
     if (open.size === 0 && sent === total) onAllAnswered();

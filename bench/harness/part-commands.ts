@@ -7,7 +7,7 @@ import type { MicroFlags } from "../micro.ts";
 import { commonFlags, countFlag, listFlag } from "./flags.ts";
 import { loaderOf } from "./load-benchmark.ts";
 
-export const microCommand: Command<Context> = buildCommand<MicroFlags, [], Context>({
+export const microCommand: Command<Context> = buildCommand<Omit<MicroFlags, "set">, [], Context>({
   loader: loaderOf<MicroFlags>(async () => (await import("../micro.ts")).microBenchmark),
   parameters: {
     flags: {
@@ -22,7 +22,7 @@ export const microCommand: Command<Context> = buildCommand<MicroFlags, [], Conte
   },
 });
 
-export const gasCommand: Command<Context> = buildCommand<GasFlags, [], Context>({
+export const gasCommand: Command<Context> = buildCommand<Omit<GasFlags, "set">, [], Context>({
   loader: loaderOf<GasFlags>(async () => (await import("../gas.ts")).gasBenchmark),
   parameters: {
     flags: { gas: countFlag("Gas of each part and run (3000000)", 10_000, 8_000_000), ...commonFlags },
@@ -33,7 +33,7 @@ export const gasCommand: Command<Context> = buildCommand<GasFlags, [], Context>(
   },
 });
 
-export const hopperCommand: Command<Context> = buildCommand<HopperFlags, [], Context>({
+export const hopperCommand: Command<Context> = buildCommand<Omit<HopperFlags, "set">, [], Context>({
   loader: loaderOf<HopperFlags>(async () => (await import("../hopper.ts")).hopperBenchmark),
   parameters: {
     flags: {

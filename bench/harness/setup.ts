@@ -72,18 +72,6 @@ export function setupLine({ cpu, cores, node, engine, commit, dirty, juno }: Set
   return `${cpu}, ${cores} ${cores === 1 ? "core" : "cores"}, Node ${node.slice(1)}, engine ${engine}, ${commit === "unknown" ? `Juno ${juno}, ` : ""}commit ${commit}${mark}`;
 }
 
-/** The setup as text, one fact a line. */
-export function setupLines(setup: Setup): string[] {
-  return Object.entries(setup).map(([key, value]) => `${key.padEnd(10)} ${shown(value)}`);
-}
-
-function shown(value: unknown): string {
-  if (typeof value !== "object" || value === null) return String(value);
-  return Object.entries(value)
-    .map(([name, version]) => `${name} ${version}`)
-    .join(", ");
-}
-
 /** Adds family and model on Linux: some virtual machines give several generations of processors the same name. */
 function processor(): string {
   const name = cpus()[0]?.model.trim() ?? "unknown";

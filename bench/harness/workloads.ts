@@ -5,14 +5,17 @@
  *     const driver = await startDriver(await cluster.senders(workload.keys), workload, session);
  *     await driver.send(0, 1);
  */
+
+import { existsSync } from "node:fs";
+import { basename, resolve } from "node:path";
 import type { JunoClient } from "../../client/client.ts";
 import { floodCommand } from "../../client/flood.ts";
 import { ledgerOf } from "../../client/ledger.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { saysOk } from "../../state-machine/outcome-bytes.ts";
 import type { Settings } from "../report/run-file.ts";
-import type { WorkloadFlags, WorkloadName } from "./flags.ts";
-import { ownRoot } from "./installation.ts";
+import { type SweepFlags, type WorkloadFlags, workloadNames } from "./flags.ts";
+import { moduleFile, ownRoot } from "./installation.ts";
 import {
   type Accounts,
   balanceExpression,
@@ -24,9 +27,22 @@ import {
   transferCall,
   unitCode,
 } from "./money-accounts.ts";
+import { ownCommands, setUpOwn } from "./own-workload.ts";
 import type { Random } from "./random.ts";
+import { unlessAborted } from "./unless-aborted.ts";
 
-export type Workload = { readonly name: WorkloadName; readonly keys: number; readonly accounts: number };
+export type Workload = {
+  /** One of `workloadNames`, `payload`, or the name of the user's file. */
+  readonly name: string;
+  readonly keys: number;
+  readonly accounts: number;
+  /** The module that gives the commands (own-workload.ts). */
+  readonly file?: string;
+  readonly payload?: number | undefined;
+};
+
+/** The result of preparing a ledger: the hashes of all keys, and what a workload's `setup` has returned. */
+export type Prepared = { readonly owners: readonly string[]; readonly data?: unknown };
 
 /** A connected client, and the hash of its key in hex. */
 export type Sender = { readonly client: JunoClient; readonly owner: string };
@@ -36,6 +52,8 @@ export type Driver = {
   readonly senders: readonly Sender[];
   /** Sends `count` commands in one message, with the key of this number modulo the keys. Rejects if one is refused. */
   readonly send: (key: number, count: number) => Promise<void>;
+  /** The next command of a key, for a caller that signs it. */
+  readonly next: (key: number) => Uint8Array | Promise<Uint8Array>;
 };
 
 export type DriverOptions = {
@@ -54,13 +72,20 @@ const quick = { keys: 8, accounts: 1000 };
 const demoAccounts = 2;
 
 /** The standard load unless flags say otherwise; throws if they contradict each other. */
-export function workloadOf(flags: WorkloadFlags & { readonly quick: boolean }): Workload {
-  const { workload: name = "money" } = flags;
+export function workloadOf(flags: WorkloadFlags & Pick<SweepFlags, "payload"> & { readonly quick: boolean }): Workload {
+  const { workload: name = flags.payload === undefined ? "money" : "payload" } = flags;
+  const base = flags.quick ? quick : standard;
+  if (!workloadNames.some((known) => known === name)) {
+    const file = name === "payload" ? moduleFile("bench/harness/payload-workload") : resolve(name);
+    if (!existsSync(file)) throw new Error(`${file}: no such file; correct --workload`);
+    return { name: basename(name), file, keys: flags.keys ?? base.keys, accounts: flags.accounts ?? base.accounts };
+  }
+  if (flags.payload !== undefined)
+    throw new Error(`the commands of ${name} have a fixed size; leave out --workload or --payload`);
   if (name === "demo") {
     if (flags.accounts !== undefined) throw new Error("the demo has two accounts; leave out --accounts");
     return { name, keys: flags.keys ?? 1, accounts: demoAccounts };
   }
-  const base = flags.quick ? quick : standard;
   const { accounts = Math.max(base.accounts, flags.keys ?? 0), keys = Math.min(base.keys, accounts) } = flags;
   if (accounts < keys) throw new Error(`each key needs an account; use --accounts ${keys} or more`);
   return { name, keys, accounts };
@@ -78,12 +103,24 @@ export function settingsOf({ name, keys, accounts }: Workload): Settings {
 export function workloadTitle({ workload = "demo", keys = 1, accounts }: Settings): string {
   const from = `${keys} ${keys === 1 ? "key" : "keys"}`;
   if (workload === "demo") return `the demo's transfers from ${from}`;
+  if (workload === "payload") return `texts that a contract discards, from ${from}`;
+  if (workload !== "money" && workload !== "balances") return `the commands of ${workload} from ${from}`;
   const what = workload === "money" ? "transfers of std/money among" : "balances of";
   return `${what} ${Number(accounts).toLocaleString("en")} accounts from ${from}`;
 }
 
+/** The workload, and the choices that all series of a run share. */
+export function loadTitle(settings: Settings): string {
+  const single = ["nodes", "down", "payload", "open", "batch", "seconds", "commands", "runs"].filter(
+    (name) => typeof settings[name] === "number",
+  );
+  const set = [settings.set ?? []].flat().filter((one) => !String(one).includes(","));
+  return [workloadTitle(settings), ...single.map((name) => `${name}=${settings[name]}`), ...set].join(", ");
+}
+
 /** What `startDriver` leaves in a ledger. */
-export function preparationOf({ name, accounts }: Workload): string[] {
+export function preparationOf({ name, accounts, file }: Workload): string[] {
+  if (file !== undefined) return [`everything that the setup of ${file} sends`];
   if (name === "demo")
     return ["the demo's accounts Acct1 and Acct2, unless they exist, and 1,000,000,000 more in Acct1"];
   return [
@@ -95,16 +132,60 @@ export function preparationOf({ name, accounts }: Workload): string[] {
 /** Prepares the ledger for a workload, which uses the first of the senders. */
 export async function startDriver(all: readonly Sender[], workload: Workload, options: DriverOptions): Promise<Driver> {
   const senders = all.slice(0, workload.keys);
-  const { client } = at(senders, 0);
-  if (workload.name === "demo") {
-    await openDemoAccounts(client, options.signal);
-    return { workload, senders, send: (key, count) => sendDemo(at(senders, key).client, count) };
+  const prepared = await prepareLedger(
+    at(senders, 0).client,
+    senders.map(({ owner }) => owner),
+    workload,
+    options,
+  );
+  return driverOf(senders, workload, prepared, options);
+}
+
+/** `client` has the key of the first owner. */
+export async function prepareLedger(
+  client: JunoClient,
+  owners: readonly string[],
+  workload: Workload,
+  options: DriverOptions,
+): Promise<Prepared> {
+  if (workload.file !== undefined)
+    return { owners, data: await unlessAborted(setUpOwn(client, owners, workload), options.signal) };
+  if (workload.name === "demo") await openDemoAccounts(client, options.signal);
+  else await openMoneyAccounts(client, { owners, count: workload.accounts }, options);
+  return { owners };
+}
+
+/** The senders may have only some of the owners' keys. */
+export async function driverOf(
+  senders: readonly Sender[],
+  workload: Workload,
+  prepared: Prepared,
+  options: DriverOptions,
+): Promise<Driver> {
+  const keys = senders.map(({ owner }) => prepared.owners.indexOf(owner));
+  if (workload.name === "demo")
+    return {
+      workload,
+      senders,
+      next: () => demoPayload,
+      send: (key, count) => sendDemo(at(senders, key).client, count),
+    };
+  if (workload.file !== undefined) {
+    const commandOf = await ownCommands(at(senders, 0).client, workload, prepared, options.random);
+    const next = (key: number): Promise<Uint8Array> => commandOf(at(keys, key));
+    const send: Driver["send"] = async (key, count) => {
+      const payloads = await Promise.all(Array.from({ length: count }, () => next(key)));
+      await sendPayloads(at(senders, key).client, payloads).catch((error: Error) => {
+        throw new Error(`${workload.name}: ${error.message}`);
+      });
+    };
+    return { workload, senders, next, send };
   }
-  const accounts = { owners: senders.map(({ owner }) => owner), count: workload.accounts };
-  await openMoneyAccounts(client, accounts, options);
+  const accounts = { owners: prepared.owners, count: workload.accounts };
   const sendOf = workload.name === "money" ? transfersOf : balancesOf;
-  const sends = await Promise.all(senders.map((sender, key) => sendOf(sender.client, key, accounts, options)));
-  return { workload, senders, send: (key, count) => at(sends, key)(count) };
+  const sends = await Promise.all(senders.map(({ client }, i) => sendOf(client, at(keys, i), accounts, options)));
+  const next = (key: number): Uint8Array => payloadOf(transferCall(accounts, at(keys, key), options.random));
+  return { workload, senders, next, send: (key, count) => at(sends, key)(count) };
 }
 
 /** Creates the two accounts that the demo transfers between, with money for days of transfers. */
@@ -160,7 +241,7 @@ async function balancesOf(client: JunoClient, _: number, accounts: Accounts, { r
   return async (count) => void (await Promise.all(Array.from({ length: count }, ask)));
 }
 
-const demoPayload = new TextEncoder().encode(floodCommand);
+export const demoPayload: Uint8Array = new TextEncoder().encode(floodCommand);
 
 function sendDemo(client: JunoClient, count: number): Promise<void> {
   return sendPayloads(client, Array<Uint8Array>(count).fill(demoPayload));

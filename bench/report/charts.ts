@@ -31,6 +31,8 @@ export type Point = {
   /** Ends of the error bar. */
   readonly min?: number;
   readonly max?: number;
+  /** Its place in a line that may turn back; otherwise lines follow x. */
+  readonly order?: number;
   /** Bars of one group have the same colour. */
   readonly group?: string;
 };
@@ -142,7 +144,11 @@ function layersOf(mark: Mark, x: Axis, y: Axis): object[] {
   const line = {
     data,
     mark: { type: "line", point, clip: true, strokeWidth: mark.dots ? 2 : 1.3 },
-    encoding: { ...at, color },
+    encoding: {
+      ...at,
+      color,
+      ...(mark.points[0]?.order !== undefined && { order: { field: "order", type: "quantitative" } }),
+    },
   };
   if (!mark.points.some(({ min }) => min !== undefined)) return [line];
   const bars = { x: at.x, y: encode("min", y), y2: { field: "max" }, color };

@@ -1,19 +1,29 @@
 /** Renders a run's medians and spreads as a text table. */
 
-import { setupLines } from "../harness/setup.ts";
+import { setupLine } from "../harness/setup.ts";
 import type { RunFile } from "./run-file.ts";
 import type { Summary } from "./series.ts";
 
-/** Renders a line for each metric, series and x, and then the setup. */
-export function renderResult({ setup, settings, summary, notes, errors }: RunFile): string {
+/** Renders a line for each series and x of the metrics that match, and then the setup. */
+export function renderResult({ setup, settings, summary, notes, errors }: RunFile, headline: RegExp): string {
   const asked = Object.entries(settings).map(([name, value]) => `${name} ${[value].flat().join(",")}`);
-  const lines = summary.map((one) => [titleOf(one), shown(one.median), shown(one.min), shown(one.max), one.unit]);
+  const chosen = [...Map.groupBy(summary, ({ metric }) => metric)].flatMap(([metric, all]) =>
+    headline.test(metric) ? all : [],
+  );
+  // An interrupted run may not have reached them.
+  const lines = (chosen.length > 0 ? chosen : summary).map((one) => [
+    titleOf(one),
+    shown(one.median),
+    shown(one.min),
+    shown(one.max),
+    one.unit,
+  ]);
   return [
     ...renderTable([["", "median", "min", "max", ""], ...lines]),
     ...notes.map((note) => `Note: ${note}`),
     ...errors.map((error) => `ERROR: ${error}`),
     "",
-    ...setupLines(setup),
+    `${"setup".padEnd(10)} ${setupLine(setup)}`,
     `${"settings".padEnd(10)} ${asked.join("; ")}`,
     "",
   ].join("\n");

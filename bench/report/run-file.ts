@@ -37,11 +37,11 @@ export function writeRunFile(folder: string, file: RunFile): string[] {
   const json = join(folder, `${file.benchmark}.json`);
   const csv = join(folder, `${file.benchmark}.csv`);
   writeFileSync(json, renderJson(file));
-  writeFileSync(csv, renderCsv(file.rows, file.setup));
+  writeFileSync(csv, renderCsv(file.rows, file.setup, file.settings));
   if (file.samples.length === 0) return [json, csv];
   const samples = join(folder, `${file.benchmark}-samples.csv`);
   // Thousands of samples: they name only the run, whose setup is in the JSON.
-  writeFileSync(samples, renderCsv(file.samples, file.setup, ["startedAt", "commit"]));
+  writeFileSync(samples, renderCsv(file.samples, file.setup, undefined, ["startedAt", "commit"]));
   return [json, csv, samples];
 }
 
@@ -74,10 +74,19 @@ const setupColumns: readonly (keyof Setup)[] = [
 ];
 
 /** CSV by RFC 4180 with a header; the setup is in each line, so that files can be concatenated. */
-export function renderCsv(rows: readonly Row[], setup: Setup, facts: readonly (keyof Setup)[] = setupColumns): string {
+export function renderCsv(
+  rows: readonly Row[],
+  setup: Setup,
+  settings?: Settings,
+  facts: readonly (keyof Setup)[] = setupColumns,
+): string {
   const values = facts.map((column) => factText(setup[column]));
-  const lines = rows.map((row) => [...columns.map((column) => row[column]), ...values]);
-  return [[...columns, ...facts], ...lines].map((line) => `${line.map(csvField).join(",")}\r\n`).join("");
+  const asked =
+    settings === undefined ? {} : { workload: String(settings.workload ?? ""), settings: JSON.stringify(settings) };
+  const lines = rows.map((row) => [...columns.map((column) => row[column]), ...values, ...Object.values(asked)]);
+  return [[...columns, ...facts, ...Object.keys(asked)], ...lines]
+    .map((line) => `${line.map(csvField).join(",")}\r\n`)
+    .join("");
 }
 
 function factText(fact: Setup[keyof Setup]): string | number | boolean {
@@ -87,8 +96,8 @@ function factText(fact: Setup[keyof Setup]): string | number | boolean {
     .join(" ");
 }
 
-/** Quotes a field if it needs quotes. */
+/** Quotes a field if it needs quotes, and keeps a spreadsheet from running a text as a formula. */
 export function csvField(value: number | string | boolean): string {
-  const text = String(value);
+  const text = typeof value === "string" ? value.replace(/^[=+\-@\t\r]/, "'$&") : String(value);
   return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }

@@ -50,6 +50,11 @@ export function summarize(rows: readonly Row[]): Summary[] {
   return summaries.sort((a, b) => (order.get(lineOf(a)) ?? 0) - (order.get(lineOf(b)) ?? 0) || compareX(a.x, b.x));
 }
 
+/** The name of a series within a variant of a sweep, or within one of several runs. Empty parts are left out. */
+export function labelled(...parts: readonly string[]): string {
+  return parts.filter((part) => part !== "").join(", ");
+}
+
 /** The summaries of one metric. */
 export function ofMetric(summaries: readonly Summary[], metric: string): Summary[] {
   return summaries.filter((summary) => summary.metric === metric);

@@ -120,8 +120,8 @@ async function checkWindow(
   report(what, "commands/s", predicted.commandsPerSecond, flood.commandsPerSecond);
 }
 
-function jobOf({ engine }: Session, nodes: number): Omit<ShapedJob, "ownNetwork"> {
-  return { nodes, engine, layout: "spread", waves: [], rounds: 0, flood: 0, alone: 0 };
+function jobOf({ engine, set }: Session, nodes: number): Omit<ShapedJob, "ownNetwork"> {
+  return { nodes, engine, set, layout: "spread", waves: [], rounds: 0, flood: 0, alone: 0 };
 }
 
 async function run(

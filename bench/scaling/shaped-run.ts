@@ -8,17 +8,21 @@ import { floodCommand, runFlood } from "../../client/flood.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import type { Layout } from "../../config/layouts.ts";
 import type { EngineName } from "../../pools/engine.ts";
+import { type BenchCluster, startBenchCluster } from "../harness/bench-cluster.ts";
+import { delayLinks } from "../harness/delay-links.ts";
 import { createLatencyHistogram, percentileMs, recordMs } from "../harness/hdr.ts";
 import { answerJob } from "../harness/measuring-process.ts";
 import { loopbackBytes } from "../harness/network-namespace.ts";
 import { readThreadTimes, type ThreadTimes, timesBetween } from "../harness/thread-times.ts";
-import { openDemoAccounts } from "../harness/workloads.ts";
+import { at, openDemoAccounts, type Sender } from "../harness/workloads.ts";
 import { byThread, type Sample, threadNames } from "./model.ts";
-import { type ShapedCluster, startShapedCluster } from "./shaped-cluster.ts";
+
+type ShapedCluster = BenchCluster & Sender;
 
 export type ShapedJob = {
   readonly nodes: number;
   readonly engine: EngineName;
+  readonly set?: readonly string[];
   readonly layout: Layout;
   readonly batchCommands?: number;
   readonly delayMs?: number;
@@ -71,19 +75,19 @@ if (import.meta.main) await answerJob(runShaped);
 /** Rejects if a node crashes or the leader changes during a measurement. */
 export async function runShaped(job: ShapedJob, given: AbortSignal): Promise<ShapedFigures> {
   const { nodes, engine, layout, batchCommands, delayMs, openMax, waves, rounds, idleMs = 2000 } = job;
-  await using cluster = await startShapedCluster({
-    nodes,
-    engine,
-    ...(delayMs === undefined ? {} : { delayMs }),
-    ...(openMax === undefined ? {} : { openMax }),
-    adjust: (config) => ({
-      ...config,
-      threads: { layout },
-      consensus:
-        batchCommands === undefined ? config.consensus : { ...config.consensus, batchCommandsMax: batchCommands },
-    }),
-    signal: given,
+  await using relays = new AsyncDisposableStack();
+  await using started = await startBenchCluster({
+    ...{ nodes, engine, layout, openMax, set: job.set ?? [], signal: given },
+    // Under later rules, validators add batches of their own with reports.
+    rules: 3,
+    // A hand-over during a measurement would mix the costs of leaders and followers.
+    settings: [
+      "consensus.electionTimeoutMs=[3000,3500]",
+      ...(batchCommands ? [`consensus.batchCommandsMax=${batchCommands}`] : []),
+    ],
+    prepare: (files) => delayLinks({ ...files, clients: [] }, { delayMs: delayMs ?? 0, host: "127.0.0.1" }, relays),
   });
+  const cluster = { ...started, ...at(await started.senders(1), 0) };
   const { client, signal } = cluster;
   await openDemoAccounts(client, signal);
   for (const batched of [true, false]) {

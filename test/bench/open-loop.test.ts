@@ -1,7 +1,8 @@
 import test from "ava";
+import { tallyOf } from "../../bench/harness/generator.ts";
 import { createLatencyHistogram, percentileCurve, percentileMs, recordMs } from "../../bench/harness/hdr.ts";
 import { dueAt, dueCount, type OpenLoop } from "../../bench/harness/open-loop.ts";
-import { figuresOf } from "../../bench/latency.ts";
+import { isSaturated } from "../../bench/latency.ts";
 import { binRows, recoveryOf } from "../../bench/recovery.ts";
 import fc from "../properties.ts";
 
@@ -47,10 +48,13 @@ function loopOf(rate: number, seconds: number, latency: (dueMs: number) => numbe
 }
 
 const figuresAt = (loop: OpenLoop, rate: number, seconds: number) => {
-  const { percentiles, answeredRate, saturated } = figuresOf(loop, rate, seconds, 100);
-  const named = new Map(percentiles);
-  const ms = (name: string) => named.get(name) ?? Number.NaN;
-  return { p50: ms("p50"), p99: ms("p99"), max: ms("max"), answeredRate, saturated };
+  const tally = tallyOf(loop, seconds);
+  return {
+    p50: tally.p50Ms,
+    p99: tally.p99Ms,
+    max: percentileMs(tally.latencies, 100),
+    saturated: isSaturated(tally, rate),
+  };
 };
 
 test("a stall of a second counts for every command that was due meanwhile", (t) => {

@@ -87,7 +87,7 @@ test.serial("throughput", async (t) => {
     t.true(oneOf(rows, "throughput", series) > 0 && oneOf(rows, "CPU per command and node", series) > 0);
     t.true(oneOf(rows, "latency p50 in the flood", series) <= oneOf(rows, "latency p99 in the flood", series));
   }
-  t.is(rows.length, 8);
+  t.is(rows.length, 10);
 });
 
 test.serial("cores", async (t) => {

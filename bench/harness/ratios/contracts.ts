@@ -73,7 +73,7 @@ export const libraryRatios: RatioGroup = {
   names: ["library's time, call with values / demo", "library's time, written call / demo"],
   measure: async (session, sizes) => {
     const { engine, signal } = session;
-    await using cluster = await startBenchCluster({ nodes: sizes.libraryNodes, engine, signal });
+    await using cluster = await startBenchCluster({ set: session.set, nodes: sizes.libraryNodes, engine, signal });
     const { sender, accounts } = await openBank(cluster, 1000);
     const ledger = ledgerOf(sender.client);
     const flood = { load: singles, count: sizes.commands / 2, signal: cluster.signal };
@@ -85,7 +85,12 @@ export const libraryRatios: RatioGroup = {
 export const moneyRatios: RatioGroup = {
   names: ["nodes' time, std/money among 100,000 accounts / demo"],
   measure: async (session, sizes) => {
-    await using cluster = await startBenchCluster({ nodes, engine: session.engine, signal: session.signal });
+    await using cluster = await startBenchCluster({
+      set: session.set,
+      nodes,
+      engine: session.engine,
+      signal: session.signal,
+    });
     const { sender, accounts } = await openBank(cluster, standardAccounts);
     const flood = { load: batches, count: sizes.commands, signal: cluster.signal };
     const usOf = (next: () => Uint8Array) => () =>
@@ -102,7 +107,12 @@ export const moneyRatios: RatioGroup = {
 export const queryRatios: RatioGroup = {
   names: ["nodes' time, query of a new account / repeated query", "50 queries at once / in turn"],
   measure: async (session, sizes) => {
-    await using cluster = await startBenchCluster({ nodes, engine: session.engine, signal: session.signal });
+    await using cluster = await startBenchCluster({
+      set: session.set,
+      nodes,
+      engine: session.engine,
+      signal: session.signal,
+    });
     const count = Math.ceil(sizes.commands / 10);
     const { sender, accounts } = await openBank(cluster, 1 + count * (sizes.warmUps + sizes.runs));
     const { signal } = cluster;
@@ -131,7 +141,7 @@ export const signedRatios: RatioGroup = {
   obstacle: threadsObstacle,
   measure: async (session, sizes) => {
     const { engine, signal, random } = session;
-    await using cluster = await startBenchCluster({ nodes, engine, signal, layout: "spread" });
+    await using cluster = await startBenchCluster({ set: session.set, nodes, engine, signal, layout: "spread" });
     const count = Math.ceil(sizes.commands / 2);
     const users = Array.from({ length: Math.min(endUsers, count) }, generateKeyPair);
     const owners = users.map(({ publicKey }) => ownerOf(publicKey));

@@ -10,8 +10,9 @@ import { dealOf } from "../../../sdk/deals.ts";
 import { openGateway } from "../../../sdk/http.ts";
 import { openLedger } from "../../../sdk/ledger.ts";
 import { spreadOf } from "../../report/series.ts";
-import { type BenchCluster, endChild, mustHave, spawnLogged, startBenchCluster } from "../bench-cluster.ts";
+import { type BenchCluster, mustHave, startBenchCluster } from "../bench-cluster.ts";
 import { junoEntry, ownRoot } from "../installation.ts";
+import { endChild, spawnLogged } from "../machine.ts";
 import { at } from "../workloads.ts";
 import { inTurn, over, type RatioGroup } from "./group.ts";
 
@@ -22,6 +23,7 @@ export const dealRatios: RatioGroup = {
   names: ["paying step of a deal / public transfer", "last steps of a full deal / first steps"],
   measure: async (session, sizes) => {
     await using cluster = await startBenchCluster({
+      set: session.set,
       nodes: 4,
       gateway: true,
       engine: session.engine,

@@ -14,6 +14,7 @@ export const gatewayRatios: RatioGroup = {
   obstacle: threadsObstacle,
   measure: async (session, sizes) => {
     await using cluster = await startBenchCluster({
+      set: session.set,
       nodes: 4,
       gateway: true,
       engine: session.engine,

@@ -1,0 +1,158 @@
+/** A load generator sends a driver's commands, as a flood or at a steady rate. Offers and tallies are plain data, so it may run on another host. */
+
+import { performance } from "node:perf_hooks";
+import { createLatencyHistogram, type LatencyHistogram, mergeHistograms, recordMs } from "./hdr.ts";
+import { type Extent, keepOpen, type LoadFigures, loadFiguresOf, silenceMs } from "./keep-open.ts";
+import { type OpenLoop, runOpenLoop } from "./open-loop.ts";
+import { at, type Driver, demoPayload, requireOk } from "./workloads.ts";
+
+export type Flood = Extent & {
+  readonly batched: boolean;
+  /** Messages in flight. */
+  readonly open?: number | undefined;
+  /** Commands in each message, if `batched`. */
+  readonly batch?: number | undefined;
+};
+
+export type Steady = { readonly rate: number; readonly seconds: number };
+export type Offer = Flood | Steady;
+
+/** `commands` are those that succeeded, including any whose answer came too late for the figures. */
+export type Tally = LoadFigures & {
+  /** At a steady rate: the delays of the generator's own sending. */
+  readonly late: LatencyHistogram;
+  readonly unanswered: number;
+  /** The part of the time in which the busiest generator was not waiting for answers, from 0 to 1. */
+  readonly busy: number;
+};
+
+export type Progress = (done: number) => void;
+
+/** Sends part `place` of `places` equal parts of an offer. Rejects if a command is refused, or none is answered for `silenceMs`. */
+export type LoadGenerator = (offer: Offer, share: Share, onProgress?: Progress) => Promise<Tally>;
+export type Share = { readonly place: number; readonly places: number };
+
+/** Messages in flight in a flood, or one for each key if there are more keys. */
+const openMin = 256;
+/** With `openMin` messages, half of what one client may have in flight. */
+const batchCommands = 16;
+export const drainSeconds = 10;
+/** The answered rate ignores the first quarter of the time: the first answers arrive one latency late. */
+const settledPart = 0.25;
+
+export function generatorOf(driver: Driver, signal: AbortSignal): LoadGenerator {
+  return async (offer, share, onProgress) => {
+    const before = performance.eventLoopUtilization();
+    const busy = (): number => performance.eventLoopUtilization(before).utilization;
+    if ("rate" in offer) return sendSteadily(driver, { ...offer, rate: offer.rate / share.places }, signal, busy);
+    return { ...(await flood(driver, offer, share, signal, onProgress)), late: {}, unanswered: 0, busy: busy() };
+  };
+}
+
+/** A whole part of `total`; the parts of all places add up to it. */
+export function partOf(total: number, { place, places }: Share): number {
+  return Math.max(0, Math.ceil((total - place) / places));
+}
+
+/** Of generators that ran at the same time. */
+export function mergeTallies(all: readonly Tally[]): Tally {
+  const sum = (name: "commands" | "commandsPerSecond" | "unanswered"): number =>
+    all.reduce((total, one) => total + one[name], 0);
+  return {
+    ...loadFiguresOf(sum("commands"), sum("commandsPerSecond"), mergeHistograms(all.map((one) => one.latencies))),
+    late: mergeHistograms(all.map((one) => one.late)),
+    unanswered: sum("unanswered"),
+    busy: Math.max(...all.map((one) => (one.commands > 0 ? one.busy : 0))),
+  };
+}
+
+function flood(
+  driver: Driver,
+  offer: Flood,
+  share: Share,
+  signal: AbortSignal,
+  onProgress?: Progress,
+): Promise<LoadFigures> {
+  const { name, keys } = driver.workload;
+  if (name === "demo" && keys === 1 && (offer.open ?? offer.batch) === undefined)
+    return floodAsPrompt(driver, offer, signal, onProgress);
+  const { open = Math.max(openMin, keys), batch = batchCommands, count = Infinity, seconds } = offer;
+  const load = { open: partOf(open, share), perMessage: offer.batched ? batch : 1 };
+  const extent = { count: partOf(count, { ...share, places: Math.min(share.places, open) }), seconds };
+  return keepOpen(load, extent, (commands, key) => driver.send(key, commands), signal, onProgress);
+}
+
+/** As `batch test:N` and `many test:N` of the prompt, which keep as many commands in flight as the client allows. */
+async function floodAsPrompt(
+  driver: Driver,
+  { batched, count = Infinity, seconds = Infinity }: Flood,
+  given: AbortSignal,
+  onProgress?: Progress,
+): Promise<LoadFigures> {
+  const silence = new AbortController();
+  const timer = setTimeout(
+    () => silence.abort(new Error(`no command was answered for ${silenceMs / 1000} s`)),
+    silenceMs,
+  );
+  const signal = AbortSignal.any([given, silence.signal]);
+  const latencies = createLatencyHistogram();
+  const startedAt = performance.now();
+  let done = 0;
+  function* payloads(): Generator<Uint8Array> {
+    for (let sent = 0; sent < count && performance.now() - startedAt < seconds * 1000; sent++) yield demoPayload;
+  }
+  try {
+    await at(driver.senders, 0).client.flood(payloads(), {
+      batched,
+      short: true,
+      signal,
+      onReceipt: (receipt) => {
+        requireOk(receipt);
+        recordMs(latencies, receipt.latencyMs);
+        // Once for a hundred answers, so that it costs nothing measurable.
+        if (++done % 100 === 0) timer.refresh();
+        onProgress?.(done);
+      },
+    });
+    return loadFiguresOf(done, (done * 1000) / (performance.now() - startedAt), latencies);
+  } catch (error) {
+    // If the signal ended the flood, its reason says more than the client's error about pending commands.
+    signal.throwIfAborted();
+    throw error;
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+async function sendSteadily(
+  driver: Driver,
+  steady: Steady,
+  signal: AbortSignal,
+  busySoFar: () => number,
+): Promise<Tally> {
+  const sent: Promise<void>[] = [];
+  const send: Driver["send"] = (key, count) => at(sent, sent.push(driver.send(key, count)) - 1);
+  let busy = 0;
+  const onProgress = (): void => {
+    busy = busySoFar();
+  };
+  const loop = await runOpenLoop({ send }, { ...steady, drainSeconds, signal, onProgress });
+  if (loop.refused > 0) throw new Error(`${loop.refused} commands failed, the first with ${loop.firstError}`);
+  // Unanswered commands would delay the next measurement.
+  if (loop.unanswered.length > 0)
+    await keepOpen({ open: 1, perMessage: 1 }, sent.reverse().length, async () => sent.pop(), signal);
+  return { ...tallyOf(loop, steady.seconds), busy };
+}
+
+/** Unanswered commands count with the time they waited until the end. */
+export function tallyOf({ answers, unanswered, lateMs, endedMs }: OpenLoop, seconds: number): Omit<Tally, "busy"> {
+  const [latencies, late] = [createLatencyHistogram(), createLatencyHistogram()];
+  for (const { dueMs, answeredMs } of answers) recordMs(latencies, answeredMs - dueMs);
+  for (const dueMs of unanswered) recordMs(latencies, endedMs - dueMs);
+  for (const ms of lateMs) recordMs(late, ms);
+  const settled = answers.filter(
+    ({ answeredMs }) => answeredMs > seconds * 1000 * settledPart && answeredMs <= seconds * 1000,
+  );
+  const rate = settled.length / (seconds * (1 - settledPart));
+  return { ...loadFiguresOf(answers.length + unanswered.length, rate, latencies), late, unanswered: unanswered.length };
+}

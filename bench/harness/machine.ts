@@ -1,0 +1,95 @@
+/** The node processes of a benchmark on one machine. Arguments and results are plain data, so that the launcher can call them over SSH. */
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, openSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { nodeEnvironment } from "../../cluster/ops/launch/node-environment.ts";
+import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
+import type { NodeStatus } from "../../cluster/status/node-status.ts";
+import { readStatus } from "../../cluster/status/read-status.ts";
+import { junoEntry } from "./installation.ts";
+import { processUs, threadsObstacle } from "./thread-times.ts";
+
+type Start = {
+  /** As for `--set`. */
+  readonly settings: readonly string[];
+  /** The command that enters the node's network. */
+  readonly enter: readonly string[];
+  readonly checkout: string | undefined;
+};
+
+/** Each function takes a node's name. */
+export type Machine = {
+  /** Starts a node, and resolves with the reason when it has ended. */
+  readonly run: (name: string, start: Start) => Promise<string>;
+  readonly status: (name: string) => Promise<NodeStatus>;
+  readonly cpuMs: (name: string) => Promise<number>;
+  /** Signals at once, and waits for the end. */
+  readonly stop: (name: string, by: "SIGKILL" | "SIGTERM") => Promise<void>;
+};
+
+/** A node that takes longer to stop is killed. */
+const stopMs = 10_000;
+
+/** `dir` has the cluster's files. */
+export function machineAt(dir: string, children: Map<string, ChildProcess> = new Map()): Machine {
+  const status = async (name: string): Promise<NodeStatus> => {
+    const read = await readStatus(join(dir, name, "data"), 10_000, "brief");
+    if (!read.ok) throw new Error(read.reason);
+    return read.value;
+  };
+  return {
+    run: async (name, { settings, enter, checkout }) => {
+      const log = join(dir, `${name}.log`);
+      const command = [
+        ...enter,
+        process.execPath,
+        junoEntry(checkout),
+        "start",
+        "--config",
+        join(dir, name, "config.toml"),
+      ];
+      const child = spawnLogged([...command, ...settings.flatMap((one) => ["--set", one])], log);
+      children.set(name, child);
+      const [code, by] = await once(child, "exit");
+      return `${name} ended by itself (${by ?? code}): ${readFileSync(log, "utf8").trimEnd().split("\n").at(-1)}`;
+    },
+    status,
+    // Asking disturbs a node: before 0.3 it may hash its whole state for the answer.
+    cpuMs: async (name) =>
+      threadsObstacle() === undefined ? processUs(children.get(name)?.pid ?? 0) / 1000 : (await status(name)).cpuMs,
+    stop: async (name, by) => {
+      const child = children.get(name);
+      if (child !== undefined) await endChild(child, by);
+    },
+  };
+}
+
+/** Nodes get the environment's settings as flags, which the run file records (node-settings.ts). */
+export function environmentWithoutSettings(): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("JUNO_")));
+}
+
+/** Starts a node or a gateway, whose messages go to a file. */
+export function spawnLogged([program = "", ...args]: readonly string[], logFile: string): ChildProcess {
+  const log = openSync(logFile, "a");
+  try {
+    // Nodes stop when this pipe closes, also if this process dies.
+    return spawn(program, args, {
+      stdio: ["pipe", "ignore", log],
+      env: { ...nodeEnvironment, ...environmentWithoutSettings(), ...launchedMark },
+    });
+  } finally {
+    closeSync(log);
+  }
+}
+
+/** Stops a process that was started here, and waits for its end. */
+export async function endChild(child: ChildProcess, by: NodeJS.Signals = "SIGTERM"): Promise<void> {
+  if (child.exitCode !== null || child.signalCode !== null || child.pid === undefined) return;
+  const ended = once(child, "exit");
+  child.kill(by);
+  const late = setTimeout(() => child.kill("SIGKILL"), stopMs);
+  await ended;
+  clearTimeout(late);
+}

@@ -1,0 +1,98 @@
+/** Runs a workload that is a module with `next` and an optional `setup` (docs/benchmarking.md). Every error names its file. */
+import { readFileSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { inspect } from "node:util";
+import type { JunoClient } from "../../client/client.ts";
+import type { ContractCall } from "../../client/contracts/encode-call.ts";
+import { checkSource, createKnownModules, resolveCall } from "../../client/contracts/known-modules.ts";
+import { publishedModules } from "../../client/contracts/published-modules.ts";
+import { type Ledger, ledgerOf } from "../../client/ledger.ts";
+import { encodePayload } from "../../client/payload.ts";
+import { toJson } from "../../sdk/native-values.ts";
+import { encodeContractCommand } from "../../state-machine/contract-command.ts";
+import { ownRoot } from "./installation.ts";
+import type { Random } from "./random.ts";
+import type { Prepared, Workload } from "./workloads.ts";
+
+type Shared = Pick<Workload, "accounts" | "payload"> & { readonly principals: readonly string[] };
+export type SetUp = Shared & { readonly ledger: Ledger; readonly publish: (module: string) => Promise<void> };
+export type Turn = Shared & {
+  readonly key: number;
+  readonly number: number;
+  readonly random: Random["below"];
+  readonly data: unknown;
+};
+
+type Command = string | Uint8Array | ContractCall;
+
+type WorkloadModule = {
+  readonly setup?: (given: SetUp) => unknown;
+  readonly next: (turn: Turn) => Command | Promise<Command>;
+};
+
+export function loadWorkload({ name, file = "" }: Workload): Promise<WorkloadModule> {
+  return naming(name, async () => {
+    const module: WorkloadModule = await import(pathToFileURL(file).href);
+    if (typeof module.next !== "function")
+      throw new Error("must export a function next, which returns the next command");
+    return module;
+  });
+}
+
+/** Returns the result of `setup` as generators on other hosts would get it. */
+export async function setUpOwn(client: JunoClient, owners: readonly string[], workload: Workload): Promise<unknown> {
+  const { setup } = await loadWorkload(workload);
+  const ledger = ledgerOf(client);
+  const publish = async (module: string): Promise<void> => {
+    const file = /^std\/\w+$/.test(module)
+      ? resolve(ownRoot, "hopper", `${module}.hop`)
+      : resolve(dirname(workload.file ?? ""), module);
+    const source = readFileSync(file, "utf8");
+    const checked = checkSource({ file, text: source });
+    if (!checked.ok) throw new Error(checked.reason);
+    const { path } = checked.value;
+    if (!(await ledger.query(path, "0")).ok)
+      await ledger.send(encodeContractCommand({ kind: "publish", path, source }));
+  };
+  return naming(`${workload.name}: setup`, async () =>
+    JSON.parse(JSON.stringify((await setup?.({ ...sharedOf(workload, owners), ledger, publish })) ?? null)),
+  );
+}
+
+/** Returns a function that gives the bytes of a key's next command. */
+export async function ownCommands(
+  client: JunoClient,
+  workload: Workload,
+  { owners, data }: Prepared,
+  random: Random,
+): Promise<(key: number) => Promise<Uint8Array>> {
+  const { next } = await loadWorkload(workload);
+  const known = createKnownModules((path) => publishedModules(client, { path }));
+  const [shared, members] = [sharedOf(workload, owners), client.members()];
+  const numbers = owners.map(() => 0);
+  return (key) =>
+    naming(`${workload.name}: next`, async () => {
+      const number = numbers[key] ?? 0;
+      numbers[key] = number + 1;
+      const command = await next({ ...shared, key, number, random: random.below, data });
+      if (typeof command === "string" || command instanceof Uint8Array) return encodePayload(command);
+      if (typeof command?.module !== "string" || typeof command.command !== "string")
+        throw new Error(`must return a text, bytes or { module, command, args }, but returned ${inspect(command)}`);
+      const call = await resolveCall(known, toJson(command), members);
+      if (!call.ok) throw new Error(call.reason);
+      return encodeContractCommand(call.value);
+    });
+}
+
+function sharedOf({ accounts, payload }: Workload, owners: readonly string[]): Shared {
+  return { accounts, payload, principals: owners.map((owner) => `key:${owner}`) };
+}
+
+async function naming<Result>(place: string, work: () => Promise<Result>): Promise<Result> {
+  try {
+    return await work();
+  } catch (error) {
+    throw new Error(`${place}: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}
