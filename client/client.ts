@@ -118,6 +118,8 @@ export type Payload = Uint8Array | string;
  */
 export type JunoClient = Warned & {
   readonly id: number;
+  /** True if the cluster runs its own application instead of contracts. */
+  readonly hasApplication: boolean;
   /** The 32 bytes of the key with which this client signs. */
   publicKey(): Uint8Array;
   send(payload: Payload, options?: SendOptions): Promise<AgreedResult>;
@@ -243,6 +245,7 @@ export async function connectWith(
   return {
     ...warned({}, warnings),
     id: client,
+    hasApplication: genesis.application !== undefined,
     publicKey: () => key.publicKey.slice(),
     async send(payload, sendOptions) {
       const receipt = await sendEach([payload], false, sendOptions)[0];

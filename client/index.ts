@@ -15,6 +15,12 @@ export type { JsonValue } from "../hopper/json/interface.ts";
 export { checkReceipt, type EntryReceipt, type Receipt, type Verified } from "../sdk/check-receipt.ts";
 export { withConfiguration } from "../sdk/members.ts";
 export type { Trust } from "../sdk/trust.ts";
+export type {
+  Application,
+  ApplicationContext,
+  ApplicationResult,
+  CreateApplication,
+} from "../state-machine/application.ts";
 export type { Change } from "../state-machine/outcome.ts";
 export type { ChangedRow, ContractEvent } from "../state-machine/typed-outcome.ts";
 export type { ConfigurationFile } from "../wire/configuration-json.ts";

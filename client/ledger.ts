@@ -25,6 +25,7 @@ import {
 import { toJson } from "../sdk/native-values.ts";
 import { principalOf } from "../sdk/sign-call.ts";
 import type { Fits, Names } from "../sdk/unknown-names.ts";
+import { contractsOffText } from "../state-machine/application.ts";
 import { encodeContractCommand, type SignedCommand } from "../state-machine/contract-command.ts";
 import { demoPath } from "../state-machine/demo/front.ts";
 import type { Change } from "../state-machine/outcome.ts";
@@ -39,6 +40,7 @@ import { publishedModules } from "./contracts/published-modules.ts";
 import { type AgreedResult, errorOfJob, RequestTaken, StillPending } from "./job.ts";
 import { tooOldNode } from "./node-version.ts";
 import { openClientOf } from "./open-client.ts";
+import { encodeQuestion } from "./payload.ts";
 import type { AskOptions } from "./queries.ts";
 import { queryWithReceipt, receiptOfResult, type WithReceipt } from "./receipts/with-receipt.ts";
 import { showOutcome } from "./shown-outcome.ts";
@@ -103,8 +105,8 @@ export type Ledger = Warned & {
   sendAll(commands: readonly Command[], options?: SendOptions): Promise<Result[]>;
   /** Calls a command of a published contract: `call("std/money", "issue", { args })`. The module is a path or a file. */
   call(module: string, call: string, options?: CallOptions): Promise<Result>;
-  /** Reads the state of contracts, without an entry in the log: `query("std/coin", "get purse[...].amount")`. */
-  query(module: string, expression: string, options?: AskOptions & ReceiptOption): Promise<QueryResult>;
+  /** Reads the state of contracts, without an entry in the log: `query("std/coin", "get purse[...].amount")`. With the module "application", it asks your own. */
+  query(module: string, expression: string | Uint8Array, options?: AskOptions & ReceiptOption): Promise<QueryResult>;
   /** This client's key as contracts see it: `key:HASH`. */
   principal(): string;
   /** Connections, repeats, and validators whose answers differ from the agreed ones. */
@@ -172,10 +174,7 @@ export function ledgerOf(client: JunoClient): Ledger {
     },
     query: async (module, expression, options) => {
       const warnings = checkOptions(options, queryNames);
-      const named = resolveNames(client.members(), expression);
-      if (!named.ok) throw new Error(named.reason);
-      warnings.push(...warningsOfNames(client.members(), expression));
-      const question = `${module}\n${named.value}`;
+      const question = questionOf(client, module, expression, warnings);
       const { receipt, ...asking } = knownPart(spreadable(options ?? {}), queryNames);
       const { outcome, ...answer } = await (receipt
         ? queryWithReceipt(client, question, asking)
@@ -188,6 +187,21 @@ export function ledgerOf(client: JunoClient): Ledger {
     close: client.close,
     [Symbol.asyncDispose]: client.close,
   };
+}
+
+/** Only contracts know members by their names. */
+function questionOf(
+  client: JunoClient,
+  module: string,
+  expression: string | Uint8Array,
+  warnings: string[],
+): string | Uint8Array {
+  if (client.hasApplication || expression instanceof Uint8Array)
+    return Buffer.concat([`${module}\n`, expression].map(encodeQuestion));
+  const named = resolveNames(client.members(), expression);
+  if (!named.ok) throw new Error(named.reason);
+  warnings.push(...warningsOfNames(client.members(), expression));
+  return `${module}\n${named.value}`;
 }
 
 async function sendWithReceipt(
@@ -225,6 +239,7 @@ function checked(command: Command): { readonly known: Command; readonly warnings
 
 async function payloadOf(client: JunoClient, known: KnownModules, command: Command): Promise<string | Uint8Array> {
   if (isPayload(command)) return command;
+  if (client.hasApplication) throw new Error(contractsOffText);
   const call =
     "signed" in command
       ? await relayed(known, command.signed)

@@ -3,6 +3,7 @@
 import { dirname } from "node:path";
 import { type ClientConfig, readClientConfig } from "../config/client-config.ts";
 import { findMembers } from "../config/files/cluster-layout.ts";
+import { readGenesisFile } from "../config/files/genesis-file.ts";
 import { configurationIn, newestKnown, writeKnownConfiguration } from "../config/files/known-configuration.ts";
 import { readClientIdentity } from "../config/identity.ts";
 import { juno } from "../config/juno-command.ts";
@@ -82,6 +83,13 @@ export function readConfiguration(which: WhichClient, env: Environment): Configu
 export function readIdentity(which: WhichClient, env: Environment): ReturnType<typeof readClientIdentity> {
   const found = findClient(which, env);
   return found.ok ? readClientIdentity(found.value.config) : found;
+}
+
+/** True if the client's cluster runs its own application; false if its files have a mistake. It does not read the key. */
+export function hasApplication(which: WhichClient, env: Environment): boolean {
+  const found = findClient(which, env);
+  const founding = found.ok ? readGenesisFile(found.value.config.client.genesis) : found;
+  return founding.ok && founding.value.genesis.application !== undefined;
 }
 
 type FoundClient = { readonly file: string; readonly config: ClientConfig };

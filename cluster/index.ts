@@ -11,4 +11,5 @@
  */
 
 export { type NodeConfig, readNodeConfig } from "../config/node-config.ts";
+export { checkApplication } from "./check-application.ts";
 export { type NodeProcess, type NodeStart, runNode } from "./run-node.ts";

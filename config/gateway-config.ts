@@ -10,7 +10,16 @@ import type { Environment, Overrides } from "./settings/layers.ts";
 import { idMax } from "./settings/node-keys.ts";
 import { type Contradiction, readSettings } from "./settings/read-settings.ts";
 import { renderSettings } from "./settings/render-settings.ts";
-import { path, type SectionsOf, type Setting, shortName, texts, toggle, wholeNumber } from "./settings/setting.ts";
+import {
+  application,
+  path,
+  type SectionsOf,
+  type Setting,
+  shortName,
+  texts,
+  toggle,
+  wholeNumber,
+} from "./settings/setting.ts";
 
 /** Without `hash`, the caller is revoked. */
 export type CallerConfig = {
@@ -39,6 +48,7 @@ export type GatewayConfig = {
     readonly client: string;
     readonly unsigned: boolean;
     readonly data: string;
+    readonly application?: string;
     readonly keepEntries?: number;
     readonly keyHours?: number;
     readonly keyBytesMax?: number;
@@ -116,6 +126,7 @@ const sections: SectionsOf<GatewayConfig> = {
         true,
       ),
       data: path("Its own folder.", { fallback: "data" }),
+      application,
       keepEntries: wholeNumber("Entries to keep in its copy of the log; older ones are deleted. 0 keeps all.", {
         min: 0,
         max: 2 ** 40,

@@ -2,6 +2,7 @@
 
 import { readTokenFile } from "../cluster/http/guards.ts";
 import { type ClientConfig, readClientConfig } from "../config/client-config.ts";
+import { readBoundApplication } from "../config/files/application-file.ts";
 import { readTextFile } from "../config/files/text-file.ts";
 import type { GatewayConfig } from "../config/gateway-config.ts";
 import { type Identity, readClientIdentity } from "../config/identity.ts";
@@ -36,6 +37,8 @@ export function readFiles({ gateway, node, tls }: GatewayConfig, env: Environmen
     nodes.push({ id, http, token: own.value });
   }
   const { genesis } = identity.value;
+  const application = readBoundApplication(genesis, gateway.application, "[gateway] application");
+  if (!application.ok) return application;
   return {
     ok: true,
     value: {

@@ -40,6 +40,7 @@ import {
   type RelayedClients,
   relayConfig,
 } from "./commands/relayed-clients.ts";
+import { unlessOff } from "./contracts-off.ts";
 import { type DealsLink, linkDeals } from "./deals-link.ts";
 import { checksOf, type Expiries, type Health, healthGauges, healthOf } from "./health.ts";
 import type { Access } from "./http/access-log.ts";
@@ -219,7 +220,7 @@ async function startOnce(
     metrics,
     streams,
     https,
-  }).map((route) => unlessForked(route, replica.value.progress));
+  }).map((route) => unlessForked(unlessOff(route, files.value.genesis), replica.value.progress));
   try {
     server.current = await serve({
       ...placeOf(config),

@@ -12,6 +12,7 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import type { ModuleInterface } from "../hopper/json/interface.ts";
 import { bytesOfText } from "../hopper/run/codec/canonical.ts";
+import { applicationText } from "../state-machine/application.ts";
 import { decodeContractCommand, signingBytes } from "../state-machine/contract-command.ts";
 import { type ShownCall, showTypedCall } from "../state-machine/typed-call.ts";
 import { chainer, leafHash } from "../wire/chain.ts";
@@ -120,20 +121,21 @@ function check(
   const signers = signersOf(inForce, certificate);
   if (!signers.ok) return refuse(`${signers.reason}${underText(members, inForce)}`);
   const { client, request, payloadStart, payloadEnd } = command;
-  const content = contentOf(members.cluster, client, envelope.subarray(payloadStart, payloadEnd), called);
+  const content = contentOf(members, client, envelope.subarray(payloadStart, payloadEnd), called);
   const trust = trustOf(members, inForce, signers.value);
   return { ok: true, value: { index, client, request, ...content, signers: signers.value, trust } };
 }
 
 /** What a command's payload says, for people and programs. */
 export function contentOf(
-  cluster: Digest,
+  { cluster, hasApplication }: Members,
   client: number,
   payload: Uint8Array,
   called: ModuleInterface | undefined,
 ): Pick<Proven, "command" | "call" | "signedBy"> {
   const change = changeText(client, payload);
   if (change !== undefined) return { command: change };
+  if (hasApplication && client < validatorClientsFrom) return { command: applicationText(payload) };
   const decoded = decodeContractCommand(payload);
   if (decoded === undefined) return { command: new TextDecoder("utf-8", { ignoreBOM: true }).decode(payload) };
   const inner = decoded.kind === "signed" ? decoded.inner : decoded;

@@ -7,8 +7,10 @@
  *
  * Source: docs/clients/receipts.md.
  */
+
 import { sha256 } from "@noble/hashes/sha2.js";
 import type { ModuleInterface } from "../hopper/json/interface.ts";
+import { applicationText } from "../state-machine/application.ts";
 import { type TypedOutcome, typedAnswer, typedOutcome } from "../state-machine/typed-outcome.ts";
 import { createCommandReader } from "../wire/command-reader.ts";
 import type { InForce } from "../wire/configuration.ts";
@@ -95,7 +97,7 @@ export function checkReceipt(
     const outcome = innerOutcomeOf(question, agreed.value.outcome);
     if (outcome === undefined) return refuse("the answers are to another question");
     const asked = readResultQuestion(question);
-    if (asked === undefined) return answerOf(question, { ...agreed.value, outcome });
+    if (asked === undefined) return answerOf(members.value, question, { ...agreed.value, outcome });
     if (receipt.proof === undefined) return refuse("the proof of the command's entry is missing");
     const entry = checkProofUnder(members.value, receipt.proof, called);
     return entry.ok ? resultOf(asked, entry.value, { ...agreed.value, outcome }) : entry;
@@ -111,7 +113,7 @@ function pastResultOf(members: Members, entry: ReportedEntry, called?: ModuleInt
   const command = createCommandReader(members.cluster);
   if (!command.read(envelope, 0, envelope.length)) return refuse("not a command of this cluster");
   const { client, request, payloadStart, payloadEnd } = command;
-  const content = contentOf(members.cluster, client, envelope.subarray(payloadStart, payloadEnd), called);
+  const content = contentOf(members, client, envelope.subarray(payloadStart, payloadEnd), called);
   const shown = { index: entry.index, client, request, ...content, ...reported.value, isResultProved: true };
   if (outcome.length === 0) {
     const text = "The entry had no effect: its request number was used before";
@@ -176,10 +178,16 @@ function agreementOf(members: Members, frames: readonly string[]): Checked<Agree
   return refuse(reason);
 }
 
-function answerOf(question: Uint8Array, { outcome, ...agreed }: Agreed): Checked<Verified> {
-  const [module = "", ...lines] = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
-    .decode(question)
-    .split("\n");
+function answerOf(
+  { hasApplication }: Members,
+  question: Uint8Array,
+  { outcome, ...agreed }: Agreed,
+): Checked<Verified> {
+  const end = question.indexOf(0x0a);
+  const [module = "", ...lines] =
+    hasApplication && end >= 0
+      ? [question.subarray(0, end), question.subarray(end + 1)].map(applicationText)
+      : new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(question).split("\n");
   const answer = readOutcome(outcome);
   return {
     ok: true,

@@ -26,6 +26,8 @@ import { isSigned } from "./verify.ts";
 
 export type Members = {
   readonly cluster: Digest;
+  /** True if clients' payloads are an application's, even if they look like those of contracts. */
+  readonly hasApplication?: boolean;
   /** The configurations that f+1 of their validators confirm, from the genesis on. Those just before `trusted` may be missing. */
   readonly configurations: readonly InForce[];
   /** The one of them that the reader has given to `withConfiguration`. */
@@ -65,15 +67,14 @@ const known = new WeakMap<GenesisFile, ProvenChanges>();
 export function membersOf(file: GenesisFile, changes: readonly string[] = []): Checked<Members> {
   const founding = readGenesis(file);
   if (!founding.ok) return founding;
-  const { cluster } = founding.value;
   const proven = follow(known.get(file) ?? noChanges(founding.value), changes);
   known.set(file, proven);
   const trusted = trustedIn(file);
-  if (trusted === undefined) return membersBy(cluster, proven, undefined);
+  if (trusted === undefined) return membersBy(founding.value, proven, undefined);
   const isSettled = proven.conflict?.every(({ origin }) => origin.index > trusted.origin.index) ?? true;
-  if (isSettled && wayOf(proven).some((one) => isSame(one, trusted))) return membersBy(cluster, proven, trusted);
+  if (isSettled && wayOf(proven).some((one) => isSame(one, trusted))) return membersBy(founding.value, proven, trusted);
   // Changes that former validators have forged in an earlier call must not count against these.
-  return membersBy(cluster, follow(noChanges(founding.value), changes), trusted);
+  return membersBy(founding.value, follow(noChanges(founding.value), changes), trusted);
 }
 
 /**
@@ -97,7 +98,7 @@ export function membersByProofs(file: GenesisFile, proofs: readonly string[]): C
   const end = way.at(-1)?.origin.index ?? 0;
   const omitted = before.value.configurations.filter((one) => !way.some((other) => isSame(one, other)));
   const index = omitted[0]?.origin.index ?? Number.POSITIVE_INFINITY;
-  return index <= end ? contradiction(index) : membersOn(founding.value.cluster, [...way, ...omitted], trustedIn(file));
+  return index <= end ? contradiction(index) : membersOn(founding.value, [...way, ...omitted], trustedIn(file));
 }
 
 function contradiction(index: number): Checked<never> {
@@ -127,18 +128,23 @@ function isSame(one: InForce, other: InForce): boolean {
   );
 }
 
-function membersBy(cluster: Digest, proven: ProvenChanges, trusted: InForce | undefined): Checked<Members> {
+function membersBy(founding: Founding, proven: ProvenChanges, trusted: InForce | undefined): Checked<Members> {
   if (proven.conflict !== undefined) return { ok: false, reason: conflictText(proven.conflict) };
-  return membersOn(cluster, wayOf(proven), trusted);
+  return membersOn(founding, wayOf(proven), trusted);
 }
 
-function membersOn(cluster: Digest, way: readonly InForce[], trusted: InForce | undefined): Checked<Members> {
+function membersOn(
+  { cluster, genesis }: Founding,
+  way: readonly InForce[],
+  trusted: InForce | undefined,
+): Checked<Members> {
+  const hasApplication = genesis.application !== undefined;
   const reached = trusted && way.find((one) => isSame(one, trusted));
   if (trusted === undefined || reached !== undefined)
-    return { ok: true, value: { cluster, configurations: way, trusted: reached } };
+    return { ok: true, value: { cluster, hasApplication, configurations: way, trusted: reached } };
   const { index } = trusted.origin;
   if (way.some(({ origin }) => origin.index >= index)) return contradiction(index);
-  return { ok: true, value: { cluster, configurations: [...way, trusted], trusted } };
+  return { ok: true, value: { cluster, hasApplication, configurations: [...way, trusted], trusted } };
 }
 
 /** The configuration whose validators signed the certificate for an entry. */

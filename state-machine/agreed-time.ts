@@ -8,7 +8,7 @@
 import type { IrModule } from "../hopper/ir/ir.ts";
 import { textOfBytes } from "../hopper/run/codec/canonical.ts";
 import type { Table } from "../hopper/run/tables/table.ts";
-import { mayPublish } from "./contract-command.ts";
+import { isContractCommand, mayPublish } from "./contract-command.ts";
 
 /** The row with the time reached at the last such event. The validators' own rows are named by their ids, which are below. */
 const reachedRow = 2 ** 32;
@@ -69,7 +69,13 @@ export function asksTime({ functions }: IrModule): boolean {
   return false;
 }
 
+/** False if the command needs no fresh time. `isAsked` is true if a published module reads the time. */
+export function mayReadTime(payload: Uint8Array, isAsked: boolean): boolean {
+  // The first module that reads the time waits itself, since its calls may arrive before this node has applied it.
+  return isAsked ? isContractCommand(payload) : mayBeginToAskTime(payload);
+}
+
 /** False unless the payload is a publication whose source has the word `now`. */
-export function mayBeginToAskTime(payload: Uint8Array): boolean {
+function mayBeginToAskTime(payload: Uint8Array): boolean {
   return mayPublish(payload) && /\bnow(?![a-z])/.test(textOfBytes(payload));
 }

@@ -34,6 +34,11 @@ const signed = 0x85;
 const call = 0x86;
 const publishTag = 0;
 
+/** An application's commands are priced by their size alone, even if they look like those of contracts. */
+export function expectedWorkIn(cluster: { readonly application?: unknown }): typeof expectedWork {
+  return cluster.application === undefined ? expectedWork : (_, start, end) => work.least + work.byte * (end - start);
+}
+
 /** The payload is [start, end) of `data`. Total, for any bytes. */
 export function expectedWork(data: Uint8Array, start: number, end: number): number {
   switch (data[start]) {

@@ -33,10 +33,13 @@ export type GenesisFile = {
   readonly threshold?: number;
   readonly origin?: ListedOrigin;
   readonly rules?: number;
+  /** SHA-256 of the module that the cluster runs instead of contracts. */
+  readonly application?: string;
 };
 
 /** Decodes the file's fields, and does not compare `clusterId`. Throws if a field has the wrong form. */
-export function genesisOf({ name, validators, clients, admins, threshold, origin, rules }: GenesisFile): Genesis {
+export function genesisOf(file: GenesisFile): Genesis {
+  const { name, validators, clients, admins, threshold, origin, rules, application } = file;
   return {
     name,
     validators: validators.map(memberOf),
@@ -45,6 +48,7 @@ export function genesisOf({ name, validators, clients, admins, threshold, origin
     ...(threshold === undefined ? {} : { threshold }),
     ...(rules === undefined ? {} : { rules }),
     ...(origin === undefined ? {} : { origin: originOf(origin) }),
+    ...(application === undefined ? {} : { application: hexToBytes(application) }),
   };
 }
 

@@ -50,6 +50,7 @@ export function flawOfGenesis(genesis: Genesis): string | undefined {
   const reserved = genesis.clients.find(({ id }) => id >= validatorClientsFrom);
   if (reserved !== undefined) return `the id of client "${reserved.name}" is not below ${validatorClientsFrom}`;
   const { threshold, rules } = genesis;
+  if ((genesis.application?.length ?? 32) !== 32) return "the hash of the application is not 32 bytes";
   if (rules === 0) return "there are no rules 0";
   if (rules !== undefined && genesis.origin !== undefined)
     return "a cluster with an origin has the rules of that origin";

@@ -11,6 +11,7 @@ import type { Queries } from "./queries.ts";
 import type { RecentTree } from "./recent-tree.ts";
 import type { DifferingRoots } from "./reported-roots.ts";
 import type { ReportedStates } from "./reported-states.ts";
+import type { ReportCodec } from "./reports.ts";
 import type { ResultsKept } from "./results-kept.ts";
 import type { ResultsMemory, SpillFile } from "./results-memory.ts";
 import type { Client, FrozenStateMachine, ReadSnapshot } from "./snapshot.ts";
@@ -19,6 +20,7 @@ import type { TimeSpent } from "./time-spent.ts";
 
 /** A deterministic state machine: equal commands in equal order give equal outcomes and hashes on every node. */
 export type StateMachine = {
+  readonly reportCodec: ReportCodec;
   /** For the status: the clients that are closest to their quotas. */
   readonly fullestClients?: () => readonly object[];
   /**

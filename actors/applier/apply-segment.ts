@@ -1,8 +1,6 @@
 /** Runs committed entries on the state machine, each request at most once, and queues the answers. */
 import type { RepeatedCommand } from "../../consensus/protocol.ts";
 import { createRequestWindow, mark, standingOf, tookNoEffect } from "../../consensus/request-window.ts";
-import { decodeContractCommand } from "../../state-machine/contract-command.ts";
-import { saysOk } from "../../state-machine/outcome-bytes.ts";
 import { tagAt } from "../../wire/answer-trailer.ts";
 import { validatorClientsFrom } from "../../wire/commanders.ts";
 import { digestAt, type Entries, lastOf, payloadAt, type Segment } from "../../wire/entries.ts";
@@ -92,7 +90,7 @@ function applyUpTo(
         addResult(client.results, request, tagAt(entries.leaves, row * 32), index, outcome);
         checkpoints.gas += state.io.machine.lastGas?.() ?? 0;
         applied++;
-        if (id >= validatorClientsFrom) readReport(state, entries, row, saysOk(outcome));
+        if (id >= validatorClientsFrom) readReport(state, entries, row, outcome);
         break;
       }
       case "repeat":
@@ -122,10 +120,11 @@ function applyUpTo(
 }
 
 /** For the validator's command that follows the applied entries. */
-function readReport(state: State, entries: Entries, row: number, isAccepted: boolean): void {
-  const command = decodeContractCommand(payloadAt(entries, row));
+function readReport(state: State, entries: Entries, row: number, outcome: Uint8Array): void {
+  const { decode, isAccepted } = state.io.machine.reportCodec;
+  const command = decode(payloadAt(entries, row));
   if (command?.kind === "state") keepReport(state.reports, command, entries, row);
-  if (command?.kind !== "clock" || !isAccepted) return;
+  if (command?.kind !== "clock" || !isAccepted(outcome)) return;
   // A clock without an index asks all validators to report.
   if (command.applied === undefined) state.lastToReport = state.appliedIndex + 1;
   else compareRoot(state, (entries.clients[row] ?? 0) as ClientId, command);

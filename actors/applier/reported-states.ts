@@ -2,7 +2,6 @@
  * The validators' last commands that report their state. Equal ones from n-f validators certify a snapshot: anyone who
  * knows the validators can check their signatures.
  */
-import type { StateCommand } from "../../state-machine/contract-command.ts";
 import { commandAt, type Entries } from "../../wire/entries.ts";
 import type { ClientId } from "../../wire/types.ts";
 import type { Checkpoint } from "./checkpoints.ts";
@@ -11,7 +10,7 @@ import type { Checkpoint } from "./checkpoints.ts";
 export type ReportedStates = Map<ClientId, { readonly said: Checkpoint; readonly command: Uint8Array }>;
 
 /** Keeps the command in which a validator reports this state. */
-export function keepReport(reports: ReportedStates, said: StateCommand, entries: Entries, row: number): void {
+export function keepReport(reports: ReportedStates, said: Checkpoint, entries: Entries, row: number): void {
   reports.set((entries.clients[row] ?? 0) as ClientId, { said, command: commandAt(entries, row).slice() });
 }
 

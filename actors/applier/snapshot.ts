@@ -16,8 +16,7 @@
  */
 import { createRequestWindow, mark, type RequestWindow, requestWindowWidth } from "../../consensus/request-window.ts";
 import type { Source } from "../../ledger/snapshots/checkpoint-file.ts";
-import { encodeContractCommand } from "../../state-machine/contract-command.ts";
-import { type Digest, type LogIndex, type RequestId, textOfBytes } from "../../wire/types.ts";
+import type { Digest, LogIndex, RequestId } from "../../wire/types.ts";
 import { decodeEdge, encodeEdge, type RecentTree } from "./recent-tree.ts";
 import {
   addEncodedResult,
@@ -38,11 +37,6 @@ export const snapshotFormat = 1;
  * number 1, version 0.1 reports SHA-256 of all bytes.
  */
 export const reportFormat = 2;
-
-/** The payload of the command in which a validator reports the hash of its state. */
-export function reportPayload(index: number, hash: Uint8Array, format: number = reportFormat): Uint8Array {
-  return encodeContractCommand({ kind: "state", index, format, hash: textOfBytes(hash) });
-}
 
 export type Client = { readonly window: RequestWindow; readonly results: ResultsKept };
 

@@ -53,6 +53,8 @@ export type Io = {
   readonly later: () => void;
   /** Milliseconds since 1970. Without it, no command waits for a fresh agreed time. */
   readonly clock?: () => number;
+  /** False if this command need not wait for that time; `isAsked` is that of `TimeNews`. Default: every command waits. */
+  readonly mayReadTime?: (payload: Uint8Array, isAsked: boolean) => boolean;
   /** Closes a connection. */
   readonly close: (connection: number, reason: string) => void;
 };

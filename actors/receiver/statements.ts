@@ -8,17 +8,11 @@
  * Rule  docs/decisions/0013-agreed-time.md, 0020-checkpoints.md
  */
 
-import {
-  type ClockCommand,
-  encodeContractCommand,
-  type ValidatorCommand,
-} from "../../state-machine/contract-command.ts";
-import { timeMax } from "../../state-machine/entry-times.ts";
-import type { StateMachine } from "../../state-machine/state-machine.ts";
 import { clientIdOf } from "../../wire/commanders.ts";
 import { type Configuration, type NodeId, type RequestId, textOfBytes } from "../../wire/types.ts";
 import type { State as Applier } from "../applier/applier-state.ts";
 import { type RecentTree, recentRoot } from "../applier/recent-tree.ts";
+import type { ClockReport, Report, ReportCodec } from "../applier/reports.ts";
 import type { Post } from "../mailbox.ts";
 import { type ClockCheck, checkClock, createClockCheck } from "./clock-check.ts";
 import type { TimeNews } from "./time-gate.ts";
@@ -39,7 +33,16 @@ const sendAgainMs = 1_000;
 export const ownConnection = 0;
 
 /** The state machine's record of validators' statements. */
-export type Heard = Pick<StateMachine, "clockShown" | "saidUpTo" | "reported" | "now"> & {
+export type Heard = {
+  readonly reportCodec: ReportCodec;
+  /** The time of this validator's last report; undefined while no command can read the time. */
+  readonly clockShown: (validator: number) => number | undefined;
+  /** The index of its last report of its state. */
+  readonly saidUpTo: (validator: number) => number;
+  /** Its last report of its clock, and the highest index that a quorum has reported. */
+  readonly reported: (validator: number) => Readonly<Record<"time" | "index" | "timedUpTo", number>>;
+  /** The agreed time. */
+  readonly now: () => number;
   readonly configuration: () => Pick<Configuration, "validators" | "readOnly" | "rules">;
 };
 
@@ -110,13 +113,13 @@ export function tickStatements(own: Statements, time: number, now: number): read
 }
 
 /** Any request that is on its way will do, also an earlier one. */
-function probeAfter(before: Probe | undefined, { time }: ClockCommand, sentAt: number): Probe {
+function probeAfter(before: Probe | undefined, { time }: ClockReport, sentAt: number): Probe {
   if (before === undefined || before.index !== undefined) return { sentAt, time, index: undefined };
   return { ...before, time: Math.min(before.time, time) };
 }
 
 /** `heard` is the time of this validator's last report in the log. */
-type Due = { readonly heard: number; readonly command?: ClockCommand | undefined };
+type Due = { readonly heard: number; readonly command?: ClockReport | undefined };
 
 /** Under rules before 4. */
 function clockDue({ machine, self, check }: Statements, time: number): Due {
@@ -139,13 +142,13 @@ function reportDue(own: Statements, clock: number, rules: number): Due {
     return { heard, command: asks ? { kind: "clock", time: heard + 1 } : undefined };
   }
   // The log takes only a later time in a request, and under rules 4 in any report.
-  const time = isCorrected ? Math.max(clock, 0) : Math.max(Math.min(clock, timeMax), heard + 1);
+  const time = isCorrected ? Math.max(clock, 0) : Math.max(Math.min(clock, machine.reportCodec.timeMax), heard + 1);
   if (mustAsk && !isCorrected) return { heard, command: { kind: "clock", time } };
   const applied = isOld || hasNews ? appliedIn(applier.tree, applier.appliedIndex) : undefined;
   return { heard, command: applied && { kind: "clock", time, applied } };
 }
 
-function appliedIn(tree: RecentTree | undefined, index: number): ClockCommand["applied"] {
+function appliedIn(tree: RecentTree | undefined, index: number): ClockReport["applied"] {
   const root = tree && recentRoot(tree, index);
   return root && { index, root: textOfBytes(root) };
 }
@@ -179,10 +182,10 @@ function timeNews(own: Statements, time: number): Post[] {
   return [{ to: "receiver", mail: own.news }];
 }
 
-function signed(own: Statements, command: ValidatorCommand): Uint8Array {
+function signed(own: Statements, command: Report): Uint8Array {
   // Numbers continue from the log, not from the clock: after a clock was set back, its numbers would be refused.
   own.lastRequest = Math.max(own.lastRequest, own.applier.clients.get(clientIdOf(own.self))?.window.highest ?? 0);
-  return own.write(++own.lastRequest as RequestId, encodeContractCommand(command));
+  return own.write(++own.lastRequest as RequestId, own.machine.reportCodec.encode(command));
 }
 
 /** A node's own command takes the same way as a client's. */

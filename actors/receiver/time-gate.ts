@@ -8,8 +8,6 @@
  * Rule  docs/decisions/0013-agreed-time.md
  */
 import { roomOf } from "../../consensus/pacing/command-cost.ts";
-import { mayBeginToAskTime } from "../../state-machine/agreed-time.ts";
-import { isContractCommand } from "../../state-machine/contract-command.ts";
 import { changersFrom } from "../../wire/commanders.ts";
 import { commandAt, type Entries, gather, payloadAt, type Row } from "../../wire/entries.ts";
 import type { ClientId } from "../../wire/types.ts";
@@ -48,7 +46,7 @@ export function passTimeGate(state: State, entries: Entries): Post[] {
     const [client, request] = [entries.clients[row] ?? 0, entries.requests[row] ?? 0];
     // A client's later commands wait too, so that they keep their order.
     const known = gate.requests.get(client);
-    if (known === undefined && !mayReadTime(gate, entries, row)) passing.push({ entries, row });
+    if (known === undefined && !mayReadTime(state, entries, row)) passing.push({ entries, row });
     else if (known?.has(request)) giveRoom(state, { entries, row });
     else {
       gate.requests.set(client, (known ?? new Set<number>()).add(request));
@@ -83,11 +81,9 @@ function isOpen({ io, members, config, timeGate }: State): boolean {
   return io.clock() < timeGate.news.freshUntil;
 }
 
-function mayReadTime({ news }: TimeGate, entries: Entries, row: number): boolean {
+function mayReadTime({ io, timeGate }: State, entries: Entries, row: number): boolean {
   if ((entries.clients[row] ?? 0) >= changersFrom) return false;
-  const payload = payloadAt(entries, row);
-  // The first module that reads the time waits itself, since its calls may arrive before this node has applied it.
-  return news.isAsked ? isContractCommand(payload) : mayBeginToAskTime(payload);
+  return io.mayReadTime?.(payloadAt(entries, row), timeGate.news.isAsked) ?? true;
 }
 
 function giveRoom({ lanes: { commands } }: State, { entries, row }: Row): void {

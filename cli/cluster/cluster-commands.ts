@@ -23,6 +23,7 @@ import type { KeysNewFlags } from "../members/keys.ts";
 import { reclaimCommand, revokeCommand } from "../members/role-commands.ts";
 import type { RecoverFlags } from "../storage/recover.ts";
 import type { RejoinFlags } from "../storage/rejoin.ts";
+import { applicationFlag } from "./application-flag.ts";
 import type { ConfigFlags } from "./config.ts";
 import type { DownFlags } from "./down.ts";
 import type { InitFlags } from "./init.ts";
@@ -67,6 +68,7 @@ const foundingFlags = {
     optional: true,
   },
   timeoutScale: timeoutScaleFlag,
+  application: applicationFlag,
   name: { kind: "parsed", parse: textOf, brief: "The cluster's name (juno)", placeholder: "name", optional: true },
   rules: {
     kind: "parsed",
@@ -187,6 +189,10 @@ export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, strin
         brief: "How many admins must approve each change",
         placeholder: "count",
         optional: true,
+      },
+      replayWith: {
+        ...applicationFlag,
+        brief: "The module that replays the old log, if --application is a new version",
       },
       without: { ...hostsFlag, brief: "Clients and admins to leave out", placeholder: "name,..." },
       writable: { kind: "boolean", brief: "End the old cluster's read-only mode", optional: true },

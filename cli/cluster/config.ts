@@ -3,9 +3,10 @@
 import { expiryOf, expiryWarning } from "../../cluster/tls/expiry.ts";
 import { readAdminConfig } from "../../config/admin-config.ts";
 import { readClientConfig } from "../../config/client-config.ts";
+import { readBoundApplication } from "../../config/files/application-file.ts";
 import { readTextFile } from "../../config/files/text-file.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
-import { readAdminIdentity, readClientIdentity, readNodeIdentity } from "../../config/identity.ts";
+import { type Identity, readAdminIdentity, readClientIdentity, readNodeIdentity } from "../../config/identity.ts";
 import { explainNodeConfig, readNodeConfig } from "../../config/node-config.ts";
 import { readTls, type TlsPaths } from "../../config/settings/tls-setting.ts";
 import type { Checked } from "../../wire/types.ts";
@@ -31,9 +32,20 @@ function check(file: string, flags: ConfigFlags, env: NodeJS.ProcessEnv): Verdic
   if (!overrides.ok) return overrides;
   if (hasSection(file, "client")) return checkMember(readClientConfig(file, env, overrides.value), readClientIdentity);
   if (hasSection(file, "admin")) return checkMember(readAdminConfig(file, env, overrides.value), readAdminIdentity);
-  if (!hasSection(file, "gateway")) return checkMember(readNodeConfig(file, env, overrides.value), readNodeIdentity);
+  if (!hasSection(file, "gateway"))
+    return checkMember(readNodeConfig(file, env, overrides.value), (own) =>
+      withApplication(readNodeIdentity(own), own.node.application, "node"),
+    );
   const config = readGatewayConfig(file, env, overrides.value);
-  return config.ok ? checkMember(readClientConfig(config.value.gateway.client, env, {}), readClientIdentity) : config;
+  if (!config.ok) return config;
+  const { client, application } = config.value.gateway;
+  return checkMember(readClientConfig(client, env, {}), (own) =>
+    withApplication(readClientIdentity(own), application, "gateway"),
+  );
+}
+
+function withApplication(identity: Checked<Identity>, file: string | undefined, section: string): Checked<unknown> {
+  return identity.ok ? readBoundApplication(identity.value.genesis, file, `[${section}] application`) : identity;
 }
 
 function checkMember<Config extends { readonly tls?: TlsPaths }>(

@@ -6,6 +6,7 @@ import type { FounderOptions } from "../../cluster/ops/found/new-founder.ts";
 import { adminsMax } from "../../wire/limits.ts";
 import type { Context } from "../context.ts";
 import { dirFlag, pathOf, textOf, wholeNumberIn } from "../flags.ts";
+import { applicationFlag } from "./application-flag.ts";
 import { timeoutScaleFlag } from "./timeout-scale-flag.ts";
 
 const card = buildCommand<FounderOptions, [], Context>({
@@ -53,6 +54,7 @@ const join = buildCommand<JoinOptions, string[], Context>({
     flags: {
       name: { kind: "parsed", parse: textOf, brief: "The cluster's name", placeholder: "name", default: "juno" },
       timeoutScale: timeoutScaleFlag,
+      application: applicationFlag,
       threshold: {
         kind: "parsed",
         parse: wholeNumberIn(1, adminsMax),

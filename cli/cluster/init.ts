@@ -20,6 +20,7 @@ export type FoundingFlags = {
   readonly timeoutScale?: number;
   readonly name?: string;
   readonly rules?: number;
+  readonly application?: string;
 };
 
 export type InitFlags = FoundingFlags & {
@@ -56,10 +57,11 @@ export async function init(this: Context, flags: InitFlags): Promise<void> {
 /** The commands that copy each node to its machine; `scp -p` keeps a key readable by its owner only. */
 function copyCommands(layout: ClusterLayout, dir: string, hosts: readonly string[]): string {
   const short = (path: string) => shellWord(join(dir, relative(layout.dir, path)));
+  const shared = [layout.genesis, layout.application ?? []].flat().map(short).join(" ");
   const lines = layout.nodes.flatMap(({ dir: folder, config }, i) => {
     const target = `${hosts[i]?.trim()}:juno-data/`;
     return [
-      `  ssh ${hosts[i]?.trim()} mkdir -p juno-data && scp -rp ${short(layout.genesis)} ${short(folder)} ${target}`,
+      `  ssh ${hosts[i]?.trim()} mkdir -p juno-data && scp -rp ${shared} ${short(folder)} ${target}`,
       `  on that machine: ${commandLine("start", "--config", `juno-data/${relative(layout.dir, config)}`)}`,
     ];
   });

@@ -1,5 +1,7 @@
 /** Checks the flags of `juno up` against an existing cluster, whose addresses, name and members are fixed. */
+
 import { existsSync } from "node:fs";
+import { readBoundApplication } from "../../config/files/application-file.ts";
 import { type ClusterLayout, nodeName } from "../../config/files/cluster-layout.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
@@ -27,6 +29,10 @@ export function flawOfFlags(
     return `${flags.dir}: the cluster there has ${layout.nodes.length} nodes; leave --nodes out, or choose another --dir`;
   }
   const genesis = readGenesisFile(layout.genesis);
+  if (genesis.ok && flags.application !== undefined) {
+    const bound = readBoundApplication(genesis.value.genesis, flags.application, "--application");
+    if (!bound.ok) return bound.reason;
+  }
   const members = genesis.ok ? genesis.value.genesis.clients.length : undefined;
   // One of them may be the gateway's.
   const ownGateway = existsSync(layout.gateway) ? 1 : 0;

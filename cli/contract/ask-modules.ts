@@ -5,6 +5,7 @@ import { type PublishedModules, publishedModules } from "../../client/contracts/
 import { ConflictingChanges } from "../../client/job.ts";
 import { openClient } from "../../client/open-client.ts";
 import { commandLine } from "../../config/juno-command.ts";
+import { contractsOffText } from "../../state-machine/application.ts";
 import type { Context } from "../context.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { waitingFor } from "../waiting-notice.ts";
@@ -30,6 +31,7 @@ export async function listModules(
   client: JunoClient,
   options: Parameters<typeof publishedModules>[1] & { readonly signal: AbortSignal },
 ): Promise<Listed> {
+  if (client.hasApplication) return { ok: false, reason: contractsOffText, code: exitCodes.usage };
   try {
     return { ok: true, value: await publishedModules(client, options) };
   } catch (error) {

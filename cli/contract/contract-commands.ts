@@ -1,6 +1,7 @@
 /** The verbs of `juno contract`, with their flags and help texts. Each verb's code is loaded when it is called. */
 
 import { buildCommand, buildRouteMap, type RouteMap } from "@stricli/core";
+import { applicationFlag } from "../cluster/application-flag.ts";
 import type { Context } from "../context.ts";
 import {
   clientFlags,
@@ -238,6 +239,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
             placeholder: "index",
             optional: true,
           },
+          application: { ...applicationFlag, brief: "With --ledger: the cluster's module, if it runs an application" },
           ledger: {
             kind: "parsed",
             parse: pathOf,

@@ -1,9 +1,11 @@
 /** `juno contract query`: reads the state of contracts, from the running cluster or from a ledger file at any log index. */
 
+import { hasApplication } from "../../client/open-client.ts";
 import type { Answer } from "../../client/queries.ts";
 import { queryWithReceipt, type WithReceipt } from "../../client/receipts/with-receipt.ts";
 import { showOutcome } from "../../client/shown-outcome.ts";
 import { stateAt } from "../../cluster/replica/state-at.ts";
+import { loadBoundApplication } from "../../config/files/application-file.ts";
 import { resolveNames, warningsOfNames } from "../../hopper/json/member-names.ts";
 import { typedAnswer } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";
@@ -15,12 +17,14 @@ import { ledgerToAudit, type TrustedGenesis } from "../storage/audit.ts";
 import { waitingFor } from "../waiting-notice.ts";
 import { type ClientFlags, withClient } from "../with-client.ts";
 import { saveReceipt } from "./save-receipt.ts";
+import { shownText } from "./send.ts";
 
 export type QueryFlags = ClientFlags &
   Pick<TrustedGenesis, "genesis"> & {
     readonly output: OutputForm;
     readonly atLeast?: number;
     readonly ledger?: readonly string[];
+    readonly application?: string;
     readonly at?: number;
     readonly receipt?: string;
   };
@@ -28,10 +32,13 @@ export type QueryFlags = ClientFlags &
 export async function contractQuery(this: Context, flags: QueryFlags, module: string, typed: string): Promise<void> {
   const { ledger, at, genesis, atLeast } = flags;
   const members = knownMembers(this, flags);
-  const named = resolveNames(members, typed);
+  const isOpaque =
+    flags.application !== undefined || (genesis === undefined && hasApplication(flags, this.process.env));
+  const named = isOpaque ? ({ ok: true, value: typed } as const) : resolveNames(members, typed);
   if (!named.ok) return fail(this, exitCodes.usage, named.reason);
   const expression = named.value;
-  for (const warning of warningsOfNames(members, typed)) this.process.stderr.write(`warning: ${warning}\n`);
+  for (const warning of isOpaque ? [] : warningsOfNames(members, typed))
+    this.process.stderr.write(`warning: ${warning}\n`);
   if (ledger === undefined) {
     if (at === undefined && genesis === undefined) await askCluster(this, flags, module, expression);
     else fail(this, exitCodes.usage, "--at and --genesis are for a ledger file; name the file with --ledger");
@@ -63,7 +70,7 @@ async function askCluster(context: Context, flags: QueryFlags, module: string, e
     const validators = nodes.toSorted((a, b) => a - b);
     const place = `  at index ${index}, according to validators ${validators.join(" and ")}`;
     const items = [{ index, ok, text, validators, ...typedAnswer({ ok, text }) }];
-    context.process.stdout.write(renderItems(flags.output, items, () => `${text}\n${place}`));
+    context.process.stdout.write(renderItems(flags.output, items, () => `${shownText(text)}\n${place}`));
     if (flags.receipt !== undefined) saveReceipt(context, flags.receipt, receipt);
     if (!ok) context.process.exitCode = exitCodes.failed;
   });
@@ -77,6 +84,8 @@ async function askLedger(
 ): Promise<void> {
   const audited = await ledgerToAudit(context, flags, flags.ledger);
   if (audited === undefined) return;
+  const loaded = await loadBoundApplication(audited.genesis, flags.application, "--application");
+  if (!loaded.ok) return fail(context, exitCodes.usage, loaded.reason);
   const { stdout, stderr, env } = context.process;
   const progress = createProgress(stderr, "entries", env.NO_COLOR);
   const state = stateAt({ ...audited, onProgress: progress.update }, flags.at);
@@ -92,7 +101,7 @@ async function askLedger(
     renderItems(
       flags.output,
       [{ index, ok, text, ...typedAnswer({ ok, text }) }],
-      () => `${text}\n  at index ${index}`,
+      () => `${shownText(text)}\n  at index ${index}`,
     ),
   );
   if (!ok) context.process.exitCode = exitCodes.failed;

@@ -20,6 +20,7 @@ export async function sendWhole(
   const progress = createProgress(stderr, "rows", env.NO_COLOR);
   try {
     let outcome = showReceipt(await client.send(payload, { signal }));
+    if (client.hasApplication) return outcome;
     for (let left = rowsLeft(outcome); left !== undefined; left = rowsLeft(outcome)) {
       progress.update(left.turned, left.of);
       outcome = showReceipt(await client.send(publicationIn(payload), { signal }));

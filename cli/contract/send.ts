@@ -2,11 +2,14 @@
 
 import type { JunoClient } from "../../client/client.ts";
 import { ReadOnly, StillPending } from "../../client/job.ts";
+import { hasApplication } from "../../client/open-client.ts";
 import { receiptOfResult } from "../../client/receipts/with-receipt.ts";
 import type { ShownOutcome } from "../../client/shown-outcome.ts";
 import { juno } from "../../config/juno-command.ts";
+import { contractsOffText } from "../../state-machine/application.ts";
 import { parse } from "../../state-machine/demo/parse.ts";
 import { typedOutcome } from "../../state-machine/typed-outcome.ts";
+import { payloadBytesMax } from "../../wire/limits.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { plainReason } from "../plain-reason.ts";
@@ -26,7 +29,10 @@ export type Sent =
   | { readonly request: number | null; readonly pending: true; readonly readOnly?: string };
 
 export async function send(this: Context, flags: SendFlags, ...commands: readonly string[]): Promise<void> {
-  for (const command of commands) {
+  const isDemo = !hasApplication(flags, this.process.env);
+  if (!isDemo && commands.some((one) => Buffer.byteLength(one) > payloadBytesMax))
+    return fail(this, exitCodes.usage, `a command has at most ${payloadBytesMax} bytes; split it`);
+  for (const command of isDemo ? commands : []) {
     const parsed = parse(command);
     if (parsed.ok) continue;
     fail(
@@ -46,6 +52,8 @@ export async function sendPayloads(
   commands: readonly (string | Uint8Array)[],
 ): Promise<void> {
   await withClient(context, flags, async (client, signal) => {
+    if (client.hasApplication && commands.some((one) => typeof one !== "string"))
+      return fail(context, exitCodes.usage, contractsOffText);
     const items = await sendInOrder(context, client, commands, signal);
     printSent(context, flags, items, commands.length);
     const last = items.at(-1);
@@ -94,7 +102,7 @@ function asText(items: readonly Sent[]): string {
 }
 
 /** Nodes repeat the names in a refused command, which may come from a stranger's file. */
-function shownText(text: string): string {
+export function shownText(text: string): string {
   return /^Error: (module|no account of) /.test(text)
     ? visible(text)
     : text.split("\n").map(visibleNotation).join("\n");

@@ -1,6 +1,8 @@
 /** Finds the party of a `juno deal` verb: its gateway's files, and the way to that gateway. */
+
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { hasApplication } from "../../client/open-client.ts";
 import { type ClientConfig, readClientConfig } from "../../config/client-config.ts";
 import { because } from "../../config/files/because.ts";
 import { newestKnown } from "../../config/files/known-configuration.ts";
@@ -10,6 +12,7 @@ import { type Identity, readClientIdentity } from "../../config/identity.ts";
 import { type DealFolder, openDealFolder } from "../../gateway/deals/cards.ts";
 import { GatewayError, StillPending } from "../../sdk/errors.ts";
 import type { Gateway, RequestOptions } from "../../sdk/http.ts";
+import { contractsOffText } from "../../state-machine/application.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import type { Checked, Configuration } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
@@ -79,6 +82,7 @@ export function partyFiles({ process }: Context, { dir, config: named }: PartyFl
       `${file} does not exist; name the cluster's folder with --dir, or the gateway's file with --config`,
     );
   const config = must(readGatewayConfig(file, process.env, {}));
+  if (hasApplication({ dir, config: config.gateway.client }, process.env)) throw new Failed(contractsOffText);
   const warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`);
   return { config, folder: openDealFolder(dealFolderOf(config.gateway.client), warn) };
 }

@@ -89,6 +89,11 @@ const downgrade = buildCommand<ConfigFlags, [], Context>({
 });
 
 const genesis = { kind: "parsed", parse: pathOf, placeholder: "file", variadic: true } as const;
+const application = {
+  ...genesis,
+  brief: "The module of a cluster that runs an application; may be repeated",
+  optional: true,
+} as const;
 const ledgers = {
   kind: "array",
   minimum: 1,
@@ -104,6 +109,7 @@ const importCommand = buildCommand<ImportFlags, string[], Context>({
   parameters: {
     flags: {
       config,
+      application,
       genesis: {
         ...genesis,
         brief: "The genesis of a cluster from before a recovery; may be repeated",
@@ -125,6 +131,7 @@ const offline = buildCommand<OfflineFlags, string[], Context>({
   parameters: {
     flags: {
       genesis: { ...genesis, brief: "Your copy of the genesis; repeat it for clusters from before a recovery" },
+      application,
       port: {
         kind: "parsed",
         parse: wholeNumberIn(0, 65_535),

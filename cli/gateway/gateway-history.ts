@@ -1,4 +1,5 @@
 /** `juno gateway import` and `juno gateway offline`: put the history in ledger files to use. */
+
 import { existsSync, mkdtempDisposableSync, readdirSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -7,6 +8,7 @@ import { archivesOfNode } from "../../cluster/ops/recover/old-cluster.ts";
 import { archivesIn } from "../../cluster/replica/log-copy.ts";
 import { spansText } from "../../cluster/replica/spans.ts";
 import { readClientConfig } from "../../config/client-config.ts";
+import { loadApplication } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { readGatewayConfig } from "../../config/gateway-config.ts";
@@ -23,8 +25,9 @@ import { exitCodes } from "../exit-codes.ts";
 import { visible } from "../print-data.ts";
 import { createProgress, type Progress } from "../progress.ts";
 
-export type ImportFlags = { readonly config: string; readonly genesis?: readonly string[] };
-export type OfflineFlags = { readonly genesis: readonly string[]; readonly port: number };
+type Applications = { readonly application?: readonly string[] };
+export type ImportFlags = Applications & { readonly config: string; readonly genesis?: readonly string[] };
+export type OfflineFlags = Applications & { readonly genesis: readonly string[]; readonly port: number };
 
 /** A mistake in the command line. */
 class Usage extends Error {}
@@ -36,6 +39,8 @@ export function gatewayImport(this: Context, flags: ImportFlags, ...paths: strin
     const { env, stdout } = this.process;
     const { gateway } = required(readGatewayConfig(flags.config, env, {}));
     const { genesis } = required(readGenesisFile(required(readClientConfig(gateway.client, env, {})).client.genesis));
+    for (const file of [gateway.application ?? [], flags.application ?? []].flat())
+      required(await loadApplication(file));
     const geneses = (flags.genesis ?? []).map((file) => required(readGenesisFile(file)).genesis);
     const files = ledgerFiles(this, paths);
     const { added, lacked, last, refused } = await runImport(this, { data: gateway.data, genesis, geneses, files });
@@ -50,6 +55,7 @@ export function gatewayImport(this: Context, flags: ImportFlags, ...paths: strin
 export function gatewayOffline(this: Context, flags: OfflineFlags, ...paths: string[]): Promise<void> {
   return reportingErrors(this, async () => {
     const { stdout, stderr } = this.process;
+    for (const file of flags.application ?? []) required(await loadApplication(file));
     const geneses = flags.genesis.map((file) => required(readGenesisFile(file)).genesis);
     const genesis = geneses.reduce((newest, one) => (originIndexOf(one) > originIndexOf(newest) ? one : newest));
     const files = ledgerFiles(this, paths);

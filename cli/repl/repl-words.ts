@@ -1,16 +1,25 @@
 /** The prompt's help text, and completion with Tab. */
 import { commandExamples, commandWords } from "../../state-machine/demo/command-words.ts";
 
+const promptHelp = [
+  "Commands of this prompt:",
+  "  status              connections, commands sent again, refused answers",
+  "  help, ?             this list",
+  "  exit                ends the prompt, like Ctrl-D; Ctrl-C cancels a running command or a half-typed line",
+];
+
+export const applicationHelp: string = [
+  ...promptHelp,
+  "Any other line is a command of the cluster's application.",
+].join("\n");
+
 export const replHelp: string = [
   "Commands of the ledger:",
   ...commandWords.map((word) => `  ${commandExamples[word]}`),
   "Measurements (Acct1 and Acct2 must exist, and Acct1 must hold enough):",
   "  batch test:1000     1000 transfers in a few messages",
   "  many test:1000      1000 transfers, each in its own message",
-  "Commands of this prompt:",
-  "  status              connections, commands sent again, refused answers",
-  "  help, ?             this list",
-  "  exit                ends the prompt, like Ctrl-D; Ctrl-C cancels a running command or a half-typed line",
+  ...promptHelp,
 ].join("\n");
 
 /** First words of a line, as Tab completes them. */

@@ -12,7 +12,7 @@ import { noticeWhileWaiting, waitingFor } from "../waiting-notice.ts";
 import { decodedInput } from "./decoded-input.ts";
 import { floodLines, floodTitle, parseFlood } from "./flood.ts";
 import { historyLinesMax, readHistory, writeHistory } from "./history-file.ts";
-import { complete, replHelp } from "./repl-words.ts";
+import { applicationHelp, complete, replHelp } from "./repl-words.ts";
 
 export type ReplOptions = {
   readonly client: JunoClient;
@@ -88,7 +88,7 @@ function openPrompt({ options, accounts, paint }: Session): Interface {
     historySize: historyLinesMax,
     history: historyFile === undefined ? [] : readHistory(historyFile),
     removeHistoryDuplicates: true,
-    completer: (line: string) => complete(line, accounts),
+    completer: (line: string) => (options.client.hasApplication ? [[], line] : complete(line, accounts)),
   });
   if (historyFile !== undefined) prompt.on("history", (lines: string[]) => writeHistory(historyFile, lines));
   return prompt;
@@ -109,10 +109,10 @@ async function readLines(session: Session, prompt: Interface): Promise<void> {
 async function runLine(session: Session, line: string): Promise<void> {
   const { output, client } = session.options;
   const command = line.trim();
-  if (command === "help" || command === "?") output.write(`${replHelp}\n`);
+  if (command === "help" || command === "?") output.write(`${client.hasApplication ? applicationHelp : replHelp}\n`);
   else if (command === "status") output.write(`${statusLines(client)}\n`);
   else {
-    const flood = parseFlood(line);
+    const flood = client.hasApplication ? undefined : parseFlood(line);
     if (flood === undefined) await runCommand(session, line);
     else if (flood.ok) await flooding(session, flood);
     else {
@@ -139,8 +139,8 @@ function statusLines(client: JunoClient): string {
 
 async function runCommand(session: Session, line: string): Promise<void> {
   const { output, client } = session.options;
-  const parsed = parse(line);
-  if (!parsed.ok) {
+  const parsed = client.hasApplication ? undefined : parse(line);
+  if (parsed?.ok === false) {
     session.failed = true;
     const caret = `${" ".repeat(promptText.length + parsed.position)}^\n`;
     output.write(`${caret}${parsed.text}\n${parsed.hint === "" ? "" : `${parsed.hint}\n`}`);
@@ -148,8 +148,9 @@ async function runCommand(session: Session, line: string): Promise<void> {
   }
   await cancellable(session, async (signal) => {
     const outcome = showReceipt(await client.send(line.trim(), { signal }));
+    const text = client.hasApplication ? outcome.text.split("\n").map(visible).join("\n") : outcome.text;
     for (const { key } of outcome.diff) session.accounts.add(key);
-    output.write(`${session.paint("green", resultText)}${outcome.text}\n`);
+    output.write(`${session.paint("green", resultText)}${text}\n`);
     if (outcome.ok) return;
     session.failed = true;
     const reason = plainReason(outcome.text);
@@ -187,7 +188,7 @@ async function cancellable(
     await work(running.signal);
   } catch (error) {
     session.failed = true;
-    if (error instanceof RequestTaken || error instanceof ReadOnly)
+    if (error instanceof RequestTaken || error instanceof ReadOnly || error instanceof RangeError)
       output.write(`Refused: ${visible(error.message)}\n`);
     else if (error instanceof StillPending) output.write(`Cancelled: ${error.message}\n`);
     else throw error;

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { flawOfOrigin } from "../../cluster/ops/recover/check-origin.ts";
 import { findOldCluster } from "../../cluster/ops/recover/old-cluster.ts";
 import { flawOfState } from "../../cluster/replica/check-state.ts";
+import { loadApplication } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { usableProcessors } from "../../config/processors.ts";
@@ -19,6 +20,7 @@ import { auditInParallel } from "./parallel-audit.ts";
 
 export type AuditFlags = TrustedGenesis & {
   readonly output: OutputForm;
+  readonly application?: string;
   readonly origin?: readonly string[];
   readonly engine: EngineName;
   readonly threads?: number;
@@ -37,7 +39,7 @@ export async function audit(this: Context, flags: AuditFlags, ...paths: string[]
   progress.finish();
   this.process.stdout.write(renderItems(flags.output, [plain(report)], () => auditText(report)));
   if (!report.ok) this.process.exitCode = exitCodes.verification;
-  else if (flags.origin !== undefined) await auditOrigin(this, flags.origin, ledger);
+  else if (flags.origin !== undefined) await auditOrigin(this, flags.origin, ledger, flags.application);
 }
 
 /** The report for the first ledger whose checkpoint is not a certified state. */
@@ -54,10 +56,21 @@ async function auditOrigin(
   context: Context,
   paths: readonly string[],
   { genesis: successor, verify }: Pick<FilesOptions, "genesis" | "verify">,
+  application: string | undefined,
 ): Promise<void> {
   const { env, stderr } = context.process;
   const old = findOldCluster(paths, undefined, env);
   if (!old.ok) return fail(context, exitCodes.usage, old.reason);
+  if (old.value.genesis.application !== undefined) {
+    if (application === undefined)
+      return fail(
+        context,
+        exitCodes.usage,
+        "--origin runs the previous cluster's application; if you trust its file, name it with --application",
+      );
+    const loaded = await loadApplication(application, old.value.genesis);
+    if (!loaded.ok) return fail(context, exitCodes.usage, loaded.reason);
+  }
   const progress = createProgress(stderr, "entries", env.NO_COLOR);
   const onWarning = (text: string): void => void stderr.write(`warning: ${text}\n`);
   const flaw = await flawOfOrigin({ ...old.value, successor, verify, onProgress: progress.update, onWarning });

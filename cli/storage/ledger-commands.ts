@@ -3,6 +3,7 @@
 import { buildCommand, type Command } from "@stricli/core";
 import type { WhichClient } from "../../client/open-client.ts";
 import { engineNames } from "../../pools/engine.ts";
+import { applicationFlag } from "../cluster/application-flag.ts";
 import type { Context } from "../context.ts";
 import type { SendFlags } from "../contract/send.ts";
 import {
@@ -77,6 +78,7 @@ export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[],
         optional: true,
         variadic: true,
       },
+      application: { ...applicationFlag, brief: "With --origin: the module that replays the previous cluster's log" },
       engine: {
         kind: "enum",
         values: engineNames,

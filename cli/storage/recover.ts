@@ -6,6 +6,7 @@ import { findOldCluster, type OldCluster } from "../../cluster/ops/recover/old-c
 import { type Recovered, recoverCluster } from "../../cluster/ops/recover/recover-cluster.ts";
 import type { MemberChoices } from "../../cluster/ops/recover/successor-members.ts";
 import { spansText, uncovered } from "../../cluster/replica/spans.ts";
+import { type LoadedApplication, loadApplication, loadBoundApplication } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { commandLine } from "../../config/juno-command.ts";
@@ -19,7 +20,7 @@ import { loadEngine } from "../../pools/engine.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { thresholdOf } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
-import type { Member } from "../../wire/types.ts";
+import type { Checked, Genesis, Member } from "../../wire/types.ts";
 import { type FoundingFlags, nodesDefault } from "../cluster/init.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -33,12 +34,15 @@ export type RecoverFlags = Omit<FoundingFlags, "clients" | "rules"> &
     readonly tls?: boolean;
     readonly hosts?: readonly string[];
     readonly genesis?: string;
+    readonly replayWith?: string;
   };
 
 export async function recover(this: Context, flags: RecoverFlags, ...paths: string[]): Promise<void> {
   const { stdout, stderr, env } = this.process;
   const old = findOldCluster(paths, flags.genesis, env);
   if (!old.ok) return fail(this, exitCodes.usage, old.reason);
+  const application = await loadApplications(old.value.genesis, flags);
+  if (!application.ok) return fail(this, exitCodes.usage, application.reason);
   const progress = createProgress(stderr, "entries", env.NO_COLOR);
   const { verify } = await loadEngine("simd");
   const nodes = flags.nodes ?? flags.hosts?.length ?? nodesDefault;
@@ -49,6 +53,7 @@ export async function recover(this: Context, flags: RecoverFlags, ...paths: stri
   const made = await recoverCluster({
     ...founding,
     ...old.value,
+    application: application.value,
     replicaCopies: old.value.replicas.flatMap(copiesIn),
     nodes,
     verify,
@@ -90,9 +95,25 @@ function copyGatewayKeys(from: string, to: string, index: number, warn: (text: s
     });
 }
 
+/** Loads the module that replays the old log, and returns that of the successor. */
+async function loadApplications(
+  old: Genesis,
+  { application, replayWith }: RecoverFlags,
+): Promise<Checked<LoadedApplication | undefined>> {
+  if (replayWith === undefined) return loadBoundApplication(old, application, "--application");
+  if (old.application === undefined || application === undefined)
+    return {
+      ok: false,
+      reason: "--replay-with: needs a cluster that runs an application, and its new version as --application",
+    };
+  const next = await loadApplication(application);
+  const replaying = await loadApplication(replayWith, old);
+  return replaying.ok ? next : replaying;
+}
+
 /** Gives the successor's gateway the earlier entries, and says what carries over. The cluster is complete without them. */
 async function carryHistory(context: Context, old: OldCluster, { layout, index }: Recovered): Promise<string[]> {
-  const state = "carried over: the state, with all contracts and balances, and the members";
+  const state = `carried over: the state, with ${layout.application ? "the application's data" : "all contracts and balances"}, and the members`;
   const advice = commandLine(
     "gateway",
     "import",

@@ -34,10 +34,11 @@ export async function receiptOfResult(
 /** Rejects as `query` does. */
 export async function queryWithReceipt(
   prover: Prover,
-  question: string,
+  question: string | Uint8Array,
   options: AskOptions,
 ): Promise<Answer & WithReceipt> {
-  const answers = await askSigned(prover, new TextEncoder().encode(question), options);
+  const bytes = typeof question === "string" ? new TextEncoder().encode(question) : question;
+  const answers = await askSigned(prover, bytes, options);
   if (!answers.ok) return { ...(await prover.query(question, options)), ...membersFor(answers) };
   const { index, nodes, outcome, draft } = answers.value;
   return { index, nodes, outcome, ...membersFor(await prover.completeReceipt(draft, options)) };

@@ -1,6 +1,8 @@
 /** Turns a node's configuration and identity into the setup that its actors start from. */
+
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { readBoundApplication } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { readNodeIdentity } from "../../config/identity.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
@@ -16,6 +18,8 @@ export function setUpNode(config: NodeConfig): Checked<NodeSetup> {
   const identity = readNodeIdentity(config);
   if (!identity.ok) return identity;
   const { genesis, clusterId, secretSeed } = identity.value;
+  const application = readBoundApplication(genesis, config.node.application, "[node] application");
+  if (!application.ok) return application;
   const tls = config.tls === undefined ? undefined : readTls(config.tls);
   if (tls?.ok === false) return tls;
   const firstWrite = readFirstWrite(config.node.key, identity.value);
@@ -35,6 +39,7 @@ export function setUpNode(config: NodeConfig): Checked<NodeSetup> {
       cluster: clusterId,
       genesis: encodeGenesis(genesis),
       origin: genesis.origin,
+      application: application.value,
       dataFolder: data,
       storeFile: join(data, "ledger.sqlite"),
       createStore: mayStartEmpty(config.node.key),

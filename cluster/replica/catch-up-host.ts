@@ -4,8 +4,9 @@
  * The connections are its own: a node of version 0.1 closes the one that brings a request for the log, and results of commands must not
  * wait behind entries.
  */
+
 import { join } from "node:path";
-import { reportPayload, snapshotFormat } from "../../actors/applier/snapshot.ts";
+import { snapshotFormat } from "../../actors/applier/snapshot.ts";
 import { because } from "../../config/files/because.ts";
 import { type Links, openLinks } from "../../config/links.ts";
 import type { Config, DownloadEffect, Effect, Event, Install } from "../../consensus/catch-up/protocol.ts";
@@ -23,6 +24,7 @@ import { seal } from "../../wire/signature-input.ts";
 import type { ClientId, Configuration, Digest, NodeId } from "../../wire/types.ts";
 import type { Trust } from "./known-log.ts";
 import { unlessDamaged } from "./log-copy.ts";
+import { reportPayload } from "./report-codec.ts";
 
 /** A client that reads from nodes. */
 export type Asker = Trust & {

@@ -1,5 +1,7 @@
 /** Creates a cluster's state machine, from its members and with the same verdict on a signature everywhere. */
+
 import { readFileSync } from "node:fs";
+import type { ReportCodec } from "../../actors/applier/reports.ts";
 import { afterCommitted } from "../../consensus/committed-change.ts";
 import { rulesOf } from "../../hopper/ir/rules.ts";
 import { nobleEngine } from "../../pools/noble.ts";
@@ -13,12 +15,15 @@ import { isConfigurationCommand } from "../../wire/configuration.ts";
 import { quorumOf } from "../../wire/quorum.ts";
 import { renumberedBy } from "../../wire/stolen-keys.ts";
 import type { ClientId, Configuration, Digest, LogIndex } from "../../wire/types.ts";
+import { createApplicationMachine, type HostedApplication } from "./application-machine.ts";
 import { keysReplaced, membersOf } from "./changed-members.ts";
+import { reportCodec } from "./report-codec.ts";
 
 /** Part of the state: another byte in this file, even in a comment, gives a node another state hash than its peers. */
 const demoSource = readFileSync(new URL("../../hopper/demo/juno.hop", import.meta.url), "utf8");
 
 export type NodeStateMachine = StateMachine & {
+  readonly reportCodec: ReportCodec;
   /** True if this client's commands change the configuration. They always take effect, also with a used request number. */
   readonly isChange: (client: number) => boolean;
   /** The clients whose request numbers begin again after the change that was applied last. */
@@ -41,21 +46,25 @@ export function createNodeStateMachine(
   cluster: Digest,
   configuration: Configuration,
   state?: Uint8Array,
+  application?: HostedApplication,
 ): NodeStateMachine {
   const verify = verifyUnderAnyKey(oneVerdict(opensslEngine, nobleEngine));
-  const machine = createStateMachine({
+  const options = {
     sha256,
     demo: demoSource,
     signatures: { cluster, verify },
     ...membersOf(configuration),
     rules: rulesOf(configuration.rules),
     ...(state === undefined ? {} : { state }),
-  });
+  };
+  const machine =
+    application === undefined ? createStateMachine(options) : createApplicationMachine(options, application);
   let present = configuration;
   let renumbered: readonly ClientId[] = [];
   const isChange = (client: number): boolean => isConfigurationCommand(present, client as ClientId);
   return {
     ...machine,
+    reportCodec,
     isChange,
     renumbered: () => renumbered,
     boundsStorage: () => present.rules >= 3,

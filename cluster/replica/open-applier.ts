@@ -1,8 +1,10 @@
 /** Starts an applier from a certified state from which its log continues: for nodes, gateways, recovery and offline queries. */
+
 import { join } from "node:path";
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import { decodeSnapshot, type ReadSnapshot } from "../../actors/applier/snapshot.ts";
 import { type Config, type Io, receive, type State, start } from "../../actors/applier.ts";
+import { applicationOf } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { withoutRepeatedRows } from "../../hopper/run/tables/repeated-rows.ts";
 import { snapshotFile, snapshotsIn } from "../../ledger/snapshots/snapshot-files.ts";
@@ -24,7 +26,7 @@ export type ApplierOptions = {
   readonly config: Omit<Config, "restored">;
   readonly spill: Io["spill"];
   readonly ioOf: (machine: NodeStateMachine) => Omit<Io, "spill">;
-  /** Called with the reason for each checkpoint that is refused. */
+  /** Called with the reason for each checkpoint that is refused, and with the errors of an application. */
   readonly warn: (text: string) => void;
 };
 
@@ -42,6 +44,8 @@ const repairedText =
 /** Undefined if the log lacks its first entries, and no certified state takes their place. */
 export function openApplier(options: ApplierOptions): OpenApplier | undefined {
   const { log, folders, warn } = options;
+  // Throws here, so that no checkpoint is blamed for a missing module.
+  applicationOf(log.genesis);
   for (const folder of folders) {
     const checkpoint = join(folder.path, "checkpoint");
     const earlier = snapshotsIn(folder.path).filter((index) => index >= log.base);
@@ -92,12 +96,18 @@ function startFrom(file: string, options: ApplierOptions, onlyIfRepaired: boolea
 }
 
 function startApplier(
-  { log, config, spill, ioOf }: ApplierOptions,
+  { log, config, spill, ioOf, warn }: ApplierOptions,
   from: OpenApplier["from"],
   restored: ReadSnapshot | undefined,
 ): OpenApplier {
   const { configuration } = inForceAt((from ?? log).configurations, (from?.point.index ?? 0) + 1);
-  const machine = createNodeStateMachine(clusterIdOf(sha256, log.genesis), configuration, restored?.machine);
+  const create = applicationOf(log.genesis);
+  const machine = createNodeStateMachine(
+    clusterIdOf(sha256, log.genesis),
+    configuration,
+    restored?.machine,
+    create && { create, warn },
+  );
   const state = start(restored === undefined ? config : { ...config, restored }, { ...ioOf(machine), spill });
   return { state, machine, from };
 }
@@ -109,7 +119,10 @@ type ReplayOptions = Required<Omit<ApplierOptions, "config" | "ioOf">> & {
 /** Opens an applier that makes no checkpoints, and applies the log up to `upTo`. */
 export function replayUpTo(options: ReplayOptions): OpenApplier | undefined {
   const { log, upTo, onProgress } = options;
-  const applier = openApplier({ ...options, config: { checkpointEvery: Number.MAX_SAFE_INTEGER }, ioOf: offlineIo });
+  // An application may be replayed by a corrected module, so its roots are compared; `state.differing` has the result.
+  const rootQuorum = log.genesis.application && Number.POSITIVE_INFINITY;
+  const ioOf: ApplierOptions["ioOf"] = (machine) => offlineIo(machine, rootQuorum);
+  const applier = openApplier({ ...options, config: { checkpointEvery: Number.MAX_SAFE_INTEGER }, ioOf });
   if (applier === undefined) return undefined;
   const from = applier.state.appliedIndex;
   for (const segment of segmentsOf(log, from, upTo)) {
@@ -119,12 +132,12 @@ export function replayUpTo(options: ReplayOptions): OpenApplier | undefined {
   return applier;
 }
 
-function offlineIo(machine: NodeStateMachine): Omit<Io, "spill"> {
+function offlineIo(machine: NodeStateMachine, rootQuorum: number | undefined): Omit<Io, "spill"> {
   const never = (): never => {
     throw new Error("assert: no checkpoint is due, and no state is compared");
   };
   return {
-    machine: { ...machine, agreed: () => undefined, rootQuorum: () => undefined, lastGas: () => 0 },
+    machine: { ...machine, agreed: () => undefined, rootQuorum: () => rootQuorum, lastGas: () => 0 },
     checkpoint: never,
     hashState: never,
     agreed: never,

@@ -4,8 +4,9 @@
  *
  * Rule  docs/internals/catching-up.md, Opening a state
  */
+
 import { dirname } from "node:path";
-import { placeOf, reportFormat, reportPayload, snapshotFormat } from "../../actors/applier/snapshot.ts";
+import { placeOf, reportFormat, snapshotFormat } from "../../actors/applier/snapshot.ts";
 import { type Content, readCheckpoint, type Source } from "../../ledger/snapshots/checkpoint-file.ts";
 import { readSnapshotPart } from "../../ledger/snapshots/snapshot-files.ts";
 import { readProofs } from "../../ledger/snapshots/snapshot-proofs.ts";
@@ -23,6 +24,7 @@ import { faultyMax } from "../../wire/quorum.ts";
 import { countSigners, encodeManifest, encodeSnapshotHead, readSnapshotHead, rootOf } from "../../wire/snapshot.ts";
 import { type Checked, type ConfigurationProof, type LogIndex, sameBytes, textOfBytes } from "../../wire/types.ts";
 import { type KnownLog, segmentsOf } from "./known-log.ts";
+import { reportPayload } from "./report-codec.ts";
 
 export type CertifiedState = {
   /** The last entry that the state contains. */

@@ -1,4 +1,4 @@
-/** Runs the applier; its state machine holds the demo's accounts and the contracts. */
+/** Runs the applier; its state machine holds the demo's accounts and the contracts, or a user's application. */
 
 import { copyFileSync, existsSync } from "node:fs";
 import { uptime } from "node:os";
@@ -9,6 +9,7 @@ import { describe, type Io, receive } from "../../actors/applier.ts";
 import type { Mailbox, Post } from "../../actors/mailbox.ts";
 import { createStatements, statementsMs, tickStatements } from "../../actors/receiver/statements.ts";
 import { runShell, type Shell } from "../../actors/runtime/shell.ts";
+import { loadApplication } from "../../config/files/application-file.ts";
 import { createScratchFile } from "../../ledger/scratch-file.ts";
 import { keepSnapshot, snapshotFile } from "../../ledger/snapshots/snapshot-files.ts";
 import { openDatabase } from "../../ledger/sqlite.ts";
@@ -169,6 +170,8 @@ function runningIn({ running }: Progress): OpenApplier {
 /** Reads the store through a connection of its own; the log actor has checked it, and writes nothing yet. */
 async function open(own: HostState): Promise<OpenApplier | undefined> {
   const { setup, spill, warn } = own;
+  const application = setup.application && (await loadApplication(setup.application));
+  if (application?.ok === false) throw new Error(application.reason);
   const trust = await askerOf(setup);
   const db = openDatabase(setup.storeFile, "read");
   try {

@@ -1,8 +1,10 @@
 /** The data that the main thread passes to each thread and actor at the start, and the calls by which it controls them. */
+
 import type { MessagePort } from "node:worker_threads";
 import type { ActorName } from "../../actors/mailbox.ts";
 import type { Port } from "../../actors/runtime/port.ts";
 import type { EdgeStatus } from "../../actors/runtime/shell.ts";
+import type { ApplicationFile } from "../../config/files/application-file.ts";
 import type { Layout } from "../../config/layouts.ts";
 import type { EngineName } from "../../pools/engine.ts";
 import type { TlsOptions } from "../../transport/credentials.ts";
@@ -19,6 +21,7 @@ export type NodeSetup = {
   readonly genesis: Uint8Array;
   /** Where the cluster continues another one, if it does. */
   readonly origin: Origin | undefined;
+  readonly application?: ApplicationFile | undefined;
   /** The folder of its store and of the state at its last checkpoint. */
   readonly dataFolder: string;
   readonly storeFile: string;

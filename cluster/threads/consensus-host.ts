@@ -6,7 +6,7 @@ import type { Config as CoreConfig } from "../../consensus/state.ts";
 import { createEntryChain } from "../../pools/entry-chain.ts";
 import { publicKeyOf } from "../../pools/public-key.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { expectedWork } from "../../state-machine/expected-work.ts";
+import { expectedWorkIn } from "../../state-machine/expected-work.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { durationsOf } from "../status/histogram.ts";
 import type { Boot, ConsensusControl, NodeSetup } from "./boot.ts";
@@ -86,7 +86,7 @@ function coreConfig(setup: NodeSetup): CoreConfig {
     batchBytesMax: setup.batchBytesMax,
     hash: sha256,
     chain: createEntryChain(),
-    workOf: expectedWork,
+    workOf: expectedWorkIn(setup),
     allocate: (bytes) => new Uint8Array(new SharedArrayBuffer(bytes)),
     seed: crypto.getRandomValues(new Uint32Array(1))[0] ?? 0,
   };

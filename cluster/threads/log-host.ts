@@ -7,7 +7,7 @@ import { writeOfSnapshot } from "../../consensus/catch-up/log-base.ts";
 import { archiveAll } from "../../ledger/backup/archive.ts";
 import { openStore, type Store } from "../../ledger/store/store.ts";
 import { loadEngine } from "../../pools/engine.ts";
-import { expectedWork } from "../../state-machine/expected-work.ts";
+import { expectedWorkIn } from "../../state-machine/expected-work.ts";
 import { committedPoint, type Write } from "../../wire/durable.ts";
 import { lastOf } from "../../wire/entries.ts";
 import { decodeGenesis } from "../../wire/genesis.ts";
@@ -26,8 +26,6 @@ import { archiveFolderOf, startPruning } from "./pruning.ts";
 const chunkCommandsMax = commandsPerMessageMax;
 /** Entries replayed at once. */
 const replayCommandsMax = 8192;
-
-const priceOf = (payload: Uint8Array): number => expectedWork(payload, 0, payload.length);
 
 /** The store's `write`, which also measures its duration and reports what is durable afterwards. */
 function measuredWrite(store: Store, durations: Histogram, onDurable: (write: Write) => void): Store["write"] {
@@ -106,6 +104,8 @@ export function host({ setup, ports, notes }: Boot): LogControl {
         durable = reachedAfter(durable, written);
       });
       const write: Store["write"] = (writes) => withDiskWait(setup.diskWait, () => measured(writes));
+      const workOf = expectedWorkIn(setup);
+      const priceOf = (payload: Uint8Array): number => workOf(payload, 0, payload.length);
       state = start({ chunkCommandsMax }, { store: { ...store, write }, priceOf });
       return loadStore(store);
     },

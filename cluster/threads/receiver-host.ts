@@ -12,7 +12,8 @@ import { sha256 } from "../../pools/sha256.ts";
 import { checkCount, type SignatureBatch } from "../../pools/signature-batch.ts";
 import { type Lane, lanes, type Verifier } from "../../pools/verifier.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";
-import { expectedWork } from "../../state-machine/expected-work.ts";
+import { mayReadTime } from "../../state-machine/agreed-time.ts";
+import { expectedWorkIn } from "../../state-machine/expected-work.ts";
 import { formatAddress } from "../../transport/address.ts";
 import type { Listener } from "../../transport/listener.ts";
 import { runSoon } from "../../transport/turn.ts";
@@ -148,6 +149,7 @@ function ioOf(own: HostState): Io {
     reply: (number, frame) => socketsFor(own, number).reply(number, frame),
     askReader: own.reader.ask,
     clock: () => Date.now(),
+    ...(own.setup.application === undefined && { mayReadTime }),
     later: () => {
       own.laterTimer ??= setTimeout(beginInterval, laterMs, own);
     },
@@ -196,7 +198,7 @@ async function startListening(
   const { self, cluster, commandsWaitingMax, name } = setup;
   const members = membersOf(sha256, checksFor(cluster), inForce);
   const findsHints = setup.engine === "simd";
-  const limits = { commandsWaitingMax, workOf: expectedWork, checksHereMax };
+  const limits = { commandsWaitingMax, workOf: expectedWorkIn(setup), checksHereMax };
   const state = start({ members, self, memory: "shared", findsHints, commitIndex, ...limits }, ioOf(own));
   own.state = state;
   for (const mail of own.early.splice(0)) for (const post of receive(state, mail)) own.send(post);

@@ -1,9 +1,11 @@
 /** The paths of a cluster's files on one machine: `genesis.json`, `node0/config.toml`, `client0/config.toml`, ... */
+
 import { existsSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Checked, Genesis } from "../../wire/types.ts";
 import { juno } from "../juno-command.ts";
 import { parseToml } from "../settings/read-settings.ts";
+import { applicationName } from "./application-file.ts";
 import { because } from "./because.ts";
 import { readGenesisFile } from "./genesis-file.ts";
 import { configsIn } from "./member-folders.ts";
@@ -21,6 +23,8 @@ type MemberFiles = {
 export type ClusterLayout = {
   readonly dir: string;
   readonly genesis: string;
+  /** The copy of the module, if the cluster runs an application. */
+  readonly application?: string;
   readonly nodes: readonly MemberFiles[];
   readonly clients: readonly MemberFiles[];
   readonly admins: readonly MemberFiles[];
@@ -49,6 +53,7 @@ export function layoutOf(dir: string, genesis: Genesis): ClusterLayout {
   return {
     dir,
     genesis: join(dir, "genesis.json"),
+    ...(genesis.application && { application: join(dir, applicationName) }),
     nodes: genesis.validators.map(filesOf),
     clients: genesis.clients.map(filesOf),
     admins: genesis.admins.map(filesOf),

@@ -18,7 +18,7 @@ import { readTextFile } from "./text-file.ts";
 export type Founding = { readonly genesis: Genesis; readonly clusterId: Digest };
 
 /**
- * Versions of the file format, not of the protocol. Files with a threshold or an origin have the second one, which Juno 0.1 refuses as
+ * Versions of the file format, not of the protocol. Files with a threshold, an origin or an application have the second one, which Juno 0.1 refuses as
  * such. Files with rules have the third one.
  */
 const [version, versionWithMore, versionWithRules] = [1, 2, 3];
@@ -67,8 +67,8 @@ export function parseGenesis(text: string): Checked<Founding> {
 export function renderGenesis(genesis: Genesis): string {
   const flaw = flawOfFounding(genesis);
   if (flaw !== undefined) throw new Error(`not a genesis: ${flaw}`);
-  const { threshold, origin, rules } = genesis;
-  const withoutRules = threshold === undefined && origin === undefined ? version : versionWithMore;
+  const { threshold, origin, rules, application } = genesis;
+  const withoutRules = (threshold ?? origin ?? application) === undefined ? version : versionWithMore;
   const file: GenesisFile & { readonly version: number } = {
     version: rules === undefined ? withoutRules : versionWithRules,
     name: genesis.name,
@@ -79,6 +79,7 @@ export function renderGenesis(genesis: Genesis): string {
     ...(threshold === undefined ? {} : { threshold }),
     ...(rules === undefined ? {} : { rules }),
     ...(origin === undefined ? {} : { origin: listedOrigin(origin) }),
+    ...(application === undefined ? {} : { application: toHex(application) }),
   };
   return `${JSON.stringify(file, undefined, 2)}\n`;
 }
@@ -130,7 +131,11 @@ const knownRules: Field = {
   expects: `1 to ${newestRules}, the rules that this Juno knows`,
 };
 /** Optional, from the second version on. */
-const furtherFields = { threshold: positive, origin: { schema: { type: "object" }, expects: "an object" } } as const;
+const furtherFields = {
+  threshold: positive,
+  application: digest,
+  origin: { schema: { type: "object" }, expects: "an object" },
+} as const;
 const originFields = { cluster: digest, index: positive, hash: digest, root: digest, rules: positive, retired: list };
 const retiredFields = {
   role,

@@ -12,6 +12,7 @@ import {
 import { httpOff, parseHttpAddress } from "../http-address.ts";
 import { type Layout, layouts } from "../layouts.ts";
 import {
+  application,
   choice,
   numberRange,
   passphraseCommand,
@@ -37,6 +38,7 @@ export type NodeConfigFile = {
     readonly genesis: string;
     readonly key: string;
     readonly passphraseCommand?: string;
+    readonly application?: string;
   };
   readonly listen: {
     readonly peers: string;
@@ -101,6 +103,7 @@ export const nodeKeys: SectionsOf<NodeConfigFile> = {
       }),
       key: path("Its private key; only its owner may read the file.", { fallback: "key.pem" }),
       passphraseCommand,
+      application,
     },
   },
   listen: {

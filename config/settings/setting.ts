@@ -116,3 +116,11 @@ export const passphraseCommand: Setting<string> = {
   isOptional: true,
   sample: "cat $CREDENTIALS_DIRECTORY/juno",
 };
+
+export const application: Setting<string> = path(
+  "The module to run, if the cluster has an application instead of contracts.",
+  {
+    sample: "../application.mjs",
+    isOptional: true,
+  },
+);

@@ -104,7 +104,7 @@ export async function submit(sender: Sender, request: Request): Promise<Submissi
   const { given, signal, keyed, caller } = request;
   const { commands } = sender;
   await joinGroup(commands.grouping, commands.underWay);
-  const body = keyed === undefined ? noBody : await hashOfCommands(given);
+  const body = keyed === undefined ? noBody : await hashOfCommands(given, sender.commands.client.hasApplication);
   const isSame = (one: Submission): boolean =>
     sameBytes(one.body, body) || sameBytes(one.body, sha256(keyed?.bytes ?? noBody));
   const lookUp = (): Submission | undefined => {
@@ -170,7 +170,7 @@ async function prepare(sender: Sender, { given, signal, caller }: Request): Prom
   );
   if (!isWritable) return notSent("read-only", new ReadOnly([], reason()).message);
   return encodeCommands(
-    sender,
+    { ...sender, hasApplication: sender.commands.client.hasApplication },
     given,
     signal,
     (payload) =>

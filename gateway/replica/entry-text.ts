@@ -6,6 +6,7 @@ import type { Stages } from "../../hopper/core/stages.ts";
 import { bytesOfText } from "../../hopper/run/codec/canonical.ts";
 import { moduleNamed } from "../../hopper/run/machine.ts";
 import { principalOf } from "../../sdk/sign-call.ts";
+import { applicationText } from "../../state-machine/application.ts";
 import {
   type ContractCommand,
   decodeContractCommand,
@@ -55,6 +56,7 @@ export type WrittenEntry = { readonly index: number; readonly json: string };
 
 export type EntrySources = {
   readonly contracts: Contracts;
+  readonly hasApplication?: boolean;
   readonly reader: CommandReader;
   /** The configuration that decides about an entry. */
   readonly configurationAt: (index: number) => Pick<Configuration, "clients" | "rules">;
@@ -156,9 +158,12 @@ function* jsonOf(
   time: number | undefined,
 ): Stages<string> {
   const { head, payload, outcome } = entry;
+  const isOpaque = sources.hasApplication && head.client < validatorClientsFrom;
   entry.json ??= JSON.stringify({
     ...head,
-    command: changeText(head.client, payload) ?? commandText(payload, sources.contracts.machine),
+    command:
+      changeText(head.client, payload) ??
+      (isOpaque ? applicationText(payload) : commandText(payload, sources.contracts.machine)),
     ...(outcome === undefined ? { repeat: true } : { ok: outcome.ok, changes: outcome.diff }),
   });
   const mayBeCut = head.index <= sources.cutUpTo() && (yield* typedOf(sources, entry)).cut;
@@ -177,7 +182,7 @@ function* typedOf(sources: EntrySources, entry: Read): Stages<Typed> {
 
 function* readTyped(sources: EntrySources, entry: Read): Stages<Typed> {
   const { head, payload, outcome } = entry;
-  const command = decodeContractCommand(payload);
+  const command = sources.hasApplication ? undefined : decodeContractCommand(payload);
   if (outcome === undefined || command === undefined || isValidatorCommand(command)) return {};
   const inner = command.kind === "signed" ? command.inner : command;
   const typed: Typed = {

@@ -145,8 +145,8 @@ export function openReplicaState(options: Options): ReplicaState {
         const payload = payloadAt(segment.entries, row);
         const mustPause = (): boolean => performance.now() >= until;
         const sender = { signers: machine.signersOf(segment.entries.clients[row] ?? 0), now: machine.now() };
-        if (isFreshOfClient(state, segment, row) && checkAhead(machine.contracts, payload, index, mustPause, sender))
-          break;
+        const mayPublish = genesis.application === undefined && isFreshOfClient(state, segment, row);
+        if (mayPublish && checkAhead(machine.contracts, payload, index, mustPause, sender)) break;
         // One at a time: a single call may take longer than thousands of others.
         receive(state, { kind: "replay", segments: [sliceSegment(segment, index, index)] });
         found.push(outcomes.get(index));

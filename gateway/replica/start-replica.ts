@@ -2,6 +2,7 @@
 
 import type { Prover } from "../../client/receipts/with-receipt.ts";
 import type { ClientConfig } from "../../config/client-config.ts";
+import { loadBoundApplication } from "../../config/files/application-file.ts";
 import { because } from "../../config/files/because.ts";
 import { nextKeySigner } from "../../config/files/next-key.ts";
 import type { GatewayConfig } from "../../config/gateway-config.ts";
@@ -13,6 +14,7 @@ import { createCommandReader } from "../../wire/command-reader.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import { clusterIdOf } from "../../wire/genesis.ts";
 import type { Checked, ClientId, LogIndex, NodeId } from "../../wire/types.ts";
+import { unlessOff } from "../contracts-off.ts";
 import { healthOf } from "../health.ts";
 import type { Route } from "../http/route.ts";
 import { type BooksIndex, closeBooksIndex, openBooksIndex } from "./books/books-index.ts";
@@ -51,7 +53,8 @@ export async function startReplica(
     data: folder,
     keepEntries = 0,
     fetchedHistory,
-  }: Pick<GatewayConfig["gateway"], "data" | "keepEntries"> & InterimOption,
+    application,
+  }: Pick<GatewayConfig["gateway"], "data" | "keepEntries" | "application"> & InterimOption,
   onNote: (level: "info" | "warn", text: string) => void,
 ): Promise<Checked<StartedReplica>> {
   const identity = readClientIdentity(config);
@@ -59,6 +62,8 @@ export async function startReplica(
   const tls = config.tls === undefined ? undefined : readTls(config.tls);
   if (tls?.ok === false) return tls;
   const { genesis, secretSeed } = identity.value;
+  const loaded = await loadBoundApplication(genesis, application, "[gateway] application");
+  if (!loaded.ok) return loaded;
   const engine = await loadEngine("openssl");
   try {
     const asker = {
@@ -117,6 +122,7 @@ function entryWriterOf({ results, history, state }: StartedReplica): EntryWriter
         writers.get(own) ??
         createEntryWriter({
           contracts: state.machine.contracts,
+          hasApplication: genesis.application !== undefined,
           reader: createCommandReader(clusterIdOf(sha256, genesis)),
           configurationAt: (at) =>
             own.configurationAfter((at - 1) as LogIndex)?.configuration ?? configurationOf(genesis),
@@ -156,5 +162,5 @@ export function replicaRoutes(started: StartedReplica, prover: Prover): readonly
     ...booksRoutes(replica),
     ...changesRoutes(replica),
     ...stateRoutes(replica, prover),
-  ].map((route) => refusingGaps(route, replica.history));
+  ].map((route) => unlessOff(refusingGaps(route, replica.history), genesis));
 }

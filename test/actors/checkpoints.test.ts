@@ -1,4 +1,5 @@
 /** Checkpoints of the applier: equal on every node, sufficient for a start, and compared with the agreed state. */
+
 import test from "ava";
 import {
   type Checkpoint,
@@ -9,6 +10,7 @@ import {
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import { decodeSnapshot, type FrozenStateMachine, reportFormat } from "../../actors/applier/snapshot.ts";
 import { describe, type Mail, receive, type State, type StateMachine, start } from "../../actors/applier.ts";
+import { reportCodec } from "../../cluster/replica/report-codec.ts";
 import { emptyColumns, type Segment } from "../../wire/entries.ts";
 import type { LogIndex } from "../../wire/types.ts";
 import { fileInMemory, frozen, idleIo, sinkInto } from "./echo-machine.ts";
@@ -34,6 +36,7 @@ function summing(from: Uint8Array | undefined, agreed: () => Checkpoint | undefi
     stateHash: bytes,
     freeze: () => frozen(bytes()),
     agreed,
+    reportCodec,
   };
 }
 

@@ -1,9 +1,11 @@
 /** A state machine whose outcomes and answers are its number of commands so far, followed by the payload. */
+
 import { createHash } from "node:crypto";
 import type { Sink } from "../../actors/applier/checkpoints.ts";
 import type { SpillFile } from "../../actors/applier/results-memory.ts";
 import type { FrozenStateMachine } from "../../actors/applier/snapshot.ts";
 import type { Io, StateMachine } from "../../actors/applier.ts";
+import { reportCodec } from "../../cluster/replica/report-codec.ts";
 import { sha256 } from "../../pools/sha256.ts";
 
 export type EchoMachine = StateMachine & {
@@ -25,6 +27,7 @@ export function echoMachine(): EchoMachine {
     stateHash: () => new Uint8Array(state.copy().digest()),
     freeze: () => frozen(new Uint8Array(state.copy().digest())),
     agreed: () => undefined,
+    reportCodec,
   };
 }
 

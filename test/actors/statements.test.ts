@@ -1,9 +1,11 @@
 /** Whatever a validator's clock shows, its own commands have numbers that the log still takes. */
+
 import test from "ava";
 import { addOwnHash, createCheckpoints } from "../../actors/applier/checkpoints.ts";
 import { createResultsKept } from "../../actors/applier/results-kept.ts";
 import { createResultsMemory } from "../../actors/applier/results-memory.ts";
 import { createStatements, tickStatements } from "../../actors/receiver/statements.ts";
+import { reportCodec } from "../../cluster/replica/report-codec.ts";
 import { createRequestWindow, mark } from "../../consensus/request-window.ts";
 import { clientIdOf } from "../../wire/commanders.ts";
 import { configurationOf } from "../../wire/configuration.ts";
@@ -29,6 +31,7 @@ test("numbers go on from the last one in the log, also with a clock that is a ye
       configuration: () => configurationOf(genesis),
       clockShown: () => log.clockShown,
       saidUpTo: () => log.saidUpTo,
+      reportCodec,
       now: () => 0,
       reported: () => ({ time: 0, index: 0, timedUpTo: 0 }),
     },

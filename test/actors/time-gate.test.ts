@@ -1,8 +1,11 @@
 /** Commands that may read `now` wait while the agreed time is old, and the validator's statements make it fresh. */
+
 import test from "ava";
 import { createCheckpoints } from "../../actors/applier/checkpoints.ts";
 import { addLeaf, createRecentTree } from "../../actors/applier/recent-tree.ts";
 import { createStatements, tickStatements, timeAgeMsMax } from "../../actors/receiver/statements.ts";
+import { reportCodec } from "../../cluster/replica/report-codec.ts";
+import { mayReadTime } from "../../state-machine/agreed-time.ts";
 import {
   type ClockCommand,
   decodeContractCommand,
@@ -19,7 +22,7 @@ const publish = (source: string) => encodeContractCommand({ kind: "publish", pat
 
 function gate(isAsked: boolean) {
   const bench = receiverBench(100, 0, 0, { members: { ...members, configuration } });
-  Object.assign(bench.state.io, { clock: () => start });
+  Object.assign(bench.state.io, { clock: () => start, mayReadTime });
   const passed = () =>
     bench.posts
       .splice(0)
@@ -74,6 +77,7 @@ function validator() {
     configuration: () => configuration,
     clockShown: () => undefined,
     saidUpTo: () => 0,
+    reportCodec,
     now: () => log.now,
     reported: () => log,
   };

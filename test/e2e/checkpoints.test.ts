@@ -1,9 +1,10 @@
 /** Nodes agree on their state now and then, start from there, and find out when theirs is another. */
+
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { reportPayload } from "../../actors/applier/snapshot.ts";
 import type { JunoClient } from "../../client/client.ts";
+import { reportPayload } from "../../cluster/replica/report-codec.ts";
 import { readGenesisFile } from "../../config/files/genesis-file.ts";
 import { readNodeConfig } from "../../config/node-config.ts";
 import { readSnapshotPart } from "../../ledger/snapshots/snapshot-files.ts";

@@ -340,6 +340,19 @@ test.serial("keeps books from an empty folder to a verified receipt, and starts 
   await follow(t, accountant, rest);
 });
 
+test.serial("runs its own state machine from an empty folder to a verified receipt", async (t) => {
+  const [empty, page] = [join(folder, "store"), join(own, "docs/clients/state-machine.md")];
+  mkdirSync(empty);
+  symlinkSync(join(folder, "node_modules"), join(empty, "node_modules"));
+  const adapt = (command: string) => reader.adapt(command.replace("juno up", "$& --base-port 0"));
+  const author: Reader = { folder: empty, env, running: [], adapt };
+  t.teardown(async () => void (await stopAll(author)));
+  const [change = "", check = ""] = blocksOf(page, "js");
+  writeFileSync(join(empty, "change.mjs"), change);
+  writeFileSync(join(empty, "check.mjs"), check);
+  await follow(t, author, blocksOf(page, "console"), () => clusterIsUp(join(empty, "juno-data/gateway/config.toml")));
+});
+
 /** The files that the gateway's page names and that browsers may keep. */
 async function cachedFiles(url: string): Promise<string[]> {
   const page = await (await fetch(url)).text();

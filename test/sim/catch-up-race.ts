@@ -1,7 +1,8 @@
 /** One replica catches up from real readers in virtual time. The first f of them may lie or be slow. */
 
-import { reportPayload, snapshotFormat } from "../../actors/applier/snapshot.ts";
+import { snapshotFormat } from "../../actors/applier/snapshot.ts";
 import type { Question } from "../../actors/reader.ts";
+import { reportPayload } from "../../cluster/replica/report-codec.ts";
 import { type CatchUp, catchUp, createCatchUp, sessionOf } from "../../consensus/catch-up/catch-up.ts";
 import type { Effect, Event } from "../../consensus/catch-up/protocol.ts";
 import { entriesOf } from "../../consensus/catch-up/read-answer.ts";

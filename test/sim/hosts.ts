@@ -3,10 +3,11 @@
  * requests are signed frames, which pass the source's receiver and reader.
  */
 
-import { reportPayload, snapshotFormat } from "../../actors/applier/snapshot.ts";
+import { snapshotFormat } from "../../actors/applier/snapshot.ts";
 import type { Question } from "../../actors/reader.ts";
 import type { Members } from "../../actors/receiver/members.ts";
 import { ownCommand } from "../../actors/receiver/statements.ts";
+import { reportPayload } from "../../cluster/replica/report-codec.ts";
 import { sessionOf } from "../../consensus/catch-up/catch-up.ts";
 import { prunePoint } from "../../consensus/catch-up/log-base.ts";
 import {

@@ -14,6 +14,7 @@ import { createNodeStateMachine } from "../../cluster/replica/node-state-machine
 import { sha256 } from "../../pools/sha256.ts";
 import { checkCount, type SignatureBatch } from "../../pools/signature-batch.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";
+import { mayReadTime } from "../../state-machine/agreed-time.ts";
 import { expectedWork } from "../../state-machine/expected-work.ts";
 import { commandWriter } from "../../wire/command-writer.ts";
 import { clientIdOf, validatorClientsFrom } from "../../wire/commanders.ts";
@@ -79,7 +80,7 @@ function startReceiver(life: Life, durable: Durable, commitIndex: LogIndex): rec
       reply: (connection, frame) => around.reply(node.id, connection, frame),
       later: () => beginIntervalLater(life),
       askReader: (question) => around.askReader?.(question),
-      ...(clock && { clock: () => clock(node).time }),
+      ...(clock && { clock: () => clock(node).time, mayReadTime }),
       hold: () => undefined,
       known: () => undefined,
       close: (connection) => around.close?.(node, connection),

@@ -298,7 +298,11 @@ export interface Genesis {
     | Origin
     | undefined;
   /** in force from the first entry on; none: those of the origin, or 1 */
-  readonly rules?: number | undefined;
+  readonly rules?:
+    | number
+    | undefined;
+  /** SHA-256 of the module that runs clients' commands; none: contracts do */
+  readonly application?: Uint8Array | undefined;
 }
 
 /** Where a recovered cluster continues the log of the one before: its own log begins with the next index. */
@@ -2808,6 +2812,7 @@ function createBaseGenesis(): Genesis {
     threshold: undefined,
     origin: undefined,
     rules: undefined,
+    application: undefined,
   };
 }
 
@@ -2833,6 +2838,9 @@ export const Genesis: MessageFns<Genesis> = {
     }
     if (message.rules !== undefined) {
       writer.uint32(56).uint32(message.rules);
+    }
+    if (message.application !== undefined) {
+      writer.uint32(66).bytes(message.application);
     }
     return writer;
   },
@@ -2904,6 +2912,14 @@ export const Genesis: MessageFns<Genesis> = {
             }
 
             message.rules = reader.uint32();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.application = reader.bytes();
             continue;
           }
         }

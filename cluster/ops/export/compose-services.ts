@@ -30,7 +30,12 @@ function nodeService(name: string, config: string): Checked<ComposeService> {
     return { ok: false, reason: `${config}: the nodes connect by files (ipc); containers need a cluster with tcp` };
   }
   const writes = [dirname(config), ...foldersOfNode(read.value)];
-  const reads = [node.genesis, ...Object.values(tls ?? {}), ...existing(listen.httpTokenFile)];
+  const reads = [
+    node.genesis,
+    ...existing(node.application),
+    ...Object.values(tls ?? {}),
+    ...existing(listen.httpTokenFile),
+  ];
   return { ok: true, value: { name, verb: "start", config, writes, reads, user: ownerOf(config) } };
 }
 
@@ -43,7 +48,7 @@ function gatewayService(config: string): Checked<ComposeService> {
   const { genesis, key } = client.value.client;
   const tokens = [gateway.tokenFile, ...node.map(({ tokenFile }) => tokenFile)].flatMap(existing);
   const certificates = [...Object.values(tls ?? {}), ...Object.values(client.value.tls ?? {})];
-  const reads = [gateway.client, genesis, key, ...tokens, ...certificates];
+  const reads = [gateway.client, genesis, key, ...existing(gateway.application), ...tokens, ...certificates];
   const writes = [dirname(config), ...foldersOfGateway(read.value, client.value)];
   return { ok: true, value: { name: "gateway", verb: "gateway", config, writes, reads, user: ownerOf(config) } };
 }

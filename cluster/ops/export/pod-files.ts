@@ -2,9 +2,11 @@
  * The files of a cluster's members for Kubernetes, where each has a host name and a volume of its own. All files of a member lie in one
  * folder there, so paths in its configuration are plain names.
  */
+
 import { createHmac } from "node:crypto";
 import { existsSync } from "node:fs";
 import { readClientConfig, renderClientConfig } from "../../../config/client-config.ts";
+import { applicationName, readBoundApplication } from "../../../config/files/application-file.ts";
 import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
 import { type KeyPlace, readKeyFile } from "../../../config/files/key-file.ts";
 import { nextKeyFile, readNextKey } from "../../../config/files/next-key.ts";
@@ -59,7 +61,10 @@ export function podFiles(layout: ClusterLayout): Checked<PodFiles> {
   if (!present.ok) return present;
   const { genesis, configuration, file } = present.value;
   const { validators } = configuration;
+  const application = readBoundApplication(genesis, layout.application, "application");
+  if (!application.ok) return application;
   const shared = {
+    ...(application.value && { [applicationName]: Buffer.from(application.value.bytes).toString() }),
     "genesis.json": readTextFile(layout.genesis),
     ...(file === undefined ? {} : { "configuration.json": readTextFile(file) }),
   };
@@ -98,7 +103,13 @@ function filesOfNode(
   const config = renderNodeConfig({
     ...rest,
     log: { ...rest.log, ...(rest.log.archiveFolder === undefined ? {} : { archiveFolder: "archives" }) },
-    node: { ...node, data: "data", genesis: "genesis.json", key: "key.pem" },
+    node: {
+      ...node,
+      data: "data",
+      genesis: "genesis.json",
+      key: "key.pem",
+      ...(node.application && { application: applicationName }),
+    },
     listen: {
       peers: `tcp://${everywhere}:${ports.peers}`,
       clients: `tcp://${everywhere}:${ports.clients}`,
@@ -142,6 +153,7 @@ function filesOfGateway(
       client: "client.toml",
       data: "data",
       flood: false,
+      ...(gateway.application && { application: applicationName }),
       ...(isShared && { tokenFile: "token" }),
       hosts: [...new Set([...gateway.hosts, ...serviceHosts])],
     },

@@ -1,9 +1,11 @@
 /** Turns the founders' cards into the genesis, which is the same on every machine, and into this machine's configurations. */
+
 import { existsSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { renderAdminConfig } from "../../../config/admin-config.ts";
 import { renderClientConfig } from "../../../config/client-config.ts";
+import { type ApplicationFile, copyApplication, loadApplication } from "../../../config/files/application-file.ts";
 import { because } from "../../../config/files/because.ts";
 import { layoutOf } from "../../../config/files/cluster-layout.ts";
 import { flawOfFounding, readGenesisFile, renderGenesis } from "../../../config/files/genesis-file.ts";
@@ -26,6 +28,7 @@ export type JoinOptions = {
   readonly name: string;
   readonly threshold?: number;
   readonly timeoutScale?: number;
+  readonly application?: string;
 };
 /** `own` is the name of this machine's founder. */
 export type Joined = { readonly genesis: Genesis; readonly own: string };
@@ -35,7 +38,9 @@ export async function joinFounders(options: JoinOptions, given: readonly Founder
   const dir = resolve(options.dir);
   // Not by locale, which differs between machines.
   const cards = given.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  const genesis = genesisOf(options, cards);
+  const application = options.application === undefined ? undefined : await loadApplication(options.application);
+  if (application?.ok === false) return application;
+  const genesis = { ...genesisOf(options, cards), ...(application && { application: application.value.hash }) };
   const flaw = flawOfCards(cards) ?? flawOfFounding(genesis);
   if (flaw !== undefined) return { ok: false, reason: flaw };
   const [own, other] = cards.filter(({ name }) => existsSync(join(dir, name, "key.pem")));
@@ -52,7 +57,7 @@ export async function joinFounders(options: JoinOptions, given: readonly Founder
   const inFolder = flawOfFolder(dir, own);
   if (inFolder !== undefined) return { ok: false, reason: inFolder };
   try {
-    await writeOwnFiles(dir, genesis, cards, own, options.timeoutScale);
+    await writeOwnFiles(dir, genesis, cards, own, options.timeoutScale, application?.value);
     return { ok: true, value: { genesis, own: own.name } };
   } catch (error) {
     return { ok: false, reason: because(error) };
@@ -121,7 +126,9 @@ async function writeOwnFiles(
   cards: readonly FounderCard[],
   own: FounderCard,
   timeoutScale: number | undefined,
+  application: ApplicationFile | undefined,
 ): Promise<void> {
+  if (application !== undefined) copyApplication(application, dir);
   const position = cards.indexOf(own);
   const tls = tlsOf(cards);
   const addresses = cards.map(({ peers, clients }, id) => ({
@@ -133,7 +140,12 @@ async function writeOwnFiles(
   const { port } = tcpAddress(own.peers);
   const [http = httpOff] = await httpUrls([own], port);
   const configOf = (role: FounderRole): string => join(dir, memberName(own.name, role), "config.toml");
-  const node = nodeConfig({ dir, nodes: 1, tls, timeoutScale }, addresses, http, memberOf(own, position, "node"));
+  const node = nodeConfig(
+    { dir, nodes: 1, tls, timeoutScale, application },
+    addresses,
+    http,
+    memberOf(own, position, "node"),
+  );
   writeFileSync(configOf("node"), renderNodeConfig(node));
   writeFileSync(
     configOf("admin"),

@@ -1,6 +1,8 @@
 /** Writes the gateway's configuration: for a new cluster, and for one that was made before there was a gateway. */
+
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
+import { applicationSetting } from "../../../config/files/application-file.ts";
 import { because } from "../../../config/files/because.ts";
 import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
 import { type GatewayConfig, renderGatewayConfig } from "../../../config/gateway-config.ts";
@@ -48,7 +50,7 @@ export async function addGateway(layout: ClusterLayout, configs: readonly NodeCo
 
 /** With the flag "wx" it refuses to overwrite a file. */
 export function writeGateway(
-  { gateway: file }: ClusterLayout,
+  { gateway: file, application }: ClusterLayout,
   client: string,
   more: Pick<GatewayConfig["gateway"], "listen" | "unsigned" | "flood">,
   http: Iterable<readonly [number, string]>,
@@ -56,7 +58,14 @@ export function writeGateway(
 ): void {
   const folder = dirname(file);
   const config: GatewayConfig = {
-    gateway: { client: relative(folder, client), data: "data", hosts: [], origins: [], ...more },
+    gateway: {
+      client: relative(folder, client),
+      data: "data",
+      hosts: [],
+      origins: [],
+      ...more,
+      ...applicationSetting({ application }),
+    },
     node: [...http].flatMap(([id, url]) => (parseHttpAddress(url).ok ? [{ id, http: url }] : [])),
   };
   mkdirSync(folder, { mode: 0o700, recursive: flag === "w" });

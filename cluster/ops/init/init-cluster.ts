@@ -1,5 +1,6 @@
 /** Creates a cluster's files: keys, the genesis, and a folder with a configuration for each node and client. */
 
+import { loadApplication } from "../../../config/files/application-file.ts";
 import { adminName, type ClusterLayout, clientName, nodeName } from "../../../config/files/cluster-layout.ts";
 import { timeoutScaleMax } from "../../../config/settings/setting.ts";
 import { newestRules } from "../../../hopper/ir/rules.ts";
@@ -42,6 +43,8 @@ export type InitOptions = {
   readonly name?: string;
   /** The rules of contracts; default: the newest. Any but rules 1 are put into force by the first entry of the log. */
   readonly rules?: number;
+  /** The file of a module that runs clients' commands instead of contracts. */
+  readonly application?: string;
 };
 
 const nodesMax = 32;
@@ -53,6 +56,8 @@ type Member = KeyPair & { readonly id: number; readonly name: string };
 export async function initCluster(options: InitOptions): Promise<Checked<ClusterLayout>> {
   const flaw = flawOfOptions(options);
   if (flaw !== undefined) return { ok: false, reason: flaw };
+  const application = options.application === undefined ? undefined : await loadApplication(options.application);
+  if (application?.ok === false) return application;
   const validators = members(options.nodes, nodeName);
   const clients = members(options.clients + (options.gateway ? 1 : 0), clientName);
   const admins = members(options.admins ?? 0, adminName);
@@ -62,12 +67,13 @@ export async function initCluster(options: InitOptions): Promise<Checked<Cluster
     clients: clients.map(listed),
     admins: admins.map(listed),
     ...(options.threshold === undefined ? {} : { threshold: options.threshold }),
+    ...(application && { application: application.value.hash }),
   };
   const keys = [...validators, ...clients, ...admins];
   const { rules = newestRules } = options;
   const firstChange = rules === 1 ? undefined : firstChangeOf(genesis, { $case: "rules", value: rules }, keys);
   const tls = options.tls ? await newClusterTls() : undefined;
-  return writeCluster({ ...options, firstChange, tls }, genesis, keys);
+  return writeCluster({ ...options, firstChange, tls, application: application?.value }, genesis, keys);
 }
 
 function flawOfOptions(options: InitOptions): string | undefined {
@@ -87,6 +93,7 @@ function flawOfOptions(options: InitOptions): string | undefined {
     return `timeoutScale: must be a whole number from 1 to ${timeoutScaleMax}; is ${options.timeoutScale}`;
   if (!whole(threads, 0, 256)) return `threads: must be a whole number from 0 to 256; is ${threads}`;
   if (!whole(rules, 1, newestRules)) return `rules: this version knows rules 1 to ${newestRules}; is ${rules}`;
+  if (options.application !== undefined && rules < 5) return "rules: an application needs rules 5; leave --rules out";
   return undefined;
 }
 

@@ -1,8 +1,10 @@
 /** Makes the folder of a member that joins a cluster after its genesis: a key and a configuration. */
+
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { renderAdminConfig } from "../../../config/admin-config.ts";
 import { renderClientConfig } from "../../../config/client-config.ts";
+import { applicationSetting } from "../../../config/files/application-file.ts";
 import { because } from "../../../config/files/because.ts";
 import { writeKeyFile } from "../../../config/files/key-file.ts";
 import { type MemberFolders, presentAddresses } from "../../../config/files/member-folders.ts";
@@ -48,7 +50,13 @@ export async function newNode(
   const others = known.filter(([, other]) => other.peers !== peers && other.clients !== clients);
   const config = renderNodeConfig({
     ...defaults,
-    node: { ...defaults.node, genesis: "../genesis.json", key: "key.pem", data: "data" },
+    node: {
+      ...defaults.node,
+      genesis: "../genesis.json",
+      key: "key.pem",
+      data: "data",
+      ...applicationSetting(folders.genesis),
+    },
     listen: { ...defaults.listen, ...(own.listen ?? { peers, clients }), http },
     ...sectionWith(folders.tls),
     peers: others.map(([peer, addresses]) => ({ id: peer, url: addresses.peers, clients: addresses.clients })),

@@ -1,8 +1,10 @@
 /** Writes the files of a cluster whose members are known: the genesis, and a folder with a key and a configuration for each of them. */
+
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { type AdminConfig, renderAdminConfig } from "../../../config/admin-config.ts";
 import { type ClientConfig, renderClientConfig } from "../../../config/client-config.ts";
+import { type ApplicationFile, applicationSetting, copyApplication } from "../../../config/files/application-file.ts";
 import { because } from "../../../config/files/because.ts";
 import { type ClusterLayout, layoutOf } from "../../../config/files/cluster-layout.ts";
 import { isTemporary } from "../../../config/files/encrypted-key.ts";
@@ -18,7 +20,8 @@ import { gatewayUrl, writeNewGateway } from "./gateway-files.ts";
 import type { InitOptions } from "./init-cluster.ts";
 import { basePortDefault, httpUrls, type NodeUrls, urlsOfHosts, urlsOfNodes, urlsWith } from "./urls-of-nodes.ts";
 
-type Options = Omit<InitOptions, "clients" | "admins" | "threshold" | "name" | "rules" | "tls"> & {
+type Options = Omit<InitOptions, "clients" | "admins" | "threshold" | "name" | "rules" | "tls" | "application"> & {
+  readonly application?: ApplicationFile | undefined;
   readonly tls?: ClusterTls | undefined;
   /** A node's settings that replace the defaults. */
   readonly settingsOf?: (id: number) => Partial<Pick<NodeConfig, "log" | "consensus" | "limits">>;
@@ -68,6 +71,7 @@ export async function writeCluster(
     keys.find((one) => sameBytes(one.publicKey, publicKey))?.passphraseCommand;
   try {
     mkdirSync(dir, { recursive: true });
+    if (options.application !== undefined) copyApplication(options.application, dir);
     for (const [i, member] of validators.entries()) {
       const config = renderNodeConfig(nodeConfig(options, addresses, http[i], member));
       const key = write(layout.nodes[i]?.dir, member, config);
@@ -157,6 +161,7 @@ export function nodeConfig(
   if (own === undefined) throw new Error(`${name} has no address`);
   return {
     ...defaults,
+    node: { ...defaults.node, ...applicationSetting(options) },
     ...(timeoutScale && { consensus: { ...defaults.consensus, timeoutScale } }),
     ...options.settingsOf?.(id),
     ...sectionWith(options.tls),

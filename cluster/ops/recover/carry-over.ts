@@ -1,6 +1,8 @@
 /** Carries the old cluster's settings over to a successor: those of nodes, TLS, and the gateway. Warns of any that it cannot. */
+
 import { copyFileSync, cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
+import { applicationSetting } from "../../../config/files/application-file.ts";
 import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
 import { dealFolderOf, type GatewayConfig, renderGatewayConfig } from "../../../config/gateway-config.ts";
 import { httpOff } from "../../../config/http-address.ts";
@@ -63,7 +65,14 @@ export async function writeOldGateway(
   const token = gateway.tokenFile === undefined ? {} : { tokenFile: copy(gateway.tokenFile, "token") };
   const config: GatewayConfig = {
     ...old.config,
-    gateway: { ...gateway, ...token, listen, client: relative(folder, client.config), data: "data" },
+    gateway: {
+      ...gateway,
+      ...token,
+      ...applicationSetting(layout),
+      listen,
+      client: relative(folder, client.config),
+      data: "data",
+    },
     // The nodes of other machines answer HTTP only there.
     node: hosts === undefined ? httpOfNodes(layout) : [],
     ...(tls === undefined

@@ -11,6 +11,7 @@ import { createScratchFile } from "../../../ledger/scratch-file.ts";
 import { createCheckpointWriter } from "../../../ledger/snapshots/checkpoint-file.ts";
 import { sha256 } from "../../../pools/sha256.ts";
 import type { ChainPoint } from "../../../wire/durable.ts";
+import { faultyMax } from "../../../wire/quorum.ts";
 import { encodeManifest, rootOf } from "../../../wire/snapshot.ts";
 import type { Configuration, Digest } from "../../../wire/types.ts";
 import { membersOf } from "../../replica/changed-members.ts";
@@ -23,6 +24,7 @@ export type ContinuedState = Disposable & {
   readonly end: ChainPoint;
   /** The old cluster's configuration after the last entry. */
   readonly configuration: Configuration;
+  readonly snapshot: () => Uint8Array;
   /** Writes the state for members of a successor; resolves with the snapshot's root. */
   readonly write: (checkpointFile: string, successor: Configuration) => Promise<Digest>;
 };
@@ -48,9 +50,15 @@ export function continueState(options: Options): ContinuedState | undefined {
     return undefined;
   }
   const { state, machine } = applier;
+  const differing = [...state.differing.values()].map(({ index }) => index);
+  if (differing.length > faultyMax(machine.configuration().validators.length))
+    warn(
+      `RESULTS DIFFER: by index ${Math.min(...differing)}, this module has given other results than the validators reported`,
+    );
   return {
     end: { index: log.last, hash: logHash },
     configuration: machine.configuration(),
+    snapshot: machine.snapshot,
     write: (file, successor) => writeState(state, machine, { file, successor, logHash }),
     [Symbol.dispose]: spill.close,
   };

@@ -2,9 +2,11 @@
  * Creates a successor of a cluster that has lost its quorum forever: new validators, and the log, state, clients and admins of the
  * cluster before. Source: docs/operating/recovery.md.
  */
+
 import { copyFileSync, mkdirSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import type { LoadedApplication } from "../../../config/files/application-file.ts";
 import { because } from "../../../config/files/because.ts";
 import type { ClusterLayout } from "../../../config/files/cluster-layout.ts";
 import { juno } from "../../../config/juno-command.ts";
@@ -24,6 +26,7 @@ import {
   type VerifySignature,
 } from "../../../wire/types.ts";
 import type { LogCopy } from "../../replica/log-copy.ts";
+import { createNodeStateMachine } from "../../replica/node-state-machine.ts";
 import { soundLogs } from "../../replica/sound-logs.ts";
 import { type Span, uncovered } from "../../replica/spans.ts";
 import { firstChangeOf } from "../init/first-change.ts";
@@ -35,9 +38,11 @@ import type { OldCluster } from "./old-cluster.ts";
 import { copiesOn, openOldSources } from "./old-sources.ts";
 import { type MemberChoices, successorMembers } from "./successor-members.ts";
 
-export type RecoverOptions = Omit<InitOptions, "clients" | "gateway"> &
+export type RecoverOptions = Omit<InitOptions, "clients" | "gateway" | "application"> &
   OldCluster &
   MemberChoices & {
+    /** The successor's module. */
+    readonly application?: LoadedApplication | undefined;
     /** Ends read-only mode. */
     readonly writable?: boolean;
     /** The entries in `replicas`. */
@@ -120,7 +125,15 @@ async function found(
   const checkpoint = join(scratch, "checkpoint");
   const cluster = clusterIdOf(sha256, options.genesis);
   const origin = { cluster, index, hash, root: new Uint8Array(32), rules: before.rules, retired };
-  const draft = { ...members, name: options.name ?? options.genesis.name, origin };
+  const { application, onWarning: warn } = options;
+  // Throws before anything is written if a new version cannot read the old state.
+  if (application !== undefined) createNodeStateMachine(cluster, before, state.snapshot(), { ...application, warn });
+  const draft = {
+    ...members,
+    ...(application && { application: application.hash }),
+    name: options.name ?? options.genesis.name,
+    origin,
+  };
   const readOnly = options.writable ? "" : newest.readOnly;
   const configuration = { ...configurationOf(draft), readOnly };
   const genesis = { ...draft, origin: { ...origin, root: await state.write(checkpoint, configuration) } };

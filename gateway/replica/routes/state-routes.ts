@@ -245,10 +245,11 @@ async function queryAnswer(
 ): Promise<Answer> {
   const { module, atLeast } = body;
   const members = namedMembersOf(replica.newest().configuration);
-  const named = resolveNames(members, body.expression);
+  const isOpaque = replica.state.genesis.application !== undefined;
+  const named = isOpaque ? ({ ok: true, value: body.expression } as const) : resolveNames(members, body.expression);
   if (!named.ok) return problem("malformed", `expression: ${named.reason}`);
   const expression = named.value;
-  warnings.push(...warningsOfNames(members, body.expression));
+  if (!isOpaque) warnings.push(...warningsOfNames(members, body.expression));
   const text = new TextEncoder().encode(`${module}\n${expression}`);
   if (text.length > questionBytesMax) return problem("malformed", `a query has at most ${questionBytesMax} bytes`);
   const fromReplica = (more: object = {}): Promise<Answer> =>

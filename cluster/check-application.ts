@@ -1,0 +1,116 @@
+/**
+ * Tests an application's module before a cluster runs it.
+ *
+ *     const checked = await checkApplication("store.mjs", ["set a 1", "delete a"], ["get a"]);
+ *     if (!checked.ok) throw new Error(checked.reason);
+ */
+import { isDeepStrictEqual } from "node:util";
+import { loadApplication } from "../config/files/application-file.ts";
+import { type ApplicationResult, type CreateApplication, startApplication } from "../state-machine/application.ts";
+import type { Checked } from "../wire/types.ts";
+
+type Payload = string | Uint8Array;
+type Run = { place: string; impure?: string };
+
+const firstTime = Date.UTC(2030, 0, 1);
+
+/**
+ * Runs the commands twice: straight through, and with a restart from a snapshot after each. Both runs answer all `questions` after each
+ * command. Returns the commands' results, or names the first difference. Commands are from client 0, one second apart, from index 1 on.
+ */
+export async function checkApplication(
+  file: string,
+  commands: readonly Payload[],
+  questions: readonly Payload[] = [],
+): Promise<Checked<readonly ApplicationResult[]>> {
+  // Two copies of the module, as on two nodes: they share no variables, and each runs its own top level.
+  const [one, other] = [await loadApplication(file), await loadApplication(file)];
+  if (!one.ok) return one;
+  if (!other.ok) return other;
+  const run: Run = { place: "create" };
+  using _watching = watchGlobals(run);
+  try {
+    const value = runTwice(run, [one.value.create, other.value.create], commands, questions);
+    return run.impure === undefined ? { ok: true, value } : { ok: false, reason: run.impure };
+  } catch (error) {
+    return { ok: false, reason: run.impure ?? `${run.place}: ${error instanceof Error ? error.message : error}` };
+  }
+}
+
+function runTwice(
+  run: Run,
+  [create, createOther]: readonly [CreateApplication, CreateApplication],
+  commands: readonly Payload[],
+  questions: readonly Payload[],
+): ApplicationResult[] {
+  const straight = startApplication(create);
+  let restarted = startApplication(createOther);
+  const first = straight.snapshot();
+  requireSame(first, restarted.snapshot(), "the first snapshots of two runs differ");
+  return commands.map((command, i) => {
+    const place = named("command", command, i);
+    run.place = place;
+    const context = { client: 0, index: i + 1, time: firstTime + 1000 * i };
+    const before = straight.snapshot();
+    const result = straight.apply(bytesOf(command), context);
+    requireSameResult(result, restarted.apply(bytesOf(command), context));
+    // A rollback applies commands again, which shows any state outside of `create`.
+    requireSameResult(result, startApplication(createOther, before).apply(bytesOf(command), context));
+    const after = straight.snapshot();
+    if (!result.ok) requireSame(before, after, "it is refused, but changes the state");
+    requireSame(after, restarted.snapshot(), `the snapshots of two runs differ; ${advice}`);
+    requireSame(first, startApplication(createOther).snapshot(), "it changes a variable outside of create");
+    requireSame(after, restarted.snapshot(), "its state is in a variable outside of create");
+    restarted = startApplication(createOther, after);
+    requireSame(after, restarted.snapshot(), "create does not restore the snapshot after it");
+    for (const [j, question] of questions.entries()) {
+      run.place = `${named("question", question, j)} after ${place}`;
+      requireSameResult(straight.query(bytesOf(question)), restarted.query(bytesOf(question)));
+      requireSame(after, straight.snapshot(), "it changes the state");
+    }
+    return result;
+  });
+}
+
+const advice = "the snapshot must hold the whole state, and nothing may depend on the machine";
+
+function requireSameResult(straight: ApplicationResult, restarted: ApplicationResult): void {
+  const [one, other] = [straight, restarted].map((result) => JSON.stringify(result));
+  requireSame(one, other, `gives ${one}, but ${other} after a restart; ${advice}`);
+}
+
+function requireSame<T>(one: T, other: T, flaw: string): void {
+  if (!isDeepStrictEqual(one, other)) throw new Error(flaw);
+}
+
+function bytesOf(payload: Payload): Uint8Array {
+  return typeof payload === "string" ? new TextEncoder().encode(payload) : payload;
+}
+
+function named(kind: string, payload: Payload, position: number): string {
+  return `${kind} ${position + 1}${typeof payload === "string" ? ` (${JSON.stringify(payload.slice(0, 60))})` : ""}`;
+}
+
+/** Two runs may read the same millisecond, or take the same side of a coin, so the calls themselves count. No other code runs meanwhile. */
+function watchGlobals(run: Run): Disposable {
+  const restoring = new DisposableStack();
+  const watch = <Key extends string>(owner: Record<NoInfer<Key>, object>, key: Key, name: string): void => {
+    const original = owner[key];
+    const record = (args: readonly unknown[]): readonly unknown[] => {
+      if (args.length === 0)
+        run.impure ??= `${run.place}: calls ${name}, which differs between nodes; use the command's time or index`;
+      return args;
+    };
+    if (typeof original !== "function") throw new Error(`assert: ${name} is a function`);
+    owner[key] = new Proxy(original, {
+      apply: (target, self, args) => Reflect.apply(target, self, record(args)),
+      construct: (target, args, made) => Reflect.construct(target, record(args), made),
+    });
+    restoring.defer(() => void Object.assign(owner, { [key]: original }));
+  };
+  watch(Math, "random", "Math.random()");
+  watch(performance, "now", "performance.now()");
+  watch(Date, "now", "Date.now()");
+  watch(globalThis, "Date", "new Date()");
+  return restoring;
+}

@@ -1,0 +1,168 @@
+/** A user's module: how it is loaded, checked and run. */
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import test, { type ExecutionContext } from "ava";
+import { showOutcome } from "../../client/shown-outcome.ts";
+import { checkApplication } from "../../cluster/check-application.ts";
+import { composeServices } from "../../cluster/ops/export/compose-services.ts";
+import { podFiles } from "../../cluster/ops/export/pod-files.ts";
+import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
+import { createNodeStateMachine } from "../../cluster/replica/node-state-machine.ts";
+import { reportCodec } from "../../cluster/replica/report-codec.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import type { CreateApplication } from "../../state-machine/application.ts";
+import { validatorClientsFrom } from "../../wire/commanders.ts";
+import { configurationOf } from "../../wire/configuration.ts";
+import type { Checked, Digest } from "../../wire/types.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
+import { must } from "../e2e/member-changes.ts";
+
+const example = join(import.meta.dirname, "../../examples/key-value/store.mjs");
+const reasonOf = (checked: Checked<unknown>): string => (checked.ok ? "" : checked.reason);
+
+function fileWith(t: ExecutionContext, source: string): string {
+  const dir = mkdtempSync(join(tmpdir(), "juno-application-"));
+  t.teardown(() => rmSync(dir, { recursive: true }));
+  writeFileSync(join(dir, "module.mjs"), source);
+  return join(dir, "module.mjs");
+}
+
+/** A correct counter, but for the members that replace its own. */
+const counter = (members: string, top = ""): string => `${top}
+  const ok = (value) => ({ ok: true, text: String(value) });
+  export function create([count] = [0]) {
+    let hidden = 0;
+    return { apply: () => ok(++count), query: () => ok(count), snapshot: () => Uint8Array.of(count), ${members} };
+  }`;
+
+test("init names a module's mistake, and writes nothing", async (t) => {
+  for (const [source, expected] of [
+    ["export default 1", /must export the function create$/],
+    ["export async function create() {}", /create must be synchronous/],
+    ["export function create() {}", /create must return an object with the function apply$/],
+    ["module.exports = {}", /is it an ES module/],
+    [counter("async apply() {}"), /apply must be synchronous/],
+    [counter("query: 1"), /with the function query$/],
+    [counter("snapshot: () => '{}'"), /snapshot must return a Uint8Array$/],
+    [counter("", "import './other.mjs';"), /imports ".\/other.mjs"; bundle the application into one file$/],
+    [counter("", "import 'zod';"), /imports "zod"; bundle/],
+  ] as const) {
+    const application = fileWith(t, source);
+    const dir = join(dirname(application), "cluster");
+    t.regex(reasonOf(await initCluster({ dir, nodes: 1, clients: 1, application })), expected);
+    t.false(existsSync(dir));
+  }
+});
+
+test("the check names the first difference", async (t) => {
+  const globals = [Date, Date.now, Math.random];
+  for (const [source, expected] of [
+    [counter(""), /^$/],
+    [counter("apply: (_, { time }) => ok(new Date(time).toISOString())"), /^$/],
+    [counter("apply: () => ok(Date.now() > 0)"), /^command 1 \("a"\): calls Date.now\(\)/],
+    [counter("apply: () => ok(new Date().getUTCFullYear())"), /calls new Date\(\)/],
+    [counter("query: () => ok(Math.random() < 1)"), /^question 1 \("q"\) after command 1 .*calls Math.random\(\)/],
+    [counter("apply: () => ok(seed)", "const seed = Math.random();"), /^command 1 .*after a restart/],
+    [counter("apply: () => ok(++hidden)"), /^command 2 \("b"\): gives .*"2".*"1".* after a restart/],
+    [counter("apply: () => ok(!++hidden), query: () => ok(hidden)"), /^question 1 .*after a restart/],
+    [counter("apply: () => ok(++outer)", "let outer = 0;"), /^command 1 .*must hold the whole state/],
+    [counter("query: () => ok(++count)"), /^question 1 .*it changes the state$/],
+    [counter("apply: () => ({ ...ok(++count), ok: false })"), /it is refused, but changes the state$/],
+    [counter("apply: () => Promise.reject(1)"), /apply must be synchronous/],
+    [counter("apply: () => 'done'"), /apply must return { ok: boolean, text: string }$/],
+    [counter("apply: () => ok('x'.repeat(100000))"), /^$/],
+    [counter("apply: () => ok('x'.repeat(100001))"), /at most 100000 characters$/],
+    [counter("apply: () => ok('\\ud800')"), /half of a surrogate pair$/],
+    [counter("apply: () => ok('1 for 5 gas\\nstd/money.Moved {}')"), /as contracts do$/],
+  ] as const)
+    t.regex(reasonOf(await checkApplication(fileWith(t, source), ["a", "b"], ["q"])), expected, source);
+  t.deepEqual([Date, Date.now, Math.random], globals);
+});
+
+test("the example compares versions, also after a key was deleted", async (t) => {
+  const commands = ["cas a 0 x y", "cas a 0 z", "cas a 1 z", "delete a", "cas a 3 x", "set __proto__ ", "get a"];
+  t.deepEqual(
+    must(await checkApplication(example, commands, ["get a", "get __proto__"])).map(({ text }) => text),
+    ["1", "conflict: the version is 1", "3", "deleted", "conflict: the version is 0", "6", "no such key"],
+  );
+});
+
+test("a command that throws halfway changes nothing, wherever the last snapshot was", (t) => {
+  const create: CreateApplication = (snapshot) => {
+    const seen = [...(snapshot ?? [])];
+    return {
+      apply: (payload, context) => {
+        if (seen.push(payload[0] ?? 0) && payload[0] === 0) throw new Error("zero");
+        payload.fill(99);
+        return { ok: true, text: JSON.stringify(context) };
+      },
+      query: () => ({ ok: true, text: seen.join() }),
+      snapshot: () => Uint8Array.from(seen),
+    };
+  };
+  const validators = [{ id: 0, name: "node0", publicKey: new Uint8Array(32) }];
+  const configuration = configurationOf({ name: "juno", validators, clients: [], admins: [], rules: 5 });
+  const warnings: string[] = [];
+  const start = (state?: Uint8Array) =>
+    createNodeStateMachine(new Uint8Array(32) as Digest, configuration, state, {
+      create,
+      warn: (text) => warnings.push(text),
+    });
+  const one = start();
+  t.regex(showOutcome(one.apply(Uint8Array.of(1), 7, 1)).text, /not agreed on a time/);
+  one.apply(reportCodec.encode({ kind: "clock", time: 5000 }), validatorClientsFrom, 2);
+  t.is(showOutcome(one.apply(Uint8Array.of(1), 7, 3)).text, '{"client":7,"index":3,"time":5000}');
+  const other = start(one.snapshot());
+  for (const [i, byte] of [2, 0, 0x86, 3, 0, 0].entries()) {
+    other.freeze();
+    for (const machine of [one, other]) t.is(showOutcome(machine.apply(Uint8Array.of(byte), 7, 4 + i)).ok, byte !== 0);
+  }
+  t.is(showOutcome(one.query(Buffer.from("application\n"))).text, "1,2,134,3");
+  t.deepEqual(new Uint8Array(Buffer.concat([...one.freeze().pieces])), other.snapshot());
+  t.regex(warnings[0] ?? "", /^the application failed at index 5: Error: zero at /);
+});
+
+test("exports carry the module, and nothing starts with another file", async (t) => {
+  const other = fileWith(t, "throw new Error('this must not run')");
+  const dir = dirname(other);
+  const layout = must(
+    await initCluster({ dir, nodes: 1, clients: 1, gateway: true, basePort: 0, application: example }),
+  );
+  const { nodes, gateway } = must(podFiles(layout));
+  for (const files of [nodes[0]?.files, gateway]) {
+    t.is(files?.["application.mjs"], readFileSync(example, "utf8"));
+    t.regex(files?.["config.toml"] ?? "", /^application = "application.mjs"/m);
+  }
+  const copy = join(dir, "application.mjs");
+  t.deepEqual(
+    must(composeServices(layout)).map(({ reads }) => reads.includes(copy)),
+    [true, true],
+  );
+  writeFileSync(copy, readFileSync(other));
+  for (const args of [
+    ["config", "check", join(dir, "node0/config.toml")],
+    ["config", "check", layout.gateway],
+    ["up", "--dir", dir, "--application", other],
+  ]) {
+    const { code, stderr } = await runJunoHere(args);
+    t.is(code, 2);
+    t.regex(stderr, /application: this cluster runs the application with SHA-256 \w{64}, but .* has \w{64}/);
+  }
+});
+
+test("founders bind their cluster to the module", async (t) => {
+  const dir = dirname(fileWith(t, ""));
+  const card = join(dir, "north.card");
+  await runJunoHere([
+    ..."found card --name north --host 127.0.0.1 --base-port 0 --no-tls".split(" "),
+    "--out",
+    card,
+    "--dir",
+    dir,
+  ]);
+  t.is((await runJunoHere(["found", "join", card, "--dir", dir, "--application", example])).code, 0);
+  t.is(must(readGenesisFile(join(dir, "genesis.json"))).genesis.application?.length, 32);
+  for (const name of ["north", "gateway"])
+    t.is((await runJunoHere(["config", "check", join(dir, name, "config.toml")])).code, 0);
+});
