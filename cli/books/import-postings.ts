@@ -206,6 +206,10 @@ function report({ process }: Context, run: Run, flags: ImportFlags, name: string
     process.stderr.write(
       `To undo the new postings: ${commandLine("books", "undo", name, file, "--entries", entries.join("-"), ...same)}\n`,
     );
+    if (counts.present > 0)
+      process.stderr.write(
+        "Without --entries, it also undoes those already in the book, as after an interrupted run.\n",
+      );
   }
   if (refusals === 0) return;
   for (const [reason, count] of refused) process.stderr.write(`${counted(count)} refused with ${reason}\n`);

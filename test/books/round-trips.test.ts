@@ -113,7 +113,9 @@ test.serial("an import is undone, also in two runs, and the corrected file then 
   ];
   await must("import", "undo", payments(old));
   const wrong = payments(old, income, expense);
-  const entries = /--entries \S+/.exec((await books("import", "undo", wrong)).stderr)?.[0].split(" ") ?? [];
+  const { stderr } = await books("import", "undo", wrong);
+  t.regex(stderr, /Without --entries, it also undoes/);
+  const entries = /--entries \S+/.exec(stderr)?.[0].split(" ") ?? [];
   t.regex(
     await must("undo", "undo", wrong, ...entries, "--check"),
     /Cash .* 11.00 +-10.00 +1.00\n.* 2 to reverse, .* 1 left alone/s,
