@@ -1,4 +1,4 @@
-/** `juno bench all`: every figure of docs/performance.md into one folder, in sizes that take up to an hour on two cores. */
+/** `juno bench all`: every figure of docs/performance.md into one folder, in sizes that take about an hour and a quarter on two cores. */
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { listenToStopSignals } from "../cluster/ops/launch/stop-signals.ts";
@@ -57,14 +57,15 @@ function partsOf(
       // The parser gives a flag that was left out the value undefined.
       runBenchmark(context, benchmark, common.quick ? flags : { ...sizes, ...flags, runs: flags.runs ?? sizes.runs });
   const onFour = { ...common, nodes: 4 };
-  const rates = [100, 500, 1000, 2000, 3000, 4000, 6000, 8000];
+  // `peers` publishes the latencies at 500 and 1,000 a second.
+  const rates = [100, 300, 700, 1500, 2000, 3000, 4000, 6000, 8000];
   return {
     peers: part(peersBenchmark, common),
     check: part(checkBenchmark, common, { commands: 4000 }),
     against:
       against === undefined ? async () => true : part(againstBenchmark, { ...onFour, checkout: against }, { runs: 9 }),
     hosts: part(hostsBenchmark, onFour),
-    cores: part(coresBenchmark, onFour, { runs: 3 }),
+    cores: part(coresBenchmark, onFour),
     throughput: part(throughputBenchmark, { ...common, workload: "demo" }, { nodes: [4, 7, 10, 16], runs: 3 }),
     latency: part(latencyBenchmark, common, { rates, runs: 3 }),
     flood: part(

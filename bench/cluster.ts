@@ -25,8 +25,9 @@ import {
   workloadOf,
   workloadTitle,
 } from "./harness/workloads.ts";
-import { latencyBenchmark, latencyNotes, measureWays, warmUpSeconds } from "./latency.ts";
+import { latencyBenchmark, latencyNotes, latencyTable, measureWays, warmUpSeconds } from "./latency.ts";
 import { barPanel, type Picture, picture } from "./report/charts.ts";
+import { figureLines } from "./report/result-table.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric } from "./report/series.ts";
 
@@ -54,7 +55,8 @@ const answerWithinMs = 15_000;
 
 export const clusterReport: Omit<Benchmark<ClusterFlags>, "measure"> = {
   name: "cluster",
-  headline: /^(rate|answered|latency .*)$/,
+  headline: (summary) =>
+    ofMetric(summary, "rate").length > 0 ? figureLines(summary, /^(rate|latency)/) : latencyTable(summary),
   nodes: "none",
   pictures,
 };
@@ -80,6 +82,8 @@ export async function cluster(context: Context, flags: ClusterFlags, paths: read
 }
 
 function planOf(flags: ClusterFlags, paths: readonly string[]): Plan {
+  if (flags.application !== undefined)
+    throw new Error("a running cluster has its application; leave out --application");
   const given = paths.flatMap(configsAt);
   const configs = given.map((file) => mustHave(readClientConfig(file, {}, {})));
   if (given.length === 0)

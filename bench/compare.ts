@@ -1,5 +1,5 @@
 /** `juno bench compare BEFORE AFTER`: shows two runs of one benchmark side by side, and which figures differ by more than chance. */
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
@@ -14,14 +14,15 @@ export type Compared = {
   readonly before: Summary;
   readonly after: Summary;
   readonly ratio: number;
-  /** The spreads of the runs do not overlap, so the difference is hardly chance. */
-  readonly apart: boolean;
+  /** The spreads do not overlap; undefined if there are too few runs to tell. */
+  readonly apart: boolean | undefined;
 };
+
+/** By chance, the spreads of n runs on each side are apart with probability 2 / C(2n, n): always for one run, 10 % for three, 0.8 % for five. */
+const runsMin = 5;
 
 /** Figures are comparable only if these facts of the setup are equal. */
 const sameNeeded = ["cpu", "cores", "engine", "node", "placed"] as const;
-
-type Comparable = Pick<RunFile, "benchmark" | "setup" | "settings" | "summary">;
 
 const schema = {
   type: "object",
@@ -30,6 +31,8 @@ const schema = {
     benchmark: { type: "string" },
     setup: { type: "object" },
     settings: { type: "object" },
+    errors: { type: "array" },
+    samples: { type: "array" },
     summary: {
       type: "array",
       items: {
@@ -42,11 +45,11 @@ const schema = {
           min: { type: "number" },
           max: { type: "number" },
         },
-        required: ["series", "metric", "unit", "median", "min", "max"],
+        required: ["series", "metric", "unit", "median", "min", "max", "runs"],
       },
     },
   },
-  required: ["format", "benchmark", "setup", "settings", "summary"],
+  required: ["format", "benchmark", "setup", "settings", "summary", "errors", "samples"],
 } as const;
 
 export function compare(context: Context, before: string, after: string): void {
@@ -66,23 +69,26 @@ function comparisonOf(before: string, after: string): Checked<string> {
 }
 
 /** Reads a run file, or the one in a benchmark's folder. */
-export function readRun(path: string): Checked<Comparable> {
+export function readRun(path: string): Checked<RunFile> {
   try {
-    const file = statSync(path).isDirectory() ? runFileIn(path) : path;
-    if (file === undefined) return { ok: false, reason: `${path}: has no run file or several; name one .json file` };
+    const [file, ...more] = runFilesAt(path);
+    if (file === undefined || more.length > 0)
+      return { ok: false, reason: `${path}: has no run file or several; name one .json file` };
     const document: unknown = JSON.parse(readFileSync(file, "utf8"));
     if (!matchesSchema(schema, document)) return { ok: false, reason: `${file}: not a run file of juno bench` };
     // The schema checks all that the comparison reads.
-    return { ok: true, value: document as unknown as Comparable };
+    return { ok: true, value: document as unknown as RunFile };
   } catch (error) {
     return { ok: false, reason: `${path}: ${error instanceof Error ? error.message : String(error)}` };
   }
 }
 
-/** Undefined if there is none, or more than one to choose from. */
-function runFileIn(folder: string): string | undefined {
-  const files = readdirSync(folder).filter((name) => name.endsWith(".json") && !name.endsWith(".vl.json"));
-  return files.length === 1 && files[0] !== undefined ? join(folder, files[0]) : undefined;
+/** Those in a folder, or else the path itself. */
+export function runFilesAt(path: string): string[] {
+  if (!existsSync(path) || !statSync(path).isDirectory()) return [path];
+  return readdirSync(path)
+    .filter((name) => /(?<!\.vl)\.json$/.test(name))
+    .map((name) => join(path, name));
 }
 
 /** The figures that both have, in the order of the first. */
@@ -91,19 +97,19 @@ export function compareSummaries(before: readonly Summary[], after: readonly Sum
   return before.flatMap((one): Compared[] => {
     const other = found.get(keyOf(one));
     if (other === undefined) return [];
-    const apart = other.min > one.max || other.max < one.min;
+    const apart = Math.min(one.runs, other.runs) < runsMin ? undefined : other.min > one.max || other.max < one.min;
     return [{ before: one, after: other, ratio: other.median / one.median, apart }];
   });
 }
 
-export function renderComparison(before: Comparable, after: Comparable): string {
+export function renderComparison(before: RunFile, after: RunFile): string {
   const compared = compareSummaries(before.summary, after.summary);
   const lines = compared.map(({ before: a, after: b, ratio, apart }) => [
     titleOf(a),
     shown(a.median),
     shown(b.median),
-    `${ratio.toFixed(2)} x`,
-    apart ? "apart" : "",
+    Number.isFinite(ratio) ? `${ratio.toFixed(2)} x` : "-",
+    apart === undefined ? "cannot tell" : apart ? "apart" : "",
     a.unit,
   ]);
   const differing = sameNeeded.filter((fact) => before.setup[fact] !== after.setup[fact]);
@@ -111,6 +117,10 @@ export function renderComparison(before: Comparable, after: Comparable): string 
     (fact) => `Warning: ${fact} differs: ${before.setup[fact]} before, ${after.setup[fact]} after`,
   );
   if (JSON.stringify(before.settings) !== JSON.stringify(after.settings)) warnings.push("Warning: the settings differ");
+  for (const [name, { errors }] of Object.entries({ before, after }))
+    if (errors.length > 0) warnings.push(`Warning: the run ${name} is incomplete: ${errors[0]}`);
+  if (compared.some(({ apart }) => apart === undefined))
+    warnings.push(`Too few runs to tell a difference from noise: measure both with --runs ${runsMin} or more.`);
   const missing = before.summary.length + after.summary.length - 2 * compared.length;
   if (missing > 0) warnings.push(`Warning: ${missing} figures are in only one of the runs`);
   return [

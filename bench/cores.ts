@@ -1,49 +1,56 @@
 /**
- * Scaling with cores: the verifier pool alone and a whole cluster on 1 to all cores. The controls are the ideal line and as many
- * independent processes, which show what the machine allows. Each thread's time for a command gives the ceiling for any number of cores.
+ * `juno bench cores`: one validator, a whole cluster and the verifier pool on 1 to all cores. Nodes stay warm while their CPU mask
+ * alternates. Each thread's time for a command gives the ceiling for any number of cores.
  */
 
+import { layouts } from "../config/layouts.ts";
 import type { EngineName } from "../pools/engine.ts";
-import { startLoadedCluster } from "./harness/bench-cluster.ts";
-import {
-  aloneSeries,
-  batchingName,
-  type ClusterSizes,
-  type CoresFigure,
-  type CoresJob,
-  poolSeries,
-} from "./harness/cores-part.ts";
-import { coreCounts, usableProcessors } from "./harness/cpu-mask.ts";
-import type { WorkloadFlags } from "./harness/flags.ts";
+import { aloneSeries, type CoresFigure, type CoresJob, poolSeries } from "./harness/cores-part.ts";
+import { coreCounts, setMask, usableProcessors } from "./harness/cpu-mask.ts";
+import { type CoresPart, coresPartNames, type ExtentFlags, type WorkloadFlags } from "./harness/flags.ts";
 import { moduleFile } from "./harness/installation.ts";
-import { measureFlood, warmUp, warmUpCommands } from "./harness/measure-flood.ts";
+import { busyMetric, type Extents, extentsOf, generatorNotes, measureFlood } from "./harness/measure-flood.ts";
 import { askProcess } from "./harness/measuring-process.ts";
+import { presignedGenerator } from "./harness/presigned.ts";
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
-import { busiestDuring, serialThreads } from "./harness/thread-times.ts";
+import { type SweptCluster, withVariant } from "./harness/sweep.ts";
+import { busiestDuring, serialThreads, type ThreadTimes } from "./harness/thread-times.ts";
 import { settingsOf, type Workload, workloadOf, workloadTitle } from "./harness/workloads.ts";
 import { barPanel, type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
-import { ofMetric, type Row } from "./report/series.ts";
+import { ofMetric, type Row, summarize } from "./report/series.ts";
 import { threadNames } from "./scaling/model.ts";
 
 export type CoresFlags = CommonFlags &
-  WorkloadFlags & {
+  WorkloadFlags &
+  ExtentFlags & {
     readonly nodes: number;
     readonly cores?: readonly number[];
-    readonly commands?: number;
-    readonly seconds?: number;
-    readonly warmUp?: number;
+    readonly only?: readonly CoresPart[];
+    readonly audit?: boolean;
   };
 
-const full = { commands: 5000, seconds: 3, runs: 5, warmUp: warmUpCommands };
-const quick = { commands: 400, seconds: 1, runs: 1, warmUp: 100 };
+type Plan = {
+  readonly flags: CoresFlags;
+  readonly processors: readonly number[];
+  readonly counts: readonly number[];
+  readonly runs: number;
+  readonly extents: Extents;
+  readonly rows: Row[];
+};
+
+/** With more processors, one is kept for the validator's load generator. */
+const sharedProcessorsMax = 4;
+const validatorSeries = "one validator";
+const threadMetric = "time of a thread";
+const shareMetric = "share of a thread";
 /** Time for all independent processes to start and warm up. */
 const startMs = 1500;
 const part = moduleFile("bench/harness/cores-part");
 
 export const coresBenchmark: Benchmark<CoresFlags> = {
   name: "cores",
-  headline: /^(rate|speed-up|ceiling)$/,
+  headline: /^(rate|speed-up)$/,
   measure,
   pictures,
 };
@@ -55,91 +62,211 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured | 
     return undefined;
   }
   const processors = usable.value;
-  const counts = flags.cores ?? coreCounts(processors.length);
+  const counts = flags.cores ?? coreCounts(processors.length - (processors.length > sharedProcessorsMax ? 1 : 0));
   const tooMany = counts.find((count) => count > processors.length);
   if (tooMany !== undefined)
     throw new Error(`--cores ${tooMany}: only ${processors.length} may be used here; ask for that many at most`);
-  const base = flags.quick ? quick : full;
-  const runs = flags.runs ?? base.runs;
-  const commands = flags.commands ?? base.commands;
-  const seconds = flags.seconds ?? base.seconds;
-  const { nodes } = flags;
-  const { engine, signal } = session;
-  const rows = session.keptRows();
-  const workload = workloadOf(flags);
-  const sizes = { commands, runs, warmUp: base.warmUp };
-  // A warm cluster takes long to make, so one for each number of cores serves all runs.
-  const clusters = new Map<number, readonly CoresFigure[]>();
-  for (const count of session.random.shuffled(counts)) {
-    session.say(`a cluster on ${count} of ${processors.length} cores`);
-    clusters.set(
-      count,
-      await runOn(processors.slice(0, count), { part: "cluster", engine, nodes, workload, sizes }, signal),
-    );
-  }
-  const bar = session.bar("measurements", runs * counts.length * 2);
-  let done = 0;
-  for (let run = 1; run <= runs; run++) {
-    const rates = new Map<number, CoresFigure[]>();
-    for (const count of session.random.shuffled(counts)) {
-      const mask = processors.slice(0, count);
-      const figures = (clusters.get(count) ?? []).filter((figure) => figure.run === run);
-      for (const measured of session.random.shuffled([
-        () => runOn(mask, { part: "pool", engine, threads: count, seconds }, signal),
-        () => runAlone(mask, engine, seconds, signal),
-      ])) {
-        figures.push(...(await measured()));
-        bar(++done);
-      }
-      rates.set(count, figures);
-      session.say(`run ${run} of ${runs}, ${count} of ${processors.length} cores: ${line(figures)}`);
-    }
-    rows.push(...rowsOf(rates, run));
-  }
-  rows.push(...(await measureThreads(nodes, workload, sizes, session)));
-  const settings = { ...settingsOf(workload), nodes, cores: counts, seconds, ...sizes };
-  const notes = [
-    "nodes and client share the cores of each measurement; speed-up is relative to the fewest cores of the same run.",
-    "the pool has as many threads as cores; the thread that feeds it takes a little of one.",
-    "independent processes check the same signatures, one process on each core, without a pool: their sum is what the machine allows.",
-    "threads are those of the layout spread, each on the node where it is busiest; the ceiling is a second divided by the time of the busiest serial one.",
-  ];
-  return { settings, rows, samples: [], errors: [], notes };
+  const { nodes, runs = flags.quick ? 1 : 3, only = coresPartNames } = flags;
+  const [workload, extents, rows] = [workloadOf(flags), extentsOf(flags), session.keptRows()];
+  const parts = { validator: measureValidator, cluster: measureCluster, pool: measurePool, threads: measureThreads };
+  for (const name of only) await parts[name]({ flags, processors, counts, runs, extents, rows }, session);
+  if (rows.length === 0) throw new Error("these parts do not apply to this workload or layout; leave out --only");
+  const validatorLoad = workloadTitle(settingsOf(validatorWorkload(flags)));
+  const settings = {
+    ...settingsOf(only.join() === "validator" ? validatorWorkload(flags) : workload),
+    validatorLoad,
+    nodes,
+    cores: counts,
+    only,
+    runs,
+    ...extents.settings,
+  };
+  const feeder = Math.max(...counts) < processors.length ? "runs on other cores" : "shares its cores";
+  const notes = {
+    validator: `the one validator gets commands that were signed beforehand; their sender ${feeder}.`,
+    cluster: "a cluster's nodes and clients share the cores of each measurement.",
+    pool: "independent processes check the same signatures as the pool, one process on each core: their sum is what the machine allows.",
+    threads: "a cluster's threads are those of the layout spread, each on the node where it is busiest.",
+  };
+  return {
+    settings,
+    rows,
+    samples: [],
+    errors: [],
+    notes: [...only.map((name) => notes[name]), ...limitNotes(rows), ...generatorNotes(rows)],
+  };
 }
 
-const threadMetric = "time of a thread";
+/** Few keys, since each sends large batches. */
+function validatorWorkload(flags: CoresFlags): Workload {
+  const { keys } = workloadOf(flags);
+  return workloadOf({ ...flags, keys: flags.keys ?? Math.min(keys, 16) });
+}
 
-/** Each thread's processor time for a command in the layout `spread`, and the rate that the busiest serial one allows. */
-async function measureThreads(
-  nodes: number,
-  workload: Workload,
-  sizes: ClusterSizes,
+/** All layouts, or the one that the user has set. */
+function layoutsOf({ settings }: Session): readonly string[] {
+  return settings.get("threads.layout") ?? layouts;
+}
+
+async function measureValidator(plan: Plan, session: Session): Promise<void> {
+  const { flags, processors, counts, extents, rows } = plan;
+  if (flags.workload === "balances") return;
+  const spare = processors.slice(Math.max(...counts));
+  const use = { ...flags, workload: validatorWorkload(flags), feed: presignedGenerator };
+  for (const layout of layoutsOf(session)) {
+    const series = `${validatorSeries}, ${layout}`;
+    await withVariant(
+      { label: "", nodes: 1, set: [...session.set, `threads.layout=${layout}`] },
+      use,
+      session,
+      async (cluster) => {
+        await measureFlood(cluster, { batched: true, ...extents.warmUp });
+        await inTurn(plan, session, async (mask, run) => {
+          using _moved = moveTo(cluster, mask, spare.length > 0 ? spare : mask, plan);
+          const { result, us } = await busiestDuring(cluster.pids, () =>
+            measureFlood(cluster, { batched: true, ...extents.measured }),
+          );
+          if (mask.length === Math.max(...counts)) {
+            rows.push({
+              series,
+              xName: "cores",
+              x: mask.length,
+              run,
+              metric: busyMetric,
+              unit: "%",
+              value: 100 * result.busy,
+            });
+            if (layout === "spread") rows.push(...threadRows({ series: validatorSeries, run }, us, result.commands));
+          }
+          return [{ series, unit: "commands/s", value: result.commandsPerSecond }];
+        });
+      },
+    );
+  }
+}
+
+const batchings = [
+  [true, "client batching"],
+  [false, "leader batching"],
+] as const;
+
+function withWarmCluster(
+  { flags, extents }: Plan,
   session: Session,
-): Promise<Row[]> {
+  more: readonly string[],
+  work: (cluster: SweptCluster) => Promise<void>,
+): Promise<void> {
+  const variant = { label: "", nodes: flags.nodes, set: [...session.set, ...more] };
+  return withVariant(variant, { ...flags, workload: workloadOf(flags) }, session, async (cluster) => {
+    for (const [batched] of batchings) await measureFlood(cluster, { batched, ...extents.warmUp });
+    await work(cluster);
+  });
+}
+
+function measureCluster(plan: Plan, session: Session): Promise<void> {
+  return withWarmCluster(plan, session, [], (cluster) =>
+    inTurn(plan, session, async (mask, run) => {
+      using _moved = moveTo(cluster, mask, mask, plan);
+      const figures: CoresFigure[] = [];
+      for (const [batched, name] of batchings) {
+        const { commandsPerSecond, busy } = await measureFlood(cluster, { batched, ...plan.extents.measured });
+        const series = `${plan.flags.nodes} nodes, ${name}`;
+        figures.push({ series, unit: "commands/s", value: commandsPerSecond });
+        plan.rows.push({
+          series,
+          xName: "cores",
+          x: mask.length,
+          run,
+          metric: busyMetric,
+          unit: "%",
+          value: 100 * busy,
+        });
+      }
+      return figures;
+    }),
+  );
+}
+
+function measurePool(plan: Plan, session: Session): Promise<void> {
+  const { engine, signal } = session;
+  const { seconds = plan.flags.quick ? 1 : 3 } = plan.extents.measured;
+  return inTurn(plan, session, async (mask) => [
+    ...(await runOn(mask, { part: "pool", engine, threads: mask.length, seconds }, signal)),
+    ...(await runAlone(mask, engine, seconds, signal)),
+  ]);
+}
+
+async function measureThreads(plan: Plan, session: Session): Promise<void> {
+  if (!layoutsOf(session).includes("spread")) return;
   session.say("a cluster with a thread for each actor");
-  await using cluster = await startLoadedCluster({ nodes, layout: "spread" }, workload, session);
-  const { pids } = cluster;
-  await warmUp(cluster, sizes.warmUp);
-  const rows: Row[] = [];
-  for (let run = 1; run <= sizes.runs; run++) {
-    for (const batched of [true, false]) {
-      const { result, us } = await busiestDuring(pids, () => measureFlood(cluster, { batched, count: sizes.commands }));
-      const same = { series: batchingName(batched), run };
-      const ceiling = (1e6 * result.commands) / Math.max(...serialThreads.map((thread) => us[thread]));
-      rows.push(
-        ...threadNames.map((x) => ({
-          ...same,
-          xName: "thread",
-          x,
-          metric: threadMetric,
-          unit: "µs/command",
-          value: us[x] / result.commands,
-        })),
-        { ...same, xName: "layout", x: "spread", metric: "ceiling", unit: "commands/s", value: ceiling },
-      );
+  await withWarmCluster(plan, session, ["threads.layout=spread"], async (cluster) => {
+    for (let run = 1; run <= plan.runs; run++) {
+      for (const [batched, series] of batchings) {
+        const { result, us } = await busiestDuring(cluster.pids, () =>
+          measureFlood(cluster, { batched, ...plan.extents.measured }),
+        );
+        plan.rows.push(...threadRows({ series, run }, us, result.commands));
+      }
+    }
+  });
+}
+
+/** Each run visits all numbers of cores, so that a speed-up compares neighbouring measurements. */
+async function inTurn(
+  { processors, counts, runs, rows }: Plan,
+  session: Session,
+  measureOn: (mask: readonly number[], run: number) => Promise<readonly CoresFigure[]>,
+): Promise<void> {
+  for (let run = 1; run <= runs; run++) {
+    const rates = new Map<number, readonly CoresFigure[]>();
+    try {
+      for (const count of session.random.shuffled(counts)) {
+        const figures = await measureOn(processors.slice(0, count), run);
+        rates.set(count, figures);
+        session.say(`run ${run} of ${runs}, ${count} of ${processors.length} cores: ${line(figures)}`);
+      }
+    } finally {
+      // An interrupted run may lack the base of its speed-ups.
+      rows.push(...rowsOf(rates, run).filter(({ metric }) => metric !== "speed-up" || rates.size === counts.length));
     }
   }
-  return rows;
+}
+
+/** Sets the masks of the nodes and of this process, which gets all processors back afterwards. */
+function moveTo(
+  { pids }: SweptCluster,
+  mask: readonly number[],
+  own: readonly number[],
+  { processors }: Plan,
+): Disposable {
+  for (const pid of pids) setMask(pid, mask);
+  setMask(process.pid, own);
+  return { [Symbol.dispose]: () => setMask(process.pid, processors) };
+}
+
+/** Each thread's time for a command, its share of all threads' time, and the rate that the busiest serial one allows. */
+export function threadRows(same: Pick<Row, "series" | "run">, us: ThreadTimes, commands: number): Row[] {
+  const total = threadNames.reduce((sum, name) => sum + us[name], 0);
+  const ceiling = (1e6 * commands) / Math.max(...serialThreads.map((name) => us[name]));
+  return [
+    ...threadNames.flatMap((x) => [
+      { ...same, xName: "thread", x, metric: threadMetric, unit: "µs/command", value: us[x] / commands },
+      { ...same, xName: "thread", x, metric: shareMetric, unit: "%", value: (100 * us[x]) / total },
+    ]),
+    { ...same, xName: "layout", x: "spread", metric: "ceiling", unit: "commands/s", value: ceiling },
+  ];
+}
+
+export function limitNotes(rows: readonly Row[]): string[] {
+  const summary = summarize(rows);
+  return ofMetric(summary, "ceiling").map(({ series, median }) => {
+    const shares = ofMetric(summary, shareMetric)
+      .filter((one) => one.series === series)
+      .sort((a, b) => b.median - a.median);
+    const limit = shares.find(({ x }) => serialThreads.some((name) => name === x))?.x;
+    const all = shares.map((one) => `${one.x} ${Math.round(one.median)} %`).join(", ");
+    return `${series}: the ${limit} thread allows ${Math.round(median).toLocaleString("en")}/s on any number of cores. Shares: ${all}.`;
+  });
 }
 
 /** Runs one measurement on these processors. */
@@ -200,10 +327,9 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
   const fewest = Math.min(...values);
   const ideal = values.map((x) => ({ series: "ideal", x, y: x / fewest }));
   const points = pointsOf(ofMetric(summary, "speed-up"));
-  const isAbove = points.some(({ x, y }) => y > Number(x) / fewest);
   const x = { title: "cores", values };
   const speedUp: Panel = {
-    title: `Speed-up; dashed: ideal${isAbove ? "; above it: noise" : ""}`,
+    title: "Speed-up; dashed: ideal",
     x,
     y: { title: "times" },
     marks: [
@@ -218,9 +344,24 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
       ({ x }) => (serialThreads.some((name) => name === x) ? String(x) : `${x} (parallel)`),
     ),
   );
-  const load = `${workloadTitle(settings)}; nodes and clients share the cores`;
+  const ofValidator = pointsOf(ofMetric(summary, "rate").filter(({ series }) => series.startsWith(validatorSeries)));
+  const rates: Panel = {
+    title: "One validator, by layout",
+    x,
+    y: { title: "commands/s" },
+    marks: [{ kind: "line", dots: true, points: ofValidator }],
+  };
+  const loads = [
+    ...(ofValidator.length > 0 ? [`${validatorSeries}: ${settings.validatorLoad}, signed beforehand`] : []),
+    ...(summary.some(({ series }) => series.endsWith("batching"))
+      ? [`${settings.nodes} nodes: ${workloadTitle(settings)}; nodes and clients share the cores`]
+      : []),
+  ];
+  const panels = ofValidator.length > 0 ? [rates, speedUp] : [speedUp];
   return [
-    picture("cores", setup, ["How much do more cores help?", load], [speedUp]),
-    ...(threads.length === 0 ? [] : [picture("cores-threads", setup, ["Which thread limits a node?", load], threads)]),
+    ...(points.length === 0 ? [] : [picture("cores", setup, ["How much do more cores help?", ...loads], panels)]),
+    ...(threads.length === 0
+      ? []
+      : [picture("cores-threads", setup, ["Which thread limits a node?", ...loads], threads, 2)]),
   ];
 }

@@ -28,7 +28,7 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
   const { every, runs = flags.quick ? 1 : 3 } = flags;
   const batched = flags.batched || flags.batch !== undefined;
   const [rows, samples] = [session.keptRows(), session.keptRows("samples")];
-  const [workload, extents, variants] = [workloadOf(flags), extentsOf(flags), variantsOf(flags, session.settings)];
+  const [workload, extents, variants] = [workloadOf(flags), extentsOf(flags), variantsOf(flags, session)];
   const flood = async (cluster: SweptCluster, { label, open, batch }: Variant, run: number): Promise<void> => {
     const row = (metric: string, unit: string, value: number) =>
       rows.push({ series: label, xName: "", x: "", run, metric, unit, value });

@@ -6,7 +6,7 @@ import { nsPerGas, type RunCase, roundsFor, runnerOf } from "./harness/gas-price
 import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { yieldToSignals } from "./harness/yield-to-signals.ts";
 import { type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
-import { shown } from "./report/result-table.ts";
+import { figureLines, shown } from "./report/result-table.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
 import { ofMetric, type Row, type Summary, spreadOf, summarize } from "./report/series.ts";
 
@@ -18,7 +18,13 @@ const metric = "processor time";
 /** An entry above this multiple of the median is marked as underpriced. */
 export const outlierTimes = 4;
 
-export const gasBenchmark: Benchmark<GasFlags> = { name: "gas", headline: /./, nodes: "none", measure, pictures };
+export const gasBenchmark: Benchmark<GasFlags> = {
+  name: "gas",
+  headline: (summary) => figureLines(summary.toSorted((a, b) => b.median - a.median).slice(0, 10), /./),
+  nodes: "none",
+  measure,
+  pictures,
+};
 
 async function measure(flags: GasFlags, session: Session): Promise<Measured> {
   const base = flags.quick ? quick : full;

@@ -27,8 +27,9 @@ import type { Benchmark, CommonFlags, Session } from "./harness/session.ts";
 import { sweepSettings, variantsOf, withVariant } from "./harness/sweep.ts";
 import { loadTitle, settingsOf, workloadOf } from "./harness/workloads.ts";
 import { type Panel, type Picture, type Point, picture, pointsOf, samplePoints } from "./report/charts.ts";
+import { shownWithSpread } from "./report/result-table.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
-import { labelled, ofMetric, type Row, summarize } from "./report/series.ts";
+import { labelled, ofMetric, type Row, type Summary, summarize } from "./report/series.ts";
 
 export type LatencyFlags = CommonFlags &
   WorkloadFlags &
@@ -58,7 +59,7 @@ const seriesName = "open loop";
 
 export const latencyBenchmark: Benchmark<LatencyFlags> = {
   name: "latency",
-  headline: /^(latency by way|answered)$/,
+  headline: latencyTable,
   nodes: "swept",
   measure,
   pictures,
@@ -79,8 +80,8 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
   const rates = [...(flags.rates ?? base.rates)].sort((a, b) => a - b);
   const sizes = { rates, seconds: flags.seconds ?? base.seconds, runs: flags.runs ?? base.runs };
   const [rows, samples] = [session.keptRows(), session.keptRows("samples")];
-  const [workload, variants] = [workloadOf(flags), variantsOf(flags, session.settings)];
-  const hasGateway = workload.file === undefined;
+  const [workload, variants] = [workloadOf(flags), variantsOf(flags, session)];
+  const hasGateway = workload.file === undefined && flags.hosts === undefined && !flags.audit;
   const asked: readonly Via[] = flags.via ?? (hasGateway && variants.length === 1 ? viaNames : ["library"]);
   // A query has no idempotency key.
   const via = asked.filter((name) => name !== "keyed" || workload.name !== "balances");
@@ -219,6 +220,19 @@ function addRows({ rows, samples, label }: Collected, via: Via, rate: number, ru
 /** The variant of a series whose name ends with `seriesName`. */
 function variantOf(series: string): string {
   return series.slice(0, -`, ${seriesName}`.length);
+}
+
+export function latencyTable(summary: readonly Summary[]): string[][] {
+  const lines = summary
+    .filter(({ metric }) => metric.startsWith("answered"))
+    .map((answered) => {
+      const way = answered.series.replace(seriesName, titles.library);
+      const ms = ["p50", "p99"].map((name) =>
+        summary.find(({ series, x }) => series === `${way}, ${name}` && x === answered.x),
+      );
+      return [way, String(answered.x), ...[answered, ...ms].map(shownWithSpread), ""];
+    });
+  return [["", "offered/s", "answered/s", "p50 in ms", "p99 in ms", ""], ...lines];
 }
 
 export function latencyNotes(rows: readonly Row[], via: readonly Via[]): string[] {

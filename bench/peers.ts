@@ -4,15 +4,17 @@
  */
 import { once } from "node:events";
 import { connect } from "node:http2";
+import { join } from "node:path";
 import { type Context, fail } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
 import { floodCommand } from "../client/flood.ts";
-import { type BenchCluster, startBenchCluster } from "./harness/bench-cluster.ts";
+import { type BenchCluster, startBenchCluster, startLoadedCluster } from "./harness/bench-cluster.ts";
 import { type Put, put, putAll } from "./harness/etcd-calls.ts";
 import { type EtcdCluster, findEtcd, startEtcdCluster } from "./harness/etcd-cluster.ts";
 import { steadyMark, type WorkloadFlags } from "./harness/flags.ts";
 import { hasH2load, putByH2load } from "./harness/h2load.ts";
 import { createLatencyHistogram, recordMs } from "./harness/hdr.ts";
+import { packageRoot } from "./harness/installation.ts";
 import { keepOpen, type Load, type LoadFigures, loadFiguresOf, silenceMs } from "./harness/keep-open.ts";
 import { floodSeconds } from "./harness/measure-flood.ts";
 import { payloadOf, transferCall } from "./harness/money-accounts.ts";
@@ -44,6 +46,8 @@ type PeerLoad = Load & {
   readonly driver: Driver;
   readonly bytes: number;
   readonly rate?: number;
+  /** Replaces the cluster that runs contracts. */
+  readonly juno?: BenchCluster;
 };
 
 type Figure = { readonly metric: string; readonly unit: string; readonly value: number };
@@ -95,6 +99,17 @@ async function measure(flags: PeersFlags, session: Session): Promise<Measured | 
   await using postgres = found.ok ? await startPostgresCluster(found.value, keys, signal) : undefined;
   await using juno = await startBenchCluster({ set: session.set, nodes: members, clients: keys, engine, signal });
   const loads = await loadsOf(juno, workload, flags.workload === undefined, session);
+  await using store =
+    flags.workload === undefined ? await startLoadedCluster({ nodes: members }, writesOf(keys), session) : undefined;
+  if (store !== undefined)
+    loads.push({
+      name: `key-value store, ${keys} clients`,
+      open: keys,
+      perMessage: 1,
+      juno: store,
+      driver: store.driver,
+      bytes: keyLength + valueLength,
+    });
   const steady = sizes.rates.map((rate) => ({
     ...at(loads, 0),
     name: `${at(loads, 0).name}, ${steadyMark} ${rate}/s`,
@@ -109,6 +124,17 @@ async function measure(flags: PeersFlags, session: Session): Promise<Measured | 
     ...(found.ok && { postgres: found.value.version }),
   };
   return { settings, rows, samples: [], errors: [], notes: found.ok ? [...notes, postgresNote] : notes };
+}
+
+const valueLength = 64;
+
+/** The example's store gets the same keys and values as the other systems. */
+function writesOf(keys: number): Workload {
+  const folder = join(packageRoot, "examples", "key-value");
+  return {
+    ...workloadOf({ workload: join(folder, "writes.mjs"), application: join(folder, "store.mjs"), keys, quick: false }),
+    payload: valueLength,
+  };
 }
 
 const postgresNote =
@@ -187,7 +213,7 @@ async function measureInTurn(
 }
 
 function measureJuno({ juno }: Systems, load: PeerLoad, seconds: number): Promise<Figure[]> {
-  return figuresOf(juno, load, seconds, (commands, key) => load.driver.send(key, commands));
+  return figuresOf(load.juno ?? juno, load, seconds, (commands, key) => load.driver.send(key, commands));
 }
 
 async function measureEtcd({ etcd }: Systems, load: PeerLoad, seconds: number): Promise<Figure[]> {

@@ -26,11 +26,13 @@ export const throughputBenchmark: Benchmark<ThroughputFlags> = {
 
 async function measure(flags: ThroughputFlags, session: Session): Promise<Measured> {
   const base = flags.quick ? quick : full;
-  const sizes = flags.nodes ?? base.nodes;
+  const sizes = flags.nodes ?? [
+    ...new Set(base.nodes.map((nodes) => Math.min(nodes, session.hosts?.nodesMax ?? nodes))),
+  ];
   const runs = flags.runs ?? base.runs;
   const rows = session.keptRows();
   const [workload, extents] = [workloadOf(flags), extentsOf(flags)];
-  const variants = sizes.flatMap((nodes) => variantsOf({ ...flags, nodes: [nodes] }, session.settings));
+  const variants = sizes.flatMap((nodes) => variantsOf({ ...flags, nodes: [nodes] }, session));
   const flood = async (
     cluster: SweptCluster,
     { label, nodes, down = 0, open, batch }: Variant,
@@ -69,7 +71,13 @@ async function measure(flags: ThroughputFlags, session: Session): Promise<Measur
       a.run - b.run,
   );
   const settings = { ...settingsOf(workload), ...sweepSettings(flags), nodes: sizes, ...extents.settings, runs };
-  return { settings, rows, samples: [], errors: [], notes: [...notesFor(sizes), ...generatorNotes(rows)] };
+  return {
+    settings,
+    rows,
+    samples: [],
+    errors: [],
+    notes: [...(session.hosts ? [] : notesFor(sizes)), ...generatorNotes(rows)],
+  };
 }
 
 function notesFor(sizes: readonly number[]): string[] {

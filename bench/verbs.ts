@@ -36,6 +36,7 @@ import {
 } from "./harness/flags.ts";
 import { gasCommand, hopperCommand, microCommand } from "./harness/part-commands.ts";
 import type { PeersFlags } from "./peers.ts";
+import type { PlotFlags } from "./plot.ts";
 
 const checkCommand = buildCommand<CheckFlags, [], Context>({
   loader: async () => {
@@ -88,6 +89,20 @@ const compareCommand: Command<Context> = buildCommand<object, [string, string], 
   docs: {
     brief: "Two runs of one benchmark side by side; marks figures whose spreads do not overlap",
     customUsage: [{ input: "bench/results/first-A bench/results/first-B", brief: "by their folders" }],
+  },
+});
+
+const plotCommand: Command<Context> = buildCommand<PlotFlags, string[], Context>({
+  loader: async () => (await import("./plot.ts")).plot,
+  parameters: {
+    flags: {
+      out: { ...commonFlags.out, brief: "Folder for the pictures; that of a single run, or a new one, unless given" },
+    },
+    positional: { kind: "array", minimum: 1, parameter: runFileOf("A run file, or its folder") },
+  },
+  docs: {
+    brief: "Saved runs of one benchmark in one picture, labelled by what differs; draws a single run or folder again",
+    customUsage: [{ input: "before after --out both", brief: "by their folders" }],
   },
 });
 
@@ -168,7 +183,7 @@ const allCommand: Command<Context> = buildCommand<AllFlags, [], Context>({
   },
   docs: {
     brief: "All published figures into one folder; continues after a benchmark fails",
-    customUsage: [{ input: "--out docs/benchmarks", brief: "what docs/performance.md shows; up to an hour" }],
+    customUsage: [{ input: "--out docs/benchmarks", brief: "what docs/performance.md shows; over an hour" }],
   },
 });
 
@@ -217,6 +232,7 @@ type Verb =
   | "books"
   | "scaling"
   | "check"
+  | "plot"
   | "compare"
   | "against"
   | "peers"
@@ -239,13 +255,14 @@ const routes = buildRouteMap<Verb, Context>({
     books: booksCommand,
     scaling: scalingCommand,
     check: checkCommand,
+    plot: plotCommand,
     compare: compareCommand,
     against: againstCommand,
     peers: peersCommand,
     all: allCommand,
   },
   docs: {
-    brief: "Measure Juno on this machine",
+    brief: "Measure Juno on this machine, or on your hosts",
     fullDescription: [
       "Each verb but `cluster` starts its own clusters in temporary folders. It writes figures as JSON and CSV and pictures as SVG and PNG.",
       "Example:  juno bench first --quick",

@@ -39,6 +39,7 @@ export type BenchClusterOptions = {
   readonly layout?: Layout | undefined;
   /** The user's settings of each node, as KEY=VALUE. */
   readonly set: readonly string[];
+  readonly application?: string | undefined;
   /** The newest unless given. */
   readonly rules?: number;
   /** Replaces each client's limit of commands in flight. */
@@ -74,6 +75,8 @@ export type BenchCluster = AsyncDisposable & {
   readonly kill: (node: number, by: "SIGKILL" | "SIGTERM") => number;
   /** Stops a node and starts it again, as this checkout if one is given. Returns the seconds from its start until it listens. */
   readonly restart: (node: number, checkout?: string) => Promise<number>;
+  /** Stops a node, audits its log, and counts the clients' commands after a log index. */
+  readonly audit: (node: number, after: number) => Promise<number>;
   /** Stops all processes and removes the folder; may be called again. */
   readonly stop: () => Promise<void>;
 };
@@ -106,7 +109,16 @@ export async function startLoadedCluster(
   { engine, signal, random, set }: Pick<Session, "set" | "engine" | "signal" | "random">,
 ): Promise<BenchCluster & Target> {
   await using cleaning = new AsyncDisposableStack();
-  const cluster = cleaning.use(await startBenchCluster({ ...options, clients: workload.keys, engine, signal, set }));
+  const cluster = cleaning.use(
+    await startBenchCluster({
+      ...options,
+      application: workload.application,
+      clients: workload.keys,
+      engine,
+      signal,
+      set,
+    }),
+  );
   const senders = await cluster.senders(workload.keys);
   const driver = await startDriver(senders, workload, { ...options, random, signal: cluster.signal });
   cleaning.move();
@@ -115,6 +127,7 @@ export async function startLoadedCluster(
 
 async function initFiles(dir: string, options: BenchClusterOptions): Promise<Checked<ClusterLayout>> {
   const { nodes, clients = 1, engine, threads, gateway = false, hosts, rules, basePort, checkout = ownRoot } = options;
+  const application = options.application === undefined ? {} : { application: options.application };
   if (checkout === ownRoot) {
     const where = hosts === undefined ? { basePort: 0 } : { hosts: hosts.map(({ address }) => address) };
     return initCluster({
@@ -124,12 +137,13 @@ async function initFiles(dir: string, options: BenchClusterOptions): Promise<Che
       engine,
       gateway,
       ...where,
+      ...application,
       ...(rules && { rules }),
       ...(basePort && { basePort }),
       ...(threads !== undefined && { threads }),
     });
   }
-  const flags = Object.entries({ dir, nodes, clients, engine, "base-port": 0 });
+  const flags = Object.entries({ dir, nodes, clients, engine, "base-port": 0, ...application });
   await runJuno(options, ["init", ...flags.flatMap(([name, value]) => [`--${name}`, String(value)])]);
   return findCluster(dir);
 }
@@ -162,7 +176,7 @@ function nodeSettingsOf({ layout, threads, settings = [], set }: BenchClusterOpt
 function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<BenchCluster, "pids"> {
   const broken = new AbortController();
   const signal = AbortSignal.any([options.signal, broken.signal]);
-  const [here, settings] = [machineAt(layout.dir), nodeSettingsOf(options)];
+  const [here, settings] = [machineAt(layout.dir, signal), nodeSettingsOf(options)];
   const nodes = layout.nodes.map(({ name }, id) => ({ name, machine: here, enter: [], ...options.hosts?.[id] }));
   /** The ends of the nodes that are meant to run. */
   const running = new Map<number, Promise<void>>();
@@ -208,21 +222,26 @@ function runCluster(layout: ClusterLayout, options: BenchClusterOptions): Omit<B
       await end(node, "SIGTERM");
       const startedAt = performance.now();
       start(node, version);
-      const { name, machine } = at(nodes, node);
-      while (
-        await machine.status(name).then(
-          ({ starting }) => starting !== undefined,
-          () => true,
-        )
-      )
-        await sleep(20, undefined, { signal });
+      await untilStarted(at(nodes, node), signal);
       const seconds = (performance.now() - startedAt) / 1000;
       await untilLed(statuses, signal);
       return seconds;
     },
+    audit: (id, after) => end(id, "SIGTERM").then(() => at(nodes, id).machine.audit(at(nodes, id).name, after)),
     stop,
     [Symbol.asyncDispose]: stop,
   };
+}
+
+async function untilStarted(
+  { name, machine }: { readonly name: string; readonly machine: Machine },
+  signal: AbortSignal,
+): Promise<void> {
+  for (;;) {
+    const status = await machine.status(name).catch(() => undefined);
+    if (status !== undefined && status.starting === undefined) return;
+    await sleep(20, undefined, { signal });
+  }
 }
 
 /** Waits for a leader that most nodes follow; nodes that do not answer yet are ignored. */

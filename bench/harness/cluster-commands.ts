@@ -17,6 +17,7 @@ import {
   clientFlags,
   commandsFlag,
   commonFlags,
+  coresPartNames,
   countFlag,
   extentFlags,
   listFlag,
@@ -69,6 +70,8 @@ export const coresCommand: Command<Context> = buildCommand<CoresFlags, [], Conte
   parameters: {
     flags: {
       nodes: nodesFlag,
+      only: namesFlag("Only these parts", coresPartNames),
+      audit: sweepFlags.audit,
       cores: listFlag("How many cores (1, 2, 3, 4, 8, ... and all)", 1, 1024),
       ...extentFlags,
       ...workloadFlags,
@@ -78,7 +81,7 @@ export const coresCommand: Command<Context> = buildCommand<CoresFlags, [], Conte
   },
   docs: {
     brief: "Speed-up on 1 to all cores, each thread's time for a command, and the ceiling that follows",
-    customUsage: [{ input: "--cores 1,2,4 --seconds 5", brief: "needs taskset of util-linux" }],
+    customUsage: [{ input: "--only validator", brief: "how far one node scales; needs taskset of util-linux" }],
   },
 });
 

@@ -1,34 +1,20 @@
 /**
- * One measurement of `juno bench cores`, in its own process: the process's CPU mask then applies to all its threads and to the nodes it
- * starts. Takes the job as JSON and prints the figures as JSON.
+ * One measurement of `juno bench cores`, in its own process: the process's CPU mask then applies to all its threads.
+ * Takes the job as JSON and prints the figures as JSON.
  */
 
 import { type EngineName, loadEngine } from "../../pools/engine.ts";
 import { startPiscinaVerifier } from "../../pools/piscina-verifier.ts";
 import type { BatchVerdict } from "../../pools/signature-batch.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";
-import { startLoadedCluster } from "./bench-cluster.ts";
-import { measureFlood, warmUp } from "./measure-flood.ts";
 import { answerJob } from "./measuring-process.ts";
-import { createRandom } from "./random.ts";
 import { commandBatch } from "./signed-commands.ts";
-import type { Workload } from "./workloads.ts";
 import { yieldToSignals } from "./yield-to-signals.ts";
 
 export type CoresJob =
   | { readonly part: "pool"; readonly engine: EngineName; readonly threads: number; readonly seconds: number }
   /** `from` is when to measure, in milliseconds since 1970, so that independent processes work at the same time. */
-  | { readonly part: "alone"; readonly engine: EngineName; readonly from: number; readonly seconds: number }
-  | {
-      readonly part: "cluster";
-      readonly engine: EngineName;
-      readonly nodes: number;
-      readonly workload: Workload;
-      readonly sizes: ClusterSizes;
-    };
-
-/** `warmUp` commands run first; then each of the `runs` gives its own figures. */
-export type ClusterSizes = { readonly commands: number; readonly warmUp: number; readonly runs: number };
+  | { readonly part: "alone"; readonly engine: EngineName; readonly from: number; readonly seconds: number };
 
 export type CoresFigure = {
   readonly series: string;
@@ -36,8 +22,6 @@ export type CoresFigure = {
   readonly value: number;
   /** Processor microseconds of the whole process for each signature. */
   readonly cpuUs?: number;
-  /** Of a cluster, which is measured several times. */
-  readonly run?: number;
 };
 
 export const poolSeries = "verifier pool";
@@ -57,8 +41,6 @@ function measure(job: CoresJob, signal: AbortSignal): Promise<CoresFigure[]> {
       return measurePool(job, signal);
     case "alone":
       return measureAlone(job, signal);
-    case "cluster":
-      return measureCluster(job, signal);
   }
 }
 
@@ -127,34 +109,4 @@ function checkFigure(series: string, { checks, ms, cpu }: Checked): CoresFigure 
 function countValid({ valid }: BatchVerdict): number {
   if (valid.includes(0)) throw new Error("a valid signature was refused");
   return valid.length;
-}
-
-async function measureCluster(
-  { engine, nodes, workload, sizes }: CoresJob & { part: "cluster" },
-  signal: AbortSignal,
-): Promise<CoresFigure[]> {
-  await using cluster = await startLoadedCluster({ nodes }, workload, {
-    engine,
-    set: [],
-    signal,
-    random: createRandom(1),
-  });
-  await warmUp(cluster, sizes.warmUp);
-  const figures: CoresFigure[] = [];
-  for (let run = 1; run <= sizes.runs; run++) {
-    for (const batched of [true, false]) {
-      const { commandsPerSecond } = await measureFlood(cluster, { batched, count: sizes.commands });
-      figures.push({
-        series: `${nodes} nodes, ${batchingName(batched)}`,
-        unit: "commands/s",
-        value: commandsPerSecond,
-        run,
-      });
-    }
-  }
-  return figures;
-}
-
-export function batchingName(batched: boolean): string {
-  return batched ? "client batching" : "leader batching";
 }

@@ -1,18 +1,33 @@
 /** The processors that a process may use, as `taskset` of util-linux sets them. */
 import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import type { Checked } from "../../wire/types.ts";
 
-/** The processors that this process may use; or the reason why they are unknown or cannot be chosen. */
+/** The processors that this process may use, with second hardware threads last; or the reason why they are unknown or cannot be chosen. */
 export function usableProcessors(): Checked<readonly number[]> {
   const probe = spawnSync("taskset", ["--version"], { stdio: "ignore" });
   if (probe.status !== 0) return { ok: false, reason: "taskset is not installed (Debian: apt-get install util-linux)" };
   try {
     const line = /^Cpus_allowed_list:\s*(\S+)$/m.exec(readFileSync("/proc/self/status", "utf8"));
-    return { ok: true, value: processorsOf(line?.[1] ?? "") };
+    return { ok: true, value: processorsOf(line?.[1] ?? "").toSorted((a, b) => siblingRank(a) - siblingRank(b)) };
   } catch {
     return { ok: false, reason: "/proc/self/status does not list the usable processors; this needs Linux" };
   }
+}
+
+/** 0 for the first hardware thread of a core. */
+function siblingRank(processor: number): number {
+  const file = `/sys/devices/system/cpu/cpu${processor}/topology/thread_siblings_list`;
+  return existsSync(file) ? processorsOf(readFileSync(file, "utf8").trim()).indexOf(processor) : 0;
+}
+
+/** Moves all threads of a running process to these processors. */
+export function setMask(pid: number, processors: readonly number[]): void {
+  const move = () => spawnSync("taskset", ["-acp", processors.join(), String(pid)], { encoding: "utf8" });
+  // It fails if a thread ends meanwhile.
+  if (move().status === 0) return;
+  const { status, stderr } = move();
+  if (status !== 0) throw new Error(stderr.trim());
 }
 
 /** Reads a list such as `0-2,6`. */

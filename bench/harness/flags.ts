@@ -58,10 +58,16 @@ export const threadsFlag: Parsed<number> & Optional = countFlag(
 export const workloadNames = ["money", "balances", "demo"] as const;
 export type WorkloadName = (typeof workloadNames)[number];
 
-export type WorkloadFlags = { readonly workload?: string; readonly keys?: number; readonly accounts?: number };
+export type WorkloadFlags = {
+  readonly workload?: string;
+  readonly application?: string;
+  readonly keys?: number;
+  readonly accounts?: number;
+};
 
 export const workloadFlags: {
   readonly workload: Parsed<string> & Optional;
+  readonly application: Parsed<string> & Optional;
   readonly keys: Parsed<number> & Optional;
   readonly accounts: Parsed<number> & Optional;
 } = {
@@ -75,6 +81,13 @@ export const workloadFlags: {
     placeholder: "name",
     optional: true,
   },
+  application: {
+    kind: "parsed",
+    parse: textOf,
+    brief: "Run this state machine instead of contracts; needs --workload FILE.mjs",
+    placeholder: "file",
+    optional: true,
+  },
   keys: countFlag("Clients that send, each with its own key (256; for the demo 1)", 1, 1000),
   accounts: countFlag("Accounts of std/money (100000)", 2, 10_000_000),
 };
@@ -85,6 +98,9 @@ export type Via = (typeof viaNames)[number];
 
 /** In the names of the loads of `juno bench peers` that have a fixed rate. */
 export const steadyMark = "steady";
+
+export const coresPartNames = ["validator", "cluster", "pool", "threads"] as const;
+export type CoresPart = (typeof coresPartNames)[number];
 
 export const ratioGroupNames = [
   "engines",
@@ -122,8 +138,10 @@ export const partNames = [
   "scaling",
 ] as const;
 export type PartName = (typeof partNames)[number];
-/** The pages describe only this version, and the predictions of `scaling` are too uncertain for them. */
-export const publishedParts: readonly PartName[] = partNames.filter((name) => name !== "scaling" && name !== "against");
+/** The pages describe only this version. The predictions of `scaling` are too uncertain for them; `check` and `gas` are for developers. */
+export const publishedParts: readonly PartName[] = partNames.filter(
+  (name) => !["scaling", "against", "check", "gas"].includes(name),
+);
 
 /** A list of some of these names, such as `a,c`. */
 export function namesFlag<Name extends string>(
@@ -221,15 +239,32 @@ export type SweepFlags = {
   readonly open?: readonly number[];
   readonly batch?: readonly number[];
   readonly threads?: number;
+  readonly hosts?: string;
+  readonly audit?: boolean;
 };
 
 export const sweepFlags: Readonly<Record<"nodes" | "down" | "payload", List>> & {
   readonly threads: typeof threadsFlag;
+  readonly hosts: Parsed<string> & Optional;
+  readonly audit: Omit<Toggle, "default"> & Optional;
 } = {
   nodes: listFlag("Sizes of clusters (4)", 1, nodesMax),
   down: listFlag("Followers that are stopped (0)", 0, nodesMax),
   payload: listFlag("Bytes of text in each command, which a contract discards", 0, 60_000),
   threads: threadsFlag,
+  hosts: {
+    kind: "parsed",
+    parse: textOf,
+    brief: "Run nodes and load generators on these machines, through ssh",
+    placeholder: "file",
+    optional: true,
+  },
+  audit: {
+    kind: "boolean",
+    brief: "Audit each cluster's log, and fail unless it has exactly the commands counted",
+    optional: true,
+    withNegated: false,
+  },
 };
 
 export const clientFlags: Readonly<Record<"open" | "batch", List>> = {

@@ -44,7 +44,16 @@ async function measureInside(job: InnerJob, signal: AbortSignal): Promise<HostsF
   const clients = Math.max(...workloads.map(({ keys }) => keys));
   const prepare = (layout: ClusterLayout): Promise<void> =>
     delayLinks(layout, { delayMs: network.delayMs, host: bridgeAddress }, relays);
-  await using cluster = await startBenchCluster({ nodes, clients, hosts, engine, set, prepare, signal });
+  await using cluster = await startBenchCluster({
+    application: workloads[0]?.application,
+    nodes,
+    clients,
+    hosts,
+    engine,
+    set,
+    prepare,
+    signal,
+  });
   const before = await cluster.statuses();
   const senders = await cluster.senders(clients);
   const options = { random: createRandom(job.seed), signal: cluster.signal };

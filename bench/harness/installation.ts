@@ -12,6 +12,9 @@ const extension = extname(import.meta.filename);
 
 export const isCheckout: boolean = extension === ".ts";
 
+/** The folder that holds `package.json` and `examples/`. */
+export const packageRoot: string = isCheckout ? ownRoot : join(ownRoot, "..");
+
 /** The file of a module such as `cli/juno`, here or in another checkout. */
 export function moduleFile(name: string, root: string = ownRoot): string {
   return join(root, `${name}${root === ownRoot ? extension : ".ts"}`);

@@ -7,8 +7,13 @@ import { nodeEnvironment } from "../../cluster/ops/launch/node-environment.ts";
 import { launchedMark } from "../../cluster/ops/launch/stop-signals.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import type { CommittedCommand } from "../../ledger/audit/audit.ts";
+import { auditFilesInSteps } from "../../ledger/audit/audit-files.ts";
+import { loadEngine } from "../../pools/engine.ts";
 import { junoEntry } from "./installation.ts";
 import { processUs, threadsObstacle } from "./thread-times.ts";
+import { yieldToSignals } from "./yield-to-signals.ts";
 
 type Start = {
   /** As for `--set`. */
@@ -26,13 +31,15 @@ export type Machine = {
   readonly cpuMs: (name: string) => Promise<number>;
   /** Signals at once, and waits for the end. */
   readonly stop: (name: string, by: "SIGKILL" | "SIGTERM") => Promise<void>;
+  /** Audits a stopped node's log, and counts the clients' commands after a log index. */
+  readonly audit: (name: string, after: number) => Promise<number>;
 };
 
 /** A node that takes longer to stop is killed. */
 const stopMs = 10_000;
 
 /** `dir` has the cluster's files. */
-export function machineAt(dir: string, children: Map<string, ChildProcess> = new Map()): Machine {
+export function machineAt(dir: string, signal: AbortSignal, children: Map<string, ChildProcess> = new Map()): Machine {
   const status = async (name: string): Promise<NodeStatus> => {
     const read = await readStatus(join(dir, name, "data"), 10_000, "brief");
     if (!read.ok) throw new Error(read.reason);
@@ -55,6 +62,7 @@ export function machineAt(dir: string, children: Map<string, ChildProcess> = new
       return `${name} ended by itself (${by ?? code}): ${readFileSync(log, "utf8").trimEnd().split("\n").at(-1)}`;
     },
     status,
+    audit: (name, after) => countAudited(dir, name, after, signal),
     // Asking disturbs a node: before 0.3 it may hash its whole state for the answer.
     cpuMs: async (name) =>
       threadsObstacle() === undefined ? processUs(children.get(name)?.pid ?? 0) / 1000 : (await status(name)).cpuMs,
@@ -63,6 +71,26 @@ export function machineAt(dir: string, children: Map<string, ChildProcess> = new
       if (child !== undefined) await endChild(child, by);
     },
   };
+}
+
+async function countAudited(dir: string, name: string, after: number, signal: AbortSignal): Promise<number> {
+  const founding = readGenesisFile(join(dir, "genesis.json"));
+  if (!founding.ok) throw new Error(founding.reason);
+  const { genesis } = founding.value;
+  const seen = genesis.clients.map(() => new Set<number>());
+  let count = 0;
+  const onCommitted = ({ index, client, request }: CommittedCommand): void => {
+    // Validators' reports are not counted, nor are repeats, which take no effect.
+    if (index > after && seen[client]?.has(request) === false) count++;
+    seen[client]?.add(request);
+  };
+  const { verify } = await loadEngine("simd");
+  const steps = auditFilesInSteps({ files: [join(dir, name, "data", "ledger.sqlite")], genesis, verify, onCommitted });
+  let step = steps.next();
+  for (; !step.done; step = steps.next()) await yieldToSignals(signal);
+  if (!step.value.ok) throw new Error(`the audit of ${name} failed: ${step.value.reason}`);
+  if (step.value.first > 1) throw new Error(`${name} has pruned its log; leave out --audit or log.keepEntries`);
+  return count;
 }
 
 /** Nodes get the environment's settings as flags, which the run file records (node-settings.ts). */

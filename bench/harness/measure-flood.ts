@@ -69,7 +69,7 @@ export function generatorNotes(rows: readonly Row[]): string[] {
     .map(({ series, xName, x }) => [series, `${xName} ${x}`.trim()].filter(Boolean).join(", "))
     .join("; ");
   return [
-    `the load generator was the limit${where && ` (${where})`}, so the nodes may be able to do more. Give generators their own machines with --hosts.`,
+    `the load generator was the limit${where && ` (${where})`}, so the nodes may be able to do more. To find out, send from more machines.`,
   ];
 }
 

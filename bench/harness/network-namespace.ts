@@ -52,14 +52,19 @@ export function namespacesObstacle(): string | undefined {
   return undefined;
 }
 
-export type Hosts = Disposable & { readonly bridge: NetworkNamespace; readonly hosts: readonly Host[] };
+export type Hosts = Disposable & {
+  readonly bridge: NetworkNamespace;
+  readonly hosts: readonly Host[];
+  /** A bridge that is off swallows every packet, as a broken cable does. */
+  readonly turn: (state: "off" | "on") => void;
+};
 
 /** These addresses exist inside the namespaces only, which have no way out. */
 const subnet = "10.77.0";
 export const bridgeAddress: string = `${subnet}.254`;
 
-/** Creates a namespace with a bridge, and `count` more that each reach it over a link of `rateMbit` in each direction. */
-export function makeHosts(count: number, rateMbit: number): Checked<Hosts> {
+/** Creates a namespace with a bridge, and `count` more that each reach it over a link of `rateMbit` in each direction; 0 is unlimited. */
+export function makeHosts(count: number, rateMbit = 0): Checked<Hosts> {
   using all = new DisposableStack();
   const first = makeNetworkNamespace();
   if (!first.ok) return first;
@@ -81,16 +86,20 @@ export function makeHosts(count: number, rateMbit: number): Checked<Hosts> {
       `ip -n ${bridge.name} link add name port${id} up master hub type veth peer name eth0 netns ${name}`,
       `ip -n ${name} addr add ${address}/24 dev eth0`,
       `ip -n ${name} link set eth0 up`,
-      `tc -n ${name} qdisc add dev eth0 ${limit}`,
-      `tc -n ${bridge.name} qdisc add dev port${id} ${limit}`,
     );
+    if (rateMbit > 0)
+      steps.push(`tc -n ${name} qdisc add dev eth0 ${limit}`, `tc -n ${bridge.name} qdisc add dev port${id} ${limit}`);
   }
   for (const step of steps) {
     const reason = runStep(step.split(" "));
     if (reason !== undefined) return { ok: false, reason };
   }
+  const turn: Hosts["turn"] = (state) => {
+    const reason = runStep(["ip", "-n", bridge.name, "link", "set", "hub", state === "on" ? "up" : "down"]);
+    if (reason !== undefined) throw new Error(reason);
+  };
   const kept = all.move();
-  return { ok: true, value: { bridge, hosts, [Symbol.dispose]: () => kept.dispose() } };
+  return { ok: true, value: { bridge, hosts, turn, [Symbol.dispose]: () => kept.dispose() } };
 }
 
 /** Runs a command; returns the reason if it fails. */

@@ -8,12 +8,13 @@ import { createProgress, type Progress } from "../../cli/progress.ts";
 import { listenToStopSignals } from "../../cluster/ops/launch/stop-signals.ts";
 import { nodeDefaults } from "../../config/node-config.ts";
 import { type EngineName, engineNames } from "../../pools/engine.ts";
+import type { RemoteHosts } from "../remote/remote-hosts.ts";
 import type { Picture } from "../report/charts.ts";
 import { writeFiguresPage } from "../report/figures-page.ts";
-import { renderResult } from "../report/result-table.ts";
+import { type Headline, renderResult } from "../report/result-table.ts";
 import { type Measured, type RunFile, runFileOf, writeRunFile } from "../report/run-file.ts";
 import type { Row } from "../report/series.ts";
-import { writePages } from "../report/write-pages.ts";
+import { publishedFolder, publishedPictures, writePages } from "../report/write-pages.ts";
 import { isCheckout, isInstalled, ownRoot } from "./installation.ts";
 import { type NodeSettings, readNodeSettings, settingTexts } from "./node-settings.ts";
 import { createRandom, type Random } from "./random.ts";
@@ -48,12 +49,14 @@ export type Session = {
   readonly set: readonly string[];
   /** The same by key, for benchmarks that sweep. */
   readonly settings: NodeSettings;
+  /** With `--hosts`. */
+  readonly hosts?: RemoteHosts | undefined;
 };
 
 export type Benchmark<Flags extends CommonFlags> = {
   readonly name: string;
-  /** Matches the metrics that answer its question. Only these are printed. */
-  readonly headline: RegExp;
+  /** The figures that answer its question. Only these are printed. */
+  readonly headline: Headline;
   /** Whether it compares lists of the nodes' settings, or starts no nodes. Otherwise each setting has one value. */
   readonly nodes?: "swept" | "none";
   /** Where nodes and clients run, unless all are on this machine. */
@@ -68,13 +71,18 @@ export type Benchmark<Flags extends CommonFlags> = {
 export function runBenchmark<Flags extends CommonFlags>(
   context: Context,
   benchmark: Benchmark<Flags>,
-  flags: Flags,
+  flags: Flags & { readonly hosts?: string },
 ): Promise<boolean> {
   const { name, placed, measure, pictures } = benchmark;
   return openSession(context, benchmark, flags, async (session) => {
-    const setup = { ...readSetup(session.engine, flags.seed), ...(placed !== undefined && { placed }) };
-    const folder = outFolder(flags.out, name, setup.startedAt);
+    const own = { ...readSetup(session.engine, flags.seed), ...(placed !== undefined && { placed }) };
+    const folder = outFolder(flags.out, name, own.startedAt);
     requireWritable(folder);
+    await using hosts =
+      flags.hosts === undefined
+        ? undefined
+        : await (await import("../remote/remote-hosts.ts")).openHosts(flags.hosts, session);
+    const setup = { ...own, ...hosts?.setup };
     session.say(`${name}: ${setup.placed}; load before ${setup.load}`);
     const kept: Record<"rows" | "samples", Row[][]> = { rows: [], samples: [] };
     const keptRows: Session["keptRows"] = (kind = "rows") => {
@@ -82,7 +90,7 @@ export function runBenchmark<Flags extends CommonFlags>(
       kept[kind].push(rows);
       return rows;
     };
-    const measured = await measure(flags, { ...session, keptRows }).catch((error: unknown): Measured => {
+    const measured = await measure(flags, { ...session, hosts, keptRows }).catch((error: unknown): Measured => {
       const rows = kept.rows.flat();
       if (rows.length === 0) throw error;
       const reason = session.signal.aborted ? "interrupted" : reasonOf(error);
@@ -202,7 +210,7 @@ export async function drawAll(
   file: RunFile,
   say: (line: string) => void = () => undefined,
 ): Promise<string[]> {
-  const wanted = pictures(file);
+  const wanted = pictures(file).filter(({ name }) => folder !== publishedFolder || name in publishedPictures);
   if (file.errors.length > 0) {
     for (const { name } of wanted) {
       for (const end of ["vl.json", "svg", "png"]) rmSync(join(folder, `${name}.${end}`), { force: true });

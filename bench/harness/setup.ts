@@ -6,9 +6,9 @@ import { availableParallelism, cpus, loadavg, release, totalmem, type } from "no
 import { join } from "node:path";
 import { junoVersion } from "../../config/version.ts";
 import type { EngineName } from "../../pools/engine.ts";
-import { isCheckout, ownRoot } from "./installation.ts";
+import { isCheckout, ownRoot, packageRoot } from "./installation.ts";
 
-export type Setup = {
+export type Hardware = {
   readonly cpu: string;
   /** Processors that this process may use. */
   readonly cores: number;
@@ -17,6 +17,13 @@ export type Setup = {
   readonly governor: string;
   readonly system: string;
   readonly node: string;
+  /** Load average of the machine in the minute before. */
+  readonly load: number;
+};
+
+export type Setup = Hardware & {
+  /** With `--hosts`. */
+  readonly hosts?: readonly (Hardware & { readonly role: string; readonly ssh: string })[];
   readonly juno: string;
   /** Commit of the checkout. */
   readonly commit: string;
@@ -26,24 +33,29 @@ export type Setup = {
   /** Seed of the order of measuring. */
   readonly seed: number;
   readonly startedAt: string;
-  /** Load average of the machine in the minute before. */
-  readonly load: number;
   /** Which cores nodes and client share. */
   readonly placed: string;
   /** Versions of the packages that Juno depends on. */
   readonly packages: Readonly<Record<string, string>>;
 };
 
-/** Reads the setup of this machine and checkout, now. */
-export function readSetup(engine: EngineName, seed: number): Setup {
-  const cores = availableParallelism();
+export function readHardware(): Hardware {
   return {
     cpu: processor(),
-    cores,
+    cores: availableParallelism(),
     memoryGiB: Math.round(totalmem() / 2 ** 30),
     governor: governor(),
     system: `${type()} ${release()}`,
     node: process.version,
+    load: Math.round((loadavg()[0] ?? 0) * 10) / 10,
+  };
+}
+
+/** Reads the setup of this machine and checkout, now. */
+export function readSetup(engine: EngineName, seed: number): Setup {
+  const cores = availableParallelism();
+  return {
+    ...readHardware(),
     juno: junoVersion(),
     // The package may be installed inside the repository of another project.
     commit: isCheckout ? commitOf(ownRoot) : "unknown",
@@ -54,7 +66,6 @@ export function readSetup(engine: EngineName, seed: number): Setup {
     engine,
     seed,
     startedAt: new Date().toISOString(),
-    load: Math.round((loadavg()[0] ?? 0) * 10) / 10,
     placed: placement(cores),
     packages: packages(),
   };
@@ -109,7 +120,7 @@ function git(folder: string, ...args: readonly string[]): string | undefined {
 }
 
 function packages(): Record<string, string> {
-  const content: unknown = JSON.parse(readFileSync(join(ownRoot, isCheckout ? "" : "..", "package.json"), "utf8"));
+  const content: unknown = JSON.parse(readFileSync(join(packageRoot, "package.json"), "utf8"));
   const { dependencies } = Object(content);
   return Object.fromEntries(Object.entries(Object(dependencies)).map(([name, version]) => [name, String(version)]));
 }

@@ -1,9 +1,9 @@
-/** Runs transfers of std/coin or std/money between random accounts, diffs as canonical bytes included, on the contract machine of any checkout. */
+/** Runs transfers of std/coin between random accounts, diffs as canonical bytes included, on the contract machine of any checkout. */
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { type Rules, rules1 } from "../../hopper/ir/rules.ts";
+import { rules1 } from "../../hopper/ir/rules.ts";
 import type { Evaluator, Machine } from "../../hopper/run/machine.ts";
 import type { Value } from "../../hopper/run/value.ts";
 import type { Session } from "./session.ts";
@@ -14,7 +14,7 @@ const blockTransfers = 1000;
 export const warmUpTransfers = 100_000;
 const gasLimit = 1_000_000;
 
-export type CoinModule = "std/coin" | "std/money";
+const path = "std/coin";
 
 /** `run` does `transfers` transfers and returns the bytes of their diffs. */
 export type Block = { readonly transfers: number; readonly run: () => number };
@@ -40,14 +40,12 @@ export async function transfersOf(
   evaluator: Evaluator,
   accounts: number,
   { random, signal, warmUp = warmUpTransfers }: Pick<Session, "random" | "signal"> & { readonly warmUp?: number },
-  path: CoinModule = "std/coin",
-  rules: Rules = rules1,
 ): Promise<Block> {
   const parts = await partsOf(checkout);
   const { createMachine, sha256 } = parts;
-  const machine = createMachine({ sha256, evaluator, rules });
+  const machine = createMachine({ sha256, evaluator, rules: rules1 });
   machines++;
-  installCoin(checkout, parts, machine, path);
+  installCoin(checkout, parts, machine);
   const issuer: Value = [0, keyOf(accounts)];
   const unit: Value = [0, issuer, "USD"];
   const owners = Array.from({ length: accounts }, (_, i) => keyOf(i));
@@ -60,14 +58,14 @@ export async function transfersOf(
   };
   for (let i = 0; i < accounts; i++) {
     await pause(i);
-    step(parts, machine, path, "issue", [unit, accountOf(i), 1_000_000], bank);
+    step(parts, machine, "issue", [unit, accountOf(i), 1_000_000], bank);
   }
   const run = (): number => {
     let bytes = 0;
     for (let i = 0; i < blockTransfers; i++) {
       const from = random.below(accounts);
       const to = (from + 1 + random.below(accounts - 1)) % accounts;
-      bytes += step(parts, machine, path, "transfer", [unit, accountOf(from), accountOf(to), 1], signers[from] ?? bank);
+      bytes += step(parts, machine, "transfer", [unit, accountOf(from), accountOf(to), 1], signers[from] ?? bank);
     }
     if (bytes === 0) throw new Error("assert: transfers have diffs");
     return bytes;
@@ -79,15 +77,10 @@ export async function transfersOf(
   return { transfers: blockTransfers, run };
 }
 
-function installCoin(
-  checkout: string,
-  { checkModule, lowerModule, install }: Parts,
-  machine: Machine,
-  path: CoinModule,
-): void {
+function installCoin(checkout: string, { checkModule, lowerModule, install }: Parts, machine: Machine): void {
   const source = readFileSync(join(checkout, "hopper", `${path}.hop`), "utf8");
   // Machines of version 0.1 have no rules.
-  const rules = Math.max(machine.rules?.number ?? 1, path === "std/money" ? 2 : 1);
+  const rules = machine.rules?.number ?? 1;
   const checked = checkModule(source, path, () => undefined, rules);
   if (!checked.ok) throw new Error(`${path} does not check`);
   install(machine, lowerModule(checked.module, machine.rules), []);
@@ -109,7 +102,6 @@ function keyOf(number: number): { readonly bytes: string } {
 function step(
   { execute }: Parts,
   machine: Machine,
-  path: CoinModule,
   command: string,
   args: readonly Value[],
   signers: ReadonlySet<string>,

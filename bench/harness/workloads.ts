@@ -38,6 +38,8 @@ export type Workload = {
   readonly accounts: number;
   /** The module that gives the commands (own-workload.ts). */
   readonly file?: string;
+  /** The state machine that runs them instead of contracts. */
+  readonly application?: string | undefined;
   readonly payload?: number | undefined;
 };
 
@@ -70,15 +72,25 @@ export const standardAccounts = 100_000;
 const standard = { keys: 256, accounts: standardAccounts };
 const quick = { keys: 8, accounts: 1000 };
 const demoAccounts = 2;
+export const payloadFile: string = moduleFile("bench/harness/payload-workload");
 
 /** The standard load unless flags say otherwise; throws if they contradict each other. */
 export function workloadOf(flags: WorkloadFlags & Pick<SweepFlags, "payload"> & { readonly quick: boolean }): Workload {
   const { workload: name = flags.payload === undefined ? "money" : "payload" } = flags;
   const base = flags.quick ? quick : standard;
+  const { application } = flags;
+  if (application !== undefined && !name.includes("."))
+    throw new Error("an application has commands of its own; give them with --workload FILE.mjs");
   if (!workloadNames.some((known) => known === name)) {
-    const file = name === "payload" ? moduleFile("bench/harness/payload-workload") : resolve(name);
+    const file = name === "payload" ? payloadFile : resolve(name);
     if (!existsSync(file)) throw new Error(`${file}: no such file; correct --workload`);
-    return { name: basename(name), file, keys: flags.keys ?? base.keys, accounts: flags.accounts ?? base.accounts };
+    return {
+      name: basename(name),
+      file,
+      application,
+      keys: flags.keys ?? base.keys,
+      accounts: flags.accounts ?? base.accounts,
+    };
   }
   if (flags.payload !== undefined)
     throw new Error(`the commands of ${name} have a fixed size; leave out --workload or --payload`);
@@ -95,8 +107,8 @@ export function demoOf(keys: number): Workload {
   return { name: "demo", keys, accounts: demoAccounts };
 }
 
-export function settingsOf({ name, keys, accounts }: Workload): Settings {
-  return { workload: name, keys, accounts };
+export function settingsOf({ name, keys, accounts, application }: Workload): Settings {
+  return { workload: name, keys, accounts, ...(application && { application: basename(application) }) };
 }
 
 /** The workload of a run, for titles. Run files before version 0.3 name none. */
@@ -146,7 +158,7 @@ export async function prepareLedger(
   client: JunoClient,
   owners: readonly string[],
   workload: Workload,
-  options: DriverOptions,
+  options: Omit<DriverOptions, "random">,
 ): Promise<Prepared> {
   if (workload.file !== undefined)
     return { owners, data: await unlessAborted(setUpOwn(client, owners, workload), options.signal) };

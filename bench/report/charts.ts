@@ -65,7 +65,7 @@ export function picture(
   const [text, ...details] = typeof heading === "string" ? [heading, setup.placed] : heading;
   const spec = {
     $schema: "https://vega.github.io/schema/vega-lite/v6.json",
-    title: { text, subtitle: [...details, setupLine(setup)], anchor: "start", fontSize: 16, offset: 14 },
+    title: titleOf(text, [...details, setupLine(setup)]),
     background: "white",
     padding: 12,
     columns,
@@ -75,7 +75,7 @@ export function picture(
     config: {
       font,
       axis: { labelFontSize: 11, titleFontSize: 12, gridColor: "#e6e6e6" },
-      legend: { labelFontSize: 11, orient: "bottom", columns: 2, title: null, labelLimit: 0 },
+      legend: { labelFontSize: 11, orient: "bottom", title: null, labelLimit: 0 },
       title: { subtitleFontSize: 11, subtitleColor: "#555555" },
       range: { category: colours },
       view: { stroke: "#cccccc" },
@@ -83,6 +83,10 @@ export function picture(
   };
   // Built from the types above; Vega-Lite's compiler reports what it cannot draw.
   return { name, spec: spec as TopLevelSpec };
+}
+
+export function titleOf(text: string, subtitle: string[]): NonNullable<TopLevelSpec["title"]> {
+  return { text, subtitle, anchor: "start", fontSize: 16, offset: 14 };
 }
 
 /** Summaries as points: medians with their spread. */
@@ -121,7 +125,8 @@ function panelSpec({ title, width = panelWidth, height = panelHeight, x, y, mark
 function layersOf(mark: Mark, x: Axis, y: Axis): object[] {
   const data = { values: mark.points };
   const several = new Set(mark.points.map(({ series }) => series)).size > 1;
-  const color = { field: "series", type: "nominal", sort: null, ...(several ? {} : { legend: null }) };
+  const columns = mark.points.some(({ series }) => series.length > 30) ? 1 : 2;
+  const color = { field: "series", type: "nominal", sort: null, legend: several ? { columns } : null };
   if (mark.kind === "bar") {
     const named = { field: "series", type: "nominal", sort: null, axis: { title: null, labelLimit: 520 } };
     const spread = { y: named, x: encode("min", y), x2: { field: "max" } };

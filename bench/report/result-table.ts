@@ -4,13 +4,14 @@ import { setupLine } from "../harness/setup.ts";
 import type { RunFile } from "./run-file.ts";
 import type { Summary } from "./series.ts";
 
-/** Renders a line for each series and x of the metrics that match, and then the setup. */
-export function renderResult({ setup, settings, summary, notes, errors }: RunFile, headline: RegExp): string {
-  const asked = Object.entries(settings).map(([name, value]) => `${name} ${[value].flat().join(",")}`);
+/** Matches metrics, or makes a table whose first line is its head. */
+export type Headline = RegExp | ((summary: readonly Summary[]) => string[][]);
+
+/** A line for each series and x of the metrics that match; all metrics if none does, as in an interrupted run. */
+export function figureLines(summary: readonly Summary[], metrics: RegExp): string[][] {
   const chosen = [...Map.groupBy(summary, ({ metric }) => metric)].flatMap(([metric, all]) =>
-    headline.test(metric) ? all : [],
+    metrics.test(metric) ? all : [],
   );
-  // An interrupted run may not have reached them.
   const lines = (chosen.length > 0 ? chosen : summary).map((one) => [
     titleOf(one),
     shown(one.median),
@@ -18,8 +19,21 @@ export function renderResult({ setup, settings, summary, notes, errors }: RunFil
     shown(one.max),
     one.unit,
   ]);
+  return [["", "median", "min", "max", ""], ...lines];
+}
+
+/** A median, with the least and greatest value if they differ. */
+export function shownWithSpread(one: Summary | undefined): string {
+  if (one === undefined) return "-";
+  const [median, min, max] = [one.median, one.min, one.max].map((value) => (value === 0 ? "0" : shown(value)));
+  return min === max ? `${median}` : `${median} (${min} to ${max})`;
+}
+
+/** Renders the headline's figures, the notes, and the setup. */
+export function renderResult({ setup, settings, summary, notes, errors }: RunFile, headline: Headline): string {
+  const asked = Object.entries(settings).map(([name, value]) => `${name} ${[value].flat().join(",")}`);
   return [
-    ...renderTable([["", "median", "min", "max", ""], ...lines]),
+    ...renderTable(headline instanceof RegExp ? figureLines(summary, headline) : headline(summary)),
     ...notes.map((note) => `Note: ${note}`),
     ...errors.map((error) => `ERROR: ${error}`),
     "",

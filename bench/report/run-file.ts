@@ -54,8 +54,10 @@ export function renderJson({ rows, samples, summary, ...head }: RunFile): string
   return `${JSON.stringify(head, null, 2).slice(0, -2)},\n${lists.join(",\n")}\n}\n`;
 }
 
+type Fact = Exclude<keyof Setup, "hosts">;
+
 const columns = ["series", "xName", "x", "run", "metric", "unit", "value"] as const;
-const setupColumns: readonly (keyof Setup)[] = [
+const setupColumns: readonly Fact[] = [
   "startedAt",
   "commit",
   "dirty",
@@ -78,7 +80,7 @@ export function renderCsv(
   rows: readonly Row[],
   setup: Setup,
   settings?: Settings,
-  facts: readonly (keyof Setup)[] = setupColumns,
+  facts: readonly Fact[] = setupColumns,
 ): string {
   const values = facts.map((column) => factText(setup[column]));
   const asked =
@@ -89,7 +91,7 @@ export function renderCsv(
     .join("");
 }
 
-function factText(fact: Setup[keyof Setup]): string | number | boolean {
+function factText(fact: Setup[Fact]): string | number | boolean {
   if (typeof fact !== "object") return fact;
   return Object.entries(fact)
     .map(([name, version]) => `${name} ${version}`)

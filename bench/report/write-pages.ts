@@ -6,15 +6,14 @@
  * A benchmark whose files go to that folder does the same when it ends.
  */
 
-import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { partNames, publishedParts, steadyMark } from "../harness/flags.ts";
 import { ownRoot } from "../harness/installation.ts";
-import { boundsFile, boundText, judge, readBounds } from "../harness/judge.ts";
 import type { Setup } from "../harness/setup.ts";
-import { workloadTitle } from "../harness/workloads.ts";
+import { at, workloadTitle } from "../harness/workloads.ts";
 import { fillBlocks, markdownTable } from "./figure-blocks.ts";
-import { shown, titleOf } from "./result-table.ts";
+import { shown, shownWithSpread, titleOf } from "./result-table.ts";
 import type { RunFile } from "./run-file.ts";
 import { ofMetric, type Summary } from "./series.ts";
 
@@ -23,11 +22,36 @@ export const publishedFolder: string = join(ownRoot, "docs", "benchmarks");
 /** Pages that may have blocks. */
 export const pages: readonly string[] = ["README.md", "docs/performance.md"].map((name) => join(ownRoot, name));
 
+/** The pictures that the pages show, with their questions. */
+export const publishedPictures: Readonly<Record<string, string>> = {
+  peers: "How does Juno compare with systems that tolerate only crashes?",
+  hosts: "How much do slow links cost?",
+  cores: "How much do more cores help?",
+  "cores-threads": "Which thread limits a node?",
+  throughput: "How does throughput change with cluster size?",
+  latency: "How does latency grow with throughput?",
+  "latency-gateway": "How much latency does the gateway add?",
+  flood: "How does a cluster handle a flood?",
+  recovery: "How long does a cluster pause when its leader dies?",
+  micro: "How fast does each engine check signatures?",
+};
+
+/** Of tables, by their unit. */
+const captions: Readonly<Record<string, string>> = {
+  s: "Seconds",
+  ms: "Milliseconds",
+  times: "Speed-up",
+  terms: "Elections",
+  "1/s": "Signatures a second",
+  "commands/s": "Commands a second",
+  "transfers/s": "Transfers a second",
+  "µs/command": "Microseconds for each command",
+};
+
 type Writers = Readonly<Record<string, (file: RunFile) => string>>;
 
 const ownBlocks: Readonly<Record<string, Writers>> = {
-  check: { ratios: boundedRatios },
-  against: { ratios: versionRatios },
+  cores: { validator: validatorRates },
   hosts: { elections },
   latency: { ways: latencyByWay },
   peers: { rates: peerRates, steady: peerLatencies },
@@ -102,8 +126,14 @@ function origin({ startedAt, cpu, cores, commit, dirty }: Setup): string {
 
 function notesOn({ benchmark, settings, errors }: RunFile): string[] {
   return [
-    // Each row of `peers` names its own load.
-    ...(settings.workload === undefined || benchmark === "peers" ? [] : [`Load: ${workloadTitle(settings)}.`]),
+    // Each row of `peers` and each column of `hosts` names its own load.
+    ...(settings.workload === undefined || ["peers", "hosts"].includes(benchmark)
+      ? []
+      : [`Load: ${workloadTitle(settings)}.`]),
+    ...(settings.commands ? [`Each flood had only ${settings.commands.toLocaleString("en")} commands.`] : []),
+    ...(settings.seconds && !settings.commands && !settings.singles
+      ? [`Each measurement lasted ${settings.seconds} seconds.`]
+      : []),
     ...(settings.quick === true ? ["**A quick run: not a result.**"] : []),
     ...errors.slice(0, 1).map((error) => `**Incomplete: ${error}**`),
   ];
@@ -111,31 +141,15 @@ function notesOn({ benchmark, settings, errors }: RunFile): string[] {
 
 /** Links for a page in docs/. */
 function pictures(run: string, folder: string): string {
-  const names = readdirSync(folder).filter((name) => new RegExp(`^${run}(-\\w+)?\\.svg$`).test(name));
-  return names
-    .sort((a, b) => a.length - b.length)
-    .map((name) => `![Picture of juno bench ${run}](benchmarks/${name})`)
+  return Object.entries(publishedPictures)
+    .filter(([name]) => name.split("-")[0] === run && existsSync(join(folder, `${name}.svg`)))
+    .map(([name, question]) => `![${question}](benchmarks/${name}.svg)`)
     .join("\n");
 }
 
-function boundedRatios({ summary }: RunFile): string {
-  const bounds = readBounds(boundsFile);
-  if (!bounds.ok) throw new RangeError(bounds.reason);
-  const ratios = summary.map(({ metric: name, median, min, max }) => ({ name, median, min, max }));
-  const lines = judge(ratios, bounds.value).map(({ ratio, bound, kept }, i) => {
-    const median = ratios[i]?.median ?? Number.NaN;
-    const isMet = kept && median <= (bound.goal ?? median);
-    return [ratio.name, figure(median), `${boundText(bound)}${isMet ? "" : ": **not met**"}`];
-  });
-  return markdownTable([["ratio", "median", "bound"], ...lines]);
-}
-
-function versionRatios({ summary, settings }: RunFile): string {
-  const lines = [...Map.groupBy(summary, ({ metric }) => metric)].map(([metric, all]) => [
-    `${metric} (${all[0]?.unit})`,
-    ...all.map(({ median }) => shown(median)),
-  ]);
-  return markdownTable([["", "now", `commit ${settings.other}`, "ratio"], ...lines]);
+function validatorRates({ summary }: RunFile): string {
+  const rates = ofMetric(summary, "rate").filter(({ series }) => series.startsWith("one validator"));
+  return rates.length === 0 ? "" : metricTable(rates);
 }
 
 /** Each system's rate; next to those of etcd, Juno's rate over it. */
@@ -175,14 +189,15 @@ function peerLatencies({ summary }: RunFile): string {
 
 function elections({ summary }: RunFile): string {
   const counts = ofMetric(summary, "elections");
-  if (counts.some(({ max }) => max > 0)) return `These floods caused elections:\n\n${metricTable(counts)}`;
+  if (counts.some(({ max }) => max > 0)) return `These floods caused elections.\n\n${metricTable(counts)}`;
   return counts.length === 0 ? "" : "None of the floods in this table caused an election.";
 }
 
 /** Empty unless the run has measured the gateway. */
 function latencyByWay({ summary }: RunFile): string {
   if (ofMetric(summary, "answered by the gateway").length === 0) return "";
-  const intro = "The same load through the gateway, without and with idempotency keys, next to the client library:";
+  const intro =
+    "The next table shows the same load through the gateway, without and with idempotency keys, next to the client library.";
   return `${intro}\n\n${metricTable(ofMetric(summary, "latency by way"))}`;
 }
 
@@ -201,16 +216,15 @@ function figure(value: number): string {
   return value === 0 ? "0" : shown(value);
 }
 
-/** Medians of one metric: a line for each x, a column for each series. */
+/** Medians and spreads of one metric: a line for each x, a column for each series. */
 function metricTable(summaries: readonly Summary[]): string {
   const series = [...new Set(summaries.map((one) => one.series))];
   const xs = [...new Set(summaries.map(({ x }) => x))];
-  const medianAt = (x: Summary["x"], name: string): string => {
-    const found = summaries.find((one) => one.x === x && one.series === name);
-    return found === undefined ? "-" : figure(found.median);
-  };
-  return markdownTable([
-    [`${summaries[0]?.unit} by ${summaries[0]?.xName}`, ...series.map((name) => name || (summaries[0]?.metric ?? ""))],
+  const medianAt = (x: Summary["x"], name: string): string =>
+    shownWithSpread(summaries.find((one) => one.x === x && one.series === name));
+  const { metric, unit, xName } = at(summaries, 0);
+  return `${captions[unit] ?? unit}:\n\n${markdownTable([
+    [xName, ...series.map((name) => name || metric)],
     ...xs.map((x) => [typeof x === "number" ? x.toLocaleString("en") : x, ...series.map((name) => medianAt(x, name))]),
-  ]);
+  ])}`;
 }

@@ -39,10 +39,10 @@ test("the pages show every published picture and every part of bench all", (t) =
   t.regex(readFileSync(pages[1] ?? "", "utf8"), new RegExp(`<!-- figures: ${publishedParts[0]} setup -->`));
 });
 
-test("a ratio beyond its bound, a quick run and a failed group are marked; a part without a run says so", (t) => {
+test("a quick run and a failed group are marked; a part without a run says so", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
   t.teardown(() => rmSync(folder, { recursive: true }));
-  t.is(writeBlock("check", "ratios + setup", folder), "No run of `juno bench check` is published.");
+  t.is(writeBlock("check", "medians + setup", folder), "No run of `juno bench check` is published.");
   const same = { series: "", xName: "", x: "", run: 1, unit: "times" };
   const rows = [
     { ...same, metric: "batched / one at a time", value: 99 },
@@ -50,10 +50,7 @@ test("a ratio beyond its bound, a quick run and a failed group are marked; a par
     { ...same, metric: "nodes' time, std/money among 100,000 accounts / demo", value: 2.1 },
   ];
   writeRunFile(folder, sampleRun("check", { rows, settings: { quick: true }, errors: ["links: no leader"] }));
-  const text = writeBlock("check", "ratios + setup", folder);
-  t.regex(text, /^\| batched \/ one at a time \| 99\.0 \| >= \d+ \|$/m);
-  t.regex(text, /^\| elections in a flood of 200,000 \| 1\.00 \| <= 0: \*\*not met\*\* \|$/m);
-  t.regex(text, /accounts \/ demo \| 2\.10 \| <= 2\.3, goal 2: \*\*not met/);
+  const text = writeBlock("check", "medians + setup", folder);
   t.regex(text, /A quick run: not a result.*Incomplete: links: no leader/);
 });
 
@@ -83,7 +80,7 @@ test("pages show no table of zeros and no range of one run, and leave out what a
   t.is(writeBlock("hosts", "medians", folder), "| figure | value |\n|---|---|\n| elections, links slow | 0 |");
   const rows = [row, { ...row, run: 2, value: 2 }];
   writeRunFile(folder, sampleRun("hosts", { rows, errors: ["interrupted"] }));
-  t.regex(writeBlock("hosts", "elections", folder), /^\| slow \| 1\.00 \|$/m);
+  t.regex(writeBlock("hosts", "elections", folder), /^\| slow \| 1\.00 \(0 to 2\.00\) \|$/m);
   t.regex(writeBlock("hosts", "medians", folder), /\| 0 to 2\.00 \|$/);
   t.regex(writeBlock("hosts", "rate + setup", folder), /^Measured .*Incomplete: interrupted/);
 });
@@ -109,7 +106,7 @@ test("blocks are written again, the text around them stays, and a second time ch
   for (const text of [open, `${open}\n${open}\n<!-- end of figures -->`]) {
     t.throws(() => fillBlocks(text, () => ""), { instanceOf: RangeError, message: /has no end/ });
   }
-  t.throws(() => writeBlock("gas", "nothing"), { message: "no block nothing of gas" });
+  t.throws(() => writeBlock("micro", "nothing"), { message: "no block nothing of micro" });
   t.throws(() => writeBlock("nothing", "setup"), { message: /no run file .*nothing\.json/ });
   t.deepEqual(writePages("/tmp"), [], "another folder's figures are no page's");
   t.is(
@@ -126,8 +123,10 @@ test("blocks of any run: its setup, its medians, and one metric by x and series"
   t.regex(writeBlock("flood", "medians"), /^\| throughput \| [\d,]+ commands\/s \|/m);
   t.regex(writeBlock("recovery", "medians"), /^\| longest silence \| [\d,.]+ ms \| [\d,.]+ to [\d,.]+ \|$/m);
   const table = writeBlock("throughput", "throughput").split("\n");
-  t.is(table[0], "| commands/s by nodes | client batching (batch test) | leader batching (many test) |");
+  t.is(table[2], "| nodes | client batching (batch test) | leader batching (many test) |");
   const { summary } = published("throughput");
-  const medians = summary.filter(({ metric, x }) => metric === "throughput" && x === 4).map(({ median }) => median);
-  t.is(table[2], `| 4 | ${medians.map((median) => Math.round(median).toLocaleString("en")).join(" | ")} |`);
+  const cells = summary
+    .filter(({ metric, x }) => metric === "throughput" && x === 4)
+    .map(({ median, min, max }) => [median, min, max].map((value) => Math.round(value).toLocaleString("en")));
+  t.is(table[4], `| 4 | ${cells.map(([median, min, max]) => `${median} (${min} to ${max})`).join(" | ")} |`);
 });

@@ -2,12 +2,17 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
-import { coresBenchmark } from "../../bench/cores.ts";
+import { readRun } from "../../bench/compare.ts";
+import { mustHave } from "../../bench/harness/bench-cluster.ts";
 import { drawAll } from "../../bench/harness/session.ts";
 import { microBenchmark } from "../../bench/micro.ts";
+import { labelsOf } from "../../bench/plot.ts";
 import { recoveryBenchmark } from "../../bench/recovery.ts";
 import { renderPng, renderSvg } from "../../bench/report/draw-picture.ts";
+import { writeRunFile } from "../../bench/report/run-file.ts";
+import { publishedFolder } from "../../bench/report/write-pages.ts";
 import { throughputBenchmark } from "../../bench/throughput.ts";
+import { runJunoHere } from "../cli/juno-here.ts";
 import { sampleRows, sampleRun } from "./sample-run.ts";
 
 const pngSignature = "89504e470d0a1a0a";
@@ -45,19 +50,21 @@ test("points on the frame's edge are whole", async (t) => {
   );
 });
 
-test("a speed-up above the ideal is called noise", async (t) => {
-  const title = async (speedUp: number): Promise<string> => {
-    const row = { series: "verifier pool", xName: "cores", run: 1, metric: "speed-up", unit: "times" };
-    const rows = [
-      { ...row, x: 1, value: 1 },
-      { ...row, x: 2, value: speedUp },
-    ];
-    const [drawn] = coresBenchmark.pictures(sampleRun("cores", { rows, settings: { cores: [1, 2] } }));
-    if (drawn === undefined) throw new Error("no picture");
-    return />(Speed-up; [^<]*)</.exec(await renderSvg(drawn.spec))?.[1] ?? "";
-  };
-  t.is(await title(2), "Speed-up; dashed: ideal");
-  t.is(await title(2.1), "Speed-up; dashed: ideal; above it: noise");
+test("plot draws saved runs in one picture, labelled by what differs", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "juno-bench-test-"));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  for (const name of ["flood", "latency", "recovery"]) {
+    const saved = join(publishedFolder, `${name}.json`);
+    const run = mustHave(readRun(saved));
+    writeRunFile(join(folder, name), { ...run, settings: { ...run.settings, set: ["a=<b>"] } });
+    const { stdout, stderr } = await runJunoHere(["bench", "plot", saved, join(folder, name), "--out", folder]);
+    t.is(stdout, `Picture: ${join(folder, "plot.png")}\n`, stderr);
+    const svg = readFileSync(join(folder, "plot.svg"), "utf8");
+    t.true(svg.includes(">default<") && svg.includes(">a=&lt;b&gt;<"), name);
+    t.deepEqual(labelsOf([run, run]), ["run 1", "run 2"]);
+  }
+  const mixed = await runJunoHere(["bench", "plot", join(folder, "flood"), join(folder, "latency")]);
+  t.regex(mixed.stderr, /name runs of one benchmark/);
 });
 
 test("the PNG has text, which needs the bundled font", async (t) => {

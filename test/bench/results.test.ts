@@ -122,6 +122,8 @@ test("the files hold what was measured", (t) => {
   const [json = "", csv = "", samples = ""] = paths.map((path) => readFileSync(path, "utf8"));
   t.deepEqual(JSON.parse(json), JSON.parse(JSON.stringify(file)));
   t.is(csv.split("\r\n").length, sampleRows.length + 2);
+  t.regex(csv, /,workload,settings\r\n.*""commands"":5000/);
+  t.is(csvField("=a.mjs"), "'=a.mjs");
   t.is(samples.split("\r\n").length, 4);
   t.deepEqual(JSON.parse(renderJson(sampleRun("throughput", { rows: [] }))).rows, []);
 });
@@ -139,7 +141,7 @@ test("figures differ only if their spreads do not overlap", (t) => {
     x: "",
     metric: "rate",
     unit: "1/s",
-    runs: 3,
+    runs: 5,
     median,
     min,
     max,
@@ -148,6 +150,7 @@ test("figures differ only if their spreads do not overlap", (t) => {
   t.like(only(figure(10, 9, 11), figure(20, 18, 22)), { ratio: 2, apart: true });
   t.like(only(figure(10, 9, 11), figure(12, 11, 13)), { ratio: 1.2, apart: false });
   t.like(only(figure(10, 9, 11), figure(5, 4, 8.9)), { ratio: 0.5, apart: true });
+  t.is(only(figure(10, 9, 11), { ...figure(20, 18, 22), runs: 4 })?.apart, undefined);
   t.deepEqual(compareSummaries([figure(1, 1, 1)], [{ ...figure(1, 1, 1), unit: "ms" }]), []);
 });
 
@@ -157,10 +160,14 @@ test("juno bench compare reads files and folders, and warns of different setups"
   const [a, b] = [join(folder, "a"), join(folder, "b.json")];
   mkdirSync(a);
   writeFileSync(join(a, "first.json"), renderJson(run));
-  writeFileSync(b, renderJson({ ...run, setup: { ...run.setup, cores: run.setup.cores + 1 } }));
+  writeFileSync(
+    b,
+    renderJson({ ...run, errors: ["interrupted"], setup: { ...run.setup, cores: run.setup.cores + 1 } }),
+  );
   const same = await runJunoHere(["bench", "compare", a, b]);
   t.is(same.code, 0, same.stderr);
-  t.regex(same.stdout, / 1\.00 x /);
+  t.regex(same.stdout, / 1\.00 x +cannot tell/);
+  t.regex(same.stdout, /the run after is incomplete: interrupted/);
   t.regex(same.stdout, /^Warning: cores differs: /m);
 });
 

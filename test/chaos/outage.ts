@@ -3,14 +3,15 @@
  *
  * Needs root on Linux, and iproute2.
  */
+
+import { makeHosts } from "../../bench/harness/network-namespace.ts";
 import { startSwitchedCluster } from "../cluster/switched-cluster.ts";
-import { makeSwitchedNetwork } from "../cluster/switched-network.ts";
 
 const seconds = Number(process.argv[2] ?? 20);
 const nodes = Number(process.argv[3] ?? 4);
-const network = makeSwitchedNetwork(nodes + 1);
+const network = makeHosts(nodes + 1);
 if (!network.ok) throw new Error(network.reason);
-const { turn, remove } = network.value;
+const { turn } = network.value;
 const cluster = await startSwitchedCluster(network.value);
 try {
   await cluster.answered(20);
@@ -23,5 +24,5 @@ try {
   console.log(`the first answer came ${(tookMs / 1000).toFixed(1)} s after it was on again`);
 } finally {
   cluster.dispose();
-  remove();
+  network.value[Symbol.dispose]();
 }

@@ -1,12 +1,13 @@
 /** A network that swallows packets for a while: TCP alone would be silent for about as long again once it is back. */
 import { spawnSync } from "node:child_process";
 import test from "ava";
+import type { Host } from "../../bench/harness/bench-cluster.ts";
+import { makeHosts } from "../../bench/harness/network-namespace.ts";
 import { eventually } from "../e2e/cluster-processes.ts";
 import { startSwitchedCluster } from "./switched-cluster.ts";
-import { type Machine, makeSwitchedNetwork } from "./switched-network.ts";
 
 /** The connections that a machine has opened to others, by their two ends. */
-function connectionsFrom({ enter, address }: Machine): string[] {
+function connectionsFrom({ enter, address }: Host): string[] {
   const [program = "", ...first] = enter;
   const { stdout } = spawnSync(program, [...first, "ss", "-Htn", "state", "established"], { encoding: "utf8" });
   const ends = stdout.split("\n").map((line) => line.trim().split(/\s+/).slice(-2));
@@ -20,14 +21,14 @@ function portOf(end: string): number {
   return Number(end.slice(end.lastIndexOf(":") + 1));
 }
 
-const network = makeSwitchedNetwork(3);
+const network = makeHosts(3);
 test.after.always(() => {
-  if (network.ok) network.value.remove();
+  if (network.ok) network.value[Symbol.dispose]();
 });
 
 if (!network.ok) test.skip(`an outage of the network (skipped: ${network.reason})`, (t) => t.fail());
 else {
-  const { machines, turn } = network.value;
+  const { hosts: machines, turn } = network.value;
   test("nodes miss a silent peer, and their links move to new connections as soon as it can be reached", async (t) => {
     const cluster = await startSwitchedCluster(network.value);
     t.teardown(cluster.dispose);

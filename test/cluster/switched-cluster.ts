@@ -4,11 +4,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import type { Host } from "../../bench/harness/bench-cluster.ts";
+import type { Hosts } from "../../bench/harness/network-namespace.ts";
 import { initCluster } from "../../cluster/ops/init/init-cluster.ts";
 import type { NodeStatus } from "../../cluster/status/node-status.ts";
 import { readStatus } from "../../cluster/status/read-status.ts";
 import { eventually, junoEntry } from "../e2e/cluster-processes.ts";
-import type { Machine, SwitchedNetwork } from "./switched-network.ts";
 
 export type SwitchedCluster = {
   /** Waits until the client, which sends one command after another, has had so many more answers; returns the milliseconds. */
@@ -21,7 +22,7 @@ export type SwitchedCluster = {
 const clientProgram = fileURLToPath(new URL("./switched-client.ts", import.meta.url));
 
 /** The last machine of the network is the client's. */
-export async function startSwitchedCluster({ machines }: SwitchedNetwork): Promise<SwitchedCluster> {
+export async function startSwitchedCluster({ hosts: machines }: Hosts): Promise<SwitchedCluster> {
   const dir = mkdtempSync(join(tmpdir(), "juno-switched-"));
   const hosts = machines.slice(0, -1).map(({ address }) => address);
   const made = await initCluster({ dir, nodes: hosts.length, clients: 1, hosts, threads: 1 });
@@ -50,7 +51,7 @@ export async function startSwitchedCluster({ machines }: SwitchedNetwork): Promi
   };
 }
 
-function run(machine: Machine | undefined, args: readonly string[]): ChildProcess {
+function run(machine: Host | undefined, args: readonly string[]): ChildProcess {
   const [program = "", ...first] = machine?.enter ?? [];
   return spawn(program, [...first, process.execPath, ...args], { stdio: ["ignore", "pipe", "ignore"] });
 }

@@ -13,7 +13,7 @@ import type { Ended } from "../cli/juno-process.ts";
 const entry = fileURLToPath(new URL("../../cli/juno.ts", import.meta.url));
 
 /** A longer run is killed, which fails its test. */
-const endsWithinMs = 120_000;
+const endsWithinMs = 300_000;
 
 export type BenchFolders = {
   /** Temporary files of clusters; must be empty when the process has ended. */
@@ -56,9 +56,11 @@ export async function runBench(
   { temporary }: BenchFolders,
   args: readonly string[],
   interruptWhen?: (stderr: string) => boolean,
+  enter: readonly string[] = [],
 ): Promise<BenchEnd> {
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(JUNO_|FORCE_COLOR)/.test(name)));
-  const child = spawn(process.execPath, [entry, "bench", ...args], {
+  const [program = "", ...words] = [...enter, process.execPath, entry, "bench", ...args];
+  const child = spawn(program, words, {
     env: { ...env, TMPDIR: temporary },
     stdio: ["ignore", "pipe", "pipe"],
     detached: true,

@@ -19,7 +19,7 @@ const longRuns: readonly (readonly [line: string, when: When, where: string])[] 
   ["first --nodes 1 --commands 1000000", hasNodes, "in a cluster"],
   ["scaling --quick", hasNodes, "in a cluster with a network of its own"],
   ["check --quick --runs 100", hasBegun, "at the engines"],
-  ["cores --seconds 3600 --cores 1 --workload demo", isMeasuring("cores-part"), "in a process of its own"],
+  ["cores --seconds 3600 --cores 1 --only pool", isMeasuring("cores-part"), "in a process of its own"],
   ["micro --engine sodium --sizes 1 --runs 100", hasBegun, "between two parts"],
   ["hopper --accounts 100000 --runs 100", hasBegun, "between two blocks"],
   ...(findEtcd().ok ? [["peers --runs 100", isMeasuring("--initial-cluster"), "in a cluster of etcd"] as const] : []),
@@ -49,12 +49,12 @@ for (const [line, when, where] of longRuns) {
 
 onLinux("Ctrl-C keeps what was measured, and prints it first (needs Linux)", async (t) => {
   const folders = benchFolders(t);
-  const line = "latency --via library --workload demo --nodes 1 --rates 50 --seconds 1 --runs 100 --out";
+  const line = "latency --via library --workload demo --nodes 1 --rates 50 --seconds 1 --warm-up 0 --runs 100 --out";
   const { code, stdout } = await runBench(folders, [...line.split(" "), folders.out], (text) =>
     text.includes("run 1 of"),
   );
   t.is(code, 1);
-  t.regex(stdout, /^ +median +min +max\n.*p50.* ms\n[\s\S]*ERROR: interrupted/);
+  t.regex(stdout, /^ +offered\/s .*p50.* ms\nlibrary +50 [\s\S]*ERROR: interrupted/);
   const { rows, errors, settings } = JSON.parse(readFileSync(join(folders.out, "latency.json"), "utf8"));
   t.true(rows.length > 0 && errors.length === 1);
   t.true(settings.flags.includes("workload=demo") && settings.flags.includes("rates=50"));
@@ -84,6 +84,13 @@ const wrong: readonly (readonly [args: readonly string[], code: number, advice: 
   [["hopper", "--accounts", "1"], 2, /accounts: must be a whole number from 2 /],
   [["compare", "/nowhere/a.json", "/nowhere/b.json"], 2, /\/nowhere\/a\.json/],
   [["check", "--bounds", "/nowhere/bounds.json"], 2, /\/nowhere\/bounds\.json/],
+  [["flood", "--set", "consensus.batchCommandMax=5"], 1, /did you mean .*batchCommandsMax/],
+  [["first", "--set", "consensus.batchCommandsMax=5,6"], 1, /give one value/],
+  [["flood", "--down", "2"], 1, /use --nodes 7 or more/],
+  [["flood", "--out", join(process.execPath, "out")], 1, /name another folder with --out/],
+  [["flood", "--workload", "lost.mjs"], 1, /lost\.mjs: no such file/],
+  [["flood", "--workload", "money", "--payload", "9"], 1, /have a fixed size/],
+  [["flood", "--application", "store.mjs"], 1, /give them with --workload/],
   [["frist"], 2, /did you mean `first`/],
 ];
 

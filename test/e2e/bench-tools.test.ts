@@ -14,7 +14,8 @@ inEtcd("peers (skipped where etcd is not installed: apt-get install etcd-server)
   const { rows, settings, notes } = await measured(t, "peers --quick --runs 1 --keys 2 --accounts 10");
   t.like(settings, { nodes: 4, runs: 1, keys: 2, accounts: 10 });
   const loads = new Set(rows.map(({ x }) => x));
-  t.is(loads.size, 6);
+  t.is(loads.size, 7);
+  t.true(loads.has("key-value store, 2 clients"));
   t.true(loads.has("std/money, 2 clients, steady 100/s"));
   for (const load of loads) {
     const own = rows.filter(({ x }) => x === load);

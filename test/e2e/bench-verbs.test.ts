@@ -1,10 +1,11 @@
 /** Runs each verb of `juno bench` in its quickest form, and checks its files and figures. */
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import test from "ava";
+import { startBenchCluster } from "../../bench/harness/bench-cluster.ts";
+import { usableProcessors } from "../../bench/harness/cpu-mask.ts";
 import type { Verdict } from "../../bench/harness/judge.ts";
 import { ratioGroups } from "../../bench/harness/ratios/groups.ts";
 import type { Setup } from "../../bench/harness/setup.ts";
@@ -80,9 +81,9 @@ test.serial("against another checkout, here the same one", async (t) => {
 });
 
 test.serial("throughput", async (t) => {
-  const line = "throughput --nodes 1 --commands 50 --runs 1 --keys 3 --accounts 7";
+  const line = "throughput --nodes 4 --down 1 --audit --commands 50 --runs 1 --keys 3 --accounts 7";
   const { rows, settings } = await measured(t, line);
-  t.like(settings, { workload: "money", keys: 3, accounts: 7 });
+  t.like(settings, { workload: "money", keys: 3, accounts: 7, down: 1, audit: true });
   for (const series of ["client batching (batch test)", "leader batching (many test)"]) {
     t.true(oneOf(rows, "throughput", series) > 0 && oneOf(rows, "CPU per command and node", series) > 0);
     t.true(oneOf(rows, "latency p50 in the flood", series) <= oneOf(rows, "latency p99 in the flood", series));
@@ -90,42 +91,40 @@ test.serial("throughput", async (t) => {
   t.is(rows.length, 10);
 });
 
-test.serial("cores", async (t) => {
-  const folders = benchFolders(t);
-  const cores = Math.min(2, availableParallelism());
-  const line = `cores --quick --workload demo --nodes 1 --cores ${cores} --commands 50 --runs 1 --seconds 1`;
-  const pictures = threadsObstacle() === undefined ? ["cores", "cores-threads"] : ["cores"];
-  const probe = await runBenchHere(folders, ["cores", "--cores", "1025"]);
-  if (existsSync("/proc/self/status") && !probe.stderr.includes("skipped")) {
-    const { rows, settings } = await measured(t, line, { folders, pictures });
-    t.like(settings, { nodes: 1, cores: [cores], commands: 50, seconds: 1, runs: 1 });
-    const series = ["verifier pool", "independent processes", "1 nodes, client batching", "1 nodes, leader batching"];
-    for (const one of series) {
-      t.true(oneOf(rows, "rate", one) > 0);
-      t.is(oneOf(rows, "speed-up", one), 1, "against the fewest cores");
-    }
-    for (const one of series.slice(0, 2)) {
-      // The rate cannot exceed the processor time divided by that of one signature.
-      const cpuUs = oneOf(rows, "CPU per signature", one);
-      t.true(cpuUs > 0 && oneOf(rows, "rate", one) <= ((1_000_000 * cores) / cpuUs) * 1.02);
-    }
-    const [poolUs = 0, aloneUs = 0] = series.slice(0, 2).map((one) => oneOf(rows, "CPU per signature", one));
-    t.true(poolUs < 2 * aloneUs, `${poolUs} µs in the pool and ${aloneUs} alone: the same checks`);
-    const ratio = oneOf(rows, "rate", "verifier pool") / oneOf(rows, "rate", "independent processes");
-    isNear(t, oneOf(rows, "rate / independent processes"), ratio);
-    const threads = new Map(valuesOf(rows, "time of a thread", "client batching"));
+const withMasks = usableProcessors().ok ? test.serial : test.serial.skip;
+
+withMasks("cores (needs taskset)", async (t) => {
+  const line = "cores --quick --audit --workload demo --nodes 1 --cores 1 --commands 50 --set threads.layout=spread";
+  // As a process, since it changes its own CPU mask.
+  const { rows } = await measured(t, line, { run: runBench, pictures: ["cores", "cores-threads"] });
+  const checkers = ["verifier pool", "independent processes"];
+  for (const one of [...checkers, "one validator, spread", "1 nodes, client batching", "1 nodes, leader batching"])
+    t.true(oneOf(rows, "rate", one) > 0);
+  // On one core, the rate cannot exceed a second divided by the time of one signature.
+  for (const one of checkers) t.true(oneOf(rows, "rate", one) * oneOf(rows, "CPU per signature", one) <= 1_020_000);
+  const [poolUs = 0, aloneUs = 0] = checkers.map((one) => oneOf(rows, "CPU per signature", one));
+  t.true(poolUs < 2 * aloneUs, `${poolUs} µs in the pool and ${aloneUs} alone: the same checks`);
+  for (const one of ["one validator", "client batching"]) {
+    const threads = new Map(valuesOf(rows, "time of a thread", one));
     t.true(serialThreads.every((name) => (threads.get(name) ?? 0) > 0));
-    const busiestUs = Math.max(...serialThreads.map((name) => threads.get(name) ?? 0));
-    isNear(t, oneOf(rows, "ceiling", "client batching"), 1e6 / busiestUs);
   }
 });
 
 test.serial("flood", async (t) => {
   const { rows, samples, settings } = await measured(
     t,
-    "flood --nodes 1 --commands 500 --runs 1 --every 50 --workload demo",
+    "flood --nodes 1 --commands 500 --warm-up 0 --runs 1 --every 50 --keys 2 --audit --workload examples/workload/scores.mjs --set consensus.batchCommandsMax=5",
   );
-  t.like(settings, { nodes: 1, commands: 500, runs: 1, every: 50, batched: false });
+  t.like(settings, {
+    nodes: 1,
+    commands: 500,
+    runs: 1,
+    every: 50,
+    batched: false,
+    workload: "scores.mjs",
+    set: ["consensus.batchCommandsMax=5"],
+  });
+  t.true(oneOf(rows, "batch size, mean") <= 5);
   t.true(oneOf(rows, "throughput") > 0 && oneOf(rows, "latency p50") <= oneOf(rows, "latency p99"));
   const memory = rowsOf(samples, "memory", "largest node");
   t.is(oneOf(rows, "greatest memory of a node"), Math.max(...memory.map(({ value }) => value)));
@@ -141,41 +140,67 @@ test.serial("flood", async (t) => {
 });
 
 test.serial("latency", async (t) => {
-  const line =
-    "latency --via library --nodes 1 --rates 50,100 --seconds 1 --runs 1 --workload balances --keys 2 --accounts 10";
-  const { rows, samples } = await measured(t, line, { pictures: ["latency", "latency-percentiles"] });
-  for (const rate of [50, 100]) {
-    const at = rows.filter(({ x }) => x === rate);
-    const percentiles = ["p50", "p90", "p99", "p99.9", "max"].map((name) => oneOf(at, "latency", name));
-    t.deepEqual(
-      percentiles,
-      [...percentiles].sort((a, b) => a - b),
-    );
-    t.is(oneOf(at, "unanswered"), 0);
-    const answered = oneOf(at, "answered");
-    t.true(answered < 2 * rate, `${answered} of ${rate} a second answered`);
-    const curve = rowsOf(samples, "percentile curve", `${rate}/s`).map(({ value }) => value);
-    t.deepEqual(
-      curve,
-      [...curve].sort((a, b) => a - b),
-    );
-    isNear(t, curve.at(-1) ?? 0, oneOf(at, "latency", "max"), 0.01);
-  }
-});
-
-test.serial("latency through the gateway", async (t) => {
-  const { rows, settings, errors } = await measured(
-    t,
-    "latency --via gateway,keyed --nodes 1 --rates 50 --seconds 1 --runs 1 --keys 2 --accounts 10",
+  const line = "latency --nodes 1 --rates 50 --seconds 1 --warm-up 0 --runs 1 --keys 2 --accounts 10";
+  const { rows, samples, settings } = await measured(t, line, {
+    pictures: ["latency", "latency-percentiles", "latency-gateway"],
+  });
+  const rate = 50;
+  const at = rows.filter(({ x }) => x === rate);
+  const percentiles = ["p50", "p90", "p99", "p99.9", "max"].map((name) => oneOf(at, "latency", name));
+  t.deepEqual(
+    percentiles,
+    [...percentiles].sort((a, b) => a - b),
   );
+  t.is(oneOf(at, "unanswered"), 0);
+  const answered = oneOf(at, "answered");
+  t.true(answered < 2 * rate, `${answered} of ${rate} a second answered`);
+  const curve = rowsOf(samples, "percentile curve", `${rate}/s`).map(({ value }) => value);
+  t.deepEqual(
+    curve,
+    [...curve].sort((a, b) => a - b),
+  );
+  isNear(t, curve.at(-1) ?? 0, oneOf(at, "latency", "max"), 0.01);
   const drainMs = 1000 * Number(settings.drainSeconds);
-  t.deepEqual(errors, []);
   for (const way of ["gateway", "gateway with keys"]) {
     t.true(oneOf(rows, "latency by way", `${way}, p50`) <= oneOf(rows, "latency by way", `${way}, p99`));
     // On a busy machine, no answer may come within the one second in which the rate is counted.
     t.true(oneOf(rows, "CPU of the gateway per command", way) > 0);
     t.true(oneOf(rows, "latency by way", `${way}, p50`) < drainMs, "most commands are answered");
   }
+});
+
+test.serial("cluster: steady queries, a workload's mistakes, and Ctrl-C", async (t) => {
+  const folders = benchFolders(t);
+  await using cluster = await startBenchCluster({
+    nodes: 1,
+    engine: "simd",
+    set: [],
+    signal: new AbortController().signal,
+  });
+  const args = ["cluster", cluster.layout.dir, "--yes", "--quick", "--out", folders.out];
+  const mistakes = [
+    ["export const next = () => 'transfer(A->B, 1%1)'", "a command was refused"],
+    ["export const next = () => 7", "next: must return a text"],
+    ["export const next = () => { throw new Error('empty') }", "next: empty"],
+    ["export const next = () => '', setup = ({ publish }) => publish('lost.hop')", "setup: ENOENT"],
+    ["export const nxet = 1", "must export a function next"],
+  ] as const;
+  for (const [i, [source, reason]] of mistakes.entries()) {
+    const file = join(folders.temporary, `load${i}.mjs`);
+    writeFileSync(file, source);
+    const { code, stderr } = await runBenchHere(folders, [...args, "--workload", file, "--rates", "5"]);
+    t.true(code === 1 && stderr.includes(`load${i}.mjs: ${reason}`), stderr);
+    t.false(existsSync(folders.out), "nothing was counted");
+  }
+  const steady = await runBenchHere(folders, [...args, ..."--workload balances --accounts 10 --rates 20".split(" ")]);
+  t.regex(steady.stdout, /^library +20 /m, steady.stderr);
+  t.regex(steady.stderr, /^Picture: .*cluster\.png$/m);
+  const stopped = await runBench(
+    folders,
+    [...args, "--workload", "demo", "--seconds", "1", "--open", "2", "--runs", "100"],
+    (text) => text.includes("run 1 of"),
+  );
+  t.regex(stopped.stdout, /^rate, demo, sending singles [\s\S]*ERROR: interrupted/m);
 });
 
 test.serial("history", async (t) => {

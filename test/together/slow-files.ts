@@ -34,7 +34,7 @@ const withTools = [
   "cluster/{outage,prometheus}",
   "cluster/files/key-file",
   "cluster/ops/export/{compose,kubernetes,systemd}",
-  "e2e/{bench-stops,bench-tools,demo,disk-faults,payments,protected-keys,sick-disks}",
+  "e2e/{bench-ssh,bench-stops,bench-tools,demo,disk-faults,payments,protected-keys,sick-disks}",
   "gateway/{callers,https}",
   "gateway/console/{console,explorer}",
   "hopper/tools/editor",

@@ -1,0 +1,143 @@
+/** `juno bench plot RUN...`: draws several saved runs in one picture, or the pictures of one run or folder again. */
+import { mkdirSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { type Context, fail } from "../cli/context.ts";
+import { exitCodes } from "../cli/exit-codes.ts";
+import { againstBenchmark } from "./against.ts";
+import { checkBenchmark } from "./check.ts";
+import { clusterReport } from "./cluster.ts";
+import { readRun, runFilesAt } from "./compare.ts";
+import { coresBenchmark } from "./cores.ts";
+import { firstBenchmark } from "./first.ts";
+import { floodBenchmark } from "./flood.ts";
+import { gasBenchmark } from "./gas.ts";
+import { mustHave } from "./harness/bench-cluster.ts";
+import { type Benchmark, drawAll, outFolder, reasonOf, requireWritable } from "./harness/session.ts";
+import { setupLine } from "./harness/setup.ts";
+import { at, workloadTitle } from "./harness/workloads.ts";
+import { historyBenchmark } from "./history.ts";
+import { hopperBenchmark } from "./hopper.ts";
+import { hostsBenchmark } from "./hosts.ts";
+import { latencyBenchmark } from "./latency.ts";
+import { microBenchmark } from "./micro.ts";
+import { peersBenchmark } from "./peers.ts";
+import { recoveryBenchmark } from "./recovery.ts";
+import { barPanel, type Panel, type Picture, picture, pointsOf, titleOf } from "./report/charts.ts";
+import type { RunFile } from "./report/run-file.ts";
+import { labelled, type Summary } from "./report/series.ts";
+import { scalingBenchmark } from "./scaling.ts";
+import { throughputBenchmark } from "./throughput.ts";
+
+export type PlotFlags = { readonly out?: string };
+
+type Report = Omit<Benchmark<never>, "measure">;
+
+const reports: readonly Report[] = [
+  clusterReport,
+  againstBenchmark,
+  coresBenchmark,
+  firstBenchmark,
+  floodBenchmark,
+  gasBenchmark,
+  historyBenchmark,
+  hopperBenchmark,
+  hostsBenchmark,
+  latencyBenchmark,
+  microBenchmark,
+  peersBenchmark,
+  recoveryBenchmark,
+  scalingBenchmark,
+  throughputBenchmark,
+  checkBenchmark,
+];
+
+export async function plot(this: Context, { out }: PlotFlags, ...paths: string[]): Promise<void> {
+  const draw = async (folder: string, pictures: Report["pictures"], run: RunFile): Promise<void> => {
+    requireWritable(folder);
+    mkdirSync(folder, { recursive: true });
+    await drawAll(folder, pictures, run, (line) => this.process.stdout.write(`${line}\n`));
+  };
+  try {
+    const files = paths.length > 1 ? paths : paths.flatMap(runFilesAt);
+    if (files.length === 0) throw new Error(`${paths[0]}: has no run file`);
+    const runs = files.map(readWholeRun);
+    if (paths.length > 1) {
+      const joint = jointPicture(runs);
+      return await draw(outFolder(out, "plot", new Date().toISOString()), () => [joint], at(runs, 0));
+    }
+    for (const [i, run] of runs.entries())
+      await draw(resolve(out ?? dirname(at(files, i))), reportOf(run).pictures, run);
+  } catch (error) {
+    fail(this, exitCodes.usage, `plot: ${reasonOf(error)}`);
+  }
+}
+
+function readWholeRun(path: string): RunFile {
+  const run = mustHave(readRun(path));
+  if (run.errors.length > 0) throw new Error(`${path} is incomplete (${run.errors[0]}); measure it again`);
+  return run;
+}
+
+function reportOf({ benchmark }: RunFile): Report {
+  const report = reports.find(({ name }) => name === benchmark);
+  if (report === undefined) throw new Error(`this version has no benchmark ${benchmark}`);
+  return report;
+}
+
+/** Names each run by the facts in which the runs differ, and also by its place if that does not tell them apart. */
+export function labelsOf(runs: readonly RunFile[]): string[] {
+  const facts = runs.map(
+    ({ setup: { commit, juno, cpu, cores, engine, node, hosts }, settings: { set = [], ...settings } }) => [
+      ...[set].flat().map(String),
+      ...Object.entries({ commit, juno, cpu, cores, engine, node, hosts: hosts?.length ?? 0, ...settings }).map(
+        ([name, value]) => `${name}=${value}`,
+      ),
+    ],
+  );
+  const labels = facts.map((own) => labelled(...own.filter((fact) => !facts.every((all) => all.includes(fact)))));
+  return labels.map((label, i) =>
+    labels.indexOf(label) === labels.lastIndexOf(label) ? label || "default" : labelled(`run ${i + 1}`, label),
+  );
+}
+
+function jointPicture(runs: readonly RunFile[]): Picture {
+  const [first, labels] = [at(runs, 0), labelsOf(runs)];
+  const other = runs.find(({ benchmark }) => benchmark !== first.benchmark);
+  if (other !== undefined)
+    throw new Error(`these are runs of ${first.benchmark} and of ${other.benchmark}; name runs of one benchmark`);
+  const summary = runs.flatMap((run, i) =>
+    run.summary.map((one) => ({ ...one, series: labelled(at(labels, i), one.series) })),
+  );
+  const { nodes, pictures, headline } = reportOf(first);
+  const shown = summary.filter(({ metric }) => !(headline instanceof RegExp) || headline.test(metric));
+  const panels = [...Map.groupBy(shown, ({ metric, unit }) => `${metric} ${unit}`).values()].map(panelOf);
+  // A benchmark that sweeps draws runs as it draws its variants.
+  const { spec } =
+    nodes === "swept"
+      ? at(pictures({ ...first, summary, samples: [] }), 0)
+      : picture("plot", first.setup, "", panels, 2);
+  const details = runs.flatMap(({ setup, settings }) => [
+    ...(settings.workload ? [workloadTitle(settings)] : []),
+    setup.placed,
+    setupLine(setup),
+  ]);
+  return {
+    name: "plot",
+    spec: {
+      ...spec,
+      title: titleOf(`How do these runs of juno bench ${first.benchmark} differ?`, [...new Set(details)]),
+    },
+  };
+}
+
+/** Lines over a number that was varied; otherwise bars. */
+function panelOf(summaries: readonly Summary[]): Panel {
+  const { metric, unit, xName, x } = at(summaries, 0);
+  if (typeof x !== "number") return barPanel(metric, summaries, (one) => labelled(String(one.x), one.series));
+  return {
+    title: metric,
+    x: { title: xName },
+    y: { title: unit },
+    marks: [{ kind: "line", dots: true, points: pointsOf(summaries) }],
+  };
+}

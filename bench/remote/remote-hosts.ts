@@ -1,0 +1,123 @@
+/** Puts a benchmark's nodes and load generators on the machines of `--hosts`. */
+import { readdirSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import type { ClusterLayout } from "../../config/files/cluster-layout.ts";
+import { readGenesisFile } from "../../config/files/genesis-file.ts";
+import { type BenchClusterOptions, mustHave, startBenchCluster } from "../harness/bench-cluster.ts";
+import type { Machine } from "../harness/machine.ts";
+import { ownerOf } from "../harness/money-accounts.ts";
+import type { Session } from "../harness/session.ts";
+import type { Setup } from "../harness/setup.ts";
+import type { SweptCluster } from "../harness/sweep.ts";
+import { unlessAborted } from "../harness/unless-aborted.ts";
+import { at, type Workload } from "../harness/workloads.ts";
+import { type Copy, copiesOf } from "./copied-files.ts";
+import { readHostsFile } from "./hosts-file.ts";
+import { type Link, openLink } from "./ssh-link.ts";
+
+export type RemoteHosts = AsyncDisposable & {
+  readonly nodesMax: number;
+  /** The hardware of each host; that of the first node also replaces this machine's. */
+  readonly setup: Partial<Setup>;
+  /** One cluster at a time. */
+  readonly start: (options: BenchClusterOptions, workload: Workload) => Promise<SweptCluster>;
+};
+
+type Linked = {
+  readonly nodes: readonly (Link & { readonly address: string })[];
+  readonly generators: readonly Link[];
+};
+
+/** Checks all hosts before it copies Juno to any. */
+export async function openHosts(file: string, session: Session): Promise<RemoteHosts> {
+  const { node, generator, sshConfig, basePort } = readHostsFile(file);
+  const nodes = node.map((entry, i) => ({ ...entry, ...openLink(entry, sshConfig, session.signal), role: `node${i}` }));
+  const generators = generator.map((entry, i) => ({
+    ...entry,
+    ...openLink(entry, sshConfig, session.signal),
+    role: `generator${i}`,
+  }));
+  const all = [...nodes, ...generators];
+  const close = async (): Promise<void> => void (await Promise.all(all.map((link) => link[Symbol.asyncDispose]())));
+  try {
+    await Promise.all(all.map((link) => link.check()));
+    session.say(`copying Juno to ${all.map(({ ssh }) => ssh).join(", ")}`);
+    await Promise.all(all.map((link) => link.install()));
+    const hardware = await Promise.all(all.map((link) => link.call((host) => host.hardware())));
+    const hosts = all.map(({ role, ssh }, i) => ({ role, ssh, ...at(hardware, i) }));
+    const placed = `nodes and generators on the ${new Set(all.map(({ ssh }) => ssh)).size} hosts of ${basename(file)}; the hardware is that of node0`;
+    return {
+      nodesMax: nodes.length,
+      setup: { ...at(hardware, 0), hosts, placed },
+      start: (options, workload) =>
+        startOn({ nodes: nodes.slice(0, options.nodes), generators }, { ...options, basePort }, workload, session),
+      [Symbol.asyncDispose]: close,
+    };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+async function startOn(
+  { nodes, generators }: Linked,
+  options: BenchClusterOptions,
+  workload: Workload,
+  { random }: Session,
+): Promise<SweptCluster> {
+  if (workload.keys < generators.length)
+    throw new Error(`each generator needs a key; use --keys ${generators.length} or more`);
+  await Promise.all([...nodes, ...generators].map((link) => link.call((host) => host.clear())));
+  const prepare = async (layout: ClusterLayout): Promise<void> => {
+    const clientsOf = (place: number) => layout.clients.filter((_, key) => key % generators.length === place);
+    await Promise.all([
+      ...nodes.map((link, id) => link.copy(memberCopies(layout, [at(layout.nodes, id)]))),
+      ...generators.map((link, place) =>
+        link.copy([...memberCopies(layout, clientsOf(place)), ...workloadCopies(workload)]),
+      ),
+    ]);
+  };
+  const hosts = nodes.map((link) => ({ address: link.address, enter: [], machine: machineOver(link) }));
+  await using cleaning = new AsyncDisposableStack();
+  const cluster = cleaning.use(
+    await startBenchCluster({ ...options, application: workload.application, clients: workload.keys, hosts, prepare }),
+  );
+  // A node that ends also ends the wait for the generators.
+  const calls = generators.map(
+    (link): Link["call"] =>
+      (work) =>
+        unlessAborted(link.call(work), cluster.signal),
+  );
+  const owners = mustHave(readGenesisFile(cluster.layout.genesis)).genesis.clients.map(({ publicKey }) =>
+    ownerOf(publicKey),
+  );
+  await Promise.all(calls.map((call) => call((host) => host.connect())));
+  const prepared = await at(calls, 0)((host) => host.prepare(owners, workload));
+  await Promise.all(calls.map((call) => call((host) => host.drive(prepared, workload, random.below(2 ** 32)))));
+  cleaning.move();
+  return { ...cluster, generators: calls.map((call) => (offer, share) => call((host) => host.offer(offer, share))) };
+}
+
+function machineOver({ call }: Link): Machine {
+  return {
+    run: (name, start) => call((host) => host.run(name, start)),
+    status: (name) => call((host) => host.status(name)),
+    cpuMs: (name) => call((host) => host.cpuMs(name)),
+    stop: (name, by) => call((host) => host.stop(name, by)),
+    audit: (name, after) => call((host) => host.audit(name, after)),
+  };
+}
+
+/** The files that all members share, and the folders of these. */
+function memberCopies({ dir }: ClusterLayout, members: ClusterLayout["nodes"]): Copy[] {
+  return [
+    ...copiesOf(dir, "run", /^(node|client)\d+$/),
+    ...members.flatMap((one) => copiesOf(one.dir, join("run", one.name))),
+  ];
+}
+
+function workloadCopies({ file }: Workload): Copy[] {
+  if (file === undefined) return [];
+  const names = readdirSync(dirname(file)).filter((name) => name === basename(file) || name.endsWith(".hop"));
+  return names.map((name) => ({ from: join(dirname(file), name), to: join("workload", name) }));
+}

@@ -1,0 +1,102 @@
+/** Settings, variants, and the arithmetic of generators and cores. */
+import { setTimeout as sleep } from "node:timers/promises";
+import test from "ava";
+import { limitNotes, rowsOf, threadRows } from "../../bench/cores.ts";
+import { mergeTallies, partOf, type Tally } from "../../bench/harness/generator.ts";
+import { keepOpen, loadFiguresOf } from "../../bench/harness/keep-open.ts";
+import { busyMetric, extentsOf, generatorNotes } from "../../bench/harness/measure-flood.ts";
+import { readNodeSettings } from "../../bench/harness/node-settings.ts";
+import { variantsOf } from "../../bench/harness/sweep.ts";
+import { byThread } from "../../bench/scaling/model.ts";
+
+test("a setting in the environment is applied or refused, and a flag overrides it", (t) => {
+  const env = { JUNO_CONSENSUS_BATCH_COMMANDS_MAX: "5" };
+  t.deepEqual([...readNodeSettings([], env)], [["consensus.batchCommandsMax", ["5"]]]);
+  t.deepEqual([...readNodeSettings(["consensus.batchCommandsMax=6,7"], env).values()], [["6", "7"]]);
+  for (const name of ["JUNO_CONSENSUS_BATCH", "JUNO_CONSENSUS_TICK_MS", "JUNO_NODE_DATA", "JUNO_CLIENT_TRUST"])
+    t.throws(() => readNodeSettings([], { [name]: "x" }), { message: new RegExp(name) });
+});
+
+test("the comma of a range makes no sweep", (t) => {
+  const valuesOf = (text: string) => [...readNodeSettings([`consensus.electionTimeoutMs=${text}`], {}).values()].flat();
+  t.deepEqual(valuesOf("500,900"), ["500,900"]);
+  t.deepEqual(valuesOf("[500,900],[700,800]"), ["[500,900]", "[700,800]"]);
+});
+
+test("variants are all combinations, named by what differs", (t) => {
+  const settings = readNodeSettings(["consensus.tickMs=5,6", "threads.layout=single"], {});
+  const variants = variantsOf({ nodes: [4, 7], down: [1] }, { settings });
+  t.is(variants.length, 4);
+  t.deepEqual(variants[2], {
+    label: "nodes=7, tickMs=5",
+    nodes: 7,
+    down: 1,
+    set: ["consensus.tickMs=5", "threads.layout=single"],
+  });
+});
+
+test("a flood lasts for its time, and counts the answers that it waits for", async (t) => {
+  t.deepEqual(extentsOf({ quick: false }).settings, { seconds: 10, warmUpSeconds: 10 });
+  let sent = 0;
+  const send = (count: number): Promise<void> => {
+    sent += count;
+    return sleep(30);
+  };
+  const { commands, commandsPerSecond } = await keepOpen(
+    { open: 3, perMessage: 2 },
+    { seconds: 0.5 },
+    send,
+    new AbortController().signal,
+  );
+  t.is(commands, sent);
+  t.true(commands / commandsPerSecond >= 0.5);
+});
+
+test("generators share a load, and their percentiles come from all latencies together", (t) => {
+  t.deepEqual(
+    [0, 1, 2].map((place) => partOf(7, { place, places: 3 })),
+    [3, 2, 2],
+  );
+  const tally = (count: number, us: number, busy: number): Tally => ({
+    ...loadFiguresOf(count, count, { [us]: count }),
+    late: {},
+    unanswered: 0,
+    busy,
+  });
+  t.like(mergeTallies([tally(2, 90_000, 0.5), tally(98, 1000, 0.25)]), {
+    commandsPerSecond: 100,
+    p50Ms: 1,
+    p99Ms: 90,
+    busy: 0.5,
+  });
+  const row = { series: "a", xName: "nodes", x: 4, run: 1, metric: busyMetric, unit: "%", value: 90 };
+  t.deepEqual(generatorNotes([row]), []);
+  t.regex(generatorNotes([{ ...row, value: 91 }]).join(), /generator was the limit \(a, nodes 4\)/);
+});
+
+test("speed-ups are over the fewest cores, and the busiest serial thread sets the ceiling", (t) => {
+  const figures = (pool: number, alone: number) => [
+    { series: "verifier pool", unit: "1/s", value: pool },
+    { series: "independent processes", unit: "1/s", value: alone },
+  ];
+  const rows = rowsOf(
+    new Map([
+      [16, figures(60, 80)],
+      [2, figures(10, 10)],
+    ]),
+    1,
+  );
+  const valuesOf = (name: string) => rows.filter(({ metric }) => metric === name).map(({ value }) => value);
+  t.deepEqual(
+    [valuesOf("speed-up"), valuesOf("rate / independent processes")],
+    [
+      [1, 1, 6, 8],
+      [1, 0.75],
+    ],
+  );
+  const us = { ...byThread(() => 0), verifier: 700, applier: 200, log: 100 };
+  t.regex(
+    limitNotes(threadRows({ series: "a", run: 1 }, us, 10)).join(),
+    /the applier thread allows 50,000\/s .* verifier 70 %, applier 20 %/,
+  );
+});
