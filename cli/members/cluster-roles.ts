@@ -8,6 +8,7 @@ import { type ClusterRole, clusterRole } from "../../hopper/run/consortium.ts";
 import { type Data, principal } from "../../hopper/run/value.ts";
 import { sha256 } from "../../pools/sha256.ts";
 import { signWith } from "../../pools/signing-key.ts";
+import { contractsOffText } from "../../state-machine/application.ts";
 import { encodeContractCommand } from "../../state-machine/contract-command.ts";
 import { messageOf, type Proposal, signedCommandOf, withSignature } from "../../state-machine/proposal.ts";
 import { approversOf, thresholdOf } from "../../wire/configuration.ts";
@@ -127,6 +128,7 @@ export async function setPolicies(
   ) => Checked<readonly Grant[]> | Promise<Checked<readonly Grant[]>>,
 ): Promise<void> {
   const opened = await withOperator(context, flags, async (cluster): Promise<Checked<Prepared>[]> => {
+    if (cluster.folders.genesis.application !== undefined) return [{ ok: false, reason: contractsOffText }];
     const grants = await grantsOf(cluster.survey.inForce.configuration, cluster);
     return grants.ok ? grants.value.map((grant) => prepare(cluster, flags, grant)) : [grants];
   });

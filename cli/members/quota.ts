@@ -4,6 +4,7 @@ import { showBytes } from "../../cluster/status/show-bytes.ts";
 import { commandLine } from "../../config/juno-command.ts";
 import { type ClientUse, quotaPolicy, quotaRole } from "../../hopper/run/quota.ts";
 import { sha256 } from "../../pools/sha256.ts";
+import { contractsOffText } from "../../state-machine/application.ts";
 import type { QuotaListing } from "../../state-machine/authority-listing.ts";
 import type { Checked, Configuration, Member } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
@@ -83,6 +84,8 @@ async function showQuotas(context: Context, flags: RoleFlags): Promise<void> {
 }
 
 async function askQuotas(opened: Opened, seconds: number): Promise<Checked<{ rows: Row[]; defaultBytes: number }>> {
+  if (opened.folders.genesis.application !== undefined)
+    return { ok: false, reason: `no quota applies: ${contractsOffText}` };
   const clients = clientsOf(opened.survey.inForce.configuration, []);
   if (!clients.ok) return clients;
   const names = new Map(clients.value.map(({ id, name }) => [id, name]));

@@ -32,7 +32,7 @@ export async function search(api: Api, members: readonly Member[], text: string)
   const problems = new Set<string>();
   const tried = <T>(asked: Promise<readonly T[]>): Promise<readonly T[]> =>
     asked.catch((error: unknown) => {
-      if (!(error instanceof GatewayError && error.code === "not-found")) problems.add(messageOf(error));
+      if (!(error instanceof GatewayError && ["not-found", "off"].includes(error.code))) problems.add(messageOf(error));
       return [];
     });
   const books = await tried(api.ledger.books.list().then((list) => list.books));

@@ -42,6 +42,8 @@ type Parts = Sender & { readonly prove: ProveResult };
 
 export function commandRoutes(parts: Parts): readonly Route[] {
   const { commands } = parts;
+  // Blanks may be part of an application's data.
+  const plainCommand = (text: string): string => (commands.client.hasApplication ? text : text.trim());
   const sending = {
     method: "POST",
     headers: {
@@ -60,9 +62,9 @@ export function commandRoutes(parts: Parts): readonly Route[] {
       about: "The result is what f+1 validators agree on.",
       query: { wait: waitParameter(waitDefault), receipt: receiptParameter(), short: shortParameter() },
       body: {
-        about: "The command. A demo command may also be sent as plain text.",
+        about: "The command. A command of the demo or of an application may also be sent as plain text.",
         schema: commandSchema,
-        asJson: (text) => (text.trimStart().startsWith("{") ? text : JSON.stringify({ command: text.trim() })),
+        asJson: (text) => (text.trimStart().startsWith("{") ? text : JSON.stringify({ command: plainCommand(text) })),
       },
       answers: commandAnswers,
       handle: (call) => sendOne(parts, call),

@@ -82,7 +82,14 @@ test.serial("clients, verbs and the gateway pass commands on unparsed, and contr
   });
   t.regex((await output.end().toArray()).join(""), /result>> {"value":"2"/);
 
-  const http = openLedger(await gatewayOf(t, cluster));
+  const url = await gatewayOf(t, cluster);
+  const http = openLedger(url);
+  const post = async (path: string, body: string): Promise<string> =>
+    (await fetch(url + path, { method: "POST", body })).text();
+  await post("/v1/commands", "set blanks x \n");
+  t.is(JSON.parse((await http.query("application", "get blanks")).text).value, "x \n");
+  for (const path of ["/hopper", "/api/juno/v1/accounts/create"])
+    t.regex(await post(path, '{"payload":{"account":"Ann"}}'), off);
   const first = await http.send("cas once 0 x", { key: "k" });
   t.like(await http.send("cas once 0 x", { key: "k" }), { index: first.index, ok: true });
   await t.throwsAsync(http.send("cas once 0 x ", { key: "k" }), { code: "key-reused" });
@@ -97,6 +104,8 @@ test.serial("clients, verbs and the gateway pass commands on unparsed, and contr
   t.regex((await ledger.query("std/money", "1")).text, off);
   for (const verb of ["contract publish std/money", "books list", "books open trade --currency USD", "deal list"])
     t.regex(await juno(t, 2, dir, ...verb.split(" ")), off);
+  t.regex(await juno(t, 1, dir, "quota"), off);
+  t.regex(await juno(t, 2, dir, "keys", "reclaim", "client0"), off);
 
   const backup = join(dir, "backup.sqlite");
   await juno(t, 0, dir, "backup", "node0", backup);
