@@ -37,6 +37,7 @@ import type { ClientStatus } from "./client-status.ts";
 import type { ContractCall } from "./contracts/encode-call.ts";
 import { createKnownModules, type KnownModules, resolveCall } from "./contracts/known-modules.ts";
 import { publishedModules } from "./contracts/published-modules.ts";
+import { inGivenOrder } from "./in-given-order.ts";
 import { type AgreedResult, errorOfJob, RequestTaken, StillPending } from "./job.ts";
 import { tooOldNode } from "./node-version.ts";
 import { openClientOf } from "./open-client.ts";
@@ -44,7 +45,6 @@ import { encodeQuestion } from "./payload.ts";
 import type { AskOptions } from "./queries.ts";
 import { queryWithReceipt, receiptOfResult, type WithReceipt } from "./receipts/with-receipt.ts";
 import { showOutcome } from "./shown-outcome.ts";
-import { createTurns } from "./turns.ts";
 
 /** A command's result, as f+1 validators agree on it. */
 export type Result = TypedOutcome &
@@ -143,7 +143,7 @@ const batchNames: Names = { known: ofBatch, guarded: commandGuards, elsewhere: n
 /** The ledger over a client that is connected already. */
 export function ledgerOf(client: JunoClient): Ledger {
   const known = createKnownModules((path) => publishedModules(client, { path }));
-  const inTurn = createTurns();
+  const inTurn = inGivenOrder();
   const send = async (given: Command, options?: SendOptions & ReceiptOption): Promise<Result> => {
     const { known: command, warnings } = checked(given);
     warnings.push(...checkOptions(options, sendNames));

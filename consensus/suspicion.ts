@@ -59,13 +59,13 @@ function lateCommands(state: State, suspicion: Suspicion, lateBefore: number): R
     if (since < lateBefore) suspicion.lateIndex = Math.max(suspicion.lateIndex, end) as LogIndex;
   suspicion.appended = suspicion.appended.filter(({ since }) => since >= lateBefore);
   const first = (commitIndexOf(state) + 1) as LogIndex;
-  const head: Row[] = slice(state.tail, first, first).map(({ entries }) => ({ entries, row: 0 }));
-  const rows = first <= suspicion.lateIndex ? head : [];
+  const head = (): Row[] => slice(state.tail, first, first).map(({ entries }) => ({ entries, row: 0 }));
+  const rows = first <= suspicion.lateIndex ? head() : [];
   const oldest = oldestOfAll(state.pool);
   if (oldest === undefined || oldest.since >= lateBefore) return rows;
   if (!followsUncommitted(state.pool, oldest)) return [...rows, oldest];
   // It waits for the log. Shown alone, it could overtake its client's earlier commands.
-  return head;
+  return head();
 }
 
 /** A command of this size counts twice towards the pause between two late commands that are shown. */

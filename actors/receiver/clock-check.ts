@@ -16,6 +16,8 @@ const silenceMs = 2_000;
 const longSilenceMs = 30_000;
 /** Rules before 4 have no requests for reports, so a validator waits for two of the regular ones. */
 const regularMs = 10_000;
+/** After an idle time, the first report moves the agreed time by up to this much: to another of the old reports. */
+const oldReportsMs = 10_000;
 
 type Doubt = {
   readonly since: number;
@@ -64,8 +66,7 @@ export function checkClock(check: ClockCheck, facts: ClockFacts): void {
   // A clock that was set back is judged again.
   if (check.doubt !== undefined && time - now < check.doubt.offset - farAheadMs) check.doubt = undefined;
   const hasJumped = jumpMs > farAheadMs;
-  // After an idle time, the first report moves the agreed time a little: to another of the old reports.
-  const isPlausible = !hasJumped && agreed <= check.trustedAt + regularMs;
+  const isPlausible = !hasJumped && agreed <= check.trustedAt + oldReportsMs;
   if (Math.abs(time - agreed) <= farAheadMs) trust(check, facts);
   else if (time < agreed || isPlausible) check.doubt = undefined;
   else {

@@ -93,7 +93,10 @@ export function tickStatements(own: Statements, time: number, now: number): read
   const { self, applier, machine } = own;
   const { validators, readOnly, rules } = machine.configuration();
   const posts = rules >= 4 ? timeNews(own, time) : [];
-  if ((readOnly !== "" && rules < 4) || !validators.some(({ id }) => id === self)) return posts;
+  if ((readOnly !== "" && rules < 4) || !validators.some(({ id }) => id === self)) {
+    own.check.aheadMs = 0;
+    return posts;
+  }
   const peers = () => validators.filter(({ id }) => id !== self).map(({ id }) => machine.reported(id));
   checkClock(own.check, { time, now, agreed: machine.now(), rules, peers });
   const { heard, command } = rules >= 4 ? reportDue(own, time, rules) : clockDue(own, time);

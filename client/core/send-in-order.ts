@@ -46,7 +46,7 @@ export function sendFirst(
   const envelopes = commands.map(({ envelope }) => envelope);
   const frames = batched ? framesOf(pump, envelopes) : envelopes;
   for (const node of nodes) {
-    sendUpTo(pump, node, newest);
+    sendUpTo(pump, [node], newest);
     for (const frame of frames) emit({ kind: "send", node, frame, isRepeat: false });
     sentUpTo.set(node, Math.max(newest, sentUpTo.get(node) ?? 0));
   }
@@ -57,30 +57,35 @@ export function sendFirst(
   }
 }
 
-/** Sends a node those commands up to this number that only other connections have carried. */
-export function sendUpTo(pump: Pump, node: NodeId, request: number): void {
-  const { pending, sentUpTo, newestSent, emit } = pump;
-  const [after, last] = [sentUpTo.get(node) ?? 0, Math.min(request, newestSent)];
-  if (after >= last) return;
-  const missing: RequestId[] = [];
-  for (const id of pending.requests.keys()) {
-    if (id > last) break;
-    if (id > after) missing.push(id);
-  }
-  for (const frame of framesOf(pump, sentEnvelopes(pump, missing)))
-    emit({ kind: "send", node, frame, isRepeat: false });
-  sentUpTo.set(node, last);
+/** Sends each node those commands up to this number that only other connections have carried. */
+export function sendUpTo(pump: Pump, nodes: Iterable<NodeId>, request: number): void {
+  const { pending, sentUpTo, newestSent } = pump;
+  const last = Math.min(request, newestSent);
+  const lacking = [...nodes].filter((node) => (sentUpTo.get(node) ?? 0) < last);
+  if (lacking.length === 0) return;
+  const open = [...pending.requests.keys().filter((id) => id <= last)];
+  sendChosen(pump, lacking, (carried) => open.filter((id) => id > carried), false);
+  for (const node of lacking) sentUpTo.set(node, last);
 }
 
 /** Sends these requests again; their numbers ascend. */
 export function repeatRequests(pump: Pump, requests: readonly RequestId[], nodes: Iterable<NodeId>): void {
   const newest = requests.at(-1);
   if (newest === undefined) return;
-  for (const node of nodes) {
-    const carried = requests.filter((request) => request <= (pump.sentUpTo.get(node) ?? 0));
-    for (const frame of framesOf(pump, sentEnvelopes(pump, carried)))
-      pump.emit({ kind: "send", node, frame, isRepeat: true });
-    sendUpTo(pump, node, newest);
+  sendChosen(pump, nodes, (carried) => requests.filter((id) => id <= carried), true);
+  sendUpTo(pump, nodes, newest);
+}
+
+/** Nodes whose connections have carried the same commands share their batches, since each batch costs a signature. */
+function sendChosen(
+  pump: Pump,
+  nodes: Iterable<NodeId>,
+  choose: (carried: number) => RequestId[],
+  isRepeat: boolean,
+): void {
+  for (const [carried, alike] of Map.groupBy(nodes, (node) => pump.sentUpTo.get(node) ?? 0)) {
+    for (const frame of framesOf(pump, sentEnvelopes(pump, choose(carried))))
+      for (const node of alike) pump.emit({ kind: "send", node, frame, isRepeat });
   }
 }
 

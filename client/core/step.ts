@@ -221,7 +221,7 @@ function onTick(state: State, now: number): void {
 /** Sends late commands to the validators that have not got them from this client. */
 function showLateRequests({ retry, pending, preference, pump }: State, now: number): void {
   const newest = lateRequests(retry, pending, now).at(-1);
-  if (newest !== undefined) for (const node of preference.connected) sendUpTo(pump, node, newest);
+  if (newest !== undefined) sendUpTo(pump, preference.connected, newest);
 }
 
 function askSpareAgain(state: State, end: SpareEnd, now: number): void {

@@ -225,14 +225,12 @@ export function* waitingOfClient(pool: CommandPool, client: number): Generator<W
 /** The command that has waited longest, of those whose turn is next for their client. */
 export function oldestOfAll(pool: CommandPool): Waiting | undefined {
   let oldest: Waiting | undefined;
-  for (const waiting of oldestOfEach(pool)) if (oldest === undefined || waiting.since < oldest.since) oldest = waiting;
-  return oldest;
-}
-
-/** The oldest waiting command of each client. */
-function oldestOfEach(pool: CommandPool): Waiting[] {
   dropHeads(pool.turns, isGone);
-  return waitingLines(pool.turns).flatMap(({ items, head }) => items[head] ?? []);
+  for (const { items, head } of waitingLines(pool.turns)) {
+    const waiting = items[head];
+    if (waiting !== undefined && (oldest === undefined || waiting.since < oldest.since)) oldest = waiting;
+  }
+  return oldest;
 }
 
 /** These commands have got a place in the log. Returns the tick at which the oldest of them arrived; infinity if none was waiting. */

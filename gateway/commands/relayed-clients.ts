@@ -9,7 +9,7 @@
  */
 
 import { urlsOf } from "../../client/addresses.ts";
-import { limitsDefault } from "../../client/client.ts";
+import { scaledLimits } from "../../client/client.ts";
 import type { Agreement } from "../../client/core/matching.ts";
 import { closeSession, openSession, runJob, type Session } from "../../client/session.ts";
 import type { ClientConfig } from "../../config/client-config.ts";
@@ -24,7 +24,7 @@ import { type ClientId, type Genesis, type NodeId, textOfBytes } from "../../wir
 import { relayedClientsMax, relayedRequestsMax, relayIdleMs } from "../limits.ts";
 import type { Members, SignedCommand } from "./read-signed.ts";
 
-type RelaySource = { readonly client: Pick<ClientConfig, "nodes" | "tls">; readonly genesis: Genesis };
+type RelaySource = { readonly client: Pick<ClientConfig, "nodes" | "tls" | "client">; readonly genesis: Genesis };
 
 /** Of the configuration in force. */
 export type RelayConfig = {
@@ -33,6 +33,7 @@ export type RelayConfig = {
   /** Where each validator listens for clients. */
   readonly urls: ReadonlyMap<NodeId, string>;
   readonly tls: TlsOptions | undefined;
+  readonly timeoutScale?: number | undefined;
 };
 
 export type RelayedClients = { readonly config: () => RelayConfig; readonly connected: Map<ClientId, RelayedClient> };
@@ -66,7 +67,7 @@ export async function relayConfig({ client, genesis }: RelaySource, newest: () =
     const clients = new Map(configuration.clients.map(({ id, publicKey }) => [id as ClientId, publicKey]));
     const members = { cluster, validators, clients, verify, hash: sha256 };
     const urls = new Map([...urlsOf(configuration, given)].filter(([node]) => validators.has(node)));
-    last = { inForce, members, urls, tls: tls?.value };
+    last = { inForce, members, urls, tls: tls?.value, timeoutScale: client.client.timeoutScale };
     return last;
   };
 }
@@ -119,9 +120,10 @@ function connect(
   if (connected.size >= relayedClientsMax) return undefined;
   const { client, greetings } = command;
   const { members, inForce, urls, tls } = config;
+  const limits = scaledLimits(config.timeoutScale);
   const greeting = (node: NodeId): Uint8Array => greetings.get(node) ?? new Uint8Array(0);
   const session = openSession({
-    core: { ...members, client, keepsAnswers: true, inForce, trust: undefined, limits: limitsDefault, greeting },
+    core: { ...members, client, keepsAnswers: true, inForce, trust: undefined, limits, greeting },
     urlsOf: () => new Map([...urls].filter(([node]) => greetings.has(node))),
     given: new Map(),
     tls,

@@ -27,7 +27,7 @@ export const waitMutants: readonly Mutant[] = [
     name: "new-node-gets-the-newest",
     breaks: "a client sends new commands to a node that lacks its earlier ones",
     file: "client/core/send-in-order.ts",
-    find: "    sendUpTo(pump, node, newest);\n    for (const frame of frames)",
+    find: "    sendUpTo(pump, [node], newest);\n    for (const frame of frames)",
     replace: "    for (const frame of frames)",
     options: inOrder,
     liars: false,

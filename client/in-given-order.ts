@@ -9,7 +9,7 @@ export type InTurn = <Payload, Sent>(
   send: (payload: Payload) => Promise<Sent>,
 ) => Promise<Sent>;
 
-export function createTurns(): InTurn {
+export function inGivenOrder(): InTurn {
   /** Resolves when the newest waiting command has had its turn. */
   let last: Promise<unknown> | undefined;
   return async (encoded, signal, send) => {
