@@ -24,7 +24,10 @@ import { type ClientId, type Genesis, type NodeId, textOfBytes } from "../../wir
 import { relayedClientsMax, relayedRequestsMax, relayIdleMs } from "../limits.ts";
 import type { Members, SignedCommand } from "./read-signed.ts";
 
-type RelaySource = { readonly client: Pick<ClientConfig, "nodes" | "tls" | "client">; readonly genesis: Genesis };
+type RelaySource = {
+  readonly client: Pick<ClientConfig, "nodes" | "tls"> & Partial<Pick<ClientConfig, "client">>;
+  readonly genesis: Genesis;
+};
 
 /** Of the configuration in force. */
 export type RelayConfig = {
@@ -67,7 +70,7 @@ export async function relayConfig({ client, genesis }: RelaySource, newest: () =
     const clients = new Map(configuration.clients.map(({ id, publicKey }) => [id as ClientId, publicKey]));
     const members = { cluster, validators, clients, verify, hash: sha256 };
     const urls = new Map([...urlsOf(configuration, given)].filter(([node]) => validators.has(node)));
-    last = { inForce, members, urls, tls: tls?.value, timeoutScale: client.client.timeoutScale };
+    last = { inForce, members, urls, tls: tls?.value, timeoutScale: client.client?.timeoutScale };
     return last;
   };
 }

@@ -39,13 +39,13 @@ export const faultyRules: readonly Mutant[] = [
     name: "forged-relays",
     breaks: "a follower relays wrongly signed commands in a client's name",
     file: "consensus/relay.ts",
-    find: "  const { config, role, tick, pool } = state;",
+    find: "  const { role, pool } = state;",
     replace: `const seen = state.tail.recent.parts[0]?.segment.entries;
-      if (seen !== undefined && state.tick % 5 === 0 && ${isOn}) {
+      if (seen !== undefined && state.role.leader !== undefined && state.tick % 5 === 0 && ${isOn}) {
         const entries = { ...seen, data: seen.data.slice() };
         entries.data[entries.ends[0] - 10] ^= 1;
-        return relayWaiting(state, Array(2000).fill({ entries, row: 0 }));
+        return relayTo(state, state.role.leader, [Array(2000).fill({ entries, row: 0 })]);
       }
-      const { config, role, tick, pool } = state;`,
+      const { role, pool } = state;`,
   },
 ];

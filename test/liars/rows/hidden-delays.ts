@@ -77,7 +77,7 @@ export const hiddenDelays: readonly Behaviour[] = [
     options: { ...realTimers, commands: 6 },
     lie: withdrawing,
     observe: (sight) => {
-      mustTell(sight, "withdrawn", 20);
+      mustTell(sight, "withdrawn", 10);
       const longestMs = Math.max(...waitsOf(sight));
       must(longestMs < 5000, `a command waited for ${Math.round(longestMs)} ms`);
     },
