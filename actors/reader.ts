@@ -32,6 +32,7 @@ export type Question = {
 
 export type Mail =
   | { readonly kind: "request"; readonly question: Question }
+  | { readonly kind: "closed"; readonly connection: number }
   /** The answer to `io.later`. */
   | { readonly kind: "later" };
 
@@ -119,6 +120,9 @@ export function receive(state: State, mail: Mail): void {
   switch (mail.kind) {
     case "request":
       keep(state, mail.question);
+      break;
+    case "closed":
+      state.told.delete(mail.connection);
       break;
     case "later":
       state.laterAt = Infinity;
@@ -224,7 +228,7 @@ function changesAbove({ config, io, told }: State, { client, connection, fromInd
   const { newest: configurationIndex, proofs } = io.configurations(fromIndex);
   told.delete(connection);
   told.set(connection, { client, index: configurationIndex });
-  // Most likely, the oldest ones are closed.
+  // A connection that closed before its answer stays in the list.
   for (const oldest of told.keys()) if (told.size > toldMax) told.delete(oldest);
   const value = { node, fromIndex, proofs, configurationIndex, commitIndex, version, rules };
   return { $case: "configurationResponse", value };

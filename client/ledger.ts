@@ -30,7 +30,7 @@ import { encodeContractCommand, type SignedCommand } from "../state-machine/cont
 import { demoPath } from "../state-machine/demo/front.ts";
 import type { Change } from "../state-machine/outcome.ts";
 import { readSignedFile, type SignedFile, signedCommandOf } from "../state-machine/proposal.ts";
-import { type TypedOutcome, typedAnswer, typedOutcome } from "../state-machine/typed-outcome.ts";
+import { type TypedOutcome, typedAnswer } from "../state-machine/typed-outcome.ts";
 import type { Checked } from "../wire/types.ts";
 import { type ConnectOptions, connect as connectClient, type JunoClient, type SendOptions } from "./client.ts";
 import type { ClientStatus } from "./client-status.ts";
@@ -39,6 +39,7 @@ import { createKnownModules, type KnownModules, resolveCall } from "./contracts/
 import { publishedModules } from "./contracts/published-modules.ts";
 import { inGivenOrder } from "./in-given-order.ts";
 import { type AgreedResult, errorOfJob, RequestTaken, StillPending } from "./job.ts";
+import { withTypedOutcome } from "./lazy-rows.ts";
 import { tooOldNode } from "./node-version.ts";
 import { openClientOf } from "./open-client.ts";
 import { encodeQuestion } from "./payload.ts";
@@ -226,7 +227,7 @@ async function resultsOf(receipts: readonly Promise<AgreedResult>[]): Promise<Re
 function resultOf({ request, index, nodes, outcome, short }: AgreedResult): Result {
   const { ok, text, diff: changes } = showOutcome(outcome);
   if (short) return { request, index, ok, text, changes, nodes, ...typedAnswer({ ok, text }), short };
-  return { request, index, ok, text, changes, nodes, ...typedOutcome({ ok, text, changes }) };
+  return withTypedOutcome({ request, index, ok, text, changes, nodes });
 }
 
 function isPayload(command: Command): command is string | Uint8Array {

@@ -10,6 +10,7 @@
 
 import { type Links, openLinks } from "../config/links.ts";
 import type { TlsOptions } from "../transport/credentials.ts";
+import { runSoon } from "../transport/turn.ts";
 import { clientsUrlOf, type InForce } from "../wire/configuration.ts";
 import type { Configuration, ConfigurationProof, NodeId } from "../wire/types.ts";
 import { createJob, type Job, type SignedCommand } from "./core/command.ts";
@@ -76,7 +77,8 @@ export type Session = {
   readonly watchers: Set<(node: NodeId, frame: Uint8Array) => void>;
   /** The event that the core handles now, and those that wait for it. */
   readonly events: Event[];
-  readonly ticker: NodeJS.Timeout;
+  /** Frames of this turn of the event loop. Handling those of all sockets in a row keeps the code in the processor's caches. */
+  readonly arrived: Extract<Event, { readonly kind: "frame" }>[];
   closeReason: Error | undefined;
   closing: Promise<void> | undefined;
 };
@@ -84,12 +86,28 @@ export type Session = {
 /** A validator with a longer backlog gets no repeats on top. */
 const backlogBytesMax = 4 * 1024 * 1024;
 
+/** The open sessions of this process share one timer. */
+const ticking = new Set<Session>();
+let ticker: NodeJS.Timeout | undefined;
+
+function tickAll(): void {
+  for (const session of ticking) dispatch(session, { kind: "tick" });
+}
+
 /** Starts to dial the nodes. Throws one line that says what to correct if a URL is wrong. */
 export function openSession(config: SessionConfig): Session {
   const { given, tls, hello, onLink } = config;
   const urls = config.urlsOf(config.core.inForce.configuration);
   const core = createState({ ...config.core, dialed: urls.size });
+  const handleFrames = (): void => {
+    for (const event of session.arrived.splice(0)) {
+      for (const watch of session.watchers) watch(event.node, event.frame);
+      onLink?.(event);
+      dispatch(session, event);
+    }
+  };
   const onEvent: NonNullable<SessionConfig["onLink"]> = (event) => {
+    handleFrames();
     onLink?.(event);
     dispatch(session, event);
   };
@@ -99,23 +117,28 @@ export function openSession(config: SessionConfig): Session {
     onOpen: (node) => onEvent({ kind: "opened", node }),
     onClose: (node) => onEvent({ kind: "closed", node }),
     onFrame: (node, frame) => {
-      for (const watch of session.watchers) watch(node, frame);
-      onEvent({ kind: "frame", node, frame });
+      if (session.arrived.push({ kind: "frame", node, frame }) === 1) runSoon(handleFrames);
     },
   });
   const session: Session = {
     ...{ config, core, links, jobs: new Map(), queries: new Map(), watchers: new Set(), events: [] },
-    ticker: setInterval(() => dispatch(session, { kind: "tick" }), tickMs),
+    arrived: [],
     closeReason: undefined,
     closing: undefined,
   };
+  ticking.add(session);
+  ticker ??= setInterval(tickAll, tickMs);
   return session;
 }
 
 /** Ends the connections; what is under way fails. May be called again. */
 export function closeSession(session: Session, reason: Error = new Error("the client is closed")): Promise<void> {
   session.closeReason ??= reason;
-  clearInterval(session.ticker);
+  ticking.delete(session);
+  if (ticking.size === 0) {
+    clearInterval(ticker);
+    ticker = undefined;
+  }
   for (const job of [...session.jobs.keys()]) dispatch(session, { kind: "cancel", job });
   for (const [query, { reject }] of session.queries) {
     dispatch(session, { kind: "forget", query });
@@ -153,7 +176,8 @@ export function dispatch(session: Session, event: Event): void {
       if (next.kind === "woken") record(session, effects);
     }
   } finally {
-    events.length = 0;
+    // Setting the length would free the array's memory for each event.
+    while (events.length > 0) events.pop();
   }
 }
 

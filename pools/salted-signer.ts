@@ -36,11 +36,11 @@ export function saltedSigner(
     const input = memory.subarray(0, 64 + message.length);
     input.set(prefix);
     input.set(message, 64);
-    reduce(nonce, sha512(input));
+    reduce(nonce, sha512Into(wide, input));
     timesBase(point, nonce);
     input.set(point);
     input.set(publicKey, 32);
-    reduce(scalar, sha512(input));
+    reduce(scalar, sha512Into(wide, input));
     multiplyAdd(wide, scalar, secret, nonce);
     reduce(scalar, wide);
     const signature = new Uint8Array(64);
@@ -75,6 +75,12 @@ function numberOf(bytes: Uint8Array): bigint {
 
 function sha512(bytes: Uint8Array): Uint8Array {
   return hash("sha512", bytes, "buffer");
+}
+
+/** A new buffer for the digest would cost more than the hash. */
+function sha512Into(digest: Buffer, bytes: Uint8Array): Uint8Array {
+  digest.write(hash("sha512", bytes, "latin1"), "latin1");
+  return digest;
 }
 
 /** Writes a * b + c, of the first 32 bytes of each, into 64 bytes. Unlike with BigInt, no step depends on the secret values. */

@@ -5,7 +5,7 @@
  */
 
 import { type JsonFields, type JsonValue, memberOf } from "../hopper/json/interface.ts";
-import { readColumns, readFields, readValue } from "../hopper/json/read-value.ts";
+import { isSurelyWhole, readColumns, readFields, readValue } from "../hopper/json/read-value.ts";
 import { isGivenUp } from "./long-upgrade.ts";
 import type { Change } from "./outcome.ts";
 import { textLettersMax } from "./show-outcome.ts";
@@ -36,7 +36,7 @@ export type TypedOutcome = {
   readonly cut?: true;
 };
 
-type Shown = { readonly ok: boolean; readonly text: string; readonly changes?: readonly Change[] };
+export type Shown = { readonly ok: boolean; readonly text: string; readonly changes?: readonly Change[] };
 type Reading = { isCut: boolean };
 
 /** Never throws. */
@@ -54,6 +54,22 @@ export function typedOutcome({ ok, text, changes = [] }: Shown): TypedOutcome {
     ? {}
     : { value: valueIn(reading, shown), events: lines.flatMap((line) => eventIn(reading, line)) };
   return { gas: Number(gas), ...called, rows, ...(reading.isCut ? { cut: true } : {}) };
+}
+
+/** The `gas` and `value` of a successful call, if `typedOutcome` would add nothing to them but `events` and `rows`. */
+export function headOfWholeCall({
+  ok,
+  text,
+  changes = [],
+}: Shown): Required<Pick<TypedOutcome, "gas" | "value">> | undefined {
+  if (!ok || !isSurelyWhole(text) || lacksEvents(text) || !changes.every(isWholeRow)) return undefined;
+  const [, shown, gas] = /^(.*) for (\d+) gas(?:\n|$)/.exec(text) ?? [];
+  const value = shown === undefined ? undefined : readValue(shown);
+  return value === undefined ? undefined : { gas: Number(gas), value };
+}
+
+function isWholeRow({ key, before, after }: Change): boolean {
+  return isSurelyWhole(key) && isSurelyWhole(before ?? "") && isSurelyWhole(after ?? "") && !key.startsWith("upgrade[");
 }
 
 /** The `rows` of these changes, for a caller that reads a large outcome in parts. */

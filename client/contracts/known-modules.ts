@@ -12,7 +12,7 @@ import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";
 import { importsAmong, startRecheck } from "../../state-machine/recheck.ts";
 import type { CallCommand } from "../../state-machine/typed-call.ts";
 import type { Checked } from "../../wire/types.ts";
-import { readSource, sourceFinder } from "../find-source.ts";
+import { readSource, sourceFinder, standardSource } from "../find-source.ts";
 import { type ContractCall, encodeCall, moduleOfExpectation } from "./encode-call.ts";
 import type { PublishedModules } from "./published-modules.ts";
 import { withImports } from "./written-call.ts";
@@ -86,11 +86,16 @@ async function moduleWith(
   return newest;
 }
 
+/** By path. All ledgers of a process share them. */
+const standardModules = new Map<string, Checked<CheckedModule>>();
+
 async function load(known: KnownModules, name: string): Promise<Checked<CheckedModule>> {
   const given = known.given.find(({ text }) => pathOf(text) === name);
   const source: Checked<Source> = given === undefined ? readSource(name) : { ok: true, value: given };
   if (!source.ok) return pathForm.test(name) ? fromCluster(known, name) : source;
-  const local = checkSource(source.value, known.given);
+  const isStandard = known.given.length === 0 && source.value.file === standardSource(name)?.file;
+  const local = (isStandard && standardModules.get(name)) || checkSource(source.value, known.given);
+  if (isStandard) standardModules.set(name, local);
   const path = pathOf(source.value.text);
   if (local.ok || path === undefined) return local;
   // The cluster may have older rules, or the versions that the file imports.

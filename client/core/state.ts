@@ -60,8 +60,11 @@ export type State = {
   repeated: number;
 };
 
-/** Time between two requests for the configuration, once all nodes have answered: each of them sends changes unasked from then on. */
-const calmMs = 15_000;
+/**
+ * Time between two requests for the configuration, once all nodes have answered. They send changes unasked from then on, so this is only for
+ * a node that has forgotten the connection.
+ */
+const calmMs = 600_000;
 
 export function createState(config: Config): State {
   const { inForce, trust, limits, key } = config;

@@ -1,7 +1,7 @@
 /** The receiver's side of the reader: starts its thread at the first question, and passes questions and answers. */
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
-import { keyOf, type Question } from "../../actors/reader.ts";
+import { keyOf, type Mail, type Question } from "../../actors/reader.ts";
 import { threadMemory } from "../../pools/thread-memory.ts";
 import { stopDamaged } from "./history-check.ts";
 import type { FromReader, ReaderBoot } from "./reader-thread.ts";
@@ -9,6 +9,8 @@ import type { FromReader, ReaderBoot } from "./reader-thread.ts";
 export type ReaderLink = {
   /** Replaces an earlier question of the same client that was not passed on. */
   readonly ask: (question: Question) => void;
+  /** A client's connection has closed, and needs no more news. */
+  readonly forget: (connection: number) => void;
   /** Closes the reader's connection to the store, which has to happen before the store is closed. */
   readonly close: () => Promise<void>;
 };
@@ -28,6 +30,7 @@ export function createReaderLink({ setup, reply, warn }: Config): ReaderLink {
   let isTaking = false;
   let closing = false;
   const waiting = new Map<number, Question>();
+  const closed: Mail[] = [];
 
   function begin(): Worker {
     const { name, self, cluster, dataFolder, storeFile, secretSeed, servedBytesMax } = setup;
@@ -56,16 +59,21 @@ export function createReaderLink({ setup, reply, warn }: Config): ReaderLink {
 
   /** Only one message at a time is on its way, so that questions never fill the thread's memory. */
   function pass(): void {
-    if (isTaking || closing || waiting.size === 0 || performance.now() - failedAt < restartMs) return;
+    if (isTaking || closing || waiting.size + closed.length === 0 || performance.now() - failedAt < restartMs) return;
     isTaking = true;
     worker ??= begin();
-    worker.postMessage([...waiting.values()]);
+    const requests = waiting.values().map((question): Mail => ({ kind: "request", question }));
+    worker.postMessage([...requests, ...closed.splice(0)]);
     waiting.clear();
   }
 
   return {
     ask: (question) => {
       waiting.set(keyOf(question), question);
+      pass();
+    },
+    forget: (connection) => {
+      if (worker !== undefined) closed.push({ kind: "closed", connection });
       pass();
     },
     close: async () => {

@@ -1,6 +1,6 @@
 /** The entry point of the reader's thread. The receiver starts it when the first client asks for the log. */
 import { parentPort, workerData } from "node:worker_threads";
-import { answerBytesMax, type Question, receive, start } from "../../actors/reader.ts";
+import { answerBytesMax, type Mail, receive, start } from "../../actors/reader.ts";
 import { junoVersion } from "../../config/version.ts";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { readSnapshotPart } from "../../ledger/snapshots/snapshot-files.ts";
@@ -54,13 +54,13 @@ const state = start(
     },
   },
 );
-port.on("message", (message: readonly Question[] | "stop") => {
+port.on("message", (message: readonly Mail[] | "stop") => {
   if (message === "stop") {
     clearTimeout(timer);
     log.close();
     port.close();
     return;
   }
-  for (const question of message) receive(state, { kind: "request", question });
+  for (const mail of message) receive(state, mail);
   post("taken");
 });

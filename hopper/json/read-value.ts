@@ -14,6 +14,11 @@ class Unreadable extends Error {}
 /** Only keys of maps under rules 1 and 2 nest more deeply. */
 const depthMax = 2 * limits.valueNesting + 2;
 
+/** False if printed values may be shortened, or nested too deeply to read. */
+export function isSurelyWhole(text: string): boolean {
+  return text.length <= 2 * depthMax && !text.includes("…") && !text.includes("<cut #");
+}
+
 const forms = {
   number: /-?\d+(?:%\d+)?/y,
   name: /[^\s"(){}[\]<>,:=…]+/y,

@@ -386,6 +386,8 @@ test("a client that asked for the configuration gets later changes too", (t) => 
   t.is(reader.state.counters.answers, 2, "once");
   const answer = open(reader.frames.get(1) ?? new Uint8Array(), cluster);
   t.like(answer.ok && answer.value.body.value, { fromIndex: 0, configurationIndex: 9 });
+  receive(changed, { kind: "closed", connection: 1 });
+  t.is(changed.told.size, 0, "closed connections must not displace open ones");
 });
 
 test("a reader keeps the newest request of each client, in turn and within the bounds", (t) => {

@@ -1,7 +1,10 @@
+import assert from "node:assert/strict";
+import { inspect } from "node:util";
 import test from "ava";
 import { encodeCall } from "../../../client/contracts/encode-call.ts";
 import { checkSource } from "../../../client/contracts/known-modules.ts";
 import { interfaceOfModule } from "../../../client/contracts/written-call.ts";
+import { withTypedOutcome } from "../../../client/lazy-rows.ts";
 import { newestRules } from "../../../hopper/ir/rules.ts";
 import { argumentsBytesMax, encodeArguments, encodeJson } from "../../../hopper/json/encode-json.ts";
 import { readValue } from "../../../hopper/json/read-value.ts";
@@ -49,7 +52,20 @@ const encoded = (command: string, args: Record<string, unknown>) =>
 
 function typed(command: Parameters<typeof ledger.send>[1]) {
   const outcome = ledger.send("bank", command);
-  return typedOutcome({ ...outcome, changes: outcome.diff });
+  const plain = { ok: outcome.ok, text: outcome.text, changes: outcome.diff };
+  const [lazy, eager] = [() => withTypedOutcome({ ...plain }), { ...plain, ...typedOutcome(plain) }];
+  // The library's results, whose rows are parsed on demand, look the same in every way.
+  const views = [
+    (one: object) => one,
+    (one: object) => ({ ...one }),
+    Object.freeze,
+    structuredClone,
+    JSON.stringify,
+    inspect,
+  ];
+  for (const view of views as ((one: object) => unknown)[]) assert.deepEqual(view(lazy()), view(eager));
+  assert.deepEqual(Object.assign(lazy(), { rows: [] }), { ...eager, rows: [] });
+  return typedOutcome(plain);
 }
 
 test("generated values go from their text through JSON to their canonical bytes, with pairs in any order", (t) => {
