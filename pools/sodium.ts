@@ -8,13 +8,15 @@ import type { FastEngine } from "./one-verdict.ts";
  */
 const secretKeys: WeakMap<Uint8Array, Buffer> = new WeakMap();
 
+/** Reused: a new array would first have to move out of the heap for the native call. */
+const signature = new Uint8Array(64);
+
 export const sodiumEngine: FastEngine = {
   name: "sodium",
-  accepts: (signature, message, publicKey) => sodium.crypto_sign_verify_detached(signature, message, publicKey),
+  accepts: (given, message, publicKey) => sodium.crypto_sign_verify_detached(given, message, publicKey),
   sign: (message, secretSeed) => {
-    const signature = new Uint8Array(64);
     sodium.crypto_sign_detached(signature, message, secretKey(secretSeed));
-    return signature;
+    return signature.slice();
   },
 };
 

@@ -280,7 +280,9 @@ function resume(state: State): void {
 function send({ wiring, writer, closed, ending }: State, frame: Uint8Array): boolean {
   assert(wiring.protocol !== "pull", "a pull socket sends nothing");
   if (closed || ending) return false;
-  const taken = wiring.outbox.offer(frame);
+  // The outbox counts only a frame's own bytes, so one that has to wait must not keep a much larger buffer alive.
+  const mustCopy = writer.isBusy() && frame.buffer.byteLength > 2 * frame.length;
+  const taken = wiring.outbox.offer(mustCopy ? new Uint8Array(frame) : frame);
   writer.wake();
   return taken;
 }

@@ -139,6 +139,6 @@ export function encodeFrames(frames: readonly Uint8Array[], framing: Framing): U
       start = at;
     }
   }
-  if (at > start) pieces.push(copy.subarray(start, at));
+  if (at > start) pieces.push(start === 0 ? copy : copy.subarray(start, at));
   return pieces;
 }

@@ -113,7 +113,10 @@ function removeFirst(queue: Queue): Uint8Array | undefined {
   if (frame === undefined) return undefined;
   queue.head++;
   queue.old = Math.max(0, queue.old - 1);
-  if (queue.head >= 1024 && queue.head * 2 >= queue.waiting.length) {
+  if (queue.waiting.length === 1) {
+    queue.waiting.pop();
+    queue.head = 0;
+  } else if (queue.head === queue.waiting.length || (queue.head >= 1024 && queue.head * 2 >= queue.waiting.length)) {
     queue.waiting = queue.waiting.slice(queue.head);
     queue.head = 0;
   } else {

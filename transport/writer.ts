@@ -9,6 +9,8 @@ export type Writer = {
   open(): void;
   /** Frames were put into the outbox. */
   wake(): void;
+  /** True while an earlier write waits for the peer. */
+  isBusy(): boolean;
   /** Ends the socket once the outbox is empty. */
   end(): void;
 };
@@ -49,7 +51,8 @@ export function createWriter(socket: Socket, framing: Framing, outbox: Outbox): 
     const pieces = encodeFrames(batch, framing);
     const last = pieces.length - 1;
     if (last > 0) socket.cork();
-    for (const [at, piece] of pieces.entries()) socket.write(piece, at === last ? written : undefined);
+    let left = pieces.length;
+    for (const piece of pieces) socket.write(piece, --left === 0 ? written : undefined);
     if (last > 0) socket.uncork();
   }
 
@@ -67,6 +70,7 @@ export function createWriter(socket: Socket, framing: Framing, outbox: Outbox): 
       wake();
     },
     wake,
+    isBusy: () => writing,
     end() {
       ending = true;
       wake();

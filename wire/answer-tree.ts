@@ -8,7 +8,9 @@
  * Signed bytes begin with 0x0a, so no message has the hash of a fork. The root of a single answer is its own hash: it is
  * signed like every message with results. Source: docs/reference/wire-format.md, One signature for many answers.
  */
+
 import type { Hash } from "./chain.ts";
+import { slabPiece } from "./slab.ts";
 import type { NodeId } from "./types.ts";
 
 const hashBytes = 32;
@@ -31,7 +33,7 @@ export type AnswerTree = {
 export function buildTree(hash: Hash, leaves: readonly Uint8Array[]): AnswerTree {
   // Most trees have one leaf, and need no memory for paths.
   const pathBytesMax = (32 - Math.clz32(leaves.length - 1)) * hashBytes;
-  const memory = new Uint8Array(leaves.length * pathBytesMax);
+  const memory = slabPiece(leaves.length * pathBytesMax);
   const ends = leaves.map((_, leaf) => leaf * pathBytesMax);
   let level = leaves;
   for (let width = 1; level.length > 1; width *= 2) {

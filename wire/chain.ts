@@ -6,8 +6,10 @@
  *
  * Integers are big-endian. Source: docs/internals/consensus.md, The log.
  */
+
 import { entryTag, leafTag } from "./domain.ts";
 import type { Entries, Segment } from "./entries.ts";
+import { slabPiece } from "./slab.ts";
 import type { Digest, LogIndex, Term } from "./types.ts";
 
 /** SHA-256, handed in by the caller: this folder may not import Node's. */
@@ -15,7 +17,7 @@ export type Hash = (bytes: Uint8Array) => Uint8Array;
 
 /** The hash of one signed command (the envelope's bytes). */
 export function leafHash(hash: Hash, command: Uint8Array): Digest {
-  const preimage = new Uint8Array(leafTag.length + command.length);
+  const preimage = slabPiece(leafTag.length + command.length);
   preimage.set(leafTag);
   preimage.set(command, leafTag.length);
   return hash(preimage) as Digest;

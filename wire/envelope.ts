@@ -4,6 +4,7 @@
  *
  * The signer, the message's type and the cluster are part of the signed bytes. Source: docs/reference/wire-format.md.
  */
+
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { envelopeShape, isCanonical, signedShape } from "./canonical.ts";
 import { type Carried, findCarried, nothingCarried } from "./carried.ts";
@@ -13,6 +14,7 @@ import { bytesFieldBytes, putBytes, putVarint, varintBytes } from "./fields.ts";
 import * as proto from "./gen/juno.ts";
 import { frameBytesMax } from "./limits.ts";
 import { flawOf, type List } from "./message-flaw.ts";
+import { slabPiece } from "./slab.ts";
 import type { Body, Checked, Digest, Signature } from "./types.ts";
 import { sameBytes } from "./types.ts";
 import { encodeVote, isPointVote, readVote } from "./vote-codec.ts";
@@ -56,11 +58,11 @@ export type Unsealed = { readonly signed: Uint8Array; readonly memory: Uint8Arra
 
 const signatureFieldBytes = 2 + 64;
 
-/** Allocates a frame for so many signed bytes, a signature, and hints of up to `hintsBytesMax`. */
+/** Cuts a frame from a slab, for so many signed bytes, a signature, and hints of up to `hintsBytesMax`. */
 export function createUnsealed(signedBytes: number, hintsBytesMax: number): Unsealed {
   const start = 1 + varintBytes(signedBytes);
   const end = start + signedBytes;
-  const memory = new Uint8Array(end + signatureFieldBytes + 1 + varintBytes(hintsBytesMax) + hintsBytesMax);
+  const memory = slabPiece(end + signatureFieldBytes + 1 + varintBytes(hintsBytesMax) + hintsBytesMax);
   memory[0] = signedTag;
   putVarint(memory, 1, signedBytes);
   return { signed: memory.subarray(start, end), memory, end };

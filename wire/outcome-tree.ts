@@ -7,7 +7,9 @@
  *
  * The outcome of an entry that took no effect is empty. Source: docs/reference/wire-format.md, Outcome tree.
  */
+
 import type { Hash } from "./chain.ts";
+import { slabPiece } from "./slab.ts";
 
 /** The root of a complete subtree: the `position`-th one, from 0, with 2^`level` leaves. */
 export type NodePlace = { readonly level: number; readonly position: number };
@@ -26,7 +28,11 @@ export function outcomeLeaf(hash: Hash, index: number, commandHash: Uint8Array, 
 }
 
 export function forkOf(hash: Hash, left: Uint8Array, right: Uint8Array): Uint8Array {
-  return hash(Uint8Array.of(forkPrefix, ...left, ...right));
+  const preimage = slabPiece(1 + left.length + right.length);
+  preimage[0] = forkPrefix;
+  preimage.set(left, 1);
+  preimage.set(right, 1 + left.length);
+  return hash(preimage);
 }
 
 /** The right edge of a tree of `size` leaves: the largest complete subtrees that cover it, from left to right. */

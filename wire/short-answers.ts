@@ -6,11 +6,13 @@
  * A client that has not asked takes such a row for the refusal of another command, and ignores it. So nobody can make a short result pass
  * for a whole one. Source: docs/reference/wire-format.md, Short answers.
  */
+
 import { tagAt, tagIn } from "./answer-trailer.ts";
 import { type Claim, claimIn, type ReadAnswer, voidClaim } from "./claim.ts";
 import { type Cursor, enterBytes, putVarint, readNumber, readVarint, varintBytes } from "./fields.ts";
 import { indexTag, outcomeTag, requestTag, resultsTag } from "./response-tags.ts";
 import { putResult } from "./results.ts";
+import { slabPiece } from "./slab.ts";
 import type { Digest, LogIndex, NodeId, RequestId } from "./types.ts";
 
 export const answerLengths = ["whole", "short"] as const;
@@ -38,23 +40,29 @@ export function lengthOfHello(id: NodeId, self: NodeId): AnswerLength | undefine
  * second call.
  */
 export function shortOutcome(outcome: Uint8Array): Uint8Array {
-  if (outcome[0] !== 1) return outcome;
+  return shortened(outcome, 0) ?? outcome;
+}
+
+/** The short outcome after `room` free bytes, in a slab; undefined unless both together take fewer bytes than the outcome. */
+function shortened(outcome: Uint8Array, room: number): Uint8Array | undefined {
+  if (outcome[0] !== 1) return undefined;
   const cursor: Cursor = { data: outcome, at: 1 };
   const length = readVarint(cursor, outcome.length, outcome.length);
-  if (length < 0 || cursor.at + length >= outcome.length) return outcome;
+  if (length < 0 || cursor.at + length >= outcome.length) return undefined;
   const text = withoutEvents(outcome.subarray(cursor.at, cursor.at + length));
   // The last byte is the count of rows.
-  const short = new Uint8Array(1 + varintBytes(text.length) + text.length + 1);
-  if (short.length === outcome.length) return outcome;
-  short[0] = 1;
-  short.set(text, putVarint(short, 1, text.length));
+  const bytes = room + 1 + varintBytes(text.length) + text.length + 1;
+  if (bytes >= outcome.length) return undefined;
+  const short = slabPiece(bytes);
+  short[room] = 1;
+  short.set(text, putVarint(short, room + 1, text.length));
   return short;
 }
 
 /** A call's first line ends with "for N gas", and each further line is an event. The demo's texts stay whole. */
 function withoutEvents(text: Uint8Array): Uint8Array {
   const end = text.indexOf(lineFeed);
-  if (!endsWith(text, end, gasEnding)) return text;
+  if (end < 0 || !endsWith(text, end, gasEnding)) return text;
   let digits = end - gasEnding.length;
   while ((text[digits - 1] ?? 0) >= 0x30 && (text[digits - 1] ?? 0) <= 0x39) digits--;
   return endsWith(text, digits, forWord) ? text.subarray(0, end) : text;
@@ -66,7 +74,7 @@ function endsWith(text: Uint8Array, end: number, ending: readonly number[]): boo
 
 /** The results that `putResult` wrote, with each one in its short form if that takes fewer bytes. */
 export function shortResults(results: Uint8Array): Uint8Array {
-  const into = new Uint8Array(results.length);
+  const into = slabPiece(results.length);
   const cursor: Cursor = { data: results, at: 0 };
   let at = 0;
   while (cursor.at < results.length) {
@@ -76,9 +84,8 @@ export function shortResults(results: Uint8Array): Uint8Array {
     const request = readNumber(cursor, requestTag, end, Number.MAX_SAFE_INTEGER) as RequestId;
     const index = readNumber(cursor, indexTag, end, Number.MAX_SAFE_INTEGER);
     const outcome = results.subarray(enterBytes(cursor, outcomeTag, end) < 0 ? end : cursor.at, end);
-    const short = index === 0 ? outcome : shortOutcome(outcome);
-    if (indexBytes + short.length < outcome.length)
-      at = putResult(into, at, request, 0 as LogIndex, withIndex(index, short));
+    const short = index === 0 ? undefined : shortened(outcome, indexBytes);
+    if (short !== undefined) at = putResult(into, at, request, 0 as LogIndex, withIndex(index, short));
     else {
       into.set(results.subarray(start, end), at);
       at += end - start;
@@ -88,10 +95,9 @@ export function shortResults(results: Uint8Array): Uint8Array {
   return into.subarray(0, at);
 }
 
-function withIndex(index: number, outcome: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(indexBytes + outcome.length);
-  for (let at = indexBytes - 1, rest = index; at >= 0; at--, rest = Math.floor(rest / 256)) bytes[at] = rest % 256;
-  bytes.set(outcome, indexBytes);
+function withIndex(index: number, bytes: Uint8Array): Uint8Array {
+  // A byte keeps the lowest eight bits of what is stored in it.
+  for (let at = indexBytes - 1, rest = index; at >= 0; at--, rest = Math.floor(rest / 256)) bytes[at] = rest;
   return bytes;
 }
 

@@ -1,5 +1,7 @@
 /** Puts the queued answers of all clients into mail for the sender, which signs each piece of mail once. */
+
 import { answersPerTreeMax } from "../../wire/answer-tree.ts";
+import { slabPiece } from "../../wire/slab.ts";
 import type { ClientId } from "../../wire/types.ts";
 import { answerBytesMax, type ResultsKept, type Run, removeAnswers } from "./results-kept.ts";
 
@@ -36,8 +38,12 @@ export function collectAnswers(owed: ReadonlyMap<ClientId, ResultsKept>, isSende
       last.bytes += bytes;
       last.clients.push(client);
       last.ends.push(last.bytes);
-      last.tags.push(runs.flatMap(({ tags }) => tags));
-      for (const run of runs) last.runs.push(run);
+      const tags: number[] = [];
+      for (const run of runs) {
+        last.runs.push(run);
+        for (const tag of run.tags) tags.push(tag);
+      }
+      last.tags.push(tags);
     }
   }
   return all.map(({ clients, ends, tags, runs, bytes }) => ({
@@ -49,8 +55,9 @@ export function collectAnswers(owed: ReadonlyMap<ClientId, ResultsKept>, isSende
 }
 
 function joined(runs: readonly Run[], bytes: number, isSenderNear: boolean): Uint8Array {
-  const results =
-    isSenderNear || bytes < sharedBytesMin ? new Uint8Array(bytes) : new Uint8Array(new SharedArrayBuffer(bytes));
+  const results = isSenderNear
+    ? slabPiece(bytes)
+    : new Uint8Array(bytes < sharedBytesMin ? new ArrayBuffer(bytes) : new SharedArrayBuffer(bytes));
   let at = 0;
   for (const { chunk, start, end } of runs) {
     results.set(chunk.subarray(start, end), at);

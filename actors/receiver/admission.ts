@@ -92,12 +92,11 @@ export function admit(members: Members, entrance: Entrance, received: Uint8Array
     if (!endorsed.ok) return endorsed;
     checks.push(...endorsed.value);
   }
+  const { commands, malformedCommands, isSpecial } = commandsIn(members, frame, opened, carried);
+  const lane = laneOf(opened);
   return {
     ok: true,
-    value: {
-      ...{ members, lane: laneOf(opened), frame, opened, isSigned, checks, hints },
-      ...commandsIn(members, frame, opened, carried),
-    },
+    value: { members, lane, frame, opened, isSigned, checks, commands, malformedCommands, isSpecial, hints },
   };
 }
 
@@ -156,6 +155,7 @@ export function admitCommand(members: Members, frame: Uint8Array): Checked<Admit
       commands,
       malformedCommands: 0,
       isSpecial,
+      hints: undefined,
     },
   };
 }

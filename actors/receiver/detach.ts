@@ -10,5 +10,7 @@ function copy(value: unknown): unknown {
   if (value instanceof Uint8Array) return value.slice();
   if (Array.isArray(value)) return value.map(copy);
   if (typeof value !== "object" || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, copy(part)]));
+  const fields: Record<string, unknown> = { ...value };
+  for (const key in fields) fields[key] = copy(fields[key]);
+  return fields;
 }

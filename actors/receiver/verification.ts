@@ -89,6 +89,7 @@ function addCheck(builder: SignatureBatchBuilder, place: Place, { message, signa
   builder.addCheck(messageStart, messageStart + message.length, signatureStart, key);
 }
 
+const noColumns = emptyColumns(0);
 const noKey = new Uint8Array(32);
 const noHints = new Uint8Array(0);
 
@@ -120,7 +121,7 @@ export function unpack(task: Task, verdict: BatchVerdict, members: Members): Unp
   const result: Unpacked = { posts: [], hellos: [], questions: [], rejects: [] };
   let count = 0;
   for (const { admitted } of task.packed) if (admitted.lane === "commands") count += rowCount(admitted.commands);
-  const columns = emptyColumns(count);
+  const columns = count === 0 ? noColumns : emptyColumns(count);
   const copied = createLeafRun(columns, verdict);
   const payers: number[] = [];
   let filled = 0;

@@ -91,7 +91,7 @@ export function runShell<Name extends ActorName>({ ports, behaviour, mailboxMax 
     edges.set(name, edge);
     port.onParcel((parcel) => {
       if (state.closed) return;
-      const startedAt = performance.now();
+      const startedAt = behaviour.turnMs === undefined ? 0 : performance.now();
       handleParcel(state, edge, parcel);
       pump(state, port.isNear, startedAt);
     });
