@@ -5,13 +5,14 @@
  *       from the commit tracker; ticks from its clock; `replayed` from log and `restored` from applier at the start;
  *       `configured` from receiver, sender and commit tracker
  * Out   `write`, `serve`, `applyStored` to log; `send`, `leader` to sender; `apply`, `repeat` to applier; `committedUpTo` to commit tracker and
- *       receiver; `credit`, `term` to receiver; `configured` to receiver and sender
+ *       receiver; `credit`, `term`, `gathering` to receiver; `configured` to receiver and sender
  * Owns  term, vote, lock, role, the uncommitted log, the leader's batches and windows
  * Rule  docs/internals/consensus.md, and the pages that it lists under Rules
  */
 
 import { knownIndex } from "../consensus/catch-up/sync.ts";
 import { isActive } from "../consensus/change.ts";
+import { isGathering } from "../consensus/lead.ts";
 import { enterNext } from "../consensus/next-core.ts";
 import { restoreCommitted } from "../consensus/pacing/command-pool.ts";
 import type { Effect, Event } from "../consensus/protocol.ts";
@@ -77,6 +78,8 @@ export type State = {
   handOvers: readonly number[];
   /** The term and leader last reported to the receiver, which drops messages of earlier terms and other leaders. */
   reported: { readonly term: Term; readonly leader: NodeId | undefined };
+  /** Whether the receiver lets commands wait unchecked. */
+  isReceiverGathering: boolean;
 };
 
 export function start(config: Config, io: Io): State {
@@ -89,6 +92,7 @@ export function start(config: Config, io: Io): State {
     held: createHeldWrites(),
     handOvers: [],
     reported: noLeader,
+    isReceiverGathering: false,
   };
 }
 
@@ -119,8 +123,10 @@ export function receive(state: State, mail: Mail): readonly Post[] {
   const forgotten = isActive(state.core) ? forgottenIn(state.core, mail) : undefined;
   if (forgotten !== undefined) state.io.forgotten(forgotten);
   const posts: Post[] = [];
+  // A leader's receiver begins to gather by itself when it passes commands on.
+  if (mail.kind === "commands" && state.core.role.kind === "leader") state.isReceiverGathering = true;
   for (const effect of step(state.core, mail)) carryOut(state, effect, posts);
-  posts.push(...reportTerm(state));
+  posts.push(...reportTerm(state), ...reportGathering(state));
   if (mail.kind === "tick") posts.push(...toLog(releaseLate(state.held)));
   return posts;
 }
@@ -146,6 +152,15 @@ function reportTerm(state: State): readonly Post[] {
     { to: "receiver", mail: { kind: "term", term, leader } },
     { to: "sender", mail: { kind: "leader", leader } },
   ];
+}
+
+/** Once checked commands wait, the next batch is cut without notice, so the receiver must not keep others back. */
+function reportGathering(state: State): readonly Post[] {
+  const { core } = state;
+  const isOn = isGathering(core) && core.pool.waitingCount === 0 && isActive(core);
+  if (isOn === state.isReceiverGathering) return [];
+  state.isReceiverGathering = isOn;
+  return [{ to: "receiver", mail: { kind: "gathering", isOn } }];
 }
 
 /** In shortest election timeouts: five minutes by default. */

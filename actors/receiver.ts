@@ -2,7 +2,7 @@
  * Receiver: gets frames from the listeners, has them verified, and passes on the valid messages.
  *
  * In    `frame`, `closed`, `later`, `drained` from its host; `verdict` from the verifier; `credit`, `committedUpTo`,
- *       `term` from consensus; `certified` from commit tracker; `queried`, `charge`, `time` from applier; `reply` from sender
+ *       `term`, `gathering` from consensus; `certified` from commit tracker; `queried`, `charge`, `time` from applier; `reply` from sender
  * Out   votes to commit tracker, queries and `timeWanted` to applier, all other verified messages to consensus
  * Owns  listening sockets, lanes, accounts, the owner of each connection
  * Rule  docs/internals/flow-control.md, Lanes and back-pressure: a flood of commands costs latency, but neither memory nor
@@ -86,6 +86,8 @@ export type Mail =
   | { readonly kind: "charge"; readonly charges: readonly (readonly [account: number, cost: number])[] }
   /** This node has entered a term, or learned its leader. */
   | { readonly kind: "term"; readonly term: Term; readonly leader: NodeId | undefined }
+  /** While this is on, the leader cuts no small batch, so commands may wait unchecked. */
+  | { readonly kind: "gathering"; readonly isOn: boolean }
   /** Q votes on this point are counted: further ones are not needed. */
   | { readonly kind: "certified"; readonly of: VoteKind; readonly term: Term; readonly index: LogIndex }
   /** A query of this client was answered or dropped. */
@@ -154,7 +156,11 @@ export function receive(state: State, mail: Mail): readonly Post[] {
     case "term":
       state.votes.term = mail.term;
       state.votes.leader = mail.leader;
-      return [];
+      state.lanes.commands.isGathering = false;
+      return startBatches(state);
+    case "gathering":
+      state.lanes.commands.isGathering = mail.isOn;
+      break;
     case "later":
       state.isAheadChecked = false;
       payForTime(state.accounts, mail.passedMs, state.peers.others);
@@ -199,6 +205,7 @@ function enterConfiguration(state: State, configured: Configured): readonly Post
   state.members = membersOf(hash, checks, configured);
   disownOldKeys(state, clients);
   dropHeld(state);
+  state.lanes.commands.isGathering = false;
   const { quorum, validators } = state.members;
   state.votes = createKnownVotes(quorum, configured.origin.index);
   state.peers.others = validators.size - 1;
@@ -269,6 +276,9 @@ function modeNews({ clients }: State): readonly Post[] {
 }
 
 function afterVerdict(state: State, posts: readonly Post[]): readonly Post[] {
+  // Commands that were checked before consensus has answered would miss this batch, and make the next one small.
+  if (state.votes.leader === state.config.self && posts.some(({ mail }) => mail.kind === "commands"))
+    state.lanes.commands.isGathering = true;
   const more = startBatches(state);
   regulate(state);
   return [...modeNews(state), ...posts, ...more];

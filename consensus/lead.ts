@@ -21,7 +21,7 @@ import { endsInChange } from "./change.ts";
 import { behind, inStep, recordComplaint, recordFarBehind } from "./followers.ts";
 import { adopt, chainEntries, displaceFrom, endHashOf } from "./log.ts";
 import { addProposed, mustWait } from "./pacing/backlog.ts";
-import { oldestOfAll, removeBatch } from "./pacing/command-pool.ts";
+import { removeBatch } from "./pacing/command-pool.ts";
 import { batchWorkMax, openWorkMax, uncommittedWorkMax } from "./pacing/limits.ts";
 import { windowBytes } from "./pacing/link-window.ts";
 import { endWithinWork, expectedWorkIn } from "./pacing/log-work.ts";
@@ -38,6 +38,7 @@ export function becomeLeader(state: State, proof: ElectionProof): Effect[] {
     proof,
     followers: new Map(),
     inFlight: [],
+    cutTick: state.tick,
     sentTick: state.tick,
     remindedTick: state.tick,
   };
@@ -57,17 +58,20 @@ export function becomeLeader(state: State, proof: ElectionProof): Effect[] {
   return [...effects, ...propose(state)];
 }
 
+/** True while a leader lets commands gather: for a batch delay for each batch in flight, counted from the newest. */
+export function isGathering({ role, tick, config }: State): boolean {
+  return role.kind === "leader" && tick - role.cutTick < role.inFlight.length * config.batchDelayTicks;
+}
+
 /**
- * True if the next batch should be cut now: when none is in flight, when it is half full, or when its oldest command has waited
- * for a batch delay for each batch in flight. No batch goes while the state machine is behind: its commands would only wait there, and
- * delay those of clients that come later.
+ * True if the next batch should be cut now: when commands no longer gather, or when it is half full. No batch goes while the state machine
+ * is behind: its commands would only wait there, and delay those of clients that come later.
  */
 function isDue(state: State, inFlight: number): boolean {
-  const { pool, tick, config, backlog } = state;
+  const { pool, config, backlog } = state;
   if (pool.waitingCount === 0 || inFlight >= config.windowBatches || !hasRoom(state) || mustWait(backlog)) return false;
   if (endsInChange(state) || (inFlight > 0 && state.tail.bytes >= windowBytes(state))) return false;
-  if (inFlight === 0 || pool.waitingCount * 2 >= config.batchCommandsMax) return true;
-  return tick - (oldestOfAll(pool)?.since ?? tick) >= inFlight * config.batchDelayTicks;
+  return !isGathering(state) || pool.waitingCount * 2 >= config.batchCommandsMax;
 }
 
 /** True if another full batch keeps the uncommitted log within its bound. One batch is always allowed. */
@@ -110,6 +114,7 @@ export function propose(state: State): Effect[] {
     state.acknowledged = index;
     role.inFlight.push(index);
     addProposed(state.backlog, index, work);
+    role.cutTick = state.tick;
     role.sentTick = state.tick;
     // Followers may get the batch before it is on this node's disk: this node's own AER waits for the disk like theirs.
     effects.push(sendAppend(state, inStep(state, role), prevIndex, prevHash, segment, undefined, gatherHints(rows)), {

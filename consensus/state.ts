@@ -113,6 +113,8 @@ export type Leader = {
   readonly followers: Map<NodeId, FollowerView>;
   /** Last index of each own uncommitted batch. */
   inFlight: LogIndex[];
+  /** When the newest batch was cut. */
+  cutTick: number;
   sentTick: number;
   /** When the followers that are far behind last got a heartbeat. */
   remindedTick: number;

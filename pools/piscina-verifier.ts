@@ -105,6 +105,7 @@ async function verify(state: State, given: SignatureBatch, lane: Lane): Promise<
   const idle = Math.max(1, config.threads - count.open);
   const parts = splitBatch(checkCount(batch), leafCount(batch), idle, taskLimits(config.engine));
   await Promise.all(parts.map((part) => verifyPart(state, { batch, verdict, ...part }, lane)));
+  if (batch.hints !== undefined && batch.hints !== given.hints) given.hints?.set(batch.hints);
   for (const valid of verdict.valid) count.invalid += 1 - valid;
   return verdict;
 }

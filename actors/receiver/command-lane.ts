@@ -39,6 +39,10 @@ export type CommandLane = {
   readonly running: Running[];
   /** Number of queued commands, kept as a running total: recounting for each frame is quadratic in a flood. */
   commands: number;
+  /** Number of queued messages without commands, such as queries. They never wait for a batch. */
+  others: number;
+  /** This node leads, and lets commands gather, so that one sum checks them all. */
+  isGathering: boolean;
   /** Bytes of clients' messages that wait here. */
   readonly memory: Shares;
   readonly relays: Map<Account, Relays>;
@@ -58,10 +62,8 @@ export type CommandLane = {
 /** The most signatures in one batch, and in one client's turn. */
 const checksPerTaskMax = 1024;
 const turnChecks = 64;
-/**
- * While a batch is at the verifier, another one follows only with this many commands, so that single commands gather.
- */
-const secondTaskCommandsMin = 256;
+/** So many commands are checked even while a batch is at the verifier, or the leader gathers. */
+const gatheredMax = 256;
 /** The memory for clients' waiting messages, and for all relayed ones. Each counts `messageBytes` more, for its objects. */
 const memoryMax = 32 * 1024 * 1024;
 const messageBytes = 1024;
@@ -71,6 +73,8 @@ export function createCommandLane(room: number, workOf: ExpectedWork): CommandLa
     waiting: createTurns(turnChecks),
     running: [],
     commands: 0,
+    others: 0,
+    isGathering: false,
     memory: createShares(memoryMax),
     room: createShares(room),
     workOf,
@@ -152,6 +156,7 @@ export function removeReadable({ held, memory }: CommandLane): readonly number[]
 
 function count(lane: CommandLane, { admitted, line, memory }: Queued, by: 1 | -1): void {
   lane.commands += by * rowCount(admitted.commands);
+  if (rowCount(admitted.commands) === 0) lane.others += by;
   addTaken(memory, line, by * (admitted.frame.length + messageBytes));
 }
 
@@ -172,9 +177,13 @@ export function onIncome(lane: CommandLane): void {
 }
 
 /** True if the verifier may get another batch of commands. */
-export function mayStartCommands({ waiting, running, commands, isStuck }: CommandLane): boolean {
+export function mayStartCommands(
+  { waiting, running, commands, others, isGathering, isStuck }: CommandLane,
+  batchCommandsMax: number = Number.POSITIVE_INFINITY,
+): boolean {
   if (waiting.size === 0 || isStuck || running.length >= tasksPerLaneMax) return false;
-  return running.length === 0 || commands >= secondTaskCommandsMin;
+  const mayWait = isGathering && others === 0 && 2 * commands < batchCommandsMax;
+  return commands >= gatheredMax || (running.length === 0 && !mayWait);
 }
 
 /** Removes the next batch from the queue and reserves room for it; empty if no waiting client has room left. */

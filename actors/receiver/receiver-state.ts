@@ -18,6 +18,8 @@ export type Config = {
   readonly members: Members;
   readonly self: NodeId;
   readonly memory: "shared" | "own";
+  /** Batches of up to so many signatures stay on this thread, and need no shared memory. Default: none. */
+  readonly ownChecksMax?: number;
   /** The engine finds hints (wire/hints.ts); default: it does not. */
   readonly findsHints?: boolean;
   readonly commitIndex: LogIndex;
@@ -26,6 +28,8 @@ export type Config = {
    * (consensus/pacing/command-cost.ts).
    */
   readonly commandsWaitingMax: number;
+  /** As at consensus. Default: no limit. */
+  readonly batchCommandsMax?: number;
   readonly workOf: ExpectedWork;
   /** Up to this many signatures of votes are checked on this thread instead of by the verifier. */
   readonly checksHereMax: number;

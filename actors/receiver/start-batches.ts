@@ -27,7 +27,7 @@ export function startBatches(state: State): readonly Post[] {
     verify(state, "appends", batch);
     posts.push(...batch.flatMap(({ admitted }) => arrivingAnswer(admitted)));
   }
-  while (mayStartCommands(commands)) {
+  while (mayStartCommands(commands, state.config.batchCommandsMax)) {
     const batch = removeCommandBatch(commands, state.accounts);
     if (batch.length === 0) break;
     verify(state, "commands", batch);
@@ -56,7 +56,8 @@ function verify(state: State, lane: LaneName, batch: readonly Arrival[]): void {
   const { config, votes } = state;
   // A leader's hints spare its followers work.
   const findHints = config.findsHints === true && lane === "commands" && votes.leader === config.self;
-  const task = pack(batch, lane === "votes" ? "own" : config.memory, findHints);
+  const checks = batch.reduce((sum, { admitted }) => sum + admitted.checks.length + rowCount(admitted.commands), 0);
+  const task = pack(batch, lane === "votes" || checks <= (config.ownChecksMax ?? 0) ? "own" : config.memory, findHints);
   state.tasks++;
   state.lanes[lane].running.push({ task, number: state.tasks });
   state.io.verify(state.tasks, task.batch, lane);

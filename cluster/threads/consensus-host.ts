@@ -87,7 +87,8 @@ function coreConfig(setup: NodeSetup): CoreConfig {
     hash: sha256,
     chain: createEntryChain(),
     workOf: expectedWorkIn(setup),
-    allocate: (bytes) => new Uint8Array(new SharedArrayBuffer(bytes)),
+    allocate: (bytes) =>
+      new Uint8Array(setup.layout === "single" ? new ArrayBuffer(bytes) : new SharedArrayBuffer(bytes)),
     seed: crypto.getRandomValues(new Uint32Array(1))[0] ?? 0,
   };
 }

@@ -9,7 +9,7 @@ import { checksFor } from "../../pools/change-checks.ts";
 import { type Engine, loadEngine } from "../../pools/engine.ts";
 import { startPiscinaVerifier } from "../../pools/piscina-verifier.ts";
 import { sha256 } from "../../pools/sha256.ts";
-import { checkCount, type SignatureBatch } from "../../pools/signature-batch.ts";
+import { type BatchVerdict, checkCount, type SignatureBatch } from "../../pools/signature-batch.ts";
 import { type Lane, lanes, type Verifier } from "../../pools/verifier.ts";
 import { verifyBatch } from "../../pools/verify-batch.ts";
 import { mayReadTime } from "../../state-machine/agreed-time.ts";
@@ -36,6 +36,10 @@ import {
  * some 100 µs, a check 50.
  */
 const checksHereMax = 3;
+/** The same for a node without a processor to spare, if its engine checks them in one sum. That takes some 5 ms. */
+const checksInPlaceMax = 512;
+/** Invalid signatures take three times as long. For this time after one, the pool checks all batches, and votes go first there. */
+const waryMs = 10_000;
 /** The verifier serves the receiver's lanes in the same order: votes first, commands last. */
 const priorityOf: Readonly<Record<LaneName, Lane>> = {
   votes: lanes.votes,
@@ -64,6 +68,8 @@ type HostState = {
   listeners: readonly Listener[];
   /** Number of signatures checked on this thread. */
   checkedHere: number;
+  /** When a batch last had an invalid signature. */
+  invalidAt: number;
   /** When the receiver last got a `later` message, and the timer for the next one if something waits for it. */
   laterAt: number;
   laterTimer: NodeJS.Timeout | undefined;
@@ -73,6 +79,7 @@ type HostState = {
 export function host({ setup, ports, notes }: Boot): ReceiverControl {
   const deliver = (mail: Mailbox["receiver"]): void => {
     if (mail.kind === "frame" && mail.entrance === "peer") beginIntervalIfDue(own);
+    if (mail.kind === "closed" && isOfClient(mail.connection)) own.reader.forget(mail.connection);
     shell.deliver(mail);
   };
   const connections = createConnections(setup, deliver);
@@ -94,6 +101,7 @@ export function host({ setup, ports, notes }: Boot): ReceiverControl {
     verifier: undefined,
     listeners: [],
     checkedHere: 0,
+    invalidAt: Number.NEGATIVE_INFINITY,
     laterAt: performance.now(),
     laterTimer: undefined,
     stopping: false,
@@ -175,18 +183,24 @@ function beginInterval(own: HostState): void {
 function verify(own: HostState, task: number, batch: SignatureBatch, lane: LaneName): void {
   const { verifier, engine, deliver } = own;
   if (verifier === undefined || engine === undefined) throw new Error("verification before its start");
-  if (checkCount(batch) <= checksHereMax) {
+  const finish = (verdict: BatchVerdict): void => {
+    if (verdict.valid.includes(0)) own.invalidAt = performance.now();
+    deliver({ kind: "verdict", task, verdict });
+  };
+  const isCheap = engine.many !== undefined && performance.now() - own.invalidAt >= waryMs;
+  if (checkCount(batch) <= Math.max(checksHereMax, isCheap ? ownChecksMaxOf(own.setup) : 0)) {
     const verdict = verifyBatch(engine, batch);
     own.checkedHere += checkCount(batch);
-    runSoon(() => deliver({ kind: "verdict", task, verdict }));
+    runSoon(() => finish(verdict));
     return;
   }
-  verifier.verify(batch, priorityOf[lane]).then(
-    (verdict) => deliver({ kind: "verdict", task, verdict }),
-    (error: unknown) => {
-      if (!own.stopping) queueMicrotask(() => fail(error));
-    },
-  );
+  verifier.verify(batch, priorityOf[lane]).then(finish, (error: unknown) => {
+    if (!own.stopping) queueMicrotask(() => fail(error));
+  });
+}
+
+function ownChecksMaxOf({ layout, engine, verifierThreads }: NodeSetup): number {
+  return layout === "single" && engine === "simd" && verifierThreads === 1 ? checksInPlaceMax : 0;
 }
 
 async function startListening(
@@ -198,7 +212,13 @@ async function startListening(
   const { self, cluster, commandsWaitingMax, name } = setup;
   const members = membersOf(sha256, checksFor(cluster), inForce);
   const findsHints = setup.engine === "simd";
-  const limits = { commandsWaitingMax, workOf: expectedWorkIn(setup), checksHereMax };
+  const limits = {
+    commandsWaitingMax,
+    workOf: expectedWorkIn(setup),
+    checksHereMax,
+    batchCommandsMax: setup.batchCommandsMax,
+    ownChecksMax: ownChecksMaxOf(setup),
+  };
   const state = start({ members, self, memory: "shared", findsHints, commitIndex, ...limits }, ioOf(own));
   own.state = state;
   for (const mail of own.early.splice(0)) for (const post of receive(state, mail)) own.send(post);

@@ -430,3 +430,40 @@ test("consensus hears of waiting requests once for each batch, and not of those 
   const removed = { members: { ...members, followers } };
   t.deepEqual([awaited([waiting(5)], removed), awaited([waiting(6)], removed)], [[5], []]);
 });
+
+/** The receiver of a leader that has just passed on command 1. */
+function gathering(): Bench {
+  const bench = receiverBench();
+  bench.mail({ kind: "term", term: 5 as Term, leader: 0 as NodeId });
+  bench.frame("client", commandAs(1));
+  bench.answerAll();
+  for (let request = 2; request <= 6; request++) bench.frame("client", commandAs(request));
+  return bench;
+}
+
+const endsOfGathering: Record<string, [checks: number, end: (bench: Bench) => void]> = {
+  "consensus wants them": [5, (bench) => bench.mail({ kind: "gathering", isOn: false })],
+  "the term ends": [5, (bench) => bench.mail({ kind: "term", term: 6 as Term, leader: undefined })],
+  "another message comes": [
+    6,
+    (bench) => bench.frame("client", frameOf({ $case: "hello", value: { client, node: 0 as NodeId } })),
+  ],
+  "256 wait": [
+    256,
+    (bench) => {
+      for (let request = 7; request <= 257; request++) bench.frame("client", commandAs(request));
+    },
+  ],
+};
+
+for (const [name, [checks, end]] of Object.entries(endsOfGathering)) {
+  test(`a leader's commands wait unchecked until ${name}, and then share one check`, (t) => {
+    const bench = gathering();
+    t.deepEqual([told(bench), bench.open], [["command 1"], []]);
+    end(bench);
+    t.deepEqual(
+      bench.open.map(({ batch }) => checkCount(batch)),
+      [checks],
+    );
+  });
+}

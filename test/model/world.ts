@@ -223,6 +223,7 @@ export function calm(core: State): State {
   const { role } = core;
   if (role.kind === "candidate") role.askedTick = core.tick;
   if (role.kind === "leader") {
+    role.cutTick = core.tick;
     role.sentTick = core.tick;
     role.remindedTick = core.tick;
     role.followers.clear();

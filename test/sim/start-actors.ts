@@ -69,6 +69,7 @@ function startReceiver(life: Life, durable: Durable, commitIndex: LogIndex): rec
       members: membersOf(hash, checks, durable),
       self: node.id,
       memory: "own",
+      batchCommandsMax: around.core.batchCommandsMax,
       commitIndex,
       commandsWaitingMax: around.load?.commandsWaitingMax ?? 200,
       workOf: expectedWork,
