@@ -6,7 +6,7 @@
 import type { Outgoing } from "../../consensus/protocol.ts";
 import type { Write } from "../../wire/durable.ts";
 import { bytesOfColumns, columnsIn, type Segment } from "../../wire/entries.ts";
-import type { Certificate, ClientId, Digest, LogIndex, NodeId, Signature, Term } from "../../wire/types.ts";
+import type { Certificate, ClientId, Digest, LogIndex, NodeId, PointVote, Signature, Term } from "../../wire/types.ts";
 import { isPointVote, type PointVoteBody } from "../../wire/vote-codec.ts";
 import type { ActorName, Mailbox } from "../mailbox.ts";
 import { Packer, Unpacker } from "./packer.ts";
@@ -16,7 +16,7 @@ export type Mail = Mailbox[ActorName];
 /** Larger entries and results are in memory that threads share. */
 const dataBytesMax = 4096;
 
-const kinds = { write: 1, vote: 2, apply: 3, results: 4, applyAndTell: 5, reply: 6, credit: 7, applied: 8 } as const;
+const kinds = { write: 1, vote: 2, apply: 3, results: 4, applyAndTell: 5, reply: 6, credit: 7, applied: 8, signedVote: 9, replicated: 10, committed: 11 } as const;
 /** Bits for the parts that a write has. */
 const parts = { append: 1, acknowledged: 2, lock: 4, commit: 8 } as const;
 
@@ -59,6 +59,17 @@ function packMail(to: Packer, mail: Mail): boolean {
       to.number(kinds.applied);
       to.number(mail.index);
       return packList(to, mail.spent, packAmount);
+    case "vote":
+      to.number(kinds.signedVote);
+      to.number(mail.of === "commit" ? 1 : 0);
+      packPointVote(to, mail.vote);
+      to.bytes(mail.signature);
+      return true;
+    case "replicated":
+    case "committed":
+      to.number(kinds[mail.kind]);
+      packCertificate(to, mail.certificate);
+      return true;
     case "reply":
       to.number(kinds.reply);
       to.number(mail.client);
@@ -84,6 +95,14 @@ function unpackMail(from: Unpacker): Mail {
       return { kind: "credit", room: unpackList(from, unpackAmount) };
     case kinds.applied:
       return { kind: "applied", index: from.number() as LogIndex, spent: unpackList(from, unpackAmount) };
+    case kinds.signedVote: {
+      const of = from.number() === 1 ? "commit" : "replication";
+      return { kind: "vote", of, vote: unpackPointVote(from), signature: from.bytes() as Signature };
+    }
+    case kinds.replicated:
+      return { kind: "replicated", certificate: unpackCertificate(from) };
+    case kinds.committed:
+      return { kind: "committed", certificate: unpackCertificate(from) };
     case kinds.reply:
       return { kind: "reply", client: from.number() as ClientId, hasPath: from.number() === 1, frame: from.bytes() };
     default:
@@ -196,16 +215,23 @@ function packVote(to: Packer, message: Outgoing): boolean {
   if (message.kind !== "body" || message.to !== "everyone" || !isPointVote(message.body)) return false;
   const { $case, value } = message.body;
   to.number($case === "commitVote" ? 1 : 0);
-  to.number(value.term);
-  to.number(value.node);
-  to.number(value.index);
-  to.bytes(value.hash);
+  packPointVote(to, value);
   return true;
 }
 
 function unpackVote(from: Unpacker): Outgoing {
   const $case: PointVoteBody["$case"] = from.number() === 1 ? "commitVote" : "appendEntriesResponse";
+  return { kind: "body", to: "everyone", body: { $case, value: unpackPointVote(from) } };
+}
+
+function packPointVote(to: Packer, { term, node, index, hash }: PointVote): void {
+  to.number(term);
+  to.number(node);
+  to.number(index);
+  to.bytes(hash);
+}
+
+function unpackPointVote(from: Unpacker): PointVote {
   const term = from.number() as Term;
-  const value = { term, node: from.number() as NodeId, index: from.number() as LogIndex, hash: from.bytes() as Digest };
-  return { kind: "body", to: "everyone", body: { $case, value } };
+  return { term, node: from.number() as NodeId, index: from.number() as LogIndex, hash: from.bytes() as Digest };
 }

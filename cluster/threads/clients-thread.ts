@@ -12,6 +12,7 @@ import { because } from "../../config/files/because.ts";
 import { nameThread } from "../../pools/name-thread.ts";
 import { formatAddress } from "../../transport/address.ts";
 import { runAtEnd } from "../../transport/turn.ts";
+import { slabPiece } from "../../wire/slab.ts";
 import type { Checked } from "../../wire/types.ts";
 import type { NodeSetup } from "./boot.ts";
 import {
@@ -139,7 +140,9 @@ function onTaken(): void {
 
 function reply(connection: number, frame: Uint8Array): void {
   // A copy: in the queue of a slow client, a view would keep the answers of all others.
-  sockets.reply(connection, frame.slice());
+  const copy = slabPiece(frame.length);
+  copy.set(frame);
+  sockets.reply(connection, copy);
   writtenBytes += frame.length;
   if (writtenBytes < writtenBytesMin) return;
   add(events.written, 0).number(writtenBytes);

@@ -4,7 +4,7 @@ import { packMails, unpackMails } from "../../actors/runtime/packed-mail.ts";
 import type { Outgoing } from "../../consensus/protocol.ts";
 import type { Write } from "../../wire/durable.ts";
 import { type Entries, emptyColumns, type Segment, sliceSegment } from "../../wire/entries.ts";
-import type { ClientId, Digest, LogIndex, NodeId, Term } from "../../wire/types.ts";
+import type { ClientId, Digest, LogIndex, NodeId, PointVote, Signature, Term } from "../../wire/types.ts";
 import fc, { type Arbitrary } from "../properties.ts";
 import { arbitraryBodies, arbitraryCertificate } from "../wire/arbitrary-body.ts";
 
@@ -65,6 +65,14 @@ const mail: Arbitrary<Mail> = fc.oneof(
     tags: fc.array(fc.array(fc.integer({ min: 0, max: 2 ** 48 - 1 }))),
   }),
   fc.record({ kind: fc.constant("reply" as const), client, hasPath: fc.boolean(), frame: fc.uint8Array() }),
+  fc.record({ kind: fc.constant("replicated" as const), certificate: arbitraryCertificate }),
+  fc.record({ kind: fc.constant("committed" as const), certificate: arbitraryCertificate }),
+  fc.record({
+    kind: fc.constant("vote" as const),
+    of: fc.constantFrom("commit" as const, "replication" as const),
+    vote: arbitraryBodies.commitVote.map(({ value }) => value as PointVote),
+    signature: fc.uint8Array({ minLength: 64, maxLength: 64 }).map((bytes) => bytes as Signature),
+  }),
   fc.record({ kind: fc.constant("credit" as const), room: amounts }),
   fc.record({ kind: fc.constant("applied" as const), index, spent: amounts }),
 );
