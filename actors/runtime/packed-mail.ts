@@ -16,7 +16,19 @@ export type Mail = Mailbox[ActorName];
 /** Larger entries and results are in memory that threads share. */
 const dataBytesMax = 4096;
 
-const kinds = { write: 1, vote: 2, apply: 3, results: 4, applyAndTell: 5, reply: 6, credit: 7, applied: 8, signedVote: 9, replicated: 10, committed: 11 } as const;
+const kinds = {
+  write: 1,
+  vote: 2,
+  apply: 3,
+  results: 4,
+  applyAndTell: 5,
+  reply: 6,
+  credit: 7,
+  applied: 8,
+  signedVote: 9,
+  replicated: 10,
+  committed: 11,
+} as const;
 /** Bits for the parts that a write has. */
 const parts = { append: 1, acknowledged: 2, lock: 4, commit: 8 } as const;
 

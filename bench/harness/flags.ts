@@ -106,6 +106,7 @@ export const ratioGroupNames = [
   "engines",
   "keys",
   "batching",
+  "overheads",
   "size",
   "clients",
   "library",

@@ -58,6 +58,7 @@ function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy, 
     uptimeMs: Date.now() - startedMs,
     cpuMs: Math.round((cpu.user + cpu.system) / 1000),
     rssBytes: process.memoryUsage.rss(),
+    ...(facts.allocatedBytes ? { allocatedBytes: numberOf(facts.allocatedBytes) } : {}),
     mailboxes: mailboxesOf(setup, actors),
     counters: {
       ...Object.fromEntries(actorNames.map((name) => [name, actors[name].counters])),

@@ -32,6 +32,8 @@ export type NodeStatus = {
   readonly rssBytes: number;
   /** By actor. */
   readonly mailboxes: Readonly<Record<string, MailboxStatus>>;
+  /** All that the thread of consensus has allocated on its heap so far, if Node.js counts it. */
+  readonly allocatedBytes?: number;
   /** By actor, then by event. */
   readonly counters: Readonly<Record<string, Readonly<Record<string, number>>>>;
   /** Refused messages, by reason. */

@@ -1,4 +1,5 @@
 /** Runs consensus, with a clock. */
+import { getHeapStatistics } from "node:v8";
 import { describe, receive, releaseHeld, type State, start } from "../../actors/consensus.ts";
 import type { Mailbox } from "../../actors/mailbox.ts";
 import { runShell } from "../../actors/runtime/shell.ts";
@@ -37,7 +38,11 @@ export function host({ setup, ports, notes }: Boot): ConsensusControl {
     },
   };
   let catchUp: RunningCatchUp | undefined;
-  const moreFacts = (): object => ({ catchUp: catchUp?.standing(), commit_duration: durationsOf(commits.histogram) });
+  const moreFacts = (): object => ({
+    catchUp: catchUp?.standing(),
+    allocatedBytes: getHeapStatistics().total_allocated_bytes,
+    commit_duration: durationsOf(commits.histogram),
+  });
   return {
     load: async (durable) => {
       state = start({ core: coreConfig(setup), durable }, io);

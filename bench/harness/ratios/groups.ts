@@ -6,12 +6,14 @@ import { batchingRatios, clientRatios, longFloodRatios, sizeRatios } from "./dem
 import { leaderRatios, linkRatios } from "./faults.ts";
 import { gatewayRatios } from "./gateway.ts";
 import type { RatioGroup } from "./group.ts";
+import { overheadRatios } from "./overheads.ts";
 import { engineRatios, keyRatios } from "./signatures.ts";
 
 export const ratioGroups: Readonly<Record<RatioGroupName, RatioGroup>> = {
   engines: engineRatios,
   keys: keyRatios,
   batching: batchingRatios,
+  overheads: overheadRatios,
   size: sizeRatios,
   clients: clientRatios,
   library: libraryRatios,
@@ -26,4 +28,4 @@ export const ratioGroups: Readonly<Record<RatioGroupName, RatioGroup>> = {
 };
 
 /** The groups of `--quick`: short, and steady on a busy machine. */
-export const quickGroups: readonly RatioGroupName[] = ["engines", "keys", "batching", "library"];
+export const quickGroups: readonly RatioGroupName[] = ["engines", "keys", "batching", "overheads", "library"];
