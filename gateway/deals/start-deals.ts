@@ -93,7 +93,8 @@ function ledgerOf({ commands, replica, identity, warn }: DealParts): Omit<Ledger
       return { index: receipt.index, ok, text };
     },
     prove: async (deal, atLeast) => {
-      if (!(await isConnected())) return undefined;
+      // The receipt of a forked ledger could replace a stored one that proves later steps.
+      if (replica.progress().isForked || !(await isConnected())) return undefined;
       const prover = { query: commands.client.query, completeReceipt: replica.completeReceipt };
       const [{ module, expression }, signal] = [rowQuestion(deal), AbortSignal.timeout(atLeastMs)];
       const answer = await queryWithReceipt(prover, `${module}\n${expression}`, { atLeast, signal }).catch(

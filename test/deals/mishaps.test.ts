@@ -292,6 +292,12 @@ test.serial("a party keeps its evidence with an old backup, after its removal, a
   t.regex(await east.must("deal", "show", id), /paid +5/);
   t.regex((await east.juno("deal", "erase", id, "terms.txt")).stderr, /Erased the document/);
   t.regex((await east.juno("deal", "get", id, "terms.txt")).stderr, /no stored document/);
+
+  await east.stop();
+  writeFileSync(join(storeOf(east), "../forked"), "the ledger has forked");
+  await east.start("/livez");
+  await check(own);
+  t.regex((await east.juno("deal", "erase", own, "terms.txt")).stderr, /Erased the document/);
 });
 
 test("an attachment without a size obeys the limit of files", async (t) => {
