@@ -18,9 +18,6 @@ import {
   configRoutes,
   downCommand,
   initCommand,
-  keysRoutes,
-  recoverCommand,
-  rejoinCommand,
   startCommand,
   statusCommand,
   upCommand,
@@ -29,24 +26,21 @@ import {
 import { exportRoutes } from "./cluster/export-commands.ts";
 import { foundRoutes } from "./cluster/found-commands.ts";
 import type { Context } from "./context.ts";
-import { mirrorCommand, newCommand } from "./contract/application-commands.ts";
+import { newCommand } from "./contract/application-commands.ts";
 import { contractRoutes } from "./contract/contract-commands.ts";
+import { sendCommand } from "./contract/send-commands.ts";
 import { dealRoutes } from "./deal/deal-commands.ts";
 import { exitCodes } from "./exit-codes.ts";
 import { gatewayRoutes } from "./gateway/gateway-commands.ts";
 import { hopperRoutes } from "./hopper/hopper-commands.ts";
 import { adminRoutes, changeRoutes, readonlyRoutes, rulesCommand } from "./members/admin-commands.ts";
-import { clientRoutes, memberRoutes, restoreCommand } from "./members/member-commands.ts";
+import { keysRoutes } from "./members/key-commands.ts";
+import { clientRoutes, memberRoutes } from "./members/member-commands.ts";
 import { demoRoutes, publishersCommand, quotaCommand } from "./members/role-commands.ts";
-import { backupCommand } from "./storage/backup-commands.ts";
-import {
-  auditCommand,
-  entriesCommand,
-  receiptCommand,
-  replCommand,
-  sendCommand,
-  verifyCommand,
-} from "./storage/ledger-commands.ts";
+import { mirrorCommand } from "./mirror/mirror-commands.ts";
+import { replCommand } from "./repl/repl-commands.ts";
+import { backupCommand, recoverCommand, rejoinCommand, restoreCommand } from "./storage/backup-commands.ts";
+import { auditCommand, entriesCommand, receiptCommand, verifyCommand } from "./storage/ledger-commands.ts";
 
 /** Only listed here: `runJuno` passes its arguments on unread, since bench/ has its own verbs. */
 const benchCommand = buildCommand<object, [], Context>({

@@ -1,13 +1,12 @@
 /** The verbs for running a cluster, with their flags and help texts. Each verb's code is loaded when it is called. */
 
-import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
+import { buildCommand, buildRouteMap, type Command, type FlagParametersForType, type RouteMap } from "@stricli/core";
 import { newestRules } from "../../hopper/ir/rules.ts";
 import { engineNames } from "../../pools/engine.ts";
 import { adminsMax } from "../../wire/limits.ts";
 import type { Context } from "../context.ts";
 import {
   dirFlag,
-  genesisFlag,
   oneArgument,
   outputFlag,
   pathOf,
@@ -17,12 +16,6 @@ import {
   timeoutFlag,
   wholeNumberIn,
 } from "../flags.ts";
-import { certifyCommand, rotateCommand } from "../members/admin-commands.ts";
-import { encryptCommand, renewAuthorityCommand } from "../members/key-commands.ts";
-import type { KeysNewFlags } from "../members/keys.ts";
-import { reclaimCommand, revokeCommand } from "../members/role-commands.ts";
-import type { RecoverFlags } from "../storage/recover.ts";
-import type { RejoinFlags } from "../storage/rejoin.ts";
 import { applicationFlag } from "./application-flag.ts";
 import type { ConfigFlags } from "./config.ts";
 import type { DownFlags } from "./down.ts";
@@ -33,9 +26,17 @@ import { timeoutScaleFlag } from "./timeout-scale-flag.ts";
 import type { UpFlags } from "./up.ts";
 import type { VersionFlags } from "./version.ts";
 
-const nodesFlag = { kind: "parsed", parse: wholeNumberIn(1, 32), placeholder: "count" } as const;
+type Flags<T> = FlagParametersForType<T, Context>;
 
-const foundingFlags = {
+export const nodesFlag: Flags<InitFlags>["nodes"] = {
+  kind: "parsed",
+  parse: wholeNumberIn(1, 32),
+  brief: "Number of nodes (4)",
+  placeholder: "count",
+  optional: true,
+};
+
+export const foundingFlags: Flags<Omit<InitFlags, "nodes" | "hosts" | "tls" | "admins" | "threshold">> = {
   clients: {
     kind: "parsed",
     parse: wholeNumberIn(0, 1000),
@@ -77,22 +78,22 @@ const foundingFlags = {
     placeholder: "number",
     optional: true,
   },
-} as const;
+};
 
-const hostsFlag = {
+export const hostsFlag: Flags<InitFlags>["hosts"] = {
   kind: "parsed",
   parse: textOf,
   brief: "For a cluster on several machines: their addresses, one node on each",
   placeholder: "host,...",
   optional: true,
   variadic: ",",
-} as const;
+};
 
 export const upCommand: Command<Context> = buildCommand<UpFlags, [], Context>({
   loader: async () => (await import("./up.ts")).up,
   parameters: {
     flags: {
-      nodes: { ...nodesFlag, brief: "Number of nodes of a new cluster (4)", optional: true },
+      nodes: { ...nodesFlag, brief: "Number of nodes of a new cluster (4)" },
       ...foundingFlags,
       gateway: { kind: "boolean", brief: "Run the HTTP gateway too", default: true },
       detach: { kind: "boolean", brief: "Run in the background, and return when the cluster answers", optional: true },
@@ -131,7 +132,7 @@ export const initCommand: Command<Context> = buildCommand<InitFlags, [], Context
   loader: async () => (await import("./init.ts")).init,
   parameters: {
     flags: {
-      nodes: { ...nodesFlag, brief: "Number of nodes (4)", optional: true },
+      nodes: nodesFlag,
       ...foundingFlags,
       hosts: hostsFlag,
       tls: {
@@ -166,64 +167,6 @@ export const initCommand: Command<Context> = buildCommand<InitFlags, [], Context
   },
 });
 
-const { clients: _, dir: _dir, rules: _rules, ...founding } = foundingFlags;
-
-export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, string[], Context>({
-  loader: async () => (await import("../storage/recover.ts")).recover,
-  parameters: {
-    flags: {
-      nodes: { ...nodesFlag, brief: "Number of nodes of the new cluster (4)", optional: true },
-      ...founding,
-      dir: { kind: "parsed", parse: pathOf, brief: "The folder of the new cluster", placeholder: "folder" },
-      hosts: hostsFlag,
-      admins: {
-        kind: "parsed",
-        parse: wholeNumberIn(0, adminsMax),
-        brief: "Replace all admins with this many new ones",
-        placeholder: "count",
-        optional: true,
-      },
-      threshold: {
-        kind: "parsed",
-        parse: wholeNumberIn(1, adminsMax),
-        brief: "How many admins must approve each change",
-        placeholder: "count",
-        optional: true,
-      },
-      replayWith: {
-        ...applicationFlag,
-        brief: "The module that replays the old log, if --application is a new version",
-      },
-      without: { ...hostsFlag, brief: "Clients and admins to leave out", placeholder: "name,..." },
-      writable: { kind: "boolean", brief: "End the old cluster's read-only mode", optional: true },
-      tls: { kind: "boolean", brief: "Encrypt all links; default: as in the old cluster", optional: true },
-      genesis: {
-        ...genesisFlag,
-        brief: "The old cluster's genesis; default: the one that its nodes' config.toml names",
-      },
-    },
-    aliases: { n: "nodes" },
-    positional: {
-      kind: "array",
-      minimum: 1,
-      parameter: {
-        brief: "Folders of the old cluster's stopped nodes or gateways, backups, or archives",
-        placeholder: "folder",
-        parse: pathOf,
-      },
-    },
-  },
-  docs: {
-    brief: "Create a new cluster when too few nodes are left for a quorum",
-    customUsage: [
-      { input: "juno-data/node1 juno-data/node3 --dir successor", brief: "from the two nodes that are left" },
-    ],
-    fullDescription:
-      "Keeps the last log entry, the state, the clients and the admins, and creates new validators. Changes nothing in the old folders.\n" +
-      "Reports whether answered commands may be lost. Use it only if nodes are lost forever; if a quorum is left, start those nodes instead.",
-  },
-});
-
 export const startCommand: Command<Context> = buildCommand<StartFlags, [], Context>({
   loader: async () => (await import("./start.ts")).start,
   parameters: {
@@ -241,22 +184,6 @@ export const startCommand: Command<Context> = buildCommand<StartFlags, [], Conte
       },
     ],
     fullDescription: "Runs a node in this process; its log goes to stderr. Exits with 2 if the configuration is wrong.",
-  },
-});
-
-export const rejoinCommand: Command<Context> = buildCommand<RejoinFlags, [], Context>({
-  loader: async () => (await import("../storage/rejoin.ts")).rejoin,
-  parameters: {
-    flags: { config: { kind: "parsed", parse: pathOf, brief: "The node's config.toml", placeholder: "file" } },
-  },
-  docs: {
-    brief: "Let a node rejoin after its state has diverged twice",
-    customUsage: [
-      {
-        input: "--config juno-data/node0/config.toml",
-        brief: "after you have replaced its machine or its version of Juno",
-      },
-    ],
   },
 });
 
@@ -312,48 +239,6 @@ export const configRoutes: RouteMap<Context> = buildRouteMap<"check" | "print", 
     }),
   },
   docs: { brief: "Check or print a configuration" },
-});
-
-export const keysRoutes: RouteMap<Context> = buildRouteMap<
-  "new" | "show" | "rotate" | "reclaim" | "revoke" | "certify" | "encrypt" | "renew-authority",
-  Context
->({
-  routes: {
-    new: buildCommand<KeysNewFlags, [string], Context>({
-      loader: async () => (await import("../members/keys.ts")).keysNew,
-      parameters: {
-        flags: {
-          owner: {
-            kind: "parsed",
-            parse: textOf,
-            brief: "Owner of the key, named in the file's comment",
-            placeholder: "name",
-            default: "nobody yet",
-          },
-        },
-        positional: oneArgument("The file to write; it must not exist yet", "file"),
-      },
-      docs: {
-        brief: "Make a private key file, and print its public key",
-        customUsage: [{ input: "--owner node0 node0/key.pem", brief: "an Ed25519 key, mode 600" }],
-      },
-    }),
-    show: buildCommand<object, [string], Context>({
-      loader: async () => (await import("../members/keys.ts")).keysShow,
-      parameters: { positional: oneArgument("A private key file", "file") },
-      docs: {
-        brief: "Print the public key of a private key file",
-        customUsage: [{ input: "juno-data/node0/key.pem", brief: "in hex, as in the genesis" }],
-      },
-    }),
-    rotate: rotateCommand,
-    reclaim: reclaimCommand,
-    revoke: revokeCommand,
-    encrypt: encryptCommand,
-    certify: certifyCommand,
-    "renew-authority": renewAuthorityCommand,
-  },
-  docs: { brief: "Make, show and replace keys" },
 });
 
 export const versionCommand: Command<Context> = buildCommand<VersionFlags, [], Context>({

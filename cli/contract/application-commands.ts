@@ -1,4 +1,4 @@
-/** The verbs for programs around contracts: an example, types, rows and the mirror. Each verb's code is loaded when it is called. */
+/** The verbs for programs around contracts: an example, types and rows. Each verb's code is loaded when it is called. */
 
 import { buildCommand, type Command } from "@stricli/core";
 import { isTable } from "../../config/settings/layers.ts";
@@ -6,7 +6,6 @@ import { parseExactJson } from "../../hopper/json/exact-json.ts";
 import type { Context } from "../context.ts";
 import { gatewayFlags, oneArgument, outputFlag, wholeNumberIn } from "../flags.ts";
 import type { HopperTypesFlags } from "../hopper/hopper-types.ts";
-import type { MirrorFlags } from "../mirror/run-mirror.ts";
 import { outputForms } from "../print-data.ts";
 import type { RowsFlags } from "./contract-rows.ts";
 
@@ -73,18 +72,6 @@ export const rowsCommand: Command<Context> = buildCommand<RowsFlags, [string], C
   docs: {
     brief: "List the rows of a table as of one index, from a gateway",
     customUsage: [{ input: `shop.orders --where '{"state":"Paid"}' -o csv`, brief: "for a spreadsheet" }],
-  },
-});
-
-export const mirrorCommand: Command<Context> = buildCommand<MirrorFlags, [string], Context>({
-  loader: async () => (await import("../mirror/run-mirror.ts")).mirror,
-  parameters: {
-    flags: { ...gatewayFlags, once: { kind: "boolean", brief: "Exit when the file is up to date", default: false } },
-    positional: oneArgument("An SQLite file; it is created if it is missing", "file"),
-  },
-  docs: {
-    brief: "Keep the tables and events of all contracts in SQLite",
-    customUsage: [{ input: "books.sqlite", brief: "until Ctrl-C; run it again to resume" }],
   },
 });
 

@@ -1,5 +1,5 @@
 /** The verbs for the nodes and clients of a running cluster. Each verb's code is loaded when it is called. */
-import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
+import { buildCommand, buildRouteMap, type RouteMap } from "@stricli/core";
 import type { Context } from "../context.ts";
 import { oneArgument, outputFlag, textOf } from "../flags.ts";
 import type { NodeCardFlags } from "./card.ts";
@@ -50,23 +50,6 @@ const memberCardCommand = buildCommand<NodeCardFlags, [], Context>({
     fullDescription:
       "Run it on the new machine, so that the key never leaves it. The folder needs genesis.json and a config.toml of an admin,\n" +
       "which says where the other nodes listen.",
-  },
-});
-
-export const restoreCommand: Command<Context> = buildCommand<NodeCardFlags, [string], Context>({
-  loader: async () => (await import("../storage/restore.ts")).restore,
-  parameters: {
-    flags: { ...cardFlags, host: text("The address of the new node's machine", "host"), basePort },
-    positional: oneArgument("A backup, as juno backup makes it", "file"),
-  },
-  docs: {
-    brief: "Make a new node from a backup, and its card for an admin",
-    customUsage: [
-      { input: "monday.sqlite --host e.example", brief: "writes juno-data/node4 and juno-data/node4.card" },
-    ],
-    fullDescription:
-      "Like juno member card, but the node starts with the backup's log and state, and fetches only later entries. The\n" +
-      "folder needs a config.toml of an admin, which says where the other nodes listen.",
   },
 });
 

@@ -1,13 +1,10 @@
-/** The verbs for using the ledger, with their flags and help texts. Each verb's code is loaded when it is called. */
+/** The verbs for reading and checking the ledger, with their flags and help texts. Each verb's code is loaded when it is called. */
 
 import { buildCommand, type Command } from "@stricli/core";
-import type { WhichClient } from "../../client/open-client.ts";
 import { engineNames } from "../../pools/engine.ts";
 import { applicationFlag } from "../cluster/application-flag.ts";
 import type { Context } from "../context.ts";
-import type { SendFlags } from "../contract/send.ts";
 import {
-  clientFlags,
   dirFlag,
   gatewayFlags,
   genesisFlag,
@@ -15,7 +12,6 @@ import {
   outputFlag,
   pathOf,
   textOf,
-  timeoutFlag,
   wholeNumberIn,
 } from "../flags.ts";
 import type { GatewayFlags } from "../mirror/gateway-flags.ts";
@@ -23,46 +19,6 @@ import { outputForms } from "../print-data.ts";
 import type { AuditFlags } from "./audit.ts";
 import type { EntriesFlags } from "./entries.ts";
 import type { VerifyFlags } from "./verify.ts";
-
-export const replCommand: Command<Context> = buildCommand<WhichClient, [], Context>({
-  loader: async () => (await import("../repl/open-repl.ts")).repl,
-  parameters: { flags: clientFlags },
-  docs: {
-    brief: "Open the prompt, hopper>>",
-    customUsage: [
-      { input: "", brief: "as the first client of ./juno-data; type help for its commands" },
-      { input: "< commands.txt", brief: "line by line from a file" },
-    ],
-    fullDescription: "A prompt for Juno's commands, and for the measurements batch test:N and many test:N.",
-  },
-});
-
-export const sendCommand: Command<Context> = buildCommand<SendFlags, string[], Context>({
-  loader: async () => (await import("../contract/send.ts")).send,
-  parameters: {
-    flags: {
-      ...clientFlags,
-      timeout: timeoutFlag,
-      output: outputFlag,
-    },
-    aliases: { o: "output" },
-    positional: {
-      kind: "array",
-      minimum: 1,
-      parameter: { brief: "Commands, sent one after the other", placeholder: "command", parse: textOf },
-    },
-  },
-  docs: {
-    brief: "Send commands and print their results",
-    customUsage: [
-      { input: '"CreateAccount Acct1" "AdjustAccount Acct1 100%1"', brief: "two commands, in this order" },
-      { input: '-o json "ObserveAccount Acct1"', brief: "request, index, ok, text and diff, for a program" },
-    ],
-    fullDescription:
-      "Prints each result once f+1 validators agree on it. Exits with 0, with 1 if the ledger refuses a command, with 2 if\n" +
-      "a command cannot be sent, with 4 if the time is up: the command may still take effect then.",
-  },
-});
 
 export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[], Context>({
   loader: async () => (await import("./audit.ts")).audit,

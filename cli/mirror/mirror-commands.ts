@@ -1,0 +1,17 @@
+/** The flags and help text of `juno mirror`. Its code is loaded when it is called. */
+import { buildCommand, type Command } from "@stricli/core";
+import type { Context } from "../context.ts";
+import { gatewayFlags, oneArgument } from "../flags.ts";
+import type { MirrorFlags } from "./run-mirror.ts";
+
+export const mirrorCommand: Command<Context> = buildCommand<MirrorFlags, [string], Context>({
+  loader: async () => (await import("./run-mirror.ts")).mirror,
+  parameters: {
+    flags: { ...gatewayFlags, once: { kind: "boolean", brief: "Exit when the file is up to date", default: false } },
+    positional: oneArgument("An SQLite file; it is created if it is missing", "file"),
+  },
+  docs: {
+    brief: "Keep the tables and events of all contracts in SQLite",
+    customUsage: [{ input: "books.sqlite", brief: "until Ctrl-C; run it again to resume" }],
+  },
+});
