@@ -4,6 +4,7 @@ import { isDate } from "../../hopper/core/calendar.ts";
 import type { Context } from "../context.ts";
 import { clientFlags, gatewayFlags, outputFlag, pathOf, textOf, timeoutFlag, wholeNumberIn } from "../flags.ts";
 import { outputForms } from "../print-data.ts";
+import { briefs } from "../verb-list.ts";
 import type { ImportFlags } from "./import-postings.ts";
 import { limits } from "./limits.ts";
 import type { BalancesFlags, ExportFlags, ListFlags, StatementFlags } from "./read-books.ts";
@@ -417,5 +418,5 @@ const routes = {
 
 export const booksRoutes: RouteMap<Context> = buildRouteMap<keyof typeof routes, Context>({
   routes,
-  docs: { brief: "Keep double-entry books: import postings, print statements and receipts" },
+  docs: { brief: briefs.books },
 });

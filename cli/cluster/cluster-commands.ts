@@ -16,6 +16,7 @@ import {
   timeoutFlag,
   wholeNumberIn,
 } from "../flags.ts";
+import { briefs } from "../verb-list.ts";
 import { applicationFlag } from "./application-flag.ts";
 import type { ConfigFlags } from "./config.ts";
 import type { DownFlags } from "./down.ts";
@@ -101,7 +102,7 @@ export const upCommand: Command<Context> = buildCommand<UpFlags, [], Context>({
     aliases: { n: "nodes", d: "detach" },
   },
   docs: {
-    brief: "Run a cluster on this machine",
+    brief: briefs.up,
     customUsage: [
       { input: "-n 4", brief: "four nodes in ./juno-data, created if missing; Ctrl-C stops them" },
       { input: "--detach", brief: "in the background; juno down stops them" },
@@ -120,7 +121,7 @@ export const downCommand: Command<Context> = buildCommand<DownFlags, [], Context
     },
   },
   docs: {
-    brief: "Stop the cluster that up runs",
+    brief: briefs.down,
     customUsage: [
       { input: "", brief: "the cluster in ./juno-data, whether it runs in the background or in another terminal" },
     ],
@@ -158,7 +159,7 @@ export const initCommand: Command<Context> = buildCommand<InitFlags, [], Context
     aliases: { n: "nodes" },
   },
   docs: {
-    brief: "Write the files of a new cluster",
+    brief: briefs.init,
     customUsage: [
       { input: "-n 4 --dir ./juno-data", brief: "keys, genesis and configurations of four nodes" },
       { input: "--hosts a.example,b.example,c.example,d.example", brief: "one node for each of four machines" },
@@ -176,7 +177,7 @@ export const startCommand: Command<Context> = buildCommand<StartFlags, [], Conte
     },
   },
   docs: {
-    brief: "Run one node",
+    brief: briefs.start,
     customUsage: [
       {
         input: "--config juno-data/node0/config.toml",
@@ -204,7 +205,7 @@ export const statusCommand: Command<Context> = buildCommand<StatusFlags, [], Con
     aliases: { o: "output" },
   },
   docs: {
-    brief: "Show the state of a cluster's nodes",
+    brief: briefs.status,
     customUsage: [
       { input: "", brief: "a table" },
       { input: "-o json", brief: "everything that the nodes report, for programs" },
@@ -238,14 +239,14 @@ export const configRoutes: RouteMap<Context> = buildRouteMap<"check" | "print", 
       },
     }),
   },
-  docs: { brief: "Check or print a configuration" },
+  docs: { brief: briefs.config },
 });
 
 export const versionCommand: Command<Context> = buildCommand<VersionFlags, [], Context>({
   loader: async () => (await import("./version.ts")).version,
   parameters: { flags: { output: outputFlag }, aliases: { o: "output" } },
   docs: {
-    brief: "Print the version",
+    brief: briefs.version,
     customUsage: [{ input: "-o json", brief: "with Node's version and the platform" }],
   },
 });

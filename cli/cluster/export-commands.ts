@@ -2,6 +2,7 @@
 import { buildCommand, buildRouteMap, type RouteMap } from "@stricli/core";
 import type { Context } from "../context.ts";
 import { dirFlag, pathOf } from "../flags.ts";
+import { briefs } from "../verb-list.ts";
 import type { ImageFlags, SystemdFlags } from "./export.ts";
 
 function userOf(text: string): string {
@@ -74,5 +75,5 @@ export const exportRoutes: RouteMap<Context> = buildRouteMap<"systemd" | "contai
       },
     }),
   },
-  docs: { brief: "Write files for other programs that run or watch a cluster" },
+  docs: { brief: briefs.export },
 });

@@ -6,6 +6,7 @@ import type { FounderOptions } from "../../cluster/ops/found/new-founder.ts";
 import { adminsMax } from "../../wire/limits.ts";
 import type { Context } from "../context.ts";
 import { dirFlag, pathOf, textOf, wholeNumberIn } from "../flags.ts";
+import { briefs } from "../verb-list.ts";
 import { applicationFlag } from "./application-flag.ts";
 import { timeoutScaleFlag } from "./timeout-scale-flag.ts";
 
@@ -80,5 +81,5 @@ const join = buildCommand<JoinOptions, string[], Context>({
 
 export const foundRoutes: RouteMap<Context> = buildRouteMap<"card" | "join", Context>({
   routes: { card, join },
-  docs: { brief: "Start a cluster with other organisations; each keeps its own keys" },
+  docs: { brief: briefs.found },
 });

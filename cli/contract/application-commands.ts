@@ -7,6 +7,7 @@ import type { Context } from "../context.ts";
 import { gatewayFlags, oneArgument, outputFlag, wholeNumberIn } from "../flags.ts";
 import type { HopperTypesFlags } from "../hopper/hopper-types.ts";
 import { outputForms } from "../print-data.ts";
+import { briefs } from "../verb-list.ts";
 import type { RowsFlags } from "./contract-rows.ts";
 
 function keyOf(text: string): NonNullable<RowsFlags["key"]> {
@@ -91,7 +92,7 @@ export const newCommand: Command<Context> = buildCommand<object, [string], Conte
   loader: async () => (await import("./new.ts")).newApplication,
   parameters: { flags: {}, positional: oneArgument("A new or empty folder", "folder") },
   docs: {
-    brief: "Copy an example application: a contract, a service, a page and a Python caller",
+    brief: briefs.new,
     customUsage: [{ input: "shop", brief: "then read shop/README.md" }],
   },
 });

@@ -14,6 +14,7 @@ import {
   wholeNumberIn,
 } from "../flags.ts";
 import { signerFlag } from "../members/change-flags.ts";
+import { briefs } from "../verb-list.ts";
 import { rowsCommand } from "./application-commands.ts";
 import type { CallFlags } from "./contract.ts";
 import type { PublishFlags } from "./contract-publish.ts";
@@ -295,5 +296,5 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
       },
     }),
   },
-  docs: { brief: "Publish and call contracts" },
+  docs: { brief: briefs.contract },
 });

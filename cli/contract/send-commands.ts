@@ -2,6 +2,7 @@
 import { buildCommand, type Command } from "@stricli/core";
 import type { Context } from "../context.ts";
 import { clientFlags, outputFlag, textOf, timeoutFlag } from "../flags.ts";
+import { briefs } from "../verb-list.ts";
 import type { SendFlags } from "./send.ts";
 
 export const sendCommand: Command<Context> = buildCommand<SendFlags, string[], Context>({
@@ -20,7 +21,7 @@ export const sendCommand: Command<Context> = buildCommand<SendFlags, string[], C
     },
   },
   docs: {
-    brief: "Send commands and print their results",
+    brief: briefs.send,
     customUsage: [
       { input: '"CreateAccount Acct1" "AdjustAccount Acct1 100%1"', brief: "two commands, in this order" },
       { input: '-o json "ObserveAccount Acct1"', brief: "request, index, ok, text and diff, for a program" },

@@ -2,6 +2,7 @@
 import { buildCommand, buildRouteMap, type RouteMap } from "@stricli/core";
 import type { Context } from "../context.ts";
 import { dirFlag, outputFlag, pathOf, textOf, timeoutFlag, wholeNumberIn } from "../flags.ts";
+import { briefs } from "../verb-list.ts";
 import type { AllowFlags, CardFlags, PartnerFlags } from "./set-up.ts";
 import type { CallFlags, DiscloseFlags, EraseFlags, OpenFlags, ReadFlags, ShowFlags, StepFlags } from "./use-deal.ts";
 
@@ -266,7 +267,7 @@ const restore = buildCommand<ReadFlags, [], Context>({
 export const dealRoutes: RouteMap<Context> = buildRouteMap({
   routes: { card, partner, allow, open, call, attach, list, show, query, get, disclose, erase, restore },
   docs: {
-    brief: "Private deals: contracts and documents that only their parties see",
+    brief: briefs.deal,
     fullDescription:
       "Only the parties' gateways store a deal. All members see its parties, the times of its steps, and every payment.",
   },

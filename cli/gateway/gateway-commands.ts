@@ -3,6 +3,7 @@ import { buildCommand, buildRouteMap, type RouteMap } from "@stricli/core";
 import { flawOfScope, rateDefault, rateMax } from "../../config/gateway-config.ts";
 import type { Context } from "../context.ts";
 import { outputFlag, pathOf, setFlag, textOf, wholeNumberIn } from "../flags.ts";
+import { briefs } from "../verb-list.ts";
 import type { GatewayFlags } from "./gateway.ts";
 import type { CallersFlags, ConfigFlags, TokenFlags } from "./gateway-callers.ts";
 import type { ImportFlags, OfflineFlags } from "./gateway-history.ts";
@@ -154,7 +155,7 @@ export const gatewayRoutes: RouteMap<Context> = buildRouteMap({
   routes: { run, token, revoke, callers, import: importCommand, offline, downgrade },
   defaultCommand: "run",
   docs: {
-    brief: "Run the HTTP gateway, and manage its callers",
+    brief: briefs.gateway,
     fullDescription: `Runs the HTTP gateway, and manages its callers. To run it: juno gateway ${sample} [--set section.key=value]`,
   },
 });

@@ -4,6 +4,7 @@ import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stric
 import type { Context } from "../context.ts";
 import { typesCommand } from "../contract/application-commands.ts";
 import { outputFlag, textOf, wholeNumberIn } from "../flags.ts";
+import { briefs } from "../verb-list.ts";
 import type { HopperCheckFlags } from "./hopper-check.ts";
 import type { HopperCostFlags } from "./hopper-cost.ts";
 import type { HopperFmtFlags } from "./hopper-fmt.ts";
@@ -222,5 +223,5 @@ export const hopperRoutes: RouteMap<Context> = buildRouteMap<
     repl: replCommand,
     lsp: lspCommand,
   },
-  docs: { brief: "Write contracts: check, test and run Hopper modules, without a cluster" },
+  docs: { brief: briefs.hopper },
 });

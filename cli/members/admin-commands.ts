@@ -5,6 +5,7 @@ import { authorityDays, certificateDays } from "../../cluster/tls/limits.ts";
 import { adminsMax } from "../../wire/limits.ts";
 import type { Context } from "../context.ts";
 import { oneArgument, outputFlag, wholeNumberIn } from "../flags.ts";
+import { briefs } from "../verb-list.ts";
 import type { CertifyFlags } from "./certify.ts";
 import type { ChangeFlags } from "./change/run-change.ts";
 import type { ShowFlags } from "./change.ts";
@@ -44,7 +45,7 @@ export const adminRoutes: RouteMap<Context> = buildRouteMap<"card" | "add" | "re
       },
     }),
   },
-  docs: { brief: "Add and remove the admins, who approve changes" },
+  docs: { brief: briefs.admin },
 });
 
 export const readonlyRoutes: RouteMap<Context> = buildRouteMap<"on" | "off", Context>({
@@ -65,7 +66,7 @@ export const readonlyRoutes: RouteMap<Context> = buildRouteMap<"on" | "off", Con
       docs: { brief: "Accept commands again", customUsage: [{ input: "", brief: "needs the usual approvals" }] },
     }),
   },
-  docs: { brief: "Stop all commands in an emergency" },
+  docs: { brief: briefs.readonly },
 });
 
 export const rulesCommand: Command<Context> = buildCommand<RulesFlags, [number?], Context>({
@@ -84,7 +85,7 @@ export const rulesCommand: Command<Context> = buildCommand<RulesFlags, [number?]
     },
   },
   docs: {
-    brief: "Show the rules version, which decides the outcomes of commands, or switch to a newer one",
+    brief: briefs.rules,
     customUsage: [
       { input: "", brief: "shows them" },
       { input: "4 --check", brief: "lists the modules that rules 4 refuse" },
@@ -125,7 +126,7 @@ export const changeRoutes: RouteMap<Context> = buildRouteMap<"show" | "sign" | "
       does: "and wait until it is in force",
     }),
   },
-  docs: { brief: "Show, sign and submit a change that several admins approve" },
+  docs: { brief: briefs.change },
 });
 
 export const rotateCommand: Command<Context> = buildCommand<RotateFlags, [string], Context>({

@@ -2,6 +2,7 @@
 import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
 import type { Context } from "../context.ts";
 import { oneArgument, textOf } from "../flags.ts";
+import { briefs } from "../verb-list.ts";
 import { certifyCommand, rotateCommand } from "./admin-commands.ts";
 import { changeFlags, optionalText, several } from "./change-flags.ts";
 import type { KeysEncryptFlags, KeysNewFlags } from "./keys.ts";
@@ -76,5 +77,5 @@ export const keysRoutes: RouteMap<Context> = buildRouteMap<
     certify: certifyCommand,
     "renew-authority": renewAuthorityCommand,
   },
-  docs: { brief: "Make, show and replace keys" },
+  docs: { brief: briefs.keys },
 });

@@ -2,6 +2,7 @@
 import { buildCommand, buildRouteMap, type RouteMap } from "@stricli/core";
 import type { Context } from "../context.ts";
 import { oneArgument, outputFlag, textOf } from "../flags.ts";
+import { briefs } from "../verb-list.ts";
 import type { NodeCardFlags } from "./card.ts";
 import type { ChangeFlags } from "./change/run-change.ts";
 import {
@@ -160,7 +161,7 @@ export const memberRoutes: RouteMap<Context> = buildRouteMap<
     promote: memberPromoteCommand,
     update: memberUpdateCommand,
   },
-  docs: { brief: "Add, replace and remove nodes of a running cluster" },
+  docs: { brief: briefs.member },
 });
 
 export const clientRoutes: RouteMap<Context> = buildRouteMap<"card" | "add" | "remove", Context>({
@@ -177,5 +178,5 @@ export const clientRoutes: RouteMap<Context> = buildRouteMap<"card" | "add" | "r
       does: "its key is no longer accepted",
     }),
   },
-  docs: { brief: "Add and remove clients of a running cluster" },
+  docs: { brief: briefs.client },
 });

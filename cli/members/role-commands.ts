@@ -2,6 +2,7 @@
 import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
 import type { Context } from "../context.ts";
 import { clientFlags, oneArgument, outputFlag, textOf, timeoutFlag } from "../flags.ts";
+import { briefs } from "../verb-list.ts";
 import { aliases, changeFlags, optionalText } from "./change-flags.ts";
 import type { PublishersFlags, RoleFlags } from "./cluster-roles.ts";
 
@@ -33,7 +34,7 @@ export const publishersCommand: Command<Context> = buildCommand<PublishersFlags,
     positional,
   },
   docs: {
-    brief: "Set who may publish the first version of a module",
+    brief: briefs.publishers,
     customUsage: [{ input: "client0 shop", brief: "these two, and nobody else" }],
     fullDescription,
   },
@@ -63,7 +64,7 @@ export const demoRoutes: RouteMap<Context> = buildRouteMap<"on" | "off", Context
       },
     }),
   },
-  docs: { brief: "Turn the demo's ownerless accounts off and on" },
+  docs: { brief: briefs.demo },
 });
 
 export const reclaimCommand: Command<Context> = buildCommand<RoleFlags, [string], Context>({
@@ -97,7 +98,7 @@ export const quotaCommand: Command<Context> = buildCommand<RoleFlags, string[], 
     },
   },
   docs: {
-    brief: "Show or set how many bytes each client may add to the state",
+    brief: briefs.quota,
     customUsage: [
       { input: "", brief: "what each client uses, and may use" },
       { input: "2GiB client2", brief: "for this client" },

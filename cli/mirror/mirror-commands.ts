@@ -2,6 +2,7 @@
 import { buildCommand, type Command } from "@stricli/core";
 import type { Context } from "../context.ts";
 import { gatewayFlags, oneArgument } from "../flags.ts";
+import { briefs } from "../verb-list.ts";
 import type { MirrorFlags } from "./run-mirror.ts";
 
 export const mirrorCommand: Command<Context> = buildCommand<MirrorFlags, [string], Context>({
@@ -11,7 +12,7 @@ export const mirrorCommand: Command<Context> = buildCommand<MirrorFlags, [string
     positional: oneArgument("An SQLite file; it is created if it is missing", "file"),
   },
   docs: {
-    brief: "Keep the tables and events of all contracts in SQLite",
+    brief: briefs.mirror,
     customUsage: [{ input: "books.sqlite", brief: "until Ctrl-C; run it again to resume" }],
   },
 });

@@ -3,12 +3,13 @@ import { buildCommand, type Command } from "@stricli/core";
 import type { WhichClient } from "../../client/open-client.ts";
 import type { Context } from "../context.ts";
 import { clientFlags } from "../flags.ts";
+import { briefs } from "../verb-list.ts";
 
 export const replCommand: Command<Context> = buildCommand<WhichClient, [], Context>({
   loader: async () => (await import("./open-repl.ts")).repl,
   parameters: { flags: clientFlags },
   docs: {
-    brief: "Open the prompt, hopper>>",
+    brief: briefs.repl,
     customUsage: [
       { input: "", brief: "as the first client of ./juno-data; type help for its commands" },
       { input: "< commands.txt", brief: "line by line from a file" },

@@ -7,6 +7,7 @@ import type { Context } from "../context.ts";
 import { dirFlag, genesisFlag, oneArgument, pathOf, wholeNumberIn } from "../flags.ts";
 import type { NodeCardFlags } from "../members/card.ts";
 import { aliases, basePort, cardFlags, text } from "../members/change-flags.ts";
+import { briefs } from "../verb-list.ts";
 import type { BackupFlags } from "./backup.ts";
 import type { RecoverFlags } from "./recover.ts";
 import type { RejoinFlags } from "./rejoin.ts";
@@ -33,7 +34,7 @@ export const backupCommand: Command<Context> = buildCommand<BackupFlags, [string
     },
   },
   docs: {
-    brief: "Copy a node's log and state into one file",
+    brief: briefs.backup,
     customUsage: [
       { input: "node0 monday.sqlite", brief: "of a cluster in ./juno-data, running or not" },
       { input: "/srv/juno/node3 monday.sqlite", brief: "of a node in another folder" },
@@ -93,7 +94,7 @@ export const recoverCommand: Command<Context> = buildCommand<RecoverFlags, strin
     },
   },
   docs: {
-    brief: "Create a new cluster when too few nodes are left for a quorum",
+    brief: briefs.recover,
     customUsage: [
       { input: "juno-data/node1 juno-data/node3 --dir successor", brief: "from the two nodes that are left" },
     ],
@@ -109,7 +110,7 @@ export const rejoinCommand: Command<Context> = buildCommand<RejoinFlags, [], Con
     flags: { config: { kind: "parsed", parse: pathOf, brief: "The node's config.toml", placeholder: "file" } },
   },
   docs: {
-    brief: "Let a node rejoin after its state has diverged twice",
+    brief: briefs.rejoin,
     customUsage: [
       {
         input: "--config juno-data/node0/config.toml",
@@ -126,7 +127,7 @@ export const restoreCommand: Command<Context> = buildCommand<NodeCardFlags, [str
     positional: oneArgument("A backup, as juno backup makes it", "file"),
   },
   docs: {
-    brief: "Make a new node from a backup, and its card for an admin",
+    brief: briefs.restore,
     customUsage: [
       { input: "monday.sqlite --host e.example", brief: "writes juno-data/node4 and juno-data/node4.card" },
     ],

@@ -16,6 +16,7 @@ import {
 } from "../flags.ts";
 import type { GatewayFlags } from "../mirror/gateway-flags.ts";
 import { outputForms } from "../print-data.ts";
+import { briefs } from "../verb-list.ts";
 import type { AuditFlags } from "./audit.ts";
 import type { EntriesFlags } from "./entries.ts";
 import type { VerifyFlags } from "./verify.ts";
@@ -63,7 +64,7 @@ export const auditCommand: Command<Context> = buildCommand<AuditFlags, string[],
     },
   },
   docs: {
-    brief: "Check a ledger file against the genesis alone",
+    brief: briefs.audit,
     customUsage: [
       { input: "juno-data/node0/data", brief: "a node's ledger, running or not" },
       { input: "copy.sqlite --genesis genesis.json", brief: "a copy, anywhere" },
@@ -105,7 +106,7 @@ export const entriesCommand: Command<Context> = buildCommand<EntriesFlags, [], C
     aliases: { o: "output" },
   },
   docs: {
-    brief: "List the commands in the log with their times and results, from a gateway",
+    brief: briefs.entries,
     customUsage: [
       { input: "--since 2026-03-01 --until 2026-03-31 -o csv", brief: "those of March, for a spreadsheet" },
     ],
@@ -122,7 +123,7 @@ export const receiptCommand: Command<Context> = buildCommand<GatewayFlags, [numb
     },
   },
   docs: {
-    brief: "Print the receipt of a past entry, with its result and its time, from a gateway",
+    brief: briefs.receipt,
     customUsage: [{ input: "16537 > posting.json", brief: "anyone can check it with juno verify" }],
   },
 });
@@ -165,7 +166,7 @@ export const verifyCommand: Command<Context> = buildCommand<VerifyFlags, [string
     positional: oneArgument("A receipt, or the disclosure of a deal", "file"),
   },
   docs: {
-    brief: "Check a receipt against the genesis and your configuration, without a network",
+    brief: briefs.verify,
     customUsage: [{ input: "paid.json --genesis genesis.json", brief: "prints the command or query, and its result" }],
     fullDescription: "Exits with 0 if the receipt is valid, even if it shows a refusal, and with 5 if it is not.",
   },

@@ -1,6 +1,7 @@
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { briefs } from "../../cli/verb-list.ts";
 import { type Manner, startTestCluster } from "../client/test-cluster.ts";
 import { runJunoHere } from "./juno-here.ts";
 import { runJuno, temporaryFolder, writeClientFiles } from "./juno-process.ts";
@@ -59,9 +60,12 @@ test("help shows an example first, and every verb", async (t) => {
   );
   t.is(all?.code, 0);
   t.regex(all?.stdout ?? "", /Example: {2}juno up -n 4/);
-  for (const verb of ["up", "repl", "send", "status", "audit", "init", "start", "config", "keys", "version"]) {
-    t.regex(all?.stdout ?? "", new RegExp(`^ {2}${verb} `, "m"));
-  }
+  const listed = all?.stdout.match(/(?<=^ {2})[a-z]+/gm) ?? [];
+  t.deepEqual(listed.toSorted(), Object.keys(briefs).sort());
+  t.deepEqual(listed.slice(0, 5), ["up", "repl", "send", "status", "down"]);
+  t.regex(all?.stdout ?? "", /^Get started\n {2}up /m);
+  for (const words of [[], ["-h"], ["help"]]) t.like(await runJunoHere(words), { code: 0, stdout: all?.stdout });
+  for (const verb of listed) t.regex((await runJunoHere([verb, "--help"])).stdout, new RegExp(`juno ${verb}\\b`));
   t.deepEqual(
     verbs.map(({ stdout }) => stdout.split("\n")[1]),
     [
