@@ -18,12 +18,15 @@ export function receiptSignersOf(validators: number): number {
   return faultyMax(validators) === 0 ? quorumOf(validators) : faultyMax(validators) + 1;
 }
 
-/** The faults that these validators survive, in the same words everywhere: `one may crash, none may lie`. A liar counts as crashed too. */
+/** The faults that these validators survive, in the same words everywhere: `one may crash or lie`. A liar counts as crashed too. */
 export function toleranceText(validators: number): string {
   const inWords = (count: number): string =>
     ["none", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten"][count] ?? `${count}`;
   const [crash, lie] = [validators - quorumOf(validators), faultyMax(validators)];
-  return `${inWords(crash)} may crash, ${inWords(lie)} may lie`;
+  if (crash === lie) return `${inWords(crash)} may crash or lie`;
+  return lie === 0
+    ? `${inWords(crash)} may crash, none may lie`
+    : `${inWords(crash)} may fail, of which ${inWords(lie)} may lie`;
 }
 
 /** `3 validators: one may crash, none may lie`. */

@@ -12,7 +12,7 @@ import { pathBytesLimit } from "../../wire/answer-tree.ts";
 import { domainOf } from "../../wire/domain.ts";
 import { encodeEnvelope, encodeSigned, open, sealInPlace, senderOf } from "../../wire/envelope.ts";
 import { validatorsMax } from "../../wire/limits.ts";
-import { faultyMax, quorumOf } from "../../wire/quorum.ts";
+import { faultyMax, quorumOf, toleranceText } from "../../wire/quorum.ts";
 import { encodeResponse, putResult, responseToSeal, resultBytesOver } from "../../wire/results.ts";
 import { signatureInput } from "../../wire/signature-input.ts";
 import type { BodyCase, ClientId, LogIndex, NodeId, RequestId } from "../../wire/types.ts";
@@ -175,4 +175,14 @@ test("wire/gen/juno.ts is what buf makes of juno.proto; else run: npm run wire",
     },
   );
   t.is(readFileSync(join(folder, "juno.ts"), "utf8"), readFileSync(join(root, "wire/gen/juno.ts"), "utf8"));
+});
+
+test("the faults that a cluster survives do not read as if crashes and liars added up", (t) => {
+  t.deepEqual([1, 3, 4, 6, 7].map(toleranceText), [
+    "none may crash or lie",
+    "one may crash, none may lie",
+    "one may crash or lie",
+    "two may fail, of which one may lie",
+    "two may crash or lie",
+  ]);
 });
