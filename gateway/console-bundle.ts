@@ -41,11 +41,14 @@ export async function bundle(checkout: string, name: BrowserFile): Promise<strin
     metafile: true,
     absWorkingDir: checkout,
   });
-  const packages = Object.keys(metafile.inputs).flatMap(
-    (file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? [],
-  );
+  return outputFiles.map(({ text }) => text).join("") + (await licenceNotices(checkout, Object.keys(metafile.inputs)));
+}
+
+/** The licences of the packages that these files of a checkout belong to. */
+export async function licenceNotices(checkout: string, files: readonly string[]): Promise<string> {
+  const packages = files.flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? []);
   const notices = await Promise.all([...new Set(packages)].sort().map((folder) => noticeOf(join(checkout, folder))));
-  return [...outputFiles.map(({ text }) => text), ...notices].join("");
+  return notices.join("");
 }
 
 /** The licence of a bundled package, as a comment that minifiers keep. */

@@ -1,4 +1,4 @@
-/** The WebAssembly modules. In the package, scripts/build-package.mjs puts their bytes into this file, so that bundlers keep them. */
+/** The WebAssembly modules. In the package, scripts/package/write-dist.ts puts their bytes into this file, so that bundlers keep them. */
 import { readFileSync } from "node:fs";
 
 export function wasmBytes(name: "ed25519-batch" | "entry-chain"): Uint8Array<ArrayBuffer> {

@@ -54,14 +54,14 @@ function adapt(root, listPaths) {
     writeFileSync(join(root, page), withPackedLinks(readFileSync(join(root, page), "utf8"), dirname(page), isPacked));
 }
 
-/** A link to a source leads to its compiled file. Any other link that leaves the package becomes its text. */
+/** A link to a source leads to its declarations. Any other link that leaves the package becomes its text. */
 function withPackedLinks(page, folder, isPacked) {
   const codeOrLink = /^```[\s\S]*?^```|`[^`\n]*`|!?\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^)#:\s]+)(#[^)\s]*)?\)/gm;
   return page.replace(codeOrLink, (whole, text, path) => {
     if (path === undefined) return whole;
     const target = posix.join(folder, path);
     if (isPacked(target)) return whole;
-    const compiled = posix.join("dist", target.replace(/\.ts$/, ".js"));
-    return isPacked(compiled) ? `[${text}](${posix.relative(folder, compiled)})` : text;
+    const declarations = posix.join("dist", target.replace(/\.ts$/, ".d.ts"));
+    return isPacked(declarations) ? `[${text}](${posix.relative(folder, declarations)})` : text;
   });
 }

@@ -6,7 +6,7 @@ import { foundingFlags, hostsFlag, nodesFlag } from "../cluster/cluster-commands
 import type { Context } from "../context.ts";
 import { dirFlag, genesisFlag, oneArgument, pathOf, wholeNumberIn } from "../flags.ts";
 import type { NodeCardFlags } from "../members/card.ts";
-import { aliases, basePort, cardFlags, text } from "../members/change-flags.ts";
+import { basePort, cardFlags, text } from "../members/change-flags.ts";
 import { briefs } from "../verb-list.ts";
 import type { BackupFlags } from "./backup.ts";
 import type { RecoverFlags } from "./recover.ts";

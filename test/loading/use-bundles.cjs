@@ -4,13 +4,11 @@
  */
 const { registerHooks, setSourceMapsSupport } = require("node:module");
 const { pathToFileURL } = require("node:url");
-const { bundles } = require("./bundled.cjs");
+const bundles = require("../../node_modules/.cache/bundled/bundles.json");
 
 // Piscina names its threads' modules by their paths.
 const urls = new Map(
-  bundles.flatMap(({ entry, file }) =>
-    [entry, pathToFileURL(entry).href].map((name) => [name, pathToFileURL(file).href]),
-  ),
+  bundles.flatMap(({ entry, url }) => [entry, pathToFileURL(entry).href].map((name) => [name, url])),
 );
 
 // Some tests run older versions of Node, which have no hooks.

@@ -23,7 +23,7 @@ test("an install from a git URL has no script and no dead link, and a checkout s
     "small/scripts/build-package.mjs": "",
     "small/docs/page.md": page,
     "small/a.ts": "",
-    "small/dist/a.js": "",
+    "small/dist/a.d.ts": "",
     "small/test/b.ts": "",
     "user/package.json": "{}",
   })) {
@@ -37,7 +37,7 @@ test("an install from a git URL has no script and no dead link, and a checkout s
   await run(small, "git init && git add . && git -c user.name=test -c user.email=test@example.org commit -m all");
   await run(user, `npm install "git+file://${small}"`);
   const installed = (file: string) => readFileSync(join(user, "node_modules/small", file), "utf8");
-  t.is(installed("docs/page.md"), "[a](../dist/a.js) b [c](../dist)");
+  t.is(installed("docs/page.md"), "[a](../dist/a.d.ts) b [c](../dist)");
   t.is(JSON.parse(installed("package.json")).scripts, undefined);
   await run(small, "node scripts/finish-package.mjs");
   t.is((await run(small, "git status --porcelain")).stdout, "");

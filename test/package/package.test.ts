@@ -3,7 +3,16 @@
  * behind nginx. All tests share one cluster.
  */
 import { execFile } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -29,7 +38,7 @@ const { folder, own, remove } = installPackage();
 const [shopPort] = await freePorts(1, "127.0.0.1");
 const shop = `http://localhost:${shopPort}`;
 const config = join(folder, "shop/juno-data/gateway/config.toml");
-const { PATH, TMPDIR, NODE_COMPILE_CACHE, TEST_OWNER } = process.env;
+const { PATH, TMPDIR, TEST_OWNER } = process.env;
 const env = {
   ...mostlyIdle,
   // With this folder, the package runs on another version of Node than the test.
@@ -37,7 +46,6 @@ const env = {
   // Node 24.4 itself warns that its SQLite module is experimental.
   ...(process.env.PACKAGE_NODE_BIN && { NODE_OPTIONS: "--disable-warning=ExperimentalWarning" }),
   TMPDIR,
-  NODE_COMPILE_CACHE,
   TEST_OWNER,
   HOME: folder,
   GATEWAY: "",
@@ -109,7 +117,7 @@ test.serial("has no dead link, no script, and the licences of what it bundles", 
           .matchAll(/\]\(([^)#:\s]+)[)#]/g),
       ].map(([, path = ""]) => join(dirname(page), path)),
     );
-  t.true(links.includes("dist/actors/mailbox.js"));
+  t.true(links.some((path) => /^dist\/.*\.d\.ts$/.test(path)));
   t.deepEqual(
     links.filter((path) => !existsSync(join(own, path))),
     [],
@@ -117,9 +125,42 @@ test.serial("has no dead link, no script, and the licences of what it bundles", 
   t.is(JSON.parse(read("package.json")).scripts, undefined);
   for (const name of ["@bufbuild/protobuf", "preact", "uplot"])
     t.regex(read("dist/browser/console.js"), new RegExp(`/\\*! ${name} [^*]*Copyright`));
+  for (const name of ["@noble/hashes", "pino", "piscina"])
+    t.regex(read("dist/bundles/LICENSES.txt"), new RegExp(`/\\*! ${name} [^*]*Copyright`));
   t.regex(read("dist/browser/sdk.js"), /Copyright 2008 Google/);
   for (const file of readdirSync(join(own, "dist/sdk")).filter((name) => name.endsWith(".d.ts")))
     t.notRegex(read(`dist/sdk/${file}`), /[^`]\bCryptoKey/, "not global without the DOM library");
+});
+
+test.serial("keeps compiled code in its own folder, and runs where it cannot write there", async (t) => {
+  const version = async () => (await execute("node", [join(own, "dist/cli/juno.js"), "version"], { env })).stderr;
+  // Unlike a folder's mode, a file in the way also stops root.
+  writeFileSync(join(own, "node_modules"), "");
+  t.is(await version(), "");
+  rmSync(join(own, "node_modules"));
+  t.is(await version(), "");
+  t.true(readdirSync(join(own, "node_modules/.cache/compiled"), { recursive: true }).length > 5);
+});
+
+test.serial("names the lines of the source in stack traces", async (t) => {
+  const line = readFileSync("cli/cluster/version.ts", "utf8").split("stdout.write(")[0]?.split("\n").length;
+  const probe = "data:text/javascript,process.stdout.write = () => console.error(new Error().stack)";
+  for (const flags of [[], ["--enable-source-maps"]]) {
+    const args = [...flags, "--import", probe, join(own, "dist/cli/juno.js"), "version"];
+    t.regex((await execute("node", args, { env })).stderr, new RegExp(`juno-bft/cli/cluster/version.ts:${line}\\b`));
+  }
+});
+
+test.serial("has each export of the source, and leaves the stack traces of a program alone", async (t) => {
+  const modules = { "juno-bft": "client", "juno-bft/http": "sdk", "juno-bft/node": "cluster" };
+  for (const [name, source] of Object.entries(modules)) {
+    const program = `const format = Error.prepareStackTrace;
+console.log(Object.keys(await import("${name}")).join(), format === Error.prepareStackTrace);`;
+    const { stdout } = await execute("node", ["--input-type=module", "-e", program], { cwd: folder, env });
+    t.is(stdout, `${Object.keys(await import(`../../${source}/index.ts`))} true\n`);
+  }
+  const stdin = { contents: 'export * from "juno-bft/http";', resolveDir: folder };
+  await t.notThrowsAsync(build({ stdin, bundle: true, platform: "browser", format: "esm", write: false }));
 });
 
 test.serial("starts a shop from an empty folder", async (t) => {
