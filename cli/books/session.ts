@@ -23,9 +23,9 @@ import { principalOfJson } from "../../state-machine/typed-call.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { type GatewayFlags, gatewayOf, Unavailable } from "../mirror/gateway-flags.ts";
 import { NoRoom } from "../mirror/spool.ts";
 import { visible } from "../print-data.ts";
+import { type GatewayFlags, gatewayOf, Unavailable } from "../with-gateway.ts";
 import { OldGateway, Stop } from "./stop.ts";
 
 export type BooksFlags = GatewayFlags & WhichClient & { readonly timeout: number; readonly keeper?: string };

@@ -11,9 +11,9 @@ import { splitTable } from "../../state-machine/typed-call.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type CellColumn, cellColumns, cellOf, titleOf } from "../mirror/cell.ts";
-import { type GatewayFlags, gatewayOf, Unavailable } from "../mirror/gateway-flags.ts";
 import { NoRoom, openSpool } from "../mirror/spool.ts";
 import { type OutputForm, printPieces, visible } from "../print-data.ts";
+import { type GatewayFlags, gatewayOf, Unavailable } from "../with-gateway.ts";
 import { type CsvColumn, readableColumns } from "./readable-columns.ts";
 
 export type RowsFlags = GatewayFlags & {

@@ -17,8 +17,8 @@ import { configurationOf } from "../../wire/configuration.ts";
 import type { Checked, Configuration } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
-import { gatewayOf } from "../mirror/gateway-flags.ts";
 import { visible } from "../print-data.ts";
+import { gatewayOf } from "../with-gateway.ts";
 
 /** `config` is the gateway's config.toml; by default that in `dir`. */
 export type PartyFlags = { readonly dir: string; readonly config?: string };

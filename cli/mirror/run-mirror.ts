@@ -5,7 +5,7 @@ import { busy, resultCodeOf } from "../../ledger/sqlite.ts";
 import type { GenesisFile } from "../../sdk/genesis.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { type GatewayFlags, gatewayOf, Unavailable } from "./gateway-flags.ts";
+import { type GatewayFlags, gatewayOf, Unavailable } from "../with-gateway.ts";
 import { advance, completeTimes, type Mirror } from "./mirror.ts";
 import { openSqlFile } from "./sql-file.ts";
 

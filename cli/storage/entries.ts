@@ -11,9 +11,9 @@ import type { Entry, PublishedModule } from "../../sdk/types.ts";
 import { typedOutcome } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { type GatewayFlags, gatewayOf, Unavailable } from "../mirror/gateway-flags.ts";
 import { NoRoom, openSpool } from "../mirror/spool.ts";
 import { type OutputForm, printPieces, visible } from "../print-data.ts";
+import { type GatewayFlags, gatewayOf, Unavailable } from "../with-gateway.ts";
 
 export type EntriesFlags = GatewayFlags & {
   readonly from?: number;

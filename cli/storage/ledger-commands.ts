@@ -14,9 +14,9 @@ import {
   textOf,
   wholeNumberIn,
 } from "../flags.ts";
-import type { GatewayFlags } from "../mirror/gateway-flags.ts";
 import { outputForms } from "../print-data.ts";
 import { briefs } from "../verb-list.ts";
+import type { GatewayFlags } from "../with-gateway.ts";
 import type { AuditFlags } from "./audit.ts";
 import type { EntriesFlags } from "./entries.ts";
 import type { VerifyFlags } from "./verify.ts";

@@ -5,7 +5,7 @@ import { GatewayError } from "../../sdk/errors.ts";
 import type { Gateway } from "../../sdk/http.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { type GatewayFlags, gatewayOf, Unavailable } from "../mirror/gateway-flags.ts";
+import { type GatewayFlags, gatewayOf, Unavailable } from "../with-gateway.ts";
 
 export async function receipt(this: Context, flags: GatewayFlags, index: number): Promise<void> {
   const gateway = gatewayOf(flags);

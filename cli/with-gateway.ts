@@ -2,14 +2,14 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import tls from "node:tls";
-import { flawOfToken } from "../../cluster/http/guards.ts";
-import { certificatesIn } from "../../cluster/tls/expiry.ts";
-import { because, unreadable } from "../../config/files/because.ts";
-import { readTextFile } from "../../config/files/text-file.ts";
-import { readGatewayConfig } from "../../config/gateway-config.ts";
-import { GatewayError } from "../../sdk/errors.ts";
-import { type Gateway, openGateway } from "../../sdk/http.ts";
-import type { Checked } from "../../wire/types.ts";
+import { flawOfToken } from "../cluster/http/guards.ts";
+import { certificatesIn } from "../cluster/tls/expiry.ts";
+import { because, unreadable } from "../config/files/because.ts";
+import { readTextFile } from "../config/files/text-file.ts";
+import { readGatewayConfig } from "../config/gateway-config.ts";
+import { GatewayError } from "../sdk/errors.ts";
+import { type Gateway, openGateway } from "../sdk/http.ts";
+import type { Checked } from "../wire/types.ts";
 
 export type GatewayFlags = {
   readonly dir: string;
