@@ -1,5 +1,5 @@
 /** Tables for people, with texts on the left and numbers on the right. */
-import { visible } from "../print-data.ts";
+import { visible } from "./print-data.ts";
 
 type Rows = readonly (readonly string[])[];
 
