@@ -2,11 +2,11 @@
 import { usedReferences } from "../../sdk/books.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import type { Book, JournalPosting, UsedReference } from "../../sdk/types.ts";
+import { OldGateway } from "../stop.ts";
 import { isSamePosting, legsKey, revisionOf, undoOf } from "./references.ts";
 import type { Session } from "./session.ts";
 import { quoted } from "./sheet/mistakes.ts";
 import type { CheckedPosting } from "./sheet/staging.ts";
-import { OldGateway } from "./stop.ts";
 
 /**
  *   new       the reference is free, or its posting was undone, or was reversed and has other contents

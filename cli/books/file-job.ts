@@ -5,6 +5,7 @@ import { showAmount } from "../../sdk/decimals.ts";
 import type { Context } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { visible } from "../print-data.ts";
+import { Stop } from "../stop.ts";
 import { showTable } from "../text-table.ts";
 import type { Comparing } from "./compare.ts";
 import { emptyPlan, type Plan } from "./plan.ts";
@@ -15,7 +16,6 @@ import { type CheckedFile, checkFile } from "./sheet/check-file.ts";
 import type { Mistakes } from "./sheet/mistakes.ts";
 import type { FileOptions } from "./sheet/options.ts";
 import { openStaging, type Staging } from "./sheet/staging.ts";
-import { Stop } from "./stop.ts";
 
 export type FileFlags = SenderFlags & FileOptions & { readonly check: boolean };
 

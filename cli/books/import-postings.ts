@@ -10,6 +10,7 @@ import type { Context } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { openSpool, type Spool } from "../mirror/spool.ts";
 import { visible } from "../print-data.ts";
+import { Stop } from "../stop.ts";
 import { type Compared, compare, type Status, whyConflict } from "./compare.ts";
 import { type FileFlags, type FileJob, withFile, wordsOf } from "./file-job.ts";
 import { addToPlan, changesTable, requireRoom } from "./plan.ts";
@@ -20,7 +21,6 @@ import { addMistake, quoted, showMistakes } from "./sheet/mistakes.ts";
 import { appendRefused, createRefusedFile, refusedPathFor } from "./sheet/refused-file.ts";
 import type { CheckedPosting } from "./sheet/staging.ts";
 import { openSimilarFinder, type Similar, similarRemedy, whySimilar } from "./similar.ts";
-import { Stop } from "./stop.ts";
 
 export type ImportFlags = FileFlags & { readonly refused?: string; readonly allowSimilar?: boolean };
 

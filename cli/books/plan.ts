@@ -6,9 +6,9 @@ import type { NewPosting } from "../../sdk/books.ts";
 import { readAmount, showAmount } from "../../sdk/decimals.ts";
 import type { Balances, Book } from "../../sdk/types.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { Stop } from "../stop.ts";
 import { showTable } from "../text-table.ts";
 import { ownKey, type Session } from "./session.ts";
-import { Stop } from "./stop.ts";
 
 export type Plan = {
   readonly book: Book;

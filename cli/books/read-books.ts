@@ -9,10 +9,10 @@ import type { Balances, Book, Journal, Statement } from "../../sdk/types.ts";
 import type { Context } from "../context.ts";
 import { openSpool } from "../mirror/spool.ts";
 import { type OutputForm, printPieces, renderItems, visible } from "../print-data.ts";
+import { Stop } from "../stop.ts";
 import { printReceipt } from "../storage/receipt.ts";
 import { layoutOf, showRows, showTable, widen } from "../text-table.ts";
 import { type BooksFlags, findBook, flagOfPrincipal, type Session, withSession } from "./session.ts";
-import { Stop } from "./stop.ts";
 
 export type ListFlags = Omit<BooksFlags, "keeper"> & { readonly output: OutputForm };
 type PeriodFlags = { readonly year?: number; readonly month?: string; readonly from?: string; readonly to?: string };

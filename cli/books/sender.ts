@@ -13,9 +13,9 @@ import type { Call, Result } from "../../sdk/types.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { plainReason } from "../plain-reason.ts";
 import { visible } from "../print-data.ts";
+import { Stop } from "../stop.ts";
 import { waitingFor } from "../waiting-notice.ts";
 import type { SenderFlags, Session } from "./session.ts";
-import { Stop } from "./stop.ts";
 
 export type Sent = Pick<Result, "index" | "ok" | "text" | "fault">;
 

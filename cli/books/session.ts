@@ -25,8 +25,8 @@ import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { NoRoom } from "../mirror/spool.ts";
 import { visible } from "../print-data.ts";
+import { OldGateway, Stop } from "../stop.ts";
 import { type GatewayFlags, gatewayOf, Unavailable } from "../with-gateway.ts";
-import { OldGateway, Stop } from "./stop.ts";
 
 export type BooksFlags = GatewayFlags & WhichClient & { readonly timeout: number; readonly keeper?: string };
 export type SenderFlags = BooksFlags & { readonly viaGateway?: boolean };

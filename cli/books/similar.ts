@@ -4,11 +4,11 @@ import { journalPages } from "../../sdk/books.ts";
 import { GatewayError } from "../../sdk/errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { visible } from "../print-data.ts";
+import { OldGateway, Stop } from "../stop.ts";
 import { type Compared, type Comparing, lookUp } from "./compare.ts";
 import { isDerived, legsKey, referenceKey, withoutRevision } from "./references.ts";
 import type { CheckedFile } from "./sheet/check-file.ts";
 import { quoted } from "./sheet/mistakes.ts";
-import { OldGateway, Stop } from "./stop.ts";
 
 export type Search = Comparing & {
   readonly from: string;

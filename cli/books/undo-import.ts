@@ -7,6 +7,7 @@ import { booksModule, gasOfPosting, startOfDay } from "../../sdk/books.ts";
 import type { Context } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { openSpool, type Spool } from "../mirror/spool.ts";
+import { Stop } from "../stop.ts";
 import { type Compared, compare } from "./compare.ts";
 import { type FileFlags, type FileJob, withFile } from "./file-job.ts";
 import { addToPlan, changesTable, requireRoom } from "./plan.ts";
@@ -14,7 +15,6 @@ import { undoOf } from "./references.ts";
 import { batchesOf, counted, sendAll, startProgress } from "./send-all.ts";
 import { reasonOf } from "./sender.ts";
 import { addMistake, quoted, showMistakes } from "./sheet/mistakes.ts";
-import { Stop } from "./stop.ts";
 
 export type UndoFlags = FileFlags & {
   readonly day?: string;

@@ -16,6 +16,7 @@ import { listModules } from "../contract/ask-modules.ts";
 import { sendOrPropose } from "../contract/contract-sign.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { visible } from "../print-data.ts";
+import { Stop } from "../stop.ts";
 import { compare, lookUp } from "./compare.ts";
 import { flawOfName, limits } from "./limits.ts";
 import { spellingKey, whyMisspelt } from "./references.ts";
@@ -30,7 +31,6 @@ import {
   withSession,
 } from "./session.ts";
 import { openSimilarFinder, whySimilar } from "./similar.ts";
-import { Stop } from "./stop.ts";
 
 /** With `cosigner`, the command is written to `out` for signatures, and is not sent. */
 export type WriteFlags = SenderFlags & { readonly cosigner?: readonly string[]; readonly out?: string };

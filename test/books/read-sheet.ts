@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { checkFile } from "../../cli/books/sheet/check-file.ts";
 import type { FileOptions } from "../../cli/books/sheet/options.ts";
 import { openStaging } from "../../cli/books/sheet/staging.ts";
-import { Stop } from "../../cli/books/stop.ts";
+import { Stop } from "../../cli/stop.ts";
 import type { NewPosting } from "../../sdk/books.ts";
 
 /** The postings, or the message. */

@@ -1,4 +1,4 @@
-import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { type ExitCode, exitCodes } from "./exit-codes.ts";
 
 /** Ends a verb of `juno books` with this message and exit code. */
 export class Stop extends Error {
