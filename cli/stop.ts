@@ -1,6 +1,6 @@
 import { type ExitCode, exitCodes } from "./exit-codes.ts";
 
-/** Ends a verb of `juno books` with this message and exit code. */
+/** Ends a verb with this message and exit code. */
 export class Stop extends Error {
   readonly code: ExitCode;
 

@@ -1,6 +1,7 @@
-/** Opens the gateway of a verb that reads the ledger over HTTP. */
+/** Opens the gateway of a verb that reads the ledger over HTTP, and interprets its failures. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import tls from "node:tls";
 import { flawOfToken } from "../cluster/http/guards.ts";
 import { certificatesIn } from "../cluster/tls/expiry.ts";
@@ -10,6 +11,9 @@ import { readGatewayConfig } from "../config/gateway-config.ts";
 import { GatewayError } from "../sdk/errors.ts";
 import { type Gateway, openGateway } from "../sdk/http.ts";
 import type { Checked } from "../wire/types.ts";
+import { exitCodes } from "./exit-codes.ts";
+import { NoRoom } from "./mirror/spool.ts";
+import { Stop } from "./stop.ts";
 
 export type GatewayFlags = {
   readonly dir: string;
@@ -21,6 +25,20 @@ export type GatewayFlags = {
 /** The gateway did not answer, or not yet: a later attempt may succeed. */
 export class Unavailable extends Error {}
 
+/** The gateway no longer has the entries or rows that were asked for. */
+export function isGone(error: unknown): error is GatewayError & { readonly code: "gone" } {
+  return error instanceof GatewayError && error.code === "gone";
+}
+
+/** The message and exit code for a failure while reading from a gateway. Throws any other error again. */
+export function stopOf(error: unknown): Stop {
+  if (error instanceof Stop) return error;
+  if (error instanceof GatewayError) return new Stop(error.message, isGone(error) ? exitCodes.failed : exitCodes.usage);
+  if (error instanceof Unavailable || error instanceof NoRoom) return new Stop(error.message, exitCodes.failed);
+  throw error;
+}
+
+const retryMs = 250;
 const answerMs = 60_000;
 
 /** Its `json` rejects with `Unavailable`, or with the `GatewayError` of a request that is wrong. */
@@ -36,6 +54,19 @@ export function gatewayOf({ dir, gateway, tokenFile, ca }: GatewayFlags, stop?: 
     };
   const config = readGatewayConfig(file, {}, {});
   return config.ok ? openAt(config.value.gateway.listen, tokenFile ?? config.value.gateway.tokenFile, stop) : config;
+}
+
+/** Asks a gateway of `gatewayOf` again while it is catching up, for this many seconds; 0 waits forever. */
+export async function jsonWhenReady<T>(gateway: Gateway, path: string, seconds: number): Promise<T> {
+  for (const until = performance.now() + seconds * 1000; ; await sleep(retryMs)) {
+    try {
+      return await gateway.json<T>(path);
+    } catch (error) {
+      const cause = error instanceof Unavailable ? error.cause : undefined;
+      const isTransient = cause instanceof GatewayError && cause.retryAfter !== undefined;
+      if (!isTransient || (seconds > 0 && performance.now() > until)) throw error;
+    }
+  }
 }
 
 /** Applies to the whole process, since `fetch` has no option for it. Returns why the file is of no use. */

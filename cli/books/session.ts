@@ -1,6 +1,5 @@
 /** What every verb of `juno books` starts with: its gateway, its book, the members' names, and the report of a failure. */
 
-import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { readIdentity, type WhichClient } from "../../client/open-client.ts";
 import { commandLine } from "../../config/juno-command.ts";
@@ -23,10 +22,9 @@ import { principalOfJson } from "../../state-machine/typed-call.ts";
 import type { Checked } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { NoRoom } from "../mirror/spool.ts";
 import { visible } from "../print-data.ts";
 import { OldGateway, Stop } from "../stop.ts";
-import { type GatewayFlags, gatewayOf, Unavailable } from "../with-gateway.ts";
+import { type GatewayFlags, gatewayOf, jsonWhenReady, stopOf, Unavailable } from "../with-gateway.ts";
 
 export type BooksFlags = GatewayFlags & WhichClient & { readonly timeout: number; readonly keeper?: string };
 export type SenderFlags = BooksFlags & { readonly viaGateway?: boolean };
@@ -41,8 +39,6 @@ export type Session = {
   /** The gateway's client, if a flag refers to it. */
   readonly gatewayClient: ListedMember | undefined;
 };
-
-const retryMs = 250;
 
 export async function withSession(
   context: Context,
@@ -59,34 +55,20 @@ export async function withSession(
     const gatewayClient = members.find(({ role, id }) => role === "client" && id === cluster?.gateway.client);
     await act({ context, flags, gateway, books: booksOf(gateway), members, gatewayClient });
   } catch (error) {
-    if (error instanceof Stop) return fail(context, error.code, error.message);
-    if (error instanceof GatewayError)
-      return fail(context, error.code === "gone" ? exitCodes.failed : exitCodes.usage, visible(error.message));
-    if (!(error instanceof Unavailable || error instanceof NoRoom)) throw error;
+    const { code, message } = stopOf(error);
     const isLocal = error instanceof Unavailable && flags.gateway === undefined;
-    fail(
-      context,
-      exitCodes.failed,
-      `${error.message}${isLocal ? `. See: ${commandLine("status", "--dir", flags.dir)}` : ""}`,
-    );
+    const advice = isLocal ? `. See: ${commandLine("status", "--dir", flags.dir)}` : "";
+    fail(context, code, error instanceof GatewayError ? visible(message) : message + advice);
   }
 }
 
 function patient(gateway: Gateway, seconds: number): Gateway {
-  async function json<T>(path: string): Promise<T> {
-    for (const until = performance.now() + seconds * 1000; ; await sleep(retryMs)) {
-      try {
-        return await gateway.json<T>(path);
-      } catch (error) {
-        // The book was found a moment ago, so it is the route that is missing.
-        if (error instanceof GatewayError && error.status === 404 && /\/(journal|references)\?/.test(path))
-          throw new OldGateway();
-        const cause = error instanceof Unavailable ? error.cause : undefined;
-        const isTransient = cause instanceof GatewayError && cause.retryAfter !== undefined;
-        if (!isTransient || (seconds > 0 && performance.now() > until)) throw error;
-      }
-    }
-  }
+  const json = <T>(path: string): Promise<T> =>
+    jsonWhenReady<T>(gateway, path, seconds).catch((error: unknown) => {
+      // The book was found a moment ago, so it is the route that is missing.
+      const isOld = error instanceof GatewayError && error.status === 404 && /\/(journal|references)\?/.test(path);
+      throw isOld ? new OldGateway() : error;
+    });
   return { ...gateway, json };
 }
 

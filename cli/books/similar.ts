@@ -1,10 +1,10 @@
 /** Finds the postings of a book that a file repeats under other references. It reads only the days that the file covers. */
 import { DatabaseSync } from "node:sqlite";
 import { journalPages } from "../../sdk/books.ts";
-import { GatewayError } from "../../sdk/errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { visible } from "../print-data.ts";
 import { OldGateway, Stop } from "../stop.ts";
+import { isGone } from "../with-gateway.ts";
 import { type Compared, type Comparing, lookUp } from "./compare.ts";
 import { isDerived, legsKey, referenceKey, withoutRevision } from "./references.ts";
 import type { CheckedFile } from "./sheet/check-file.ts";
@@ -103,7 +103,7 @@ async function load(db: DatabaseSync, { session, book, from, to, isInFile }: Sea
       const warning = `warning: the book is not searched for the same postings under other references: ${error.message}\n`;
       return void session.context.process.stderr.write(warning);
     }
-    if (!(error instanceof GatewayError && error.code === "gone")) throw error;
+    if (!isGone(error)) throw error;
     const remedy =
       "If you are sure that the book has none of these postings under another reference, add --allow-similar";
     throw new Stop(

@@ -3,7 +3,6 @@
 import { type CsvCell, csvOf } from "../../gateway/csv.ts";
 import { type Column, columnsOf, type JsonRow } from "../../hopper/json/columns.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
-import { GatewayError } from "../../sdk/errors.ts";
 import type { Gateway } from "../../sdk/http.ts";
 import { pageOf, pagesOf, type RowOptions } from "../../sdk/rows.ts";
 import type { PublishedModule } from "../../sdk/types.ts";
@@ -11,9 +10,9 @@ import { splitTable } from "../../state-machine/typed-call.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type CellColumn, cellColumns, cellOf, titleOf } from "../mirror/cell.ts";
-import { NoRoom, openSpool } from "../mirror/spool.ts";
+import { openSpool } from "../mirror/spool.ts";
 import { type OutputForm, printPieces, visible } from "../print-data.ts";
-import { type GatewayFlags, gatewayOf, Unavailable } from "../with-gateway.ts";
+import { type GatewayFlags, gatewayOf, isGone, stopOf } from "../with-gateway.ts";
 import { type CsvColumn, readableColumns } from "./readable-columns.ts";
 
 export type RowsFlags = GatewayFlags & {
@@ -45,10 +44,9 @@ export async function contractRows(this: Context, flags: RowsFlags, table: strin
     try {
       for await (const text of piecesOf(gateway.value, flags, table, warnings)) spool.add(text);
     } catch (error) {
-      if (!(error instanceof GatewayError || error instanceof Unavailable || error instanceof NoRoom)) throw error;
-      const isGone = error instanceof GatewayError && error.code === "gone";
-      if (isGone && flags.at === undefined && attempt < attemptsMax) continue;
-      return fail(this, error instanceof GatewayError && !isGone ? exitCodes.usage : exitCodes.failed, error.message);
+      if (isGone(error) && flags.at === undefined && attempt < attemptsMax) continue;
+      const { code, message } = stopOf(error);
+      return fail(this, code, message);
     }
     for (const warning of warnings) stderr.write(`warning: ${visible(warning)}\n`);
     await printPieces(stdout, flags.output, spool.values());

@@ -16,8 +16,9 @@ import { contractsOffText } from "../../state-machine/application.ts";
 import { configurationOf } from "../../wire/configuration.ts";
 import type { Checked, Configuration } from "../../wire/types.ts";
 import { type Context, fail } from "../context.ts";
-import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { exitCodes } from "../exit-codes.ts";
 import { visible } from "../print-data.ts";
+import { Stop } from "../stop.ts";
 import { gatewayOf } from "../with-gateway.ts";
 
 /** `config` is the gateway's config.toml; by default that in `dir`. */
@@ -26,18 +27,8 @@ export type RemoteFlags = PartyFlags & { readonly gateway?: string; readonly tok
 
 export type PartyFiles = { readonly config: GatewayConfig; readonly folder: DealFolder };
 
-/** Ends a verb with one line. */
-export class Failed extends Error {
-  readonly code: ExitCode;
-
-  constructor(message: string, code: ExitCode = exitCodes.usage) {
-    super(message);
-    this.code = code;
-  }
-}
-
 export function must<T>(checked: Checked<T>): T {
-  if (!checked.ok) throw new Failed(checked.reason);
+  if (!checked.ok) throw new Stop(checked.reason);
   return checked.value;
 }
 
@@ -59,17 +50,17 @@ export function verb<Flags, Args extends readonly unknown[]>(
   };
 }
 
-function failureOf(error: unknown): Failed {
-  if (error instanceof Failed) return error;
+function failureOf(error: unknown): Stop {
+  if (error instanceof Stop) return error;
   if (error instanceof StillPending)
-    return new Failed(
+    return new Stop(
       `${error.message}. To go on waiting, repeat the command with --key ${error.key}`,
       exitCodes.pending,
     );
   if (error instanceof GatewayError)
-    return new Failed(error.message, error.code === "malformed" ? exitCodes.usage : exitCodes.failed);
+    return new Stop(error.message, error.code === "malformed" ? exitCodes.usage : exitCodes.failed);
   const isUnreached = error instanceof TypeError && error.cause !== undefined;
-  return new Failed(
+  return new Stop(
     isUnreached ? `the gateway does not answer: ${because(error.cause)}` : because(error),
     exitCodes.failed,
   );
@@ -78,11 +69,9 @@ function failureOf(error: unknown): Failed {
 export function partyFiles({ process }: Context, { dir, config: named }: PartyFlags): PartyFiles {
   const file = named ?? join(dir, "gateway", "config.toml");
   if (!existsSync(file))
-    throw new Failed(
-      `${file} does not exist; name the cluster's folder with --dir, or the gateway's file with --config`,
-    );
+    throw new Stop(`${file} does not exist; name the cluster's folder with --dir, or the gateway's file with --config`);
   const config = must(readGatewayConfig(file, process.env, {}));
-  if (hasApplication({ dir, config: config.gateway.client }, process.env)) throw new Failed(contractsOffText);
+  if (hasApplication({ dir, config: config.gateway.client }, process.env)) throw new Stop(contractsOffText);
   const warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`);
   return { config, folder: openDealFolder(dealFolderOf(config.gateway.client), warn) };
 }
@@ -126,7 +115,7 @@ export function dealGateway(context: Context, flags: RemoteFlags): Gateway {
 
 function ownGateway(context: Context, flags: RemoteFlags): RemoteFlags {
   const { config, folder } = partyFiles(context, flags);
-  if (folder.own().length === 0) throw new Failed("this gateway has no deals yet; begin with juno deal card");
+  if (folder.own().length === 0) throw new Stop("this gateway has no deals yet; begin with juno deal card");
   const { tokenFile = join(folder.path, "token") } = flags;
   return { ...flags, tokenFile, gateway: config.gateway.listen };
 }

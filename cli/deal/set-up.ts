@@ -33,10 +33,10 @@ import type { DealCard } from "../../sdk/types.ts";
 import type { Context } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
+import { Stop } from "../stop.ts";
 import {
   clientOf,
   dealGateway,
-  Failed,
   must,
   type PartyFlags,
   partyFiles,
@@ -63,18 +63,18 @@ export const card: Verb<CardFlags, []> = verb(async (context, flags) => {
   const { folder } = files;
   const [newest, ...older] = folder.own();
   if (flags.renew && flags.retire)
-    throw new Failed("use --retire later, when all partners have accepted the card that --renew writes");
+    throw new Stop("use --retire later, when all partners have accepted the card that --renew writes");
   const address = flags.listen ?? newest?.card.address;
   if (address === undefined)
-    throw new Failed("the first card needs --listen HOST:PORT, the address that partners connect to");
+    throw new Stop("the first card needs --listen HOST:PORT, the address that partners connect to");
   const bind = flags.bind ?? (flags.listen === undefined ? newest?.bind : undefined) ?? bindOf(address);
   const wrong = [address, bind].find((one) => addressOf(one) === undefined);
-  if (wrong !== undefined) throw new Failed(`${wrong}: expected HOST:PORT, such as north.example:10400`);
+  if (wrong !== undefined) throw new Stop(`${wrong}: expected HOST:PORT, such as north.example:10400`);
   const name = flags.name ?? newest?.card.name ?? client.name.replace(/-gateway$/, "");
-  if (!nameForm.test(name)) throw new Failed("--name: expected 1 to 63 letters, digits, dots, dashes or underscores");
+  if (!nameForm.test(name)) throw new Stop("--name: expected 1 to 63 letters, digits, dots, dashes or underscores");
   const principal = principalOfClient(members, client.id);
   if (principal === undefined)
-    throw new Failed(
+    throw new Stop(
       `${client.name} is not a client of the cluster according to the local files; start the gateway once`,
     );
   const kept = flags.renew ? undefined : newest;
@@ -125,7 +125,7 @@ async function startListening(context: Context, flags: PartyFlags): Promise<void
     .json<DealCard>("/v1/deals/party")
     .catch(() => undefined);
   if (party?.failure !== undefined)
-    throw new Failed(`the card is made, but the gateway ${party.failure}`, exitCodes.failed);
+    throw new Stop(`the card is made, but the gateway ${party.failure}`, exitCodes.failed);
 }
 
 export type PartnerFlags = PartyFlags & {
@@ -145,7 +145,7 @@ export const partner: Verb<PartnerFlags, string[]> = verb(async (context, flags,
       read.client === client.id
         ? "it is this gateway's own card"
         : (flawOfCard(read, members) ?? clashOf(folder, read));
-    if (flaw !== undefined) throw new Failed(`${file} is not accepted: ${flaw}`);
+    if (flaw !== undefined) throw new Stop(`${file} is not accepted: ${flaw}`);
     const before = folder.partners().find((one) => one.card.principal === read.principal);
     const accepted: PartnerCard = {
       card: read,
@@ -157,7 +157,7 @@ export const partner: Verb<PartnerFlags, string[]> = verb(async (context, flags,
   }
   if (flags.remove !== undefined) removeCards(context, folder, flags.remove);
   if (cards.length > 0 || flags.remove !== undefined) return;
-  if (flags.gib !== undefined) throw new Failed("--gib: name the partner's card too");
+  if (flags.gib !== undefined) throw new Stop("--gib: name the partner's card too");
   const listed = folder.partners().map(({ card: { name, address, principal }, fingerprint, gib }) => ({
     name,
     address,
@@ -176,10 +176,10 @@ function readCard(file: string): Card {
   try {
     json = parseExactJson(readTextFile(file));
   } catch (error) {
-    throw new Failed(unreadable(error, file, advice));
+    throw new Stop(unreadable(error, file, advice));
   }
   const read = cardSchema.safeParse(json);
-  if (!read.success) throw new Failed(`${file} is not a partner's card; ${advice}`);
+  if (!read.success) throw new Stop(`${file} is not a partner's card; ${advice}`);
   return read.data;
 }
 
@@ -199,7 +199,7 @@ function removeCards({ process }: Context, folder: DealFolder, wanted: string): 
     .filter(
       ({ card: { name }, fingerprint }) => name === wanted || (wanted.length >= 8 && fingerprint.startsWith(wanted)),
     );
-  if (found.length === 0) throw new Failed(`--remove: no partner has the name or the fingerprint ${wanted}`);
+  if (found.length === 0) throw new Stop(`--remove: no partner has the name or the fingerprint ${wanted}`);
   for (const { file, card: removed, fingerprint } of found) {
     rmSync(file);
     process.stderr.write(`Removed the card of ${removed.name} with the fingerprint ${fingerprint}\n`);
@@ -217,7 +217,7 @@ export const allow: Verb<AllowFlags, string[]> = verb(async (context, flags, ...
     const found = folder
       .contracts()
       .filter(({ path, hash }) => path === remove || (remove.length >= 8 && hash.startsWith(remove)));
-    if (found.length === 0) throw new Failed(`--remove: no allowed contract has the path or the hash ${remove}`);
+    if (found.length === 0) throw new Stop(`--remove: no allowed contract has the path or the hash ${remove}`);
     for (const { file } of found) rmSync(file);
     stderr.write(
       `This gateway no longer signs calls of ${found.map(({ path, hash }) => `${path} ${hash.slice(0, 16)}`).join(", ")}\n`,
@@ -239,7 +239,7 @@ export function allowContract({ process }: Context, folder: DealFolder, contract
 export function readContract(file: string, find: FindSource = sourceFinder()): DealContract {
   const loaded = loadModule(createLibrary(find), must(readSource(file)));
   if (!loaded.ok)
-    throw new Failed(loaded.broken.map((one) => showDiagnostics(one.file, one.text, one.diagnostics)).join("\n"));
+    throw new Stop(loaded.broken.map((one) => showDiagnostics(one.file, one.text, one.diagnostics)).join("\n"));
   const { path, hash } = loaded.module.module;
   const modules = [...loaded.imports, loaded.module].map(({ module, text }) => ({ path: module.path, source: text }));
   const contract = { rules: dealRules, path, hash, modules };
@@ -247,7 +247,7 @@ export function readContract(file: string, find: FindSource = sourceFinder()): D
   if (machine.ok) return contract;
   if (find !== findStandardFirst && machine.reason.includes("PathOfStandardModule"))
     return readContract(file, findStandardFirst);
-  throw new Failed(`${file}: ${machine.reason}`);
+  throw new Stop(`${file}: ${machine.reason}`);
 }
 
 /** A private machine accepts only the standard modules of its rules, and not the cluster's own std/money in a file nearby. */

@@ -14,7 +14,8 @@ import type { DealParty, DealState, DealStep, DealStepPage } from "../../sdk/typ
 import type { Context } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems, visible } from "../print-data.ts";
-import { dealGateway, Failed, partyFiles, type RemoteFlags, type Verb, verb } from "./party-folder.ts";
+import { Stop } from "../stop.ts";
+import { dealGateway, partyFiles, type RemoteFlags, type Verb, verb } from "./party-folder.ts";
 
 export type ReadFlags = RemoteFlags & { readonly output: OutputForm };
 export type StepFlags = ReadFlags & {
@@ -37,11 +38,11 @@ const mediaTypes: ReadonlyMap<string, string> = new Map([
 function readAttachment(file: string): Attachment {
   try {
     const content = readFileUpTo(file, stepBytesMax);
-    if (content === undefined) throw new Failed(`${file}: a step has at most ${stepBytesMax} bytes`);
+    if (content === undefined) throw new Stop(`${file}: a step has at most ${stepBytesMax} bytes`);
     const type = mediaTypes.get(extname(file).toLowerCase()) ?? "application/octet-stream";
     return { name: basename(file), type, content };
   } catch (error) {
-    throw error instanceof Failed ? error : new Failed(unreadable(error, file, "correct the path"));
+    throw error instanceof Stop ? error : new Stop(unreadable(error, file, "correct the path"));
   }
 }
 
@@ -52,14 +53,14 @@ function optionsOf({ key, after, timeout, attach = [] }: StepFlags): StepOptions
 
 /** `id` may be the start of a deal's id. It asks the gateway in any case, so that a stopped one is reported before a step is sent. */
 async function findDeal(gateway: Gateway, id: string): Promise<Deal> {
-  if (!/^[\da-f]{8,64}$/.test(id)) throw new Failed(`${id}: expected a deal's id, or at least its first 8 digits`);
+  if (!/^[\da-f]{8,64}$/.test(id)) throw new Stop(`${id}: expected a deal's id, or at least its first 8 digits`);
   await gateway.request("/livez");
   if (hashForm.test(id)) return dealOf(gateway, id);
   const found = new Set<string>();
   for await (const one of dealsOf(gateway).list()) if (one.id.startsWith(id)) found.add(one.id);
   const [only] = found;
   if (only === undefined || found.size > 1)
-    throw new Failed(`${found.size} deals begin with ${id}; juno deal list shows all`);
+    throw new Stop(`${found.size} deals begin with ${id}; juno deal list shows all`);
   return dealOf(gateway, only);
 }
 
@@ -145,7 +146,7 @@ function readArguments(given: string): Record<string, unknown> {
   try {
     return parseExactJson(given.trimStart().startsWith("{") ? given : readTextFile(given));
   } catch (error) {
-    throw new Failed(unreadable(error, "--args", "give a JSON object, or a file with one"));
+    throw new Stop(unreadable(error, "--args", "give a JSON object, or a file with one"));
   }
 }
 
@@ -195,7 +196,7 @@ export const show: Verb<ShowFlags, [string]> = verb(async (context, flags, id) =
 export const query: Verb<ReadFlags, [string, string]> = verb(async (context, flags, id, expression) => {
   const gateway = dealGateway(context, flags);
   const answer = await (await findDeal(gateway, id)).query(expression);
-  if (!answer.ok) throw new Failed(answer.text, exitCodes.failed);
+  if (!answer.ok) throw new Stop(answer.text, exitCodes.failed);
   print(context, flags, [answer], ({ text }) => [text.replace(/ for \d+ gas$/, "")]);
 });
 
@@ -205,9 +206,9 @@ async function sealOf(steps: AsyncIterable<DealStep> | readonly DealStep[], want
   const seals = new Set<string>();
   for await (const { documents } of steps) for (const { name, seal } of documents) if (name === wanted) seals.add(seal);
   const [only] = seals;
-  if (only === undefined) throw new Failed(`no stored document has the name ${wanted}; juno deal show lists them`);
+  if (only === undefined) throw new Stop(`no stored document has the name ${wanted}; juno deal show lists them`);
   if (seals.size > 1)
-    throw new Failed(
+    throw new Stop(
       `${seals.size} documents have the name ${wanted}; give one of their seals: ${[...seals].join(", ")}`,
     );
   return only;
@@ -216,7 +217,7 @@ async function sealOf(steps: AsyncIterable<DealStep> | readonly DealStep[], want
 export const get: Verb<RemoteFlags, [string, string]> = verb(async (context, flags, id, document) => {
   const { stdout } = context.process;
   if (stdout.isTTY)
-    throw new Failed("a partner's document could contain terminal control codes; redirect it to a file with >");
+    throw new Stop("a partner's document could contain terminal control codes; redirect it to a file with >");
   const deal = await findDeal(dealGateway(context, flags), id);
   stdout.write(await deal.document(await sealOf(deal.steps(), document)));
 });
@@ -230,10 +231,10 @@ export type DiscloseFlags = RemoteFlags & {
 export const disclose: Verb<DiscloseFlags, [string]> = verb(async (context, flags, id) => {
   const { step, only, all = false } = flags;
   if (all === (step !== undefined) || (all && only !== undefined))
-    throw new Failed("give either --step, with or without --only, or --all");
+    throw new Stop("give either --step, with or without --only, or --all");
   const deal = await findDeal(dealGateway(context, flags), id);
   const shown = step === undefined ? undefined : (await deal.steps(step).next()).value;
-  if (step !== undefined && shown === undefined) throw new Failed(`the deal has no step ${step}`);
+  if (step !== undefined && shown === undefined) throw new Stop(`the deal has no step ${step}`);
   const stored = shown?.documents.filter(({ state }) => state === "stored").map(({ seal }) => seal) ?? [];
   const seals = only === undefined ? stored : await Promise.all(only.map((name) => sealOf(shown ? [shown] : [], name)));
   const proof = await deal.disclose(step === undefined ? { all } : { step, seals, call: only === undefined });
@@ -244,15 +245,14 @@ export type EraseFlags = RemoteFlags & { readonly all?: boolean };
 
 export const erase: Verb<EraseFlags, [string, string?]> = verb(async (context, flags, id, document) => {
   if ((flags.all === true) === (document !== undefined))
-    throw new Failed("name a document, or give --all to erase the whole deal permanently");
+    throw new Stop("name a document, or give --all to erase the whole deal permanently");
   const deal = await findDeal(dealGateway(context, flags), id);
   const seal = document === undefined ? deal.id : await sealOf(deal.steps(), document);
-  if (document !== undefined && seal === deal.id)
-    throw new Failed("that is the deal's id; --all erases the whole deal");
+  if (document !== undefined && seal === deal.id) throw new Stop("that is the deal's id; --all erases the whole deal");
   const { declared, reason } = await deal.erase(seal);
   const erased = `Erased ${document === undefined ? "the whole deal" : `the document with the seal ${seal}`} here`;
   if (!declared)
-    throw new Failed(`${erased}. The gateway keeps trying to declare that on the ledger: ${reason}`, exitCodes.pending);
+    throw new Stop(`${erased}. The gateway keeps trying to declare that on the ledger: ${reason}`, exitCodes.pending);
   context.process.stdout.write(`${erased}, and declared that on the ledger. Partners and backups keep their copies.\n`);
 });
 
@@ -274,6 +274,6 @@ export const restore: Verb<ReadFlags, []> = verb(async (context, flags) => {
     ? "only a backup can have what is missing"
     : "accept the cards of their parties, and try again when those parties are online";
   if (lacking.length > 0)
-    throw new Failed(`${lacking.length} of ${deals.length} deals are incomplete; ${advice}`, exitCodes.failed);
+    throw new Stop(`${lacking.length} of ${deals.length} deals are incomplete; ${advice}`, exitCodes.failed);
   if (deals.length === 0) context.process.stderr.write("The ledger lists no deal for this party.\n");
 });

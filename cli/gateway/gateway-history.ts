@@ -24,13 +24,11 @@ import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { visible } from "../print-data.ts";
 import { createProgress, type Progress } from "../progress.ts";
+import { Stop } from "../stop.ts";
 
 type Applications = { readonly application?: readonly string[] };
 export type ImportFlags = Applications & { readonly config: string; readonly genesis?: readonly string[] };
 export type OfflineFlags = Applications & { readonly genesis: readonly string[]; readonly port: number };
-
-/** A mistake in the command line. */
-class Usage extends Error {}
 
 const progressLineMs = 5_000;
 
@@ -107,14 +105,14 @@ export async function runImport(
 /** A folder stands for the ledger files in it, and a node's folder for its store and its archives. */
 function ledgerFiles({ process: { env } }: Context, paths: readonly string[]): string[] {
   const files = paths.flatMap((path) => {
-    if (!existsSync(path)) throw new Usage(`${path}: there is no such file or folder`);
+    if (!existsSync(path)) throw new Stop(`${path}: there is no such file or folder`);
     if (!statSync(path).isDirectory()) return path;
     const config = join(path, "config.toml");
     const node = existsSync(config) ? required(readNodeConfig(config, env, {})) : undefined;
     if (node !== undefined) return [join(node.node.data, "ledger.sqlite"), ...archivesOfNode(node)];
     const own = readdirSync(path).flatMap((name) => (name.endsWith(".sqlite") ? join(path, name) : []));
     const all = [...own, ...archivesIn(path)];
-    if (all.length === 0) throw new Usage(`${path} has no ledger files: name a node's folder, archives or backups`);
+    if (all.length === 0) throw new Stop(`${path} has no ledger files: name a node's folder, archives or backups`);
     return all;
   });
   return [...new Set(files.map((file) => resolve(file)))];
@@ -122,13 +120,13 @@ function ledgerFiles({ process: { env } }: Context, paths: readonly string[]): s
 
 function required<T>(read: Checked<T>): T {
   if (read.ok) return read.value;
-  throw new Usage(read.reason);
+  throw new Stop(read.reason);
 }
 
 async function reportingErrors(context: Context, run: () => Promise<void>): Promise<void> {
   try {
     await run();
   } catch (error) {
-    fail(context, error instanceof Usage ? exitCodes.usage : exitCodes.failed, visible(because(error)));
+    fail(context, error instanceof Stop ? error.code : exitCodes.failed, visible(because(error)));
   }
 }

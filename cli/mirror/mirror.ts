@@ -9,11 +9,11 @@
 import { setTimeout } from "node:timers/promises";
 import { columnsOf, type JsonRow } from "../../hopper/json/columns.ts";
 import { type Field, type JsonFields, type ModuleInterface, memberOf } from "../../hopper/json/interface.ts";
-import { GatewayError } from "../../sdk/errors.ts";
 import type { Gateway } from "../../sdk/http.ts";
 import { pagesOf } from "../../sdk/rows.ts";
 import type { ContractEvent, Entry } from "../../sdk/types.ts";
 import { demoPath } from "../../state-machine/demo/front.ts";
+import { isGone } from "../with-gateway.ts";
 import { addTimes, applySteps, type Step } from "./apply-steps.ts";
 import { type CellColumn, cellColumns, timeField } from "./cell.ts";
 import { fractionForm, hasFractions } from "./fractions.ts";
@@ -100,7 +100,7 @@ export async function completeTimes({ file, gateway }: Mirror, waits: boolean): 
   for (let from = firstUntimed(file); from !== undefined; from = firstUntimed(file)) {
     const path = `/v1/entries?limit=${pageSize}&reports=0&from=${from}${waits ? "&timed=1" : ""}`;
     const page = await gateway.json<Page>(path).catch((error: unknown): Page => {
-      if (!(error instanceof GatewayError) || error.code !== "gone") throw error;
+      if (!isGone(error)) throw error;
       const next = Number(error.problem.first);
       return { entries: [], last: next, next, timedUpTo: next };
     });
@@ -119,7 +119,7 @@ function flush({ spool, steps }: Round, tag?: string): void {
 async function readEntries(round: Round): Promise<number> {
   const path = `/v1/entries?typed=1&limit=${pageSize}&from=${round.position + 1}`;
   const page = await round.gateway.json<Page>(path).catch((error: unknown) => {
-    if (error instanceof GatewayError && error.code === "gone" && Number(error.problem.first) > round.position + 1)
+    if (isGone(error) && Number(error.problem.first) > round.position + 1)
       return { lost: Number(error.problem.first) - 1 };
     throw error;
   });
@@ -202,7 +202,7 @@ async function readAllTables(round: Round, atLeast: number): Promise<void> {
   const at = round.allReadAt > 0 ? index : undefined;
   for (const { path } of modules.filter((one) => one.path !== demoPath)) {
     await readTables(round, path, index, at).catch((error: unknown) => {
-      if (at === undefined || !(error instanceof GatewayError) || error.code !== "gone") throw error;
+      if (at === undefined || !isGone(error)) throw error;
       return readTables(round, path, index);
     });
   }

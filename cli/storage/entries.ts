@@ -2,7 +2,6 @@
 
 import { type CsvCell, csvOf } from "../../gateway/csv.ts";
 import type { ModuleInterface } from "../../hopper/json/interface.ts";
-import { GatewayError } from "../../sdk/errors.ts";
 import { queryOf } from "../../sdk/events.ts";
 import type { Gateway } from "../../sdk/http.ts";
 import type { ListedMember } from "../../sdk/named-members.ts";
@@ -11,9 +10,9 @@ import type { Entry, PublishedModule } from "../../sdk/types.ts";
 import { typedOutcome } from "../../state-machine/typed-outcome.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { NoRoom, openSpool } from "../mirror/spool.ts";
+import { openSpool } from "../mirror/spool.ts";
 import { type OutputForm, printPieces, visible } from "../print-data.ts";
-import { type GatewayFlags, gatewayOf, Unavailable } from "../with-gateway.ts";
+import { type GatewayFlags, gatewayOf, isGone, stopOf } from "../with-gateway.ts";
 
 export type EntriesFlags = GatewayFlags & {
   readonly from?: number;
@@ -53,10 +52,8 @@ export async function listEntries(this: Context, flags: EntriesFlags): Promise<v
     }
     if (output === "json") spool.add(count === 0 ? "[]\n" : "\n]\n");
   } catch (error) {
-    if (!(error instanceof GatewayError || error instanceof Unavailable || error instanceof NoRoom)) throw error;
-    const isGone = error instanceof GatewayError && error.code === "gone";
-    const code = error instanceof GatewayError && !isGone ? exitCodes.usage : exitCodes.failed;
-    return fail(this, code, `${error.message}${isGone ? "; start there with --from, or ask another gateway" : ""}`);
+    const { code, message } = stopOf(error);
+    return fail(this, code, `${message}${isGone(error) ? "; start there with --from, or ask another gateway" : ""}`);
   }
   for (const warning of warned) stderr.write(`warning: ${visible(warning)}\n`);
   await printPieces(stdout, flags.output, spool.values());

@@ -1,11 +1,10 @@
 /** `juno receipt`: prints the receipt of a past entry, which a gateway builds from its copy of the log. */
 import { commandLine } from "../../config/juno-command.ts";
 import type { EntryReceipt } from "../../sdk/check-receipt.ts";
-import { GatewayError } from "../../sdk/errors.ts";
 import type { Gateway } from "../../sdk/http.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { type GatewayFlags, gatewayOf, Unavailable } from "../with-gateway.ts";
+import { type GatewayFlags, gatewayOf, isGone, stopOf } from "../with-gateway.ts";
 
 export async function receipt(this: Context, flags: GatewayFlags, index: number): Promise<void> {
   const gateway = gatewayOf(flags);
@@ -25,9 +24,7 @@ export async function printReceipt(context: Context, gateway: Gateway, index: nu
       );
     stderr.write(`Anyone can check the receipt: ${commandLine("verify", "FILE", "--genesis", "genesis.json")}\n`);
   } catch (error) {
-    if (!(error instanceof GatewayError || error instanceof Unavailable)) throw error;
-    const isGone = error instanceof GatewayError && error.code === "gone";
-    const advice = isGone ? "; ask a gateway that has kept the earlier entries, with --gateway" : "";
-    fail(context, exitCodes.failed, `no receipt for entry ${index}: ${error.message}${advice}`);
+    const advice = isGone(error) ? "; ask a gateway that has kept the earlier entries, with --gateway" : "";
+    fail(context, exitCodes.failed, `no receipt for entry ${index}: ${stopOf(error).message}${advice}`);
   }
 }
