@@ -12,6 +12,7 @@ import { exitCodes } from "../exit-codes.ts";
 import { type CellColumn, cellColumns, cellOf, titleOf } from "../mirror/cell.ts";
 import { openSpool } from "../mirror/spool.ts";
 import { type OutputForm, printPieces, visible } from "../print-data.ts";
+import { showTable } from "../text-table.ts";
 import { type GatewayFlags, gatewayOf, isGone, stopOf } from "../with-gateway.ts";
 import { type CsvColumn, readableColumns } from "./readable-columns.ts";
 
@@ -107,17 +108,7 @@ function titlesOf(columns: readonly CsvColumn[]): string[] {
 }
 
 function aligned(lines: readonly CsvCell[][]): string {
-  const texts = lines.map((line) =>
-    line.map((cell) => visible(String((typeof cell === "object" ? cell?.decimal : cell) ?? ""))),
-  );
-  const widths = texts[0]?.map((_, i) => Math.min(widthMax, Math.max(...texts.map((line) => line[i]?.length ?? 0))));
-  return texts
-    .map(
-      (line) =>
-        `${line
-          .map((text, i) => text.padEnd(widths?.[i] ?? 0))
-          .join("  ")
-          .trimEnd()}\n`,
-    )
-    .join("");
+  const textOf = (cell: CsvCell): string => String((typeof cell === "object" ? cell?.decimal : cell) ?? "");
+  const texts = lines.map((line) => line.map(textOf));
+  return showTable(texts, 0, widthMax);
 }

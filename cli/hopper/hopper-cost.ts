@@ -8,6 +8,7 @@ import { sha256 } from "../../pools/sha256.ts";
 import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems } from "../print-data.ts";
+import { showTable } from "../text-table.ts";
 import { loadFiles, loadVersion } from "./load-file.ts";
 
 export type HopperCostFlags = { readonly output: OutputForm };
@@ -62,11 +63,6 @@ function asTable(costs: readonly CommandCost[]): string {
     "rows written, share of the gas",
     "worst in test",
   ];
-  const widths = head.map((word, i) => Math.max(word.length, ...rows.map((row) => row[i]?.length ?? 0)));
-  const isNumber = (i: number): boolean => i > 0 && i < 5;
-  const table = [head, ...rows]
-    .map((row) => row.map((cell, i) => (isNumber(i) ? cell.padStart(widths[i] ?? 0) : cell.padEnd(widths[i] ?? 0))))
-    .map((cells) => cells.join("  ").trimEnd())
-    .join("\n");
-  return `${table}\ncost table ${Buffer.from(costTableHash(sha256)).toString("hex")}`;
+  const table = showTable([head, ...rows], [1, 2, 3, 4], Infinity);
+  return `${table}cost table ${Buffer.from(costTableHash(sha256)).toString("hex")}`;
 }

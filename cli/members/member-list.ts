@@ -7,6 +7,7 @@ import { type Context, fail } from "../context.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type OutputForm, renderItems, visible } from "../print-data.ts";
 import { createProgress } from "../progress.ts";
+import { showTable } from "../text-table.ts";
 import { showIndex } from "./change/describe.ts";
 import { type Opened, type OperatorFlags, withOperator } from "./change/open-operator.ts";
 import type { Node } from "./change/steps.ts";
@@ -149,14 +150,5 @@ function table(rows: readonly Row[]): string {
     version ?? "-",
     publicKey.slice(0, 16),
   ]);
-  const all = [[...titles], ...cells];
-  const widths = titles.map((_, i) => Math.max(...all.map((row) => row[i]?.length ?? 0)));
-  return all
-    .map((row) =>
-      row
-        .map((cell, i) => cell.padEnd(widths[i] ?? 0))
-        .join("  ")
-        .trimEnd(),
-    )
-    .join("\n");
+  return showTable([titles, ...cells], 0, Infinity).trimEnd();
 }
