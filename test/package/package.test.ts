@@ -274,8 +274,10 @@ withNginx("serves the console behind nginx, with TLS and a token, under a path",
 
 // After the console's tour, which expects the shop's entries and modules alone.
 test.serial("measures the running cluster once it may, and draws once the packages for that are there", async (t) => {
+  // This verb refuses settings for nodes, since it cannot apply them.
+  const plain = Object.fromEntries(Object.entries(env).filter(([name]) => !(name in mostlyIdle)));
   const juno = (...args: string[]) =>
-    execute(process.execPath, [join(own, "dist/cli/juno.js"), "bench", ...args], { cwd: reader.folder, env });
+    execute(process.execPath, [join(own, "dist/cli/juno.js"), "bench", ...args], { cwd: reader.folder, env: plain });
   const line = ["cluster", "juno-data/client1/config.toml", "--quick", "--accounts", "10", "--commands", "20"];
   const asked = await t.throwsAsync(juno(...line));
   t.regex(asked.message, /This writes to the ledger .*\n.*bench\/accounts.*\n.* 11 accounts [\s\S]*Nothing was sent/);
