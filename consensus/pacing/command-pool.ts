@@ -257,12 +257,16 @@ export function markDisplaced(
   for (const entries of parts) {
     eachRun(pool, entries, (run) => {
       const { client, from, to } = run;
+      const id = (entries.clients[from] ?? 0) as ClientId;
       setRequests(client.logged, entries.requests, run, false);
-      if (!mayEnter((entries.clients[from] ?? 0) as ClientId)) return;
+      if (!mayEnter(id)) return;
+      // A leader is judged by each client's first waiting command, so that one must be as old as any behind it.
+      const [first] = waitingOfClient(pool, id);
+      const oldestSince = Math.min(since, first?.since ?? since);
       for (let row = from; row < to; row++) {
         const request = (entries.requests[row] ?? 0) as RequestId;
         if (standingOf(client.committed, request) !== "fresh" || client.requests.has(request)) continue;
-        const waiting = waitingOf(pool, entries, row, since, false);
+        const waiting = waitingOf(pool, entries, row, oldestSince, false);
         client.requests.set(request, waiting);
         client.lowestWaiting = Math.min(client.lowestWaiting, request);
         returned.push(waiting);

@@ -1,5 +1,6 @@
 /** docs/internals/elections.md, Slow leaders: one follower, and how long its commands wait. Timers are the defaults: a tick is 10 ms. */
 import test from "ava";
+import { uncommittedWorkMax } from "../../consensus/pacing/limits.ts";
 import type { Effect } from "../../consensus/protocol.ts";
 import type { State } from "../../consensus/state.ts";
 import { step } from "../../consensus/step.ts";
@@ -169,4 +170,21 @@ test("a leader that commits the entries of an earlier term one at a time is give
     });
   });
   t.is(waited, 510);
+});
+
+test("a leader cannot hide a waiting command behind its client's newer ones, by proposing those and taking them back", (t) => {
+  const state = follower({ workOf: () => 0.6 * uncommittedWorkMax });
+  step(state, { kind: "commands", entries: commands([1]) });
+  const waited = ticksUntilAsking(state, (index, wait) => {
+    const request = index + 1;
+    step(state, append(state, 1, 1, [request]));
+    commit(state);
+    step(state, { kind: "applied", index: index as LogIndex, spent: [] });
+    // The repeated command makes the proposal too expensive for a vote, so the leader can take it back.
+    step(state, append(state, 1, 1, [request, request + 1]));
+    step(state, append(state, 1, 1, [], { prevIndex: index }));
+    t.is(state.pool.waitingCount, 2);
+    wait(5);
+  });
+  t.is(waited, 260);
 });
