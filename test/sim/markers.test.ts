@@ -1,5 +1,6 @@
 /** Fixed runs reach each rare event; otherwise the simulator would prove nothing about it. */
 import test from "ava";
+import { manyElections } from "../mutants/catalogue/many-elections.ts";
 import { markers } from "./markers.ts";
 import { calm, type Options } from "./options.ts";
 import { runMarkers } from "./run-markers.ts";
@@ -11,7 +12,7 @@ const seedsWithoutReports = [253, 682, 857];
 
 /** Validators that change often, and nodes that fall meanwhile. */
 const changing = { nodes: 4, changeEveryMs: 150, formerCutEveryMs: 500, crashEveryMs: 60, downMs: 200 };
-const changingSeeds = [1, 6, 7, 8, 9, 10, 13, 15, 32, 36, 43, 122];
+const changingSeeds = [1, 6, 7, 8, 9, 10, 13, 15, 32, 36, 43, 52, 122];
 
 /** Changes of which only removed nodes may learn. */
 const formerOnly = {
@@ -43,7 +44,7 @@ const lossySeeds = [11, 38];
 
 /** The same while the members change, with a short allowance for late commands. */
 const lossyChanging: Options = { ...lossy, faultMs: 6_000, changeEveryMs: 300, fairnessTicks: 30, coreOnly: true };
-const lossyChangingSeeds = [25, 63, 92, 124];
+const lossyChangingSeeds = [12, 25, 63, 92, 124];
 
 /** Not reached by honest nodes in 800 seeds or more. */
 const unreached = [
@@ -65,7 +66,8 @@ test("fixed runs reach each rare event", (t) => {
     ...seeds.map((seed) => ({ seed })),
     ...seedsWithoutReports.map((seed) => ({ seed, options: { checkpointEvery: 0 } })),
     ...changes,
-    { seed: 52, options: formerOnly },
+    ...[2, 52].map((seed) => ({ seed, options: formerOnly })),
+    { seed: 10, options: manyElections },
     ...lossySeeds.map((seed) => ({ seed, options: lossy })),
     ...lossyChangingSeeds.map((seed) => ({ seed, options: lossyChanging })),
     ...pruningSeeds.map((seed) => ({ seed, options: pruning })),
