@@ -33,6 +33,7 @@ async function measure(flags: FloodFlags, session: Session): Promise<Measured> {
     const row = (metric: string, unit: string, value: number) =>
       rows.push({ series: label, xName: "", x: "", run, metric, unit, value });
     await measureFlood(cluster, { batched, open, batch, ...extents.warmUp });
+    if ((flags.seconds ?? 0) >= 60) session.say(`flooding for ${flags.seconds} s`);
     const watch = await watchNodes(cluster, every);
     try {
       const figures = await measureFlood(cluster, { batched, open, batch, ...extents.measured });
@@ -169,7 +170,7 @@ function overTime({ setup, settings, samples }: RunFile): Picture[] {
     ...queues,
     marks: queues.marks.map((mark) => ({ ...mark, points: mark.points.filter(({ series }) => fullest.has(series)) })),
   };
-  const throughput = panel("Throughput, over the last second", "throughput", "commands/s");
+  const throughput = panel("Throughput", "throughput", "commands/s");
   const kind = settings.batched === true ? "batched" : "single";
   const title = `How does a cluster handle a flood of ${kind} commands?`;
   return [

@@ -22,7 +22,8 @@ export async function putByH2load(
   cleaning.defer(() => rmSync(folder, { recursive: true, force: true }));
   const body = join(folder, "put");
   writeFileSync(body, frameOf(encodePut(put)));
-  const sizes = ["-D", `${seconds * 1000}ms`, "-c", connections, "-m", Math.ceil(open / connections)].map(String);
+  // h2load does not wait for its last answers, so a shorter run on a busy machine might count none.
+  const sizes = ["-D", Math.max(2, seconds), "-c", connections, "-m", Math.ceil(open / connections)].map(String);
   const headers = ["-H", "content-type: application/grpc", "-H", "te: trailers"];
   const args = [...sizes, ...headers, "-d", body, `${await etcd.leaderUrl()}${putPath}`];
   const before = await readRevision(await etcd.leader());

@@ -35,12 +35,14 @@ export async function watchNodes(cluster: BenchCluster, everyMs: number): Promis
 
 /** The largest memory of any node in any sample, in MiB. */
 export function peakMemoryMiB(samples: readonly Sample[]): number {
-  return Math.max(0, ...samples.flatMap(({ statuses }) => statuses.map(({ rssBytes }) => rssBytes / 2 ** 20)));
+  return samples
+    .flatMap(({ statuses }) => statuses)
+    .reduce((most, { rssBytes }) => Math.max(most, rssBytes / 2 ** 20), 0);
 }
 
 /** The most terms that any of these nodes has seen end since its start: by a planned hand-over, or by a failure. */
 export function endedTerms(statuses: readonly NodeStatus[], how: "planned" | "failed"): number {
-  return Math.max(0, ...statuses.map(({ counters }) => counters.endedTerms?.[how] ?? 0));
+  return statuses.reduce((most, { counters }) => Math.max(most, counters.endedTerms?.[how] ?? 0), 0);
 }
 
 /** Terms that ended in this way during the samples. */

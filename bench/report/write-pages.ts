@@ -134,6 +134,9 @@ function notesOn({ benchmark, settings, errors }: RunFile): string[] {
     ...(settings.seconds && !settings.commands && !settings.singles
       ? [`Each measurement lasted ${settings.seconds} seconds.`]
       : []),
+    ...(benchmark === "cores" && !settings.only
+      ? ["**This run used another cluster for each number of cores, which overstates a cluster's speed-up.**"]
+      : []),
     ...(settings.quick === true ? ["**A quick run: not a result.**"] : []),
     ...errors.slice(0, 1).map((error) => `**Incomplete: ${error}**`),
   ];

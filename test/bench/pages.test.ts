@@ -128,5 +128,8 @@ test("blocks of any run: its setup, its medians, and one metric by x and series"
   const cells = summary
     .filter(({ metric, x }) => metric === "throughput" && x === 4)
     .map(({ median, min, max }) => [median, min, max].map((value) => Math.round(value).toLocaleString("en")));
-  t.is(table[4], `| 4 | ${cells.map(([median, min, max]) => `${median} (${min} to ${max})`).join(" | ")} |`);
+  t.is(
+    table[4],
+    `| 4 | ${cells.map(([median, min, max]) => (min === max ? median : `${median} (${min} to ${max})`)).join(" | ")} |`,
+  );
 });
