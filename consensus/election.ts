@@ -60,13 +60,18 @@ function isHandOver(state: State): boolean {
   return !role.hasLied && (role.closed === undefined || tick - role.closed.tick > config.electionTimeoutTicksMin);
 }
 
+/** A cluster from `init` starts with one committed entry of term 1, so it first elects in term 2. */
+function isFirstElection({ term, origin }: State): boolean {
+  return term === (origin.index === 1 ? origin.term + 1 : 1);
+}
+
 /** The tick from which on the candidate may get votes in the current term, by its rank. */
 function dueTick(state: State, candidate: NodeId): number {
   const { candidateDelayTicks, electionTimeoutTicksMin } = state.config;
   const rank = rankOf(state, candidate, state.term);
   // A cluster that hands over is often overloaded, and a new one is still connecting: the first candidate's requests may be slow, and a
   // rival would split the votes.
-  const headStart = (state.isAfterHandOver || state.term === 1) && rank > 0 ? electionTimeoutTicksMin / 2 : 0;
+  const headStart = (state.isAfterHandOver || isFirstElection(state)) && rank > 0 ? electionTimeoutTicksMin / 2 : 0;
   return state.enteredTick + headStart + rank * scaled(state, candidateDelayTicks);
 }
 
