@@ -21,7 +21,7 @@ export function statusOf(
   setup: NodeSetup,
   { controls, busySeconds }: Pick<Crew, "controls" | "busySeconds">,
 ): (wanted?: Wanted) => Promise<NodeStatus> {
-  const startedMs = Date.now();
+  const startedMs = performance.now();
   const ask = askingOf(controls);
   return async (wanted = "everything") => {
     if (wanted === "brief") return { ...nodeStatus(setup, startedMs, await ask(actorMs)), threads: busySeconds() };
@@ -55,7 +55,7 @@ function nodeStatus(setup: NodeSetup, startedMs: number, { actors, peers, busy, 
     logHash: typeof facts.logHash === "string" ? facts.logHash : "",
     stateHash: "",
     checkpointIndex: numberOf(facts.checkpointIndex),
-    uptimeMs: Date.now() - startedMs,
+    uptimeMs: Math.round(performance.now() - startedMs),
     cpuMs: Math.round((cpu.user + cpu.system) / 1000),
     rssBytes: process.memoryUsage.rss(),
     ...(facts.allocatedBytes ? { allocatedBytes: numberOf(facts.allocatedBytes) } : {}),

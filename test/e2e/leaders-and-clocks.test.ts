@@ -45,6 +45,7 @@ test.serial(
       slip(node, yearMs);
       const status = await untilHeld(node, true);
       t.regex(renderStatusTable([{ name: status.name, status }]), /WARNING: node\d: the clock is 365 days ahead/);
+      t.true(status.uptimeMs < yearMs / 2, "the uptime does not follow the clock");
       t.true((await aheadMs()) < 1000);
       slip(node, 0);
       await untilHeld(node, false);
