@@ -53,6 +53,8 @@ export async function bundleModules(entries: readonly string[], bundling: Bundli
     splitting: true,
     format: "esm",
     platform: "node",
+    // This translates `await using`, with which Node 24.4 leaves a client open, so that verbs never end.
+    target: "es2024",
     // Names stay, for stack traces and profiles. Lines are short, since Node prints the line of an uncaught error.
     minifyWhitespace: true,
     lineLimit: 200,
