@@ -31,16 +31,17 @@ type Linked = {
 /** Checks all hosts before it copies Juno to any. */
 export async function openHosts(file: string, session: Session): Promise<RemoteHosts> {
   const { node, generator, sshConfig, basePort } = readHostsFile(file);
-  const nodes = node.map((entry, i) => ({ ...entry, ...openLink(entry, sshConfig, session.signal), role: `node${i}` }));
-  const generators = generator.map((entry, i) => ({
-    ...entry,
-    ...openLink(entry, sshConfig, session.signal),
-    role: `generator${i}`,
-  }));
-  const all = [...nodes, ...generators];
+  const all: (Link & { readonly ssh: string; readonly role: string })[] = [];
   const close = async (): Promise<void> => void (await Promise.all(all.map((link) => link[Symbol.asyncDispose]())));
   try {
-    await Promise.all(all.map((link) => link.check()));
+    // One login at a time: sshd drops connections when more than ten are logging in, as on a jump host.
+    for (const [i, entry] of [...node, ...generator].entries()) {
+      const role = i < node.length ? `node${i}` : `generator${i - node.length}`;
+      all.push({ ...openLink(entry, sshConfig, session.signal), ssh: entry.ssh, role });
+      await at(all, i).check();
+    }
+    const nodes = node.map(({ address }, i) => ({ ...at(all, i), address }));
+    const generators = all.slice(node.length);
     session.say(`copying Juno to ${all.map(({ ssh }) => ssh).join(", ")}`);
     await Promise.all(all.map((link) => link.install()));
     const hardware = await Promise.all(all.map((link) => link.call((host) => host.hardware())));

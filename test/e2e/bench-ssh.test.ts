@@ -33,6 +33,8 @@ async function startHosts(t: ExecutionContext, count: number) {
     `AuthorizedKeysFile ${path("key.pub")}`,
     "StrictModes no",
     "PidFile none",
+    // Refuses a second login while one is under way.
+    "MaxStartups 1",
     "PasswordAuthentication no",
   ];
   // By this variable, `processesOf` finds what runs on the hosts.
