@@ -100,8 +100,16 @@ export function labelsOf(runs: readonly RunFile[]): string[] {
   );
 }
 
-function jointPicture(runs: readonly RunFile[]): Picture {
-  const [first, labels] = [at(runs, 0), labelsOf(runs)];
+/** Axes cut longer labels off, together with the name of the series that follows. */
+const labelCharactersMax = 32;
+
+export function jointPicture(runs: readonly RunFile[]): Picture {
+  const [first, differences] = [at(runs, 0), labelsOf(runs)];
+  const isLong = differences.some(({ length }) => length > labelCharactersMax);
+  const labels = isLong ? runs.map((_, i) => `run ${i + 1}`) : differences;
+  const key = isLong
+    ? differences.flatMap((text, i) => `${labels[i]}: ${text}`.match(/\S.{0,110}(?= |$)|\S+/g) ?? [])
+    : [];
   const other = runs.find(({ benchmark }) => benchmark !== first.benchmark);
   if (other !== undefined)
     throw new Error(`these are runs of ${first.benchmark} and of ${other.benchmark}; name runs of one benchmark`);
@@ -125,7 +133,7 @@ function jointPicture(runs: readonly RunFile[]): Picture {
     name: "plot",
     spec: {
       ...spec,
-      title: titleOf(`How do these runs of juno bench ${first.benchmark} differ?`, [...new Set(details)]),
+      title: titleOf(`How do these runs of juno bench ${first.benchmark} differ?`, [...key, ...new Set(details)]),
     },
   };
 }

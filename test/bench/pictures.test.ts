@@ -6,7 +6,7 @@ import { readRun } from "../../bench/compare.ts";
 import { mustHave } from "../../bench/harness/bench-cluster.ts";
 import { drawAll } from "../../bench/harness/session.ts";
 import { microBenchmark } from "../../bench/micro.ts";
-import { labelsOf } from "../../bench/plot.ts";
+import { jointPicture, labelsOf } from "../../bench/plot.ts";
 import { recoveryBenchmark } from "../../bench/recovery.ts";
 import { renderPng, renderSvg } from "../../bench/report/draw-picture.ts";
 import { writeRunFile } from "../../bench/report/run-file.ts";
@@ -65,6 +65,14 @@ test("plot draws saved runs in one picture, labelled by what differs", async (t)
   }
   const mixed = await runJunoHere(["bench", "plot", join(folder, "flood"), join(folder, "latency")]);
   t.regex(mixed.stderr, /name runs of one benchmark/);
+});
+
+test("runs that differ in many facts get numbers, which the subtitle explains", async (t) => {
+  const run = mustHave(readRun(join(publishedFolder, "flood.json")));
+  const set = Array.from({ length: 10 }, (_, i) => `consensus.setting${i}=1`);
+  const svg = await renderSvg(jointPicture([run, { ...run, settings: { ...run.settings, set } }]).spec);
+  for (const text of [">run 2<", ">run 2: consensus.setting0=1", "consensus.setting9=1<"])
+    t.true(svg.includes(text), text);
 });
 
 test("the PNG has text, which needs the bundled font", async (t) => {
