@@ -75,7 +75,7 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured | 
   const settings = {
     ...settingsOf(only.join() === "validator" ? validatorWorkload(flags) : workload),
     validatorLoad,
-    nodes,
+    nodes: only.join() === "validator" ? 1 : nodes,
     cores: counts,
     only,
     runs,
@@ -263,9 +263,11 @@ export function limitNotes(rows: readonly Row[]): string[] {
     const shares = ofMetric(summary, shareMetric)
       .filter((one) => one.series === series)
       .sort((a, b) => b.median - a.median);
-    const limit = shares.find(({ x }) => serialThreads.some((name) => name === x))?.x;
+    const limit = shares.find(({ x }) => serialThreads.some((name) => name === x));
+    const verifiers = Math.ceil((shares.find(({ x }) => x === "verifier")?.median ?? 0) / (limit?.median ?? 1));
+    const condition = verifiers > 1 ? `, if verifier.threads is at least ${verifiers}` : "";
     const all = shares.map((one) => `${one.x} ${Math.round(one.median)} %`).join(", ");
-    return `${series}: the ${limit} thread allows ${Math.round(median).toLocaleString("en")}/s on any number of cores. Shares: ${all}.`;
+    return `${series}: the ${limit?.x} thread allows ${Math.round(median).toLocaleString("en")}/s on any number of cores${condition}. Shares: ${all}.`;
   });
 }
 

@@ -109,6 +109,7 @@ async function measure(flags: LatencyFlags, session: Session): Promise<Measured>
     ...sweepSettings(flags),
     via,
     ...sizes,
+    floodWarmUpSeconds: warmUp.seconds ?? 0,
     warmUpSeconds,
     drainSeconds,
     answeredPartMin,

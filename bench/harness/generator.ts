@@ -1,9 +1,10 @@
 /** A load generator sends a driver's commands, as a flood or at a steady rate. Offers and tallies are plain data, so it may run on another host. */
 
 import { performance } from "node:perf_hooks";
+import { setTimeout as sleep } from "node:timers/promises";
 import { createLatencyHistogram, type LatencyHistogram, mergeHistograms, recordMs } from "./hdr.ts";
 import { type Extent, keepOpen, type LoadFigures, loadFiguresOf, silenceMs } from "./keep-open.ts";
-import { type OpenLoop, runOpenLoop } from "./open-loop.ts";
+import { dueAt, type OpenLoop, runOpenLoop } from "./open-loop.ts";
 import { at, type Driver, demoPayload, requireOk } from "./workloads.ts";
 
 export type Flood = Extent & {
@@ -44,7 +45,7 @@ export function generatorOf(driver: Driver, signal: AbortSignal): LoadGenerator 
   return async (offer, share, onProgress) => {
     const before = performance.eventLoopUtilization();
     const busy = (): number => performance.eventLoopUtilization(before).utilization;
-    if ("rate" in offer) return sendSteadily(driver, { ...offer, rate: offer.rate / share.places }, signal, busy);
+    if ("rate" in offer) return sendSteadily(driver, offer, share, signal, busy);
     return { ...(await flood(driver, offer, share, signal, onProgress)), late: {}, unanswered: 0, busy: busy() };
   };
 }
@@ -54,12 +55,15 @@ export function partOf(total: number, { place, places }: Share): number {
   return Math.max(0, Math.ceil((total - place) / places));
 }
 
-/** Of generators that ran at the same time. */
-export function mergeTallies(all: readonly Tally[]): Tally {
+/** Of generators that began an offer at the same time. */
+export function mergeTallies(all: readonly Tally[], offer: Offer): Tally {
   const sum = (name: "commands" | "commandsPerSecond" | "unanswered"): number =>
     all.reduce((total, one) => total + one[name], 0);
+  // A flood lasts until its last generator ends. That one speeds up when it is alone, so the sum of the rates would be too high.
+  const seconds = Math.max(...all.map(({ commands, commandsPerSecond }) => commands && commands / commandsPerSecond));
+  const rate = "rate" in offer ? sum("commandsPerSecond") : seconds && sum("commands") / seconds;
   return {
-    ...loadFiguresOf(sum("commands"), sum("commandsPerSecond"), mergeHistograms(all.map((one) => one.latencies))),
+    ...loadFiguresOf(sum("commands"), rate, mergeHistograms(all.map((one) => one.latencies))),
     late: mergeHistograms(all.map((one) => one.late)),
     unanswered: sum("unanswered"),
     busy: Math.max(...all.map((one) => (one.commands > 0 ? one.busy : 0))),
@@ -126,10 +130,14 @@ async function floodAsPrompt(
 
 async function sendSteadily(
   driver: Driver,
-  steady: Steady,
+  { rate, seconds }: Steady,
+  share: Share,
   signal: AbortSignal,
   busySoFar: () => number,
 ): Promise<Tally> {
+  const steady = { rate: partOf(Math.round(rate * seconds), share) / seconds, seconds };
+  // Generators take turns, or their commands would arrive in bursts.
+  if (share.place > 0) await sleep(dueAt(rate, share.place));
   const sent: Promise<void>[] = [];
   const send: Driver["send"] = (key, count) => at(sent, sent.push(driver.send(key, count)) - 1);
   let busy = 0;
@@ -141,18 +149,23 @@ async function sendSteadily(
   // Unanswered commands would delay the next measurement.
   if (loop.unanswered.length > 0)
     await keepOpen({ open: 1, perMessage: 1 }, sent.reverse().length, async () => sent.pop(), signal);
-  return { ...tallyOf(loop, steady.seconds), busy };
+  return { ...tallyOf(loop, seconds), busy };
 }
 
 /** Unanswered commands count with the time they waited until the end. */
-export function tallyOf({ answers, unanswered, lateMs, endedMs }: OpenLoop, seconds: number): Omit<Tally, "busy"> {
+export function tallyOf(
+  { sent, answers, unanswered, lateMs, endedMs }: OpenLoop,
+  seconds: number,
+): Omit<Tally, "busy"> {
   const [latencies, late] = [createLatencyHistogram(), createLatencyHistogram()];
   for (const { dueMs, answeredMs } of answers) recordMs(latencies, answeredMs - dueMs);
   for (const dueMs of unanswered) recordMs(latencies, endedMs - dueMs);
   for (const ms of lateMs) recordMs(late, ms);
+  // A whole number of intervals, or a low rate would seem to lose a part of a command.
+  const ignoredPart = Math.floor(sent * settledPart) / Math.max(1, sent);
   const settled = answers.filter(
-    ({ answeredMs }) => answeredMs > seconds * 1000 * settledPart && answeredMs <= seconds * 1000,
+    ({ answeredMs }) => answeredMs > seconds * 1000 * ignoredPart && answeredMs <= seconds * 1000,
   );
-  const rate = settled.length / (seconds * (1 - settledPart));
+  const rate = settled.length / (seconds * (1 - ignoredPart));
   return { ...loadFiguresOf(answers.length + unanswered.length, rate, latencies), late, unanswered: unanswered.length };
 }

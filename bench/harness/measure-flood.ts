@@ -32,7 +32,7 @@ export async function measureFlood(
   const generators = "generators" in target ? target.generators : [generatorOf(target.driver, target.signal)];
   const before = await target.cpuMs();
   const parts = generators.map((send, place) => send(offer, { place, places: generators.length }, onProgress));
-  const tally = mergeTallies(await Promise.all(parts));
+  const tally = mergeTallies(await Promise.all(parts), offer);
   return { ...tally, cpuUsPerCommand: (((await target.cpuMs()) - before) * 1000) / Math.max(1, tally.commands) };
 }
 

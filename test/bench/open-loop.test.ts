@@ -92,6 +92,14 @@ test("a cluster that falls behind, or leaves commands unanswered, is saturated",
   t.true(lost.max >= 5990);
 });
 
+test("a low rate that is answered at once is sustained", (t) => {
+  for (const rate of [1, 2, 5, 10])
+    for (const seconds of [1, 2, 10]) {
+      const loop = loopOf(rate, seconds, () => 5);
+      t.is(tallyOf(loop, seconds).commandsPerSecond.toFixed(6), rate.toFixed(6));
+    }
+});
+
 test("percentiles keep three digits over the whole range", (t) => {
   const histogram = createLatencyHistogram();
   for (let ms = 1; ms <= 1000; ms++) recordMs(histogram, ms);

@@ -2,11 +2,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { limitNotes, rowsOf, threadRows } from "../../bench/cores.ts";
-import { mergeTallies, partOf, type Tally } from "../../bench/harness/generator.ts";
+import { generatorOf, mergeTallies, partOf, type Tally } from "../../bench/harness/generator.ts";
 import { keepOpen, loadFiguresOf } from "../../bench/harness/keep-open.ts";
-import { busyMetric, extentsOf, generatorNotes } from "../../bench/harness/measure-flood.ts";
+import { busyMetric, extentsOf, generatorNotes, measureFlood } from "../../bench/harness/measure-flood.ts";
 import { readNodeSettings } from "../../bench/harness/node-settings.ts";
 import { variantsOf } from "../../bench/harness/sweep.ts";
+import { demoOf, demoPayload } from "../../bench/harness/workloads.ts";
 import { byThread } from "../../bench/scaling/model.ts";
 
 test("a setting in the environment is applied or refused, and a flag overrides it", (t) => {
@@ -63,7 +64,7 @@ test("generators share a load, and their percentiles come from all latencies tog
     unanswered: 0,
     busy,
   });
-  t.like(mergeTallies([tally(2, 90_000, 0.5), tally(98, 1000, 0.25)]), {
+  t.like(mergeTallies([tally(2, 90_000, 0.5), tally(98, 1000, 0.25)], { batched: false, seconds: 1 }), {
     commandsPerSecond: 100,
     p50Ms: 1,
     p99Ms: 90,
@@ -72,6 +73,26 @@ test("generators share a load, and their percentiles come from all latencies tog
   const row = { series: "a", xName: "nodes", x: 4, run: 1, metric: busyMetric, unit: "%", value: 90 };
   t.deepEqual(generatorNotes([row]), []);
   t.regex(generatorNotes([{ ...row, value: 91 }]).join(), /generator was the limit \(a, nodes 4\)/);
+});
+
+test("a flood's rate counts the time until its last generator ends", (t) => {
+  const tally = (count: number, rate: number): Tally => ({
+    ...loadFiguresOf(count, rate, {}),
+    late: {},
+    unanswered: 0,
+    busy: 0,
+  });
+  const all = [tally(100, 100), tally(100, 50), tally(0, 0)];
+  t.is(mergeTallies(all, { batched: false, count: 200 }).commandsPerSecond, 100);
+  t.is(mergeTallies(all, { rate: 200, seconds: 1 }).commandsPerSecond, 150);
+});
+
+test("generators send exactly the commands of a steady rate that they cannot share evenly", async (t) => {
+  const driver = { workload: demoOf(4), senders: [], next: () => demoPayload, send: () => sleep(1) };
+  const { signal } = new AbortController();
+  const generators = Array.from({ length: 4 }, () => generatorOf(driver, signal));
+  for (const rate of [3, 10])
+    t.like(await measureFlood({ generators, signal, cpuMs: async () => 0 }, { rate, seconds: 1 }), { commands: rate });
 });
 
 test("speed-ups are over the fewest cores, and the busiest serial thread sets the ceiling", (t) => {
@@ -97,6 +118,6 @@ test("speed-ups are over the fewest cores, and the busiest serial thread sets th
   const us = { ...byThread(() => 0), verifier: 700, applier: 200, log: 100 };
   t.regex(
     limitNotes(threadRows({ series: "a", run: 1 }, us, 10)).join(),
-    /the applier thread allows 50,000\/s .* verifier 70 %, applier 20 %/,
+    /the applier thread allows 50,000\/s .* verifier\.threads is at least 4\. .* verifier 70 %, applier 20 %/,
   );
 });
