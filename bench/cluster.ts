@@ -9,8 +9,8 @@ import { findMembers } from "../config/files/cluster-layout.ts";
 import { readGatewayConfig } from "../config/gateway-config.ts";
 import { readClientIdentity } from "../config/identity.ts";
 import { mustHave } from "./harness/bench-cluster.ts";
-import type { WorkloadFlags } from "./harness/flags.ts";
-import { floodSeconds, generatorNotes } from "./harness/measure-flood.ts";
+import type { ExtentFlags, WorkloadFlags } from "./harness/flags.ts";
+import { extentsOf, floodSeconds, generatorNotes } from "./harness/measure-flood.ts";
 import { commandsSent, measureFromOutside, type OutsideSizes } from "./harness/measure-from-outside.ts";
 import { ownerOf } from "./harness/money-accounts.ts";
 import { readNodeSettings } from "./harness/node-settings.ts";
@@ -33,7 +33,8 @@ import { ofMetric } from "./report/series.ts";
 
 export type ClusterFlags = Omit<CommonFlags, "set"> &
   WorkloadFlags &
-  Pick<OutsideSizes, "commands" | "seconds" | "open" | "batch"> & {
+  ExtentFlags &
+  Pick<OutsideSizes, "open" | "batch"> & {
     readonly rates?: readonly number[];
     readonly yes: boolean;
   };
@@ -49,8 +50,9 @@ type Plan = {
   readonly steady: { readonly rates: readonly number[]; readonly seconds: number; readonly runs: number } | undefined;
 };
 
-const full = { commands: 5000, alone: 100, runs: 3, warmUp: 10_000 };
-const quick = { commands: 200, alone: 10, runs: 1, warmUp: 0 };
+/** `warmUp` commands come before floods of a fixed number. */
+const full = { alone: 100, runs: 3, warmUp: 10_000 };
+const quick = { alone: 10, runs: 1, warmUp: 0 };
 const answerWithinMs = 15_000;
 
 export const clusterReport: Omit<Benchmark<ClusterFlags>, "measure"> = {
@@ -92,10 +94,14 @@ function planOf(flags: ClusterFlags, paths: readonly string[]): Plan {
     throw new Error("two configurations have the same client's id; name each client once, and all of one cluster");
   const { keys = given.length } = flags;
   if (keys > given.length) throw new Error(`--keys ${keys}: only ${given.length} clients are given; name more`);
-  const { commands: usual, ...base } = flags.quick ? quick : full;
-  const { rates, seconds, open, batch, runs = base.runs, commands = seconds === undefined ? usual : undefined } = flags;
-  if (rates !== undefined && (flags.commands ?? open ?? batch) !== undefined)
-    throw new Error("--rates sends single commands for a time; leave out --commands, --open and --batch");
+  const base = flags.quick ? quick : full;
+  const { rates, open, batch, runs = base.runs, commands } = flags;
+  const {
+    measured: { seconds },
+    warmUp,
+  } = extentsOf(flags);
+  if (rates !== undefined && (commands ?? open ?? batch ?? flags.warmUp) !== undefined)
+    throw new Error("--rates sends single commands for a time; leave out --commands, --open, --batch and --warm-up");
   const first = at(configs, 0);
   const names = configs.map(({ client }) => client.genesis);
   const founded = [...new Set(names)].map((file) => mustHave(readClientIdentity(at(configs, names.indexOf(file)))));
@@ -107,7 +113,8 @@ function planOf(flags: ClusterFlags, paths: readonly string[]): Plan {
     urls: first.nodes.map(({ url }) => url),
     workload: workloadOf({ ...flags, keys }),
     sizes: {
-      ...base,
+      alone: base.alone,
+      ...(warmUp.seconds === undefined ? { warmUp: base.warmUp } : { warmUpSeconds: warmUp.seconds }),
       runs,
       ...(commands && { commands }),
       ...(seconds && { seconds }),
@@ -116,7 +123,7 @@ function planOf(flags: ClusterFlags, paths: readonly string[]): Plan {
     },
     steady: rates && {
       rates: rates.toSorted((a, b) => a - b),
-      seconds: seconds ?? (flags.quick ? 1 : floodSeconds),
+      seconds: seconds ?? floodSeconds,
       runs,
     },
   };
@@ -135,9 +142,10 @@ function announcement({ name, urls, workload, sizes, steady }: Plan): string {
     steady?.rates.reduce((sum, rate) => sum + rate * steady.runs * (steady.seconds + warmUpSeconds), workload.keys) ??
     commandsSent(sizes, workload);
   const what = workload.file === undefined ? "transfers between these accounts" : `commands of ${workload.name}`;
+  const length = sizes.seconds === undefined ? `${sizes.commands} commands` : `${sizes.seconds} s`;
   const sent = Number.isFinite(count)
     ? `up to ${count.toLocaleString("en")} ${what}`
-    : `as many ${what} as the cluster takes in a warm-up and ${2 * sizes.runs} floods of ${sizes.seconds} s`;
+    : `as many ${what} as the cluster takes in a warm-up and ${2 * sizes.runs} floods of ${length}`;
   const transfers = workload.name === "balances" ? [] : [sent];
   return [
     `This writes to the ledger of "${name}" at ${urls.join(", ")}, and it cannot be undone:`,

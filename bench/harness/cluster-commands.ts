@@ -114,7 +114,10 @@ export const floodCommand: Command<Context> = buildCommand<FloodFlags, [], Conte
     brief: "Throughput, batch sizes, queues and memory during a flood",
     customUsage: [
       { input: "--seconds 300 --every 1000 --runs 1", brief: "a long one" },
-      { input: "--workload load.mjs --set consensus.batchCommandsMax=16,128,1024", brief: "three batch limits" },
+      {
+        input: "--batched --workload load.mjs --set consensus.batchCommandsMax=16,128,1024",
+        brief: "three batch limits",
+      },
     ],
   },
 });
@@ -211,8 +214,8 @@ export const clusterCommand: Command<Context> = buildCommand<ClusterFlags, strin
   },
   parameters: {
     flags: {
-      commands: commandsFlag("5000"),
-      seconds: secondsFlag("Seconds of each flood instead, or at each rate (10)"),
+      ...extentFlags,
+      seconds: secondsFlag("Seconds of each flood, or at each rate (10)"),
       rates: listFlag("Steady commands per second, instead of floods", 1, 1_000_000),
       open: countFlag(clientFlags.open.brief, 1, 100_000),
       batch: countFlag(clientFlags.batch.brief, 1, 1000),

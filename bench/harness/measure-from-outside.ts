@@ -21,7 +21,7 @@ const kinds = ["batches", "singles", "one at a time"] as const;
 
 /** The most commands that a measurement sends, since a flood fills up its last message. */
 export function commandsSent(
-  { commands = Infinity, batch = 16, alone, runs, warmUp = 0 }: OutsideSizes,
+  { commands = Infinity, batch = 16, alone, runs, warmUpSeconds, warmUp = warmUpSeconds ? Infinity : 0 }: OutsideSizes,
   { keys }: Workload,
 ): number {
   return keys + warmUp + runs * (2 * commands + batch - 1 + alone);

@@ -32,7 +32,7 @@ type WorkloadModule = {
 };
 
 export function loadWorkload({ name, file = "" }: Workload): Promise<WorkloadModule> {
-  return naming(name, async () => {
+  return naming(name, file, async () => {
     const module: WorkloadModule = await import(pathToFileURL(file).href);
     if (typeof module.next !== "function")
       throw new Error("must export a function next, which returns the next command");
@@ -55,7 +55,7 @@ export async function setUpOwn(client: JunoClient, owners: readonly string[], wo
     if (!(await ledger.query(path, "0")).ok)
       await ledger.send(encodeContractCommand({ kind: "publish", path, source }));
   };
-  return naming(`${workload.name}: setup`, async () =>
+  return naming(`${workload.name}: setup`, workload.file, async () =>
     JSON.parse(JSON.stringify((await setup?.({ ...sharedOf(workload, owners), ledger, publish })) ?? null)),
   );
 }
@@ -72,7 +72,7 @@ export async function ownCommands(
   const [shared, members] = [sharedOf(workload, owners), client.members()];
   const numbers = owners.map(() => 0);
   return (key) =>
-    naming(`${workload.name}: next`, async () => {
+    naming(`${workload.name}: next`, workload.file, async () => {
       const number = numbers[key] ?? 0;
       numbers[key] = number + 1;
       const command = await next({ ...shared, key, number, random: random.below, data });
@@ -89,10 +89,12 @@ function sharedOf({ accounts, payload }: Workload, owners: readonly string[]): S
   return { accounts, payload, principals: owners.map((owner) => `key:${owner}`) };
 }
 
-async function naming<Result>(place: string, work: () => Promise<Result>): Promise<Result> {
+async function naming<Result>(place: string, file: string | undefined, work: () => Promise<Result>): Promise<Result> {
   try {
     return await work();
   } catch (error) {
-    throw new Error(`${place}: ${error instanceof Error ? error.message : String(error)}`);
+    if (!(error instanceof Error)) throw new Error(`${place}: ${typeof error === "string" ? error : inspect(error)}`);
+    const line = error.stack?.split(`${pathToFileURL(file ?? "")}:`)[1]?.match(/^\d+/)?.[0];
+    throw new Error(`${place}: ${error.message}${line === undefined ? "" : ` (line ${line})`}`);
   }
 }

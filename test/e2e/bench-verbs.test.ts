@@ -178,10 +178,15 @@ test.serial("cluster: steady queries, a workload's mistakes, and Ctrl-C", async 
     signal: new AbortController().signal,
   });
   const args = ["cluster", cluster.layout.dir, "--yes", "--quick", "--out", folders.out];
+  const announced = async (...flags: string[]) =>
+    (await runBenchHere(folders, ["cluster", cluster.layout.dir, ...flags])).stderr;
+  t.regex(await announced(), /as many transfers .* 6 floods of 10 s/);
+  t.regex(await announced("--commands", "5000"), /up to 40,346 transfers/);
+  t.regex(await announced("--commands", "5000", "--warm-up", "5"), /as many transfers .* 6 floods of 5000 commands/);
   const mistakes = [
     ["export const next = () => 'transfer(A->B, 1%1)'", "a command was refused"],
     ["export const next = () => 7", "next: must return a text"],
-    ["export const next = () => { throw new Error('empty') }", "next: empty"],
+    ["export const next = () => { throw new Error('empty') }", "next: empty (line 1)"],
     ["export const next = () => '', setup = ({ publish }) => publish('lost.hop')", "setup: ENOENT"],
     ["export const nxet = 1", "must export a function next"],
   ] as const;
