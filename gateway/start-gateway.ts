@@ -41,7 +41,8 @@ import {
   relayConfig,
 } from "./commands/relayed-clients.ts";
 import { unlessOff } from "./contracts-off.ts";
-import { type DealsLink, linkDeals } from "./deals-link.ts";
+import { dealRoutes } from "./deals/deal-routes.ts";
+import { type DealsLink, linkDeals } from "./deals/deals-link.ts";
 import { checksOf, type Expiries, type Health, healthGauges, healthOf } from "./health.ts";
 import type { Access } from "./http/access-log.ts";
 import { watchHttpsCertificate } from "./http/https-certificate.ts";
@@ -58,7 +59,6 @@ import { type ReplicaLink, startReplicaThread } from "./replica/replica-link.ts"
 import { clusterRoutes } from "./routes/cluster-routes.ts";
 import { commandRoutes } from "./routes/command-routes.ts";
 import { consoleRoutes } from "./routes/console-routes.ts";
-import { dealRoutes } from "./routes/deal-routes.ts";
 import { floodRoutes } from "./routes/flood-routes.ts";
 import { memberRoutes } from "./routes/member-routes.ts";
 import { oldRoutes } from "./routes/old-routes.ts";

@@ -1,8 +1,8 @@
 /** `npm run api`: writes sdk/types.ts from the gateway's schemas, so that the SDK has their types without loading their library. */
 import { writeFileSync } from "node:fs";
 import { z } from "zod";
+import * as dealSchemas from "../gateway/deals/deal-schemas.ts";
 import { jsonSchemaOf } from "../gateway/http/check-request.ts";
-import * as dealSchemas from "../gateway/http/deal-schemas.ts";
 import * as schemas from "../gateway/http/schemas.ts";
 
 type Schema = z.core.JSONSchema.JSONSchema;

@@ -23,7 +23,7 @@ import {
   principalOfClient,
   signedBytesOf,
 } from "../../gateway/deals/cards.ts";
-import { dealTokenStart } from "../../gateway/deals-link.ts";
+import { dealTokenStart } from "../../gateway/deals/deals-link.ts";
 import { parseExactJson } from "../../hopper/json/exact-json.ts";
 import { createLibrary, type FindSource, loadModule } from "../../hopper/tools/load-modules.ts";
 import { showDiagnostics } from "../../hopper/tools/show-diagnostics.ts";

@@ -21,10 +21,10 @@ import { typedAnswer } from "../../state-machine/typed-outcome.ts";
 import { quorumOf } from "../../wire/quorum.ts";
 import type { Checked } from "../../wire/types.ts";
 import { createSubmission, sendPayloads } from "../commands/commands.ts";
-import type { DealParts } from "../deals-link.ts";
 import { type Expiries, type Health, healthOf } from "../health.ts";
 import { atLeastMs } from "../limits.ts";
 import { beforeShowing } from "../replica/fresh-reads.ts";
+import type { DealParts } from "./deals-link.ts";
 import type { DealsBoot, DealsService } from "./deals-thread.ts";
 import type { Ledger } from "./host.ts";
 

@@ -482,7 +482,7 @@ test("only the standard std/deal can move to another std/money, and only from ru
   t.false(rebindsDeal(5, { ...first, hash: "b".repeat(64) }, pinned));
 });
 
-test("a gateway without a card, and every node, imports no code of deals", (t) => {
+test("a gateway without a card, and every node, imports nothing of deals but their routes", (t) => {
   const entries = [
     "gateway/start-gateway.ts",
     "gateway/replica/replica-thread.ts",
@@ -497,9 +497,8 @@ test("a gateway without a card, and every node, imports no code of deals", (t) =
       found.add(new URL(path, url).href);
   const root = new URL("../..", import.meta.url).href;
   const files = [...found].map((url) => url.slice(root.length));
-  t.true(files.includes("gateway/deals-link.ts"));
   t.deepEqual(
-    files.filter((file) => dirname(file).endsWith("deals")),
-    [],
+    files.filter((file) => dirname(file).endsWith("deals")).sort(),
+    ["deal-routes", "deal-schemas", "deals-link"].map((name) => `gateway/deals/${name}.ts`),
   );
 });

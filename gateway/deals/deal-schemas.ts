@@ -1,7 +1,7 @@
 /** The documents of the deal routes that have a name. `npm run api` writes their types to sdk/types.ts, as for schemas.ts. */
 import { z } from "zod";
 import type * as Api from "../../sdk/types.ts";
-import { changedRowSchema, eventSchema, jsonValueSchema } from "./schemas.ts";
+import { changedRowSchema, eventSchema, jsonValueSchema } from "../http/schemas.ts";
 
 export const hashSchema: z.ZodString = z.string().regex(/^[\da-f]{64}$/, "expected 64 hex digits in lower case");
 

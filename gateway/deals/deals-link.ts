@@ -2,18 +2,18 @@
 import { existsSync } from "node:fs";
 import type { IncomingHttpHeaders } from "node:http";
 import { join } from "node:path";
-import { bearerOf, hasToken, readTokenFile } from "../cluster/http/guards.ts";
-import { because } from "../config/files/because.ts";
-import { dealFolderOf } from "../config/gateway-config.ts";
-import type { Identity } from "../config/identity.ts";
-import type { Checked } from "../wire/types.ts";
-import { type Caller, nobody } from "./callers/callers.ts";
-import { dealScopes } from "./callers/scopes.ts";
-import type { Commands } from "./commands/commands.ts";
-import type { Report, RunningDeals } from "./deals/start-deals.ts";
-import { healthOf } from "./health.ts";
-import { cardLookMs, restartMs } from "./limits.ts";
-import type { ReplicaLink } from "./replica/replica-link.ts";
+import { bearerOf, hasToken, readTokenFile } from "../../cluster/http/guards.ts";
+import { because } from "../../config/files/because.ts";
+import { dealFolderOf } from "../../config/gateway-config.ts";
+import type { Identity } from "../../config/identity.ts";
+import type { Checked } from "../../wire/types.ts";
+import { type Caller, nobody } from "../callers/callers.ts";
+import { dealScopes } from "../callers/scopes.ts";
+import type { Commands } from "../commands/commands.ts";
+import { healthOf } from "../health.ts";
+import { cardLookMs, restartMs } from "../limits.ts";
+import type { ReplicaLink } from "../replica/replica-link.ts";
+import type { Report, RunningDeals } from "./start-deals.ts";
 
 export type DealParts = {
   /** The client's config.toml, and the gateway's own folder. */
@@ -44,7 +44,7 @@ export function linkDeals(parts: DealParts): DealsLink {
   let report = (): Report => ({ health: reported === "" ? [] : [healthOf("deals", reported)], expiries: {} });
   const start = async (): Promise<Checked<RunningDeals>> => {
     retryAt = Number.POSITIVE_INFINITY;
-    const result = await import("./deals/start-deals.ts")
+    const result = await import("./start-deals.ts")
       .then(({ startDeals }) => startDeals(folder, parts))
       .catch((error: unknown) => ({ ok: false as const, reason: because(error) }));
     if (result.ok) {

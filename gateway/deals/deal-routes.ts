@@ -5,11 +5,7 @@ import { z } from "zod";
 import type { Effect } from "../../sdk/types.ts";
 import { questionBytesMax } from "../../wire/limits.ts";
 import { hasKind, lackOf } from "../callers/scopes.ts";
-import type { RunningDeals } from "../deals/start-deals.ts";
-import type { Asked, Taken } from "../deals/take-step.ts";
-import type { DealsLink } from "../deals-link.ts";
 import type { Flaw } from "../http/check-request.ts";
-import * as schemas from "../http/deal-schemas.ts";
 import { keyOf } from "../http/key-of.ts";
 import { type ProblemCode, problem } from "../http/problems.ts";
 import { type Answer, type Call, json, type RawCall, type Route, route } from "../http/route.ts";
@@ -24,6 +20,10 @@ import {
 } from "../http/schemas.ts";
 import { dealBodyBytesMax, keyCharactersMax, waitDefault } from "../limits.ts";
 import { waitFor } from "../wait-for.ts";
+import * as schemas from "./deal-schemas.ts";
+import type { DealsLink } from "./deals-link.ts";
+import type { RunningDeals } from "./start-deals.ts";
+import type { Asked, Taken } from "./take-step.ts";
 
 type Service = RunningDeals["service"];
 type Refused = { readonly ok: false; readonly code: ProblemCode; readonly reason: string };
