@@ -1,7 +1,13 @@
 /** `juno books list`, `balances`, `statement`, `export` and `receipt`. */
 import { commandLine } from "../../config/juno-command.ts";
-import { balanceColumns, balancesCsv, journalCsv, signerNames, statementCsv } from "../../gateway/books-csv.ts";
-import { journalHledger } from "../../gateway/books-hledger.ts";
+import {
+  balanceColumns,
+  balancesCsv,
+  journalCsv,
+  signerNames,
+  statementCsv,
+} from "../../gateway/replica/books/books-csv.ts";
+import { journalHledger } from "../../gateway/replica/books/books-hledger.ts";
 import { journalPages, statementPages } from "../../sdk/books.ts";
 import { readAmount, showAmount } from "../../sdk/decimals.ts";
 import { GatewayError } from "../../sdk/errors.ts";

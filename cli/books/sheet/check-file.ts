@@ -1,7 +1,7 @@
 /** Reads and checks a whole file of postings, before anything is sent. */
 import { createReadStream } from "node:fs";
 import { unreadable } from "../../../config/files/because.ts";
-import { journalTitles } from "../../../gateway/books-csv.ts";
+import { journalTitles } from "../../../gateway/replica/books/books-csv.ts";
 import { resultCodeOf } from "../../../ledger/sqlite.ts";
 import type { Book } from "../../../sdk/types.ts";
 import { visible } from "../../print-data.ts";

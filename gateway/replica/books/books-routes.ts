@@ -6,8 +6,6 @@ import { booksModule } from "../../../sdk/books.ts";
 import { namedMembersOf } from "../../../sdk/named-members.ts";
 import type { Book, Journal, JournalPosting, Statement } from "../../../sdk/types.ts";
 import { principalOfJson } from "../../../state-machine/typed-call.ts";
-import { balancesCsv, journalCsv, type Members, statementCsv } from "../../books-csv.ts";
-import { journalHledger } from "../../books-hledger.ts";
 import { problem } from "../../http/problems.ts";
 import { type Answer, json, type Route, route, type Values } from "../../http/route.ts";
 import {
@@ -23,12 +21,18 @@ import {
 import { withList } from "../../http/with-list.ts";
 import { eachInSlices } from "../../in-slices.ts";
 import { atLeastMs, linesPerPageMax, rowsPerPageMax, statementTimeMs } from "../../limits.ts";
-import { openSnapshot, rangeOf } from "../books/books-file.ts";
-import { type BooksIndex, hasBooks, repairBooks } from "../books/books-index.ts";
-import { dayOfText, firstDayOf, monthOf, type Period, textsOfPeriod } from "../books/days.ts";
-import { readEarlierPostings } from "../books/earlier-postings.ts";
-import { journalCursorForm, readJournal } from "../books/journal.ts";
-import { type AccountRow, Refusal, readBook, readBooks } from "../books/read-state.ts";
+import { type Freshness, waitForReplica, whenFresh } from "../fresh-reads.ts";
+import { findVolumes } from "../history/history.ts";
+import type { Replica } from "../replica.ts";
+import { Forgotten } from "../table-pages.ts";
+import { balancesCsv, journalCsv, type Members, statementCsv } from "./books-csv.ts";
+import { openSnapshot, rangeOf } from "./books-file.ts";
+import { journalHledger } from "./books-hledger.ts";
+import { type BooksIndex, hasBooks, repairBooks } from "./books-index.ts";
+import { dayOfText, firstDayOf, monthOf, type Period, textsOfPeriod } from "./days.ts";
+import { readEarlierPostings } from "./earlier-postings.ts";
+import { journalCursorForm, readJournal } from "./journal.ts";
+import { type AccountRow, Refusal, readBook, readBooks } from "./read-state.ts";
 import {
   accountBalanceOn,
   accountTurnover,
@@ -39,12 +43,8 @@ import {
   readStatement,
   readUsedReferences,
   type Source,
-} from "../books/reports.ts";
-import { signersAt } from "../books/signers.ts";
-import { type Freshness, waitForReplica, whenFresh } from "../fresh-reads.ts";
-import { findVolumes } from "../history/history.ts";
-import type { Replica } from "../replica.ts";
-import { Forgotten } from "../table-pages.ts";
+} from "./reports.ts";
+import { signersAt } from "./signers.ts";
 
 type Parts = Replica & Freshness & { readonly books: BooksIndex };
 

@@ -1,7 +1,7 @@
 /** Balances, statements and journals as CSV, for the gateway's downloads and for `juno books`. */
-import { type NamedMember, namesFor } from "../hopper/json/member-names.ts";
-import type { Balances, Journal, Statement } from "../sdk/types.ts";
-import { type CsvCell, csvOf, escapeText } from "./csv.ts";
+import { type NamedMember, namesFor } from "../../../hopper/json/member-names.ts";
+import type { Balances, Journal, Statement } from "../../../sdk/types.ts";
+import { type CsvCell, csvOf, escapeText } from "../../csv.ts";
 
 export type Members = readonly NamedMember[];
 

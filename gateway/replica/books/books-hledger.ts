@@ -1,5 +1,5 @@
 /** A book's journal in hledger's format. It has no quoting, so a character that would change a line's meaning is written as in a URL. */
-import type { Journal } from "../sdk/types.ts";
+import type { Journal } from "../../../sdk/types.ts";
 import { type Members, signerNames } from "./books-csv.ts";
 
 /** Two spaces end an account's name, and its first character can make a leg virtual, cleared or a comment. */
