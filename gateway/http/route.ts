@@ -149,3 +149,5 @@ export function json(value: unknown, status = 200, headers: Readonly<Record<stri
 export function eventText(name: string, data: unknown, id?: number): string {
   return `${id === undefined ? "" : `id: ${id}\n`}event: ${name}\ndata: ${JSON.stringify(data)}\n\n`;
 }
+
+export const serverSentType = "text/event-stream";

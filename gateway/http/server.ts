@@ -10,11 +10,10 @@ import type { NoCaller } from "../callers/oidc.ts";
 import { hasKind, lackOf } from "../callers/scopes.ts";
 import { bodyBytesMax, connectionsMax, headerBytesMax, requestMs, streamsMax } from "../limits.ts";
 import { type Access, indexesOf, traceOf } from "./access-log.ts";
-import { forEventSource, serverSent } from "./event-stream.ts";
 import { corsHeaders, flawOfOrigin, type Guards } from "./guards.ts";
 import { createRouter, type Match, matchRoute } from "./match-route.ts";
 import { challenge, problem } from "./problems.ts";
-import { type Answer, plainText, type RawCall, type ServedRoute } from "./route.ts";
+import { type Answer, plainText, type RawCall, type ServedRoute, serverSentType } from "./route.ts";
 
 export type { HttpServer };
 
@@ -72,7 +71,7 @@ export async function serve(options: ServerOptions): Promise<HttpServer> {
     };
     if (route?.scope !== "open") onAccess({ ...access, ...found });
     onIndexes = (late) => void (late.index !== undefined && onAccess({ ...access, ...late, late: true }));
-    if (method === "GET" && headers.accept === serverSent.type) answer = forEventSource(answer);
+    if (method === "GET" && headers.accept === serverSentType) answer = forEventSource(answer);
     const until = isWhole(answer.content) ? undefined : visit.caller && endOf(visit.caller);
     return { ...answer, headers: { ...corsHeaders(guards, headers), ...answer.headers }, ...(until && { until }) };
   };
@@ -129,4 +128,11 @@ async function answerOf(
   if (hasEnded(caller)) return refuse({ code: "no-token", detail: "the token is no longer valid" });
   const { onIndexes } = visit;
   return matched.route.handle({ params: matched.params, search, headers, bytes, signal, caller, onIndexes });
+}
+
+/** An EventSource gives up forever at any status but 200. So a passing problem becomes a stream that ends, and it connects again. */
+function forEventSource(answer: Answer): Answer {
+  const { status, content } = answer;
+  if (status < 500 && status !== 429) return answer;
+  return { status: 200, type: serverSentType, content: `: ${String(content).trim()}\nretry: 1000\n\n` };
 }

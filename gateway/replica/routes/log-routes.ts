@@ -7,7 +7,6 @@ import { namedMembersOf } from "../../../sdk/named-members.ts";
 import type { Contracts } from "../../../state-machine/contracts.ts";
 import type { InForce } from "../../../wire/configuration.ts";
 import type { LogIndex } from "../../../wire/types.ts";
-import { chunkFrom, eventStream, gone, jsonLines, serverSent } from "../../http/event-stream.ts";
 import { problem } from "../../http/problems.ts";
 import { type Answer, type Call, json, type Route, route, type Values } from "../../http/route.ts";
 import { base64, entrySchema, problemAnswer } from "../../http/schemas.ts";
@@ -21,6 +20,7 @@ import { behind } from "../progress.ts";
 import { waitForProof } from "../proof.ts";
 import { findTable, namesOfRow } from "../table-pages.ts";
 import { endOf, firstSince, readTime } from "../time-range.ts";
+import { chunkFrom, eventStream, gone, jsonLines, serverSent } from "./event-stream.ts";
 
 /** `origin` is the last index that a recovered cluster took over. */
 type Parts = {

@@ -4,7 +4,6 @@ import type { Proof } from "../../../sdk/check-proof.ts";
 import type { EntryReceipt } from "../../../sdk/check-receipt.ts";
 import type { ReportedEntry } from "../../../sdk/check-reported-entry.ts";
 import type { LogIndex } from "../../../wire/types.ts";
-import { gone } from "../../http/event-stream.ts";
 import { problem } from "../../http/problems.ts";
 import { type Answer, json, type Route, route } from "../../http/route.ts";
 import { base64, problemAnswer } from "../../http/schemas.ts";
@@ -16,6 +15,7 @@ import { readChanges } from "../history/volume-files.ts";
 import { behind } from "../progress.ts";
 import { earlierProof, waitForProof } from "../proof.ts";
 import type { StartedReplica } from "../start-replica.ts";
+import { gone } from "./event-stream.ts";
 import { proofSchema } from "./log-routes.ts";
 
 const common = {

@@ -5,15 +5,15 @@
  *       entry, or a mark that says how far the log has no further wanted entry.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { LogIndex } from "../../wire/types.ts";
-import { aliveMs, positionMs } from "../limits.ts";
-import { type Chunk, lastIndexOf } from "../replica/chunk.ts";
-import type { EntryWriter, Filter, WrittenEntry } from "../replica/entry-text.ts";
-import type { Freshness } from "../replica/fresh-reads.ts";
-import { Missing } from "../replica/history/joined-results.ts";
-import { endOf } from "../replica/time-range.ts";
-import { problem } from "./problems.ts";
-import type { Answer } from "./route.ts";
+import type { LogIndex } from "../../../wire/types.ts";
+import { problem } from "../../http/problems.ts";
+import { type Answer, serverSentType } from "../../http/route.ts";
+import { aliveMs, positionMs } from "../../limits.ts";
+import { type Chunk, lastIndexOf } from "../chunk.ts";
+import type { EntryWriter, Filter, WrittenEntry } from "../entry-text.ts";
+import type { Freshness } from "../fresh-reads.ts";
+import { Missing } from "../history/joined-results.ts";
+import { endOf } from "../time-range.ts";
 
 type Form = {
   readonly type: string;
@@ -27,7 +27,7 @@ type Form = {
 };
 
 export const serverSent: Form = {
-  type: "text/event-stream",
+  type: serverSentType,
   event: ({ index, json: data }) => `id: ${index}\ndata: ${data}\n\n`,
   // An id without data sets an EventSource's Last-Event-ID, and is no event.
   mark: (next, last) => `: ${last}\nid: ${next - 1}\n\n`,
@@ -54,13 +54,6 @@ export type Reading = {
 
 export function gone(first: LogIndex): Answer {
   return problem("gone", `the first entry here is ${first}`, { first });
-}
-
-/** An EventSource gives up forever at any status but 200. So a passing problem becomes a stream that ends, and it connects again. */
-export function forEventSource(answer: Answer): Answer {
-  const { status, content } = answer;
-  if (status < 500 && status !== 429) return answer;
-  return { status: 200, type: serverSent.type, content: `: ${String(content).trim()}\nretry: 1000\n\n` };
 }
 
 /** The next chunk that may have a wanted entry with an index in [from, to], or the gap that may. */
