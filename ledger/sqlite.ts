@@ -1,5 +1,6 @@
 /** The only access to SQLite: opens its files with the settings that durability needs, and explains its errors. */
 
+import { closeSync, fsyncSync, openSync, rmSync } from "node:fs";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
 
@@ -66,6 +67,44 @@ export function inTransaction<T>(db: Database, read: () => T): T {
     return read();
   } finally {
     db.exec("COMMIT");
+  }
+}
+
+/** Commits all writes of `change`, or none if it throws. */
+export function inWriteTransaction<T>(db: Database, change: () => T): T {
+  db.exec("BEGIN IMMEDIATE");
+  try {
+    const result = change();
+    db.exec("COMMIT");
+    return result;
+  } finally {
+    if (db.isTransaction) db.exec("ROLLBACK");
+  }
+}
+
+export type StatementCache = { readonly db: Database; readonly statements: Map<string, Statement> };
+
+/** Prepares each statement once. */
+export function statementOf({ db, statements }: StatementCache, sql: string): Statement {
+  const statement = statements.get(sql) ?? db.prepare(sql);
+  statements.set(sql, statement);
+  return statement;
+}
+
+/** Copies a database, in use or not, into a new private file, and runs `sql` on the copy. A failure leaves no copy. */
+export function backUpDatabase(from: string, target: string, sql: string): void {
+  using source = openDatabase(from, "read");
+  const file = openSync(target, "wx", 0o600);
+  try {
+    source.prepare("VACUUM INTO ?").run(target);
+    using copy = openDatabase(target, "build");
+    copy.exec(sql);
+    fsyncSync(file);
+  } catch (error) {
+    rmSync(target);
+    throw error;
+  } finally {
+    closeSync(file);
   }
 }
 

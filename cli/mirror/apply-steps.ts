@@ -1,5 +1,6 @@
 /** Writes what a round of the mirror has fetched, in one transaction that never waits for the network. */
 import type { Field, JsonValue, NamedShapes } from "../../hopper/json/interface.ts";
+import { inWriteTransaction } from "../../ledger/sqlite.ts";
 import { type Cell, exactNameOf, numericCellOf, timeField } from "./cell.ts";
 import { readStanding, type SqlFile, type Standing, writeStanding } from "./sql-file.ts";
 import { ensureTable, putRow, removeRow, resetTable, type SqlTable } from "./sql-tables.ts";
@@ -21,16 +22,15 @@ export function applySteps(
   after: Pick<Standing, "cluster" | "position">,
 ): boolean {
   const { db, statements } = file;
-  db.exec("BEGIN IMMEDIATE");
   try {
-    const now = readStanding(file);
-    if (now?.position !== before?.position || now?.isOld !== before?.isOld) return false;
-    for (const steps of batches) for (const step of steps) applyStep(file, step);
-    writeStanding(file, before, after);
-    db.exec("COMMIT");
-    return true;
+    return inWriteTransaction(db, () => {
+      const now = readStanding(file);
+      if (now?.position !== before?.position || now?.isOld !== before?.isOld) return false;
+      for (const steps of batches) for (const step of steps) applyStep(file, step);
+      writeStanding(file, before, after);
+      return true;
+    });
   } finally {
-    if (db.isTransaction) db.exec("ROLLBACK");
     statements.clear();
   }
 }
@@ -38,8 +38,7 @@ export function applySteps(
 /** Gives the waiting events of the entries up to `upTo` their times. An entry that is not in `times` will never have one. */
 export function addTimes(file: SqlFile, times: ReadonlyMap<number, string | undefined>, upTo: number): void {
   const { db } = file;
-  db.exec("BEGIN IMMEDIATE");
-  try {
+  inWriteTransaction(db, () => {
     const waiting = db.prepare("DELETE FROM juno_untimed WHERE entry <= ? RETURNING entry, event").all(upTo);
     for (const [name, events] of Map.groupBy(waiting, ({ event }) => String(event))) {
       const { table, columns } = ensureTable(file, { kind: "event", name }, [timeField]);
@@ -48,10 +47,7 @@ export function addTimes(file: SqlFile, times: ReadonlyMap<number, string | unde
       const update = db.prepare(`UPDATE ${table} SET ${column} = ? WHERE _index = ?`);
       for (const { entry } of events) update.run(times.get(Number(entry)) ?? null, Number(entry));
     }
-    db.exec("COMMIT");
-  } finally {
-    if (db.isTransaction) db.exec("ROLLBACK");
-  }
+  });
 }
 
 function applyStep(file: SqlFile, step: Step): void {

@@ -6,11 +6,11 @@
  * Rule  a key is removed as a whole, and only when its time is over
  * Rule  that time is the gateway's running time: the machine's clock may jump, in either direction and also at a start
  */
-import { closeSync, fsyncSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { AgreedResult, SignedCommand } from "../../client/job.ts";
 import { because } from "../../config/files/because.ts";
 import {
+  backUpDatabase,
   bytesOf,
   type Columns,
   type Database,
@@ -434,22 +434,10 @@ export function downgradeKeys(folder: string): number {
 
 /** Copies the keys of a gateway, running or not, into a new file. Throws SQLite's errors. */
 export function backUpKeys(folder: string, target: string): void {
-  using source = openDatabase(keysFileIn(folder), "read");
-  const file = openSync(target, "wx", 0o600);
-  try {
-    source.prepare("VACUUM INTO ?").run(target);
-    using copy = openDatabase(target, "build");
-    // After the backup, such a command may take effect under a new number. The copy must not send it once more.
-    copy.exec(
-      "UPDATE command SET envelope = x'', failure = 'it had no result yet when the keys were backed up' WHERE length(envelope) > 0",
-    );
-    fsyncSync(file);
-  } catch (error) {
-    rmSync(target);
-    throw error;
-  } finally {
-    closeSync(file);
-  }
+  // After the backup, such a command may take effect under a new number. The copy must not send it once more.
+  const giveUp =
+    "UPDATE command SET envelope = x'', failure = 'it had no result yet when the keys were backed up' WHERE length(envelope) > 0";
+  backUpDatabase(keysFileIn(folder), target, giveUp);
 }
 
 /**

@@ -3,19 +3,22 @@
  *
  * Rule  after `erase` and a `purge` that returns true, no label, salt or content of the erased items is in the file or its write-ahead log
  */
-import { closeSync, fsyncSync, openSync, rmSync, statSync } from "node:fs";
+import { closeSync, openSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { contentAt, decodeDocument, type Item, type Label, type Opened, positions } from "../../deals/items.ts";
 import { stepLifeMs } from "../../deals/limits.ts";
 import { type DealContract, decodeContract, encodeContract } from "../../deals/private-machine.ts";
 import type { Deal, Disk, Held, Write } from "../../deals/protocol.ts";
 import {
+  backUpDatabase,
   bytesOf,
   type Columns,
   type Database,
+  inWriteTransaction,
   openDatabase,
   pragma,
   type Statement,
+  statementOf,
   textOf,
   type Value,
 } from "../../ledger/sqlite.ts";
@@ -112,7 +115,7 @@ export function openStore(file: string, party: string, cluster: string, mode: "w
     stepOfKey: (key) => stepsWhere(store, "key = ? AND state IN ('done', 'pending') ORDER BY state", key)[0],
     usage: (party) => usageOf(store, party),
   };
-  transaction(store, () => adopt(store, party, cluster));
+  inWriteTransaction(store.db, () => adopt(store, party, cluster));
   opened.move();
   return store;
 }
@@ -134,44 +137,15 @@ function adopt(store: Store, party: string, cluster: string): void {
 
 /** Copies the deals of a gateway, running or not, into a new file. Throws SQLite's errors. */
 export function backUpDeals(folder: string, target: string): void {
-  using source = openDatabase(dealsFileIn(folder), "read");
-  const file = openSync(target, "wx", 0o600);
-  try {
-    source.prepare("VACUUM INTO ?").run(target);
-    using copy = openDatabase(target, "build");
-    copy.exec("UPDATE owner SET is_backup = 1");
-    fsyncSync(file);
-  } catch (error) {
-    rmSync(target);
-    throw error;
-  } finally {
-    closeSync(file);
-  }
-}
-
-function prepared({ db, statements }: Store, sql: string): Statement {
-  const statement = statements.get(sql) ?? db.prepare(sql);
-  statements.set(sql, statement);
-  return statement;
+  backUpDatabase(dealsFileIn(folder), target, "UPDATE owner SET is_backup = 1");
 }
 
 function all(store: Store, sql: string, ...values: Value[]): Columns[] {
-  return prepared(store, sql).all(...values);
+  return statementOf(store, sql).all(...values);
 }
 
 function run(store: Store, sql: string, ...values: Value[]): number {
-  return Number(prepared(store, sql).run(...values).changes);
-}
-
-function transaction(store: Store, change: () => void): void {
-  store.db.exec("BEGIN IMMEDIATE");
-  try {
-    change();
-    store.db.exec("COMMIT");
-  } catch (error) {
-    if (store.db.isTransaction) store.db.exec("ROLLBACK");
-    throw error;
-  }
+  return Number(statementOf(store, sql).run(...values).changes);
 }
 
 function readDeal(store: Store, row: Columns): Deal & { readonly changed: number } {
@@ -327,7 +301,7 @@ export function missingDocuments(store: Store, deal: string): string[] {
 }
 
 export function write(store: Store, change: Write): void {
-  transaction(store, () => {
+  inWriteTransaction(store.db, () => {
     if (change.kind === "hold") for (const step of change.steps) hold(store, change.parties, step);
     else if (change.kind === "drop") deleteSteps(store, "head = ?", change.head);
     else advance(store, change);
@@ -369,7 +343,7 @@ function fill(store: Store, head: string, position: number, { salt, content }: O
 /** Adds a fetched document whose seal is checked, unless it has been erased meanwhile. */
 export function addDocument(store: Store, deal: string, seal: string, opened: Opened): void {
   if (isErased(store, deal, seal)) return;
-  transaction(store, () => {
+  inWriteTransaction(store.db, () => {
     for (const { head, position } of placesOf(store, deal, seal)) fill(store, head, position, opened);
   });
 }
@@ -397,7 +371,7 @@ export function isErased(store: Store, deal: string, seal: string): boolean {
 export function erase(store: Store, deal: Pick<Deal, "id" | "parties">, seal: string): void {
   const { id, parties } = deal;
   store.needsPurge = true;
-  transaction(store, () => {
+  inWriteTransaction(store.db, () => {
     run(store, "INSERT OR IGNORE INTO erasure VALUES (?, ?, 0)", id, seal);
     for (const { head, position } of placesOf(store, id, seal)) {
       const size = "(SELECT coalesce(length(content), 0) FROM item WHERE head = step.head AND position = ?)";

@@ -13,7 +13,8 @@ import {
   openDatabase,
   plain,
   pragma,
-  type Statement,
+  type StatementCache,
+  statementOf,
   type Value,
 } from "../../../ledger/sqlite.ts";
 import { rowChecksum } from "../../row-checksum.ts";
@@ -32,7 +33,7 @@ export type Total = { readonly amount: bigint; readonly legs: number };
 /** All legs of one posting in one account. */
 export type Line = Total & { readonly day: number; readonly entry: number };
 
-export type BooksFile = Disposable & { readonly db: Database; readonly prepared: Map<string, Statement> };
+export type BooksFile = Disposable & StatementCache;
 
 /** A file of another version or cluster is computed again. */
 const formatVersion = 1;
@@ -55,7 +56,7 @@ const journalIndex = "CREATE INDEX IF NOT EXISTS posting_by_day ON posting (book
 const spanTable = "CREATE TABLE IF NOT EXISTS span (first INTEGER PRIMARY KEY, last INTEGER, sum INTEGER) STRICT";
 
 function fileOf(db: Database): BooksFile {
-  return { db, prepared: new Map(), [Symbol.dispose]: () => db.close() };
+  return { db, statements: new Map(), [Symbol.dispose]: () => db.close() };
 }
 
 /** Creates the file if there is none. Throws SQLite's errors, and `DamagedBooks`. */
@@ -81,12 +82,6 @@ export function openSnapshot(path: string): BooksFile {
 
 export function removeBooksFile(path: string): void {
   for (const end of ["-wal", "-shm", ""]) rmSync(`${path}${end}`, { force: true });
-}
-
-function statementOf({ db, prepared }: BooksFile, sql: string): Statement {
-  const statement = prepared.get(sql) ?? db.prepare(sql);
-  prepared.set(sql, statement);
-  return statement;
 }
 
 function select(file: BooksFile, sql: string, ...values: readonly Value[]): Columns[] {
