@@ -33,6 +33,8 @@ function foundHints(findsHints: boolean): Uint8Array | undefined {
   bench.mail({ kind: "term", term: 1 as Term, leader });
   for (const command of commands) bench.frame("client", command, 1);
   answerAll(bench);
+  bench.mail({ kind: "gathering", isOn: false });
+  answerAll(bench);
   const found = bench.posts.flatMap(({ mail }) => (mail.kind === "commands" ? [mail.entries] : []));
   return gatherHints(found.flatMap((entries) => Array.from({ length: entries.count }, (_, row) => ({ entries, row }))));
 }

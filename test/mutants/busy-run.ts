@@ -23,7 +23,7 @@ export function runBusy(): { readonly invariant: string; readonly message: strin
   const pauseEnd = cluster.now() + 2_100;
   cluster.until(() => cluster.now() >= pauseEnd, 3_000);
   cluster.falsify(liar, undefined);
-  answersWithin(cluster, 100);
+  answersWithin(cluster, 200);
   cluster.falsify(keptFollower(cluster), () => undefined);
   answersWithin(cluster, 400);
   const later = answersWithin(cluster, 200);

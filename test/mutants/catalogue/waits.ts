@@ -1,6 +1,7 @@
 /** How long commands wait, and the order in which they take effect. */
 import { orderly } from "../../sim/options.ts";
 import type { Mutant } from "../mutant.ts";
+import { manyElections } from "./many-elections.ts";
 
 const inOrder = { ...orderly, batches: 3, steadyEveryMs: 60, crashEveryMs: 500 };
 
@@ -38,7 +39,7 @@ export const waitMutants: readonly Mutant[] = [
     file: "consensus/pacing/command-pool.ts",
     find: "return hasRequest(logged, request - 1) && ",
     replace: "return false && ",
-    options: { ...inOrder, loss: 0.25 },
+    options: { ...manyElections, ...orderly, steadyEveryMs: 60, loss: 0.3, faultMs: 2_000, commands: 12 },
     liars: false,
   },
 ];
