@@ -4,6 +4,8 @@ import { appendFileSync, existsSync, readFileSync } from "node:fs";
 /** `file` is empty when the process exits. */
 export type Progress = { readonly pid: number; readonly file: string; readonly atMs: number; readonly cpuMs: number };
 
+/** A test may replace it later. */
+const { now } = Date;
 const journal = process.env.TEST_JOURNAL;
 let current: string | undefined;
 
@@ -12,7 +14,7 @@ export function enterFile(file: string): void {
   current = file;
   // Processes inherit this, so the runner can tell which file has left one behind.
   process.env.TEST_OWNER = `${journal}:${file}`;
-  const progress: Progress = { pid: process.pid, file, atMs: Date.now(), cpuMs: cpuMs() };
+  const progress: Progress = { pid: process.pid, file, atMs: now(), cpuMs: cpuMs() };
   appendFileSync(journal, `${JSON.stringify(progress)}\n`);
 }
 
