@@ -56,18 +56,24 @@ function floodOf(clients: number, payload: Uint8Array, options: ClosedLoopCluste
   return { commands: after - before, ...cluster.ended() };
 }
 
-const floods: readonly (readonly [string, number, Uint8Array, ClosedLoopClusterOptions, number])[] = [
-  ["with 4 nodes", 48, heavyCall, {}, 2],
-  ["with 16 nodes", 32, heavyCall, { nodes: 16 }, 2],
-  ["at 5 Mbit/s from 256 keys", 256, new Uint8Array(200).fill(32), { linkBitsPerSecond: 5e6 }, 0],
+const floods: readonly (readonly [string, number[], Uint8Array, ClosedLoopClusterOptions, number])[] = [
+  ["with 4 nodes", [48], heavyCall, {}, 2],
+  ["with 16 nodes", [32], heavyCall, { nodes: 16 }, 2],
+  // These clients finish in waves, each of which is a tenth of a run. So one run alone is too coarse.
+  ["at 5 Mbit/s from about 256 keys", [250, 256, 262], new Uint8Array(200).fill(32), { linkBitsPerSecond: 5e6 }, 0],
 ];
 
-for (const [name, clients, payload, options, handOversMin] of floods) {
+for (const [name, sizes, payload, options, handOversMin] of floods) {
   test(`hand-overs cost a flood at most 5 % of its rate ${name}`, (t) => {
-    const changing = floodOf(clients, payload, options);
-    const stable = floodOf(clients, payload, { ...options, isForgiving: true });
-    t.deepEqual([changing.planned >= handOversMin, changing.failed, stable.planned], [true, 0, 0]);
-    t.true(changing.commands >= 0.95 * stable.commands, `${changing.commands} of ${stable.commands}`);
+    let [withHandOvers, without] = [0, 0];
+    for (const clients of sizes) {
+      const changing = floodOf(clients, payload, options);
+      const stable = floodOf(clients, payload, { ...options, isForgiving: true });
+      t.deepEqual([changing.planned >= handOversMin, changing.failed, stable.planned], [true, 0, 0]);
+      withHandOvers += changing.commands;
+      without += stable.commands;
+    }
+    t.true(withHandOvers >= 0.95 * without, `${withHandOvers} of ${without}`);
   });
 }
 
