@@ -140,11 +140,18 @@ test.serial("a payment that the gateway signed with its retired key takes effect
   // Without its next key, the gateway cannot notice the change.
   const next = fileOf(machines, gatewayClient, "key.next.pem");
   renameSync(next, `${next}.away`);
-  await at("admin0", "keys", "rotate", card);
+  const signal = (name: string, by: NodeJS.Signals) => machines.processes.get(name)?.child.kill(by);
+  signal("node0", "SIGSTOP");
   await eventually(
     "a signed payment",
     async () => (await fetch(`${machines.gatewayUrl}/v1/commands?wait=0`, payment(1))).status === 202 || undefined,
   );
+  // The node loses the payment, and the key is retired before the gateway can repeat it.
+  signal("gateway", "SIGSTOP");
+  await stop(machines, "node0");
+  await untilVoting(machines, "node0");
+  await at("admin0", "keys", "rotate", card);
+  signal("gateway", "SIGCONT");
   renameSync(`${next}.away`, next);
   await pay(machines, 1);
   t.is(await balanceAtGateway(machines), 1);
