@@ -17,7 +17,7 @@ export const configurations: readonly Configuration[] = [
     name: "liar",
     about: "four nodes, one of them lies; two commands, three terms, logs of two entries, one crash",
     bounds: { termMax: 3, indexMax: 2, crashesMax: 1, lies: true, tears: false },
-    quick: 12_000,
+    quick: 24_000,
     goals: [
       "the liar is elected",
       "a commit in term 3",

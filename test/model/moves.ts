@@ -8,6 +8,7 @@ import { entriesBetween, noteChain } from "./chains.ts";
 import { forgedFor } from "./forged-moves.ts";
 import type { OutcomeCache } from "./outcome-cache.ts";
 import {
+  beforeHeadStart,
   carryOut,
   certificateOf,
   cloneCore,
@@ -316,6 +317,7 @@ function runCore(
     if (!due && core.tick === 1) core.tick = core.enteredTick;
   } else if (event === "due") {
     core.tick += 10;
+    core.enteredTick = beforeHeadStart(core);
     effects = step(core, { kind: "tick" });
   } else if (event === "heartbeat") {
     if (core.role.kind === "leader") core.role.sentTick = -1000;

@@ -190,6 +190,11 @@ export function startCore(id: NodeId, durable: Durable): State {
   return calm(createState(config, durable));
 }
 
+/** A term that began at this tick has outlasted the head start of its first candidate. */
+export function beforeHeadStart({ config }: State): number {
+  return -config.electionTimeoutTicksMin / 2;
+}
+
 /**
  * Time is not explored: timers fire when a move says so, and every question may be asked again at once. Of ticks only this is left:
  * whether the ranks behind the first are due.
@@ -197,7 +202,7 @@ export function startCore(id: NodeId, durable: Durable): State {
 export function calm(core: State): State {
   const due = core.tick > core.enteredTick;
   core.tick = due ? 10 : 0;
-  core.enteredTick = 0;
+  core.enteredTick = due ? beforeHeadStart(core) : 0;
   core.deadlineTick = Number.MAX_SAFE_INTEGER;
   core.backoff = 0;
   core.failedTerms = 0;
