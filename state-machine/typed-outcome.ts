@@ -57,11 +57,7 @@ export function typedOutcome({ ok, text, changes = [] }: Shown): TypedOutcome {
 }
 
 /** The `gas` and `value` of a successful call, if `typedOutcome` would add nothing to them but `events` and `rows`. */
-export function headOfWholeCall({
-  ok,
-  text,
-  changes = [],
-}: Shown): Required<Pick<TypedOutcome, "gas" | "value">> | undefined {
+export function headOfWholeCall({ ok, text, changes = [] }: Shown): Pick<TypedOutcome, "gas" | "value"> | undefined {
   if (!ok || !isSurelyWhole(text) || lacksEvents(text) || !changes.every(isWholeRow)) return undefined;
   const [, shown, gas] = /^(.*) for (\d+) gas(?:\n|$)/.exec(text) ?? [];
   const value = shown === undefined ? undefined : readValue(shown);

@@ -458,6 +458,8 @@ test("words that are looked for are found", (t) => {
  */
 const allowed: Readonly<Record<string, RegExp>> = {
   "generated code": /run\/compiler\/function-of-text\.ts$/,
+  // It only refuses an application that returns a promise.
+  "what runs later": /state-machine\/application\.ts$/,
   // Only Node's two copies of bytes, which caches.test.ts compares with loops.
   "the process": /run\/codec\/byte-strings\.ts$/,
   // Only messages of Juno's own errors, of a refused state, and of tests.
