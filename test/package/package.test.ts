@@ -2,6 +2,7 @@
  * The installed package, outside of the checkout, used as its pages say: from an empty folder to a shop and a receipt, and the console
  * behind nginx. All tests share one cluster.
  */
+
 import { execFile } from "node:child_process";
 import {
   existsSync,
@@ -23,6 +24,7 @@ import { tooOldNode } from "../../client/node-version.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { openLedger, principalOf } from "../../sdk/index.ts";
 import { eventually, junoEntry, mostlyIdle } from "../e2e/cluster-processes.ts";
+import { findProgram } from "../find-program.ts";
 import { executablePath, launchChromium } from "../gateway/console/launch-chromium.ts";
 import { hasNginx, startNginx } from "../gateway/nginx.ts";
 import { checkReceipts, readLog, useContract } from "./console-tour.ts";
@@ -30,6 +32,7 @@ import { blocksOf, follow, type Reader, stopAll } from "./follow-page.ts";
 import { installPackage, linkPackage } from "./installed-package.ts";
 
 const execute = promisify(execFile);
+const withCurl = findProgram("curl") === undefined ? test.serial.skip : test.serial;
 const withBrowser = existsSync(executablePath) ? test.serial : test.serial.skip;
 const withNginx = hasNginx ? withBrowser : test.serial.skip;
 if (!existsSync(executablePath) || !hasNginx) console.log("parts of the package's test need chromium and nginx");
@@ -341,7 +344,7 @@ test.serial("ends at SIGTERM with exit code 0", async (t) => {
   t.is((await stopAll(reader)).at(-1), 0);
 });
 
-test.serial("runs the commands of getting started, and the README's program", async (t) => {
+withCurl("runs the commands of getting started, and the README's program (needs curl)", async (t) => {
   const [started, readme] = [join(own, "docs/getting-started.md"), join(own, "README.md")];
   const newcomer: Reader = {
     ...reader,

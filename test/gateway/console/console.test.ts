@@ -2,6 +2,7 @@
  * The gateway of `juno up` in front of four real nodes, as people use it: the console in Chromium, and the examples of docs/clients/http.md. All
  * tests share the cluster and the page.
  */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
@@ -15,6 +16,7 @@ import { openLedger } from "../../../sdk/index.ts";
 import { temporaryFolder } from "../../cli/juno-process.ts";
 import { eventually, junoEntry, mostlyIdle } from "../../e2e/cluster-processes.ts";
 import { sendChange } from "../../e2e/member-changes.ts";
+import { findProgram } from "../../find-program.ts";
 import { breakingProxy } from "../../sdk/breaking-proxy.ts";
 import { executablePath, launchChromium } from "./launch-chromium.ts";
 import { runExamples } from "./run-examples.ts";
@@ -27,6 +29,7 @@ let url: string;
 let browser: Browser;
 let page: Page;
 
+const withCurl = findProgram("curl") === undefined ? test.serial.skip : test.serial;
 const run = existsSync(executablePath) ? test.serial : test.serial.skip;
 if (!existsSync(executablePath)) console.log("the console is not tested: chromium is not installed");
 
@@ -61,7 +64,7 @@ test.after.always(async () => {
   folder.remove();
 });
 
-test.serial("every example of docs/clients/http.md runs", async (t) => {
+withCurl("every example of docs/clients/http.md runs (needs curl)", async (t) => {
   const examples = await runExamples("docs/clients/http.md", url, folder.path, (name) =>
     t.log(`${name} is not installed`),
   );
