@@ -85,7 +85,8 @@ for (const name of engineNames) {
 
 test("votes overtake entries, and entries overtake a flood of commands", async (t) => {
   await withPool(1, "t/lanes", async (pool) => {
-    const batch = sampleBatch(engine, 32, () => false);
+    // With more signatures, a task could run out of time, and its rest would go to the end of the lane.
+    const batch = sampleBatch(engine, 1, () => false);
     const order: Lane[] = [];
     const done = (lane: Lane): Promise<void> => pool.verify(batch, lane).then(() => void order.push(lane));
     const flood = Array.from({ length: 10 }, () => done(lanes.commands));
