@@ -16,7 +16,7 @@ export type CommandPart = {
 };
 
 /** The most room of one part with several commands. */
-const partRoomMax = 256;
+export const partRoomMax = 256;
 
 const noBytes = new Uint8Array(0);
 

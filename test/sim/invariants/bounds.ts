@@ -1,4 +1,5 @@
 /** Invariants of sizes. */
+import { partRoomMax } from "../../../actors/receiver/command-parts.ts";
 import { noCommands, rowCount } from "../../../actors/receiver/command-rows.ts";
 import { pointsPerNodeMax } from "../../../consensus/evidence-book.ts";
 import { lastIndex } from "../../../consensus/tail.ts";
@@ -34,7 +35,9 @@ export function bounded(): Invariant {
     if (taken + room.free !== commandsWaitingMax) broken(name, `node ${id} has lost room for commands`);
     atMost("spare votes", actors.receiver.spare.length, queuedMax);
     atMost("counts of votes", actors.receiver.votes.votesOn.size, pointsMax);
-    atMost("commands that wait", core.pool.waitingCount, commandsWaitingMax);
+    // A part of a batch is admitted whole, so the last one may take more room than was left.
+    const overdrawn = Math.min(Math.max(0, -room.free), partRoomMax);
+    atMost("commands that wait", core.pool.waitingCount, commandsWaitingMax + overdrawn);
     atMost("timeouts", core.timeouts.size, validators);
     atMost("votes held back", core.heldVotes.size, validators);
     for (const said of actors.tracker.book.said.values()) atMost("votes of one node", said.size, pointsPerNodeMax);
