@@ -37,7 +37,14 @@ export function bounded(): Invariant {
     atMost("counts of votes", actors.receiver.votes.votesOn.size, pointsMax);
     // A part of a batch is admitted whole, so the last one may take more room than was left.
     const overdrawn = Math.min(Math.max(0, -room.free), partRoomMax);
-    atMost("commands that wait", core.pool.waitingCount, commandsWaitingMax + overdrawn);
+    if (core.pool.waitingCount > commandsWaitingMax + overdrawn) {
+      // Displaced commands gave their room back when they entered the log.
+      const displaced = [...core.pool.turns.lines.values()]
+        .flatMap(({ items, head }) => items.slice(head))
+        .filter((one) => one?.gone === false && !one.takesRoom).length;
+      atMost("displaced commands", displaced, simBounds.accepted.entries);
+      atMost("commands that wait", core.pool.waitingCount - displaced, commandsWaitingMax + overdrawn);
+    }
     atMost("timeouts", core.timeouts.size, validators);
     atMost("votes held back", core.heldVotes.size, validators);
     for (const said of actors.tracker.book.said.values()) atMost("votes of one node", said.size, pointsPerNodeMax);
