@@ -3,7 +3,6 @@ import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import type { ExecutionContext } from "ava";
 
 export type Reader = {
@@ -24,31 +23,40 @@ export function blocksOf(page: string, language: string, heading?: string): stri
   );
 }
 
-/** `onStart` waits until a command with `&` is ready. */
+/** Runs one command line, and returns its stdout followed by its stderr. It must exit with 0, or as in `# exits with 4`. */
+export function run({ folder, env, adapt }: Reader, line: string): Promise<string> {
+  const expected = Number(/ # .*exits with (\d+)/.exec(line)?.[1] ?? 0);
+  const command = adapt(line.replace(/ +# [^'"]*$/, ""));
+  return new Promise((resolve, reject) => {
+    const child = execFile("sh", ["-c", command], { cwd: folder, env, timeout: 120_000 }, (_, stdout, stderr) => {
+      if (child.exitCode === expected && !child.killed) resolve(stdout + stderr);
+      else reject(new Error(`${command}: ended with ${child.exitCode ?? child.signalCode}\n${stdout}${stderr}`));
+    });
+    child.stdin?.end();
+  });
+}
+
+/** `onStart` waits until a command with `&` is ready. A line that ends in a backslash continues on the next one. */
 export async function follow(
   t: ExecutionContext,
   reader: Reader,
   blocks: readonly string[],
-  onStart?: () => Promise<unknown>,
+  onStart?: (command: string) => Promise<unknown>,
 ): Promise<void> {
-  t.not(blocks.length, 0);
-  for (const step of blocks.join("").split(/^\$ /m).slice(1)) {
-    const [command = "", ...lines] = step.trim().split("\n");
-    const options = { cwd: reader.folder, env: reader.env };
+  const steps = blocks.join("").split(/^\$ /m).slice(1);
+  t.not(steps.length, 0);
+  for (const step of steps) {
+    const [command = "", ...lines] = step.trim().split(/(?<!\\)\n/);
     if (command.startsWith("cd ")) reader.folder = join(reader.folder, command.slice(3));
     else if (command.endsWith(" &")) {
-      reader.running.push(
-        spawn("sh", ["-c", `exec ${reader.adapt(command.slice(0, -2))}`], { ...options, stdio: "ignore" }),
-      );
-      await onStart?.();
+      const options = { cwd: reader.folder, env: reader.env, stdio: "ignore" } as const;
+      reader.running.push(spawn("sh", ["-c", `exec ${reader.adapt(command.slice(0, -2))}`], options));
+      await onStart?.(command);
     } else {
-      const { stdout, stderr } = await promisify(execFile)("sh", ["-c", reader.adapt(command)], {
-        ...options,
-        timeout: 120_000,
-      });
+      const output = await run(reader, command);
       for (const line of lines) {
         const pattern = line.replaceAll(/[^\w …]/g, "\\$&").replaceAll(/ ?… ?/g, ".*");
-        t.regex(stdout + stderr, new RegExp(`^${pattern}$`, "m"), command);
+        t.regex(output, new RegExp(`^${pattern}$`, "m"), command);
       }
     }
   }
