@@ -167,7 +167,7 @@ console.log(Object.keys(await import("${name}")).join(), format === Error.prepar
 });
 
 test.serial("starts a shop from an empty folder", async (t) => {
-  await follow(t, reader, section("The contract"), clusterIsUp);
+  await follow(t, reader, section("The contract"), () => clusterIsUp());
   await follow(t, reader, section("The service"), () => answers(shop));
   t.deepEqual(await cachedFiles(env.GATEWAY), ["icon.svg", "console.css", "console.js"]);
 });
