@@ -22,6 +22,7 @@ const long = [
   "mutants/*",
   "operator/*",
   "package/*",
+  "pages/operating-*",
   "pools/{simd,wasm-build}",
   "sim/{beside-a-flood,hand-overs,honest-leaders,markers,runner,simulator,worst-leader}",
   "state-machine/total/{bounds,log-alone,prices}",
