@@ -23,7 +23,7 @@ export type Token = string | (() => string | Promise<string>);
 export function openGateway(url: string, token: Token | undefined): Gateway {
   const base = new URL(url).href.replace(/\/+$/, "");
   const request: Gateway["request"] = async (path, { method = "GET", headers = {}, body, signal } = {}) => {
-    const response = await fetch(base + path, {
+    const init: RequestInit = {
       method,
       headers: {
         ...(token === undefined ? {} : { Authorization: await authorizationOf(token) }),
@@ -32,7 +32,9 @@ export function openGateway(url: string, token: Token | undefined): Gateway {
       },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
       ...(signal === undefined ? {} : { signal }),
-    }).catch(async (error: unknown) => {
+    };
+    await noticeClosedConnections();
+    const response = await fetch(base + path, init).catch(async (error: unknown) => {
       throw (await refusalOfPage(base, signal)) ?? error;
     });
     if (response.ok) return response;
@@ -42,6 +44,17 @@ export function openGateway(url: string, token: Token | undefined): Gateway {
     request,
     json: async <T>(path: string, options?: RequestOptions) => (await (await request(path, options)).json()) as T,
   };
+}
+
+/** Browsers lack it. */
+const { setImmediate: inNextTurn } = globalThis as { setImmediate?: (run: () => void) => unknown };
+
+/**
+ * A gateway closes idle connections. If a program has computed for seconds, Node has not seen that yet, and `fetch` would fail on such a
+ * connection. Node reads its sockets between two turns of the event loop.
+ */
+async function noticeClosedConnections(): Promise<void> {
+  if (inNextTurn !== undefined) await new Promise<void>((resolve) => inNextTurn(() => inNextTurn(resolve)));
 }
 
 /** `fetch` would refuse such a token too, but quote it in its error. */
