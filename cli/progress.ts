@@ -81,5 +81,5 @@ export function progressLine(done: number, total: number, unit: string, seconds:
   const filled = Math.floor(part * barColumns);
   const rate = seconds > 0 ? Math.round(done / seconds) : 0;
   const percent = `${Math.floor(part * 100)}%`.padStart(4);
-  return `[${"#".repeat(filled)}${".".repeat(barColumns - filled)}] ${percent}  ${done} of ${total} ${unit}, ${rate}/s`;
+  return `[${"#".repeat(filled)}${".".repeat(barColumns - filled)}] ${percent}  ${done} of ${total} ${unit}${rate > 0 ? `, ${rate}/s` : ""}`;
 }

@@ -88,7 +88,7 @@ test("a line of text above a bar begins at the edge, and only the bar is cleared
 
 test("a progress line tells part, numbers and rate", (t) => {
   t.is(progressLine(250, 1000, "entries", 2), "[######..................]  25%  250 of 1000 entries, 125/s");
-  t.is(progressLine(1000, 1000, "entries", 0), `[${"#".repeat(24)}] 100%  1000 of 1000 entries, 0/s`);
+  t.is(progressLine(1000, 1000, "entries", 0), `[${"#".repeat(24)}] 100%  1000 of 1000 entries`);
   t.is(progressLine(0, 0, "entries", 1).slice(26, 31), " 100%");
 });
 
