@@ -23,6 +23,7 @@ const long = [
   "operator/*",
   "package/*",
   "pages/operating-*",
+  "pages/benchmarking",
   "pools/{simd,wasm-build}",
   "sim/{beside-a-flood,hand-overs,honest-leaders,markers,runner,simulator,worst-leader}",
   "state-machine/total/{bounds,log-alone,prices}",

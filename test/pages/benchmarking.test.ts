@@ -1,0 +1,70 @@
+/** The commands of docs/benchmarking.md, with the smallest loads. */
+import { existsSync, mkdirSync, symlinkSync } from "node:fs";
+import { join, resolve } from "node:path";
+import test, { type ExecutionContext } from "ava";
+import { readRun } from "../../bench/compare.ts";
+import { mustHave } from "../../bench/harness/bench-cluster.ts";
+import { usableProcessors } from "../../bench/harness/cpu-mask.ts";
+import { ofMetric } from "../../bench/report/series.ts";
+import { mostlyIdle } from "../e2e/cluster-processes.ts";
+import { blocksOf, follow, run } from "../package/follow-page.ts";
+import { dismiss, newReader } from "./reader.ts";
+
+const withMasks = usableProcessors().ok ? test.serial : test.serial.skip;
+const small = "--quick --commands 64 --runs 1";
+const audited = `${small} --keys 2 --accounts 10 --audit`;
+const section = (heading: string) => blocksOf("docs/benchmarking.md", "console", heading);
+const [batchLimit = "", clusterSize = "", cores = ""] = section("Three questions");
+const reader = newReader();
+
+test.before(() => {
+  // `bench cluster` refuses settings for nodes.
+  for (const name of Object.keys(mostlyIdle)) delete reader.env[name];
+  mkdirSync(join(reader.folder, "node_modules/juno-bft"), { recursive: true });
+  symlinkSync(resolve("examples"), join(reader.folder, "node_modules/juno-bft/examples"));
+});
+
+test.after.always(() => dismiss(reader));
+
+/** Runs a block with more flags, and returns the series of a metric. */
+async function seriesOf(t: ExecutionContext, block: string, flags: string, name: string, metric: string) {
+  const out = join(reader.folder, name);
+  const adapt = (command: string) => `${reader.adapt(command)} ${flags} --out "${out}"`;
+  await follow(t, { ...reader, adapt }, [block]);
+  const { benchmark, summary } = mustHave(readRun(out));
+  t.true(existsSync(join(out, `${benchmark}.png`)));
+  return ofMetric(summary, metric)
+    .filter(({ median }) => median > 0)
+    .map(({ series }) => series);
+}
+
+test.serial("which batch limit is best for a contract", async (t) => {
+  t.deepEqual(
+    await seriesOf(t, batchLimit, `${audited} --nodes 1`, "limits", "throughput"),
+    [16, 128, 1024].map((limit) => `batchCommandsMax=${limit}`),
+  );
+});
+
+test.serial("seven nodes against four, with one down", async (t) => {
+  t.deepEqual(await seriesOf(t, clusterSize, audited, "sizes", "throughput"), ["nodes=4", "nodes=7"]);
+});
+
+withMasks("one node by cores (needs taskset)", async (t) => {
+  t.deepEqual(
+    (await seriesOf(t, cores, `${audited} --cores 1`, "cores", "rate")).sort(),
+    ["packed", "single", "spread"].map((layout) => `one validator, ${layout}`),
+  );
+});
+
+test.serial("two runs of an application, drawn and compared", async (t) => {
+  for (const name of ["before", "after"])
+    t.is((await seriesOf(t, section("Your own workload").join(""), `${audited} -n 1`, name, "throughput")).length, 1);
+  await follow(t, reader, section("Results"));
+  t.true(existsSync(join(reader.folder, "both/plot.png")));
+});
+
+test.serial("a running cluster", async (t) => {
+  await run(reader, "juno up -n 1 --detach");
+  const series = await seriesOf(t, section("A running cluster").join(""), `${small} --yes`, "running", "rate");
+  t.true(series.includes("money"));
+});
