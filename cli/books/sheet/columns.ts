@@ -58,7 +58,7 @@ export function normalTitle(title: string, { signs }: Currency): string {
     .join(" ");
 }
 
-/** Titles such as "Paid in" and "Withdrawal" give the direction, whoever wrote the file. */
+/** Titles such as "Paid in" and "Withdrawal" give the direction, no matter who wrote the file. */
 export function moneyInByTitles({ debit, credit }: Columns, currency: Currency): "debit" | "credit" | undefined {
   const isTitled = (column: Column | undefined, role: Role): boolean =>
     `,${bankTitles[role]},`.includes(`,${normalTitle(column?.title ?? "", currency)},`);
