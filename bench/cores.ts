@@ -18,7 +18,7 @@ import { busiestDuring, serialThreads, type ThreadTimes } from "./harness/thread
 import { settingsOf, type Workload, workloadOf, workloadTitle } from "./harness/workloads.ts";
 import { barPanel, type Panel, type Picture, picture, pointsOf } from "./report/charts.ts";
 import type { Measured, RunFile } from "./report/run-file.ts";
-import { ofMetric, type Row, summarize } from "./report/series.ts";
+import { ofMetric, type Row, type Summary, summarize } from "./report/series.ts";
 import { threadNames } from "./scaling/model.ts";
 
 export type CoresFlags = CommonFlags &
@@ -93,7 +93,12 @@ async function measure(flags: CoresFlags, session: Session): Promise<Measured | 
     rows,
     samples: [],
     errors: [],
-    notes: [...only.map((name) => notes[name]), ...limitNotes(rows), ...generatorNotes(rows)],
+    notes: [
+      ...only.map((name) => notes[name]),
+      ...limitNotes(rows),
+      ...aboveIdealNotes(summarize(rows)),
+      ...generatorNotes(rows),
+    ],
   };
 }
 
@@ -127,15 +132,7 @@ async function measureValidator(plan: Plan, session: Session): Promise<void> {
             measureFlood(cluster, { batched: true, ...extents.measured }),
           );
           if (mask.length === Math.max(...counts)) {
-            rows.push({
-              series,
-              xName: "cores",
-              x: mask.length,
-              run,
-              metric: busyMetric,
-              unit: "%",
-              value: 100 * result.busy,
-            });
+            rows.push(busyRow(series, mask.length, run, result.busy));
             if (layout === "spread") rows.push(...threadRows({ series: validatorSeries, run }, us, result.commands));
           }
           return [{ series, unit: "commands/s", value: result.commandsPerSecond }];
@@ -143,6 +140,10 @@ async function measureValidator(plan: Plan, session: Session): Promise<void> {
       },
     );
   }
+}
+
+function busyRow(series: string, cores: number, run: number, busy: number): Row {
+  return { series, xName: "cores", x: cores, run, metric: busyMetric, unit: "%", value: 100 * busy };
 }
 
 const batchings = [
@@ -172,15 +173,7 @@ function measureCluster(plan: Plan, session: Session): Promise<void> {
         const { commandsPerSecond, busy } = await measureFlood(cluster, { batched, ...plan.extents.measured });
         const series = `${plan.flags.nodes} nodes, ${name}`;
         figures.push({ series, unit: "commands/s", value: commandsPerSecond });
-        plan.rows.push({
-          series,
-          xName: "cores",
-          x: mask.length,
-          run,
-          metric: busyMetric,
-          unit: "%",
-          value: 100 * busy,
-        });
+        plan.rows.push(busyRow(series, mask.length, run, busy));
       }
       return figures;
     }),
@@ -269,6 +262,15 @@ export function limitNotes(rows: readonly Row[]): string[] {
     const all = shares.map((one) => `${one.x} ${Math.round(one.median)} %`).join(", ");
     return `${series}: the ${limit?.x} thread allows ${Math.round(median).toLocaleString("en")}/s on any number of cores${condition}. Shares: ${all}.`;
   });
+}
+
+export function aboveIdealNotes(summary: readonly Summary[]): string[] {
+  const speedUps = ofMetric(summary, "speed-up");
+  const fewest = Math.min(...speedUps.map(({ x }) => Number(x)));
+  if (!speedUps.some(({ x, median }) => median > Number(x) / fewest)) return [];
+  return [
+    "a speed-up above the ideal is not scaling: the fewest cores were overloaded, or the machine's speed varied.",
+  ];
 }
 
 /** Runs one measurement on these processors. */
@@ -361,7 +363,9 @@ function pictures({ setup, settings, summary }: RunFile): Picture[] {
   ];
   const panels = ofValidator.length > 0 ? [rates, speedUp] : [speedUp];
   return [
-    ...(points.length === 0 ? [] : [picture("cores", setup, ["How much do more cores help?", ...loads], panels)]),
+    ...(points.length === 0
+      ? []
+      : [picture("cores", setup, ["How much do more cores help?", ...loads, ...aboveIdealNotes(summary)], panels)]),
     ...(threads.length === 0
       ? []
       : [picture("cores-threads", setup, ["Which thread limits a node?", ...loads], threads, 2)]),

@@ -131,12 +131,7 @@ function notesOn({ benchmark, settings, errors }: RunFile): string[] {
       ? []
       : [`Load: ${workloadTitle(settings)}.`]),
     ...(settings.commands ? [`Each flood had only ${settings.commands.toLocaleString("en")} commands.`] : []),
-    ...(settings.seconds && !settings.commands && !settings.singles
-      ? [`Each measurement lasted ${settings.seconds} seconds.`]
-      : []),
-    ...(benchmark === "cores" && !settings.only
-      ? ["**This run used another cluster for each number of cores, which overstates a cluster's speed-up.**"]
-      : []),
+    ...(settings.seconds && !settings.commands ? [`Each measurement lasted ${settings.seconds} seconds.`] : []),
     ...(settings.quick === true ? ["**A quick run: not a result.**"] : []),
     ...errors.slice(0, 1).map((error) => `**Incomplete: ${error}**`),
   ];

@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
 import test from "ava";
 import { readRun } from "../../bench/compare.ts";
 import { mustHave } from "../../bench/harness/bench-cluster.ts";
@@ -62,6 +63,13 @@ test("plot draws saved runs in one picture, labelled by what differs", async (t)
     const svg = readFileSync(join(folder, "plot.svg"), "utf8");
     t.true(svg.includes(">default<") && svg.includes(">a=&lt;b&gt;<"), name);
     t.deepEqual(labelsOf([run, run]), ["run 1", "run 2"]);
+  }
+  for (const name of ["flood", "latency", "recovery"]) {
+    const released = join(folder, `${name}.json`);
+    writeFileSync(released, gunzipSync(readFileSync(`test/upgrades/0.4/runs/${name}.json.gz`)));
+    const { stdout, stderr } = await runJunoHere(["bench", "plot", released, join(folder, name), "--out", folder]);
+    t.is(stdout, `Picture: ${join(folder, "plot.png")}\n`, stderr);
+    t.regex(readFileSync(join(folder, "plot.svg"), "utf8"), /3d7303406e/, `${name} of version 0.4`);
   }
   const mixed = await runJunoHere(["bench", "plot", join(folder, "flood"), join(folder, "latency")]);
   t.regex(mixed.stderr, /name runs of one benchmark/);

@@ -1,13 +1,14 @@
 /** Settings, variants, and the arithmetic of generators and cores. */
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
-import { limitNotes, rowsOf, threadRows } from "../../bench/cores.ts";
+import { aboveIdealNotes, limitNotes, rowsOf, threadRows } from "../../bench/cores.ts";
 import { generatorOf, mergeTallies, partOf, type Tally } from "../../bench/harness/generator.ts";
 import { keepOpen, loadFiguresOf } from "../../bench/harness/keep-open.ts";
 import { busyMetric, extentsOf, generatorNotes, measureFlood } from "../../bench/harness/measure-flood.ts";
 import { readNodeSettings } from "../../bench/harness/node-settings.ts";
 import { variantsOf } from "../../bench/harness/sweep.ts";
 import { demoOf, demoPayload } from "../../bench/harness/workloads.ts";
+import { summarize } from "../../bench/report/series.ts";
 import { byThread } from "../../bench/scaling/model.ts";
 
 test("a setting in the environment is applied or refused, and a flag overrides it", (t) => {
@@ -120,4 +121,22 @@ test("speed-ups are over the fewest cores, and the busiest serial thread sets th
     limitNotes(threadRows({ series: "a", run: 1 }, us, 10)).join(),
     /the applier thread allows 50,000\/s .* verifier\.threads is at least 4\. .* verifier 70 %, applier 20 %/,
   );
+});
+
+test("a speed-up above the ideal gets a warning", (t) => {
+  const figures = (value: number) => [{ series: "4 nodes", unit: "commands/s", value }];
+  const notesAt = (rate: number) =>
+    aboveIdealNotes(
+      summarize(
+        rowsOf(
+          new Map([
+            [2, figures(100)],
+            [4, figures(rate)],
+          ]),
+          1,
+        ),
+      ),
+    );
+  t.deepEqual(notesAt(200), []);
+  t.regex(notesAt(250).join(), /above the ideal is not scaling/);
 });
