@@ -21,12 +21,14 @@ import test, { type ExecutionContext } from "ava";
 import { build } from "esbuild";
 import type { Browser } from "playwright-core";
 import { tooOldNode } from "../../client/node-version.ts";
+import { checkApplication } from "../../cluster/check-application.ts";
 import { freePorts } from "../../cluster/ops/init/free-ports.ts";
 import { openLedger, principalOf } from "../../sdk/index.ts";
 import { eventually, junoEntry, mostlyIdle } from "../e2e/cluster-processes.ts";
 import { findProgram } from "../find-program.ts";
 import { executablePath, launchChromium } from "../gateway/console/launch-chromium.ts";
 import { hasNginx, startNginx } from "../gateway/nginx.ts";
+import { dismiss } from "../pages/reader.ts";
 import { checkReceipts, readLog, useContract } from "./console-tour.ts";
 import { blocksOf, follow, type Reader, stopAll } from "./follow-page.ts";
 import { installPackage, linkPackage } from "./installed-package.ts";
@@ -344,59 +346,59 @@ test.serial("ends at SIGTERM with exit code 0", async (t) => {
   t.is((await stopAll(reader)).at(-1), 0);
 });
 
-withCurl("runs the commands of getting started, and the README's program (needs curl)", async (t) => {
-  const [started, readme] = [join(own, "docs/getting-started.md"), join(own, "README.md")];
-  const newcomer: Reader = {
-    ...reader,
-    folder,
-    adapt: (command) =>
-      command
-        // The shop has run the package's `up`. This is the checkout's, from its source.
-        .replace(/^npm run (--silent )?juno -- up -n 4$/, `node "${junoEntry}" up -n 4 --base-port 0`)
-        .replace(/npm run (--silent )?juno --/, `node "${own}/dist/cli/juno.js"`)
-        .replace("npx node", "node")
-        .replace(" examples/", ` ${own}/examples/`)
-        .replace("localhost:10300", env.GATEWAY),
-  };
-  const isUp = () => clusterIsUp(join(folder, "juno-data/gateway/config.toml"));
-  const [first, second] = [blocksOf(started, "console").join(""), blocksOf(readme, "console").join("")];
-  await follow(t, newcomer, [first], isUp);
-  // Both pages begin with the same command, so its cluster serves both.
-  const up = first.slice(0, first.indexOf("\n") + 1);
-  t.true(second.startsWith(up), up);
-  writeFileSync(join(folder, "pay.mjs"), blocksOf(readme, "js").join(""));
-  await follow(t, newcomer, [second.slice(up.length)]);
-  t.deepEqual(await stopAll(newcomer), [0]);
+/** A reader in an empty folder with the package, who changes commands as the README says. */
+function newcomer(t: ExecutionContext, name: string): Reader {
+  const [empty, juno] = [join(folder, name), join(own, "dist/cli/juno.js")];
+  mkdirSync(empty);
+  symlinkSync(join(folder, "node_modules"), join(empty, "node_modules"));
+  const adapt = (command: string) =>
+    command
+      .replace("npm run juno --", "npx juno")
+      .replace("npx node", "node")
+      .replace(" examples/", " node_modules/juno-bft/examples/")
+      .replace(/juno (up|recover)(?!.*--base-port)/, "$& --base-port 0")
+      .replace("npx juno", `node "${juno}"`)
+      .replace("localhost:10300", env.GATEWAY);
+  const person: Reader = { folder: empty, env: { ...env, GATEWAY: undefined }, running: [], adapt };
+  t.teardown(() => dismiss({ ...person, root: empty }));
+  return person;
+}
+
+withCurl("runs the commands of getting started (needs curl)", async (t) => {
+  const person = newcomer(t, "started");
+  // The other tests run the package's `up`. This is the checkout's, from its source.
+  const adapt = (command: string) => person.adapt(command).replace(/".*" up /, `"${junoEntry}" up `);
+  const isUp = () => clusterIsUp(join(person.folder, "juno-data/gateway/config.toml"));
+  await follow(t, { ...person, adapt }, blocksOf(join(own, "docs/getting-started.md"), "console"), isUp);
+  t.deepEqual(await stopAll(person), [0]);
+});
+
+test.serial("runs the README's contract, application and books", async (t) => {
+  const [person, page] = [newcomer(t, "readme"), join(own, "README.md")];
+  const [pay = "", counter = ""] = blocksOf(page, "js");
+  writeFileSync(join(person.folder, "pay.mjs"), pay);
+  writeFileSync(join(person.folder, "counter.mjs"), counter);
+  await follow(t, person, blocksOf(page, "console"));
+  t.like(await checkApplication(join(person.folder, "counter.mjs"), ["increment", "", "increment"], [""]), { ok: true });
 });
 
 test.serial("keeps books from an empty folder to a verified receipt, and starts without a warning", async (t) => {
-  const empty = join(folder, "accountant");
-  mkdirSync(empty);
-  symlinkSync(join(folder, "node_modules"), join(empty, "node_modules"));
-  const juno = join(own, "dist/cli/juno.js");
-  const adapt = (command: string) =>
-    command.replace("up --detach", "$& --base-port 0").replace("npx juno", `node "${juno}"`);
-  const accountant: Reader = { folder: empty, env: { ...env, GATEWAY: undefined }, running: [], adapt };
-  t.teardown(() => execute(process.execPath, [juno, "down"], { cwd: empty }).catch(() => undefined));
+  const accountant = newcomer(t, "accountant");
   const [start = "", ...rest] = blocksOf(join(own, "docs/books.md"), "console");
   await follow(t, accountant, [start]);
   const logs = ["up.log", "gateway/gateway.log", ...[0, 1, 2, 3].map((n) => `node${n}/node.log`)];
   for (const log of logs)
-    t.notRegex(readFileSync(join(empty, "juno-data", log), "utf8"), /"level":[4-6]0|warning|no leader/i, log);
+    t.notRegex(readFileSync(join(accountant.folder, "juno-data", log), "utf8"), /"level":[4-6]0|warning|no leader/i, log);
   await follow(t, accountant, rest);
 });
 
 test.serial("runs its own state machine from an empty folder to a verified receipt", async (t) => {
-  const [empty, page] = [join(folder, "store"), join(own, "docs/clients/state-machine.md")];
-  mkdirSync(empty);
-  symlinkSync(join(folder, "node_modules"), join(empty, "node_modules"));
-  const adapt = (command: string) => reader.adapt(command.replace("juno up", "$& --base-port 0"));
-  const author: Reader = { folder: empty, env, running: [], adapt };
-  t.teardown(async () => void (await stopAll(author)));
+  const [author, page] = [newcomer(t, "store"), join(own, "docs/clients/state-machine.md")];
+  const at = (file: string) => join(author.folder, file);
   const [change = "", check = ""] = blocksOf(page, "js");
-  writeFileSync(join(empty, "change.mjs"), change);
-  writeFileSync(join(empty, "check.mjs"), check);
-  await follow(t, author, blocksOf(page, "console"), () => clusterIsUp(join(empty, "juno-data/gateway/config.toml")));
+  writeFileSync(at("change.mjs"), change);
+  writeFileSync(at("check.mjs"), check);
+  await follow(t, author, blocksOf(page, "console"), () => clusterIsUp(at("juno-data/gateway/config.toml")));
 });
 
 /** The files that the gateway's page names and that browsers may keep. */
