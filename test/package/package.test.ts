@@ -355,6 +355,7 @@ function newcomer(t: ExecutionContext, name: string): Reader {
     command
       .replace("npm run juno --", "npx juno")
       .replace("npx node", "node")
+      .replace("npx esbuild", `"${join(import.meta.dirname, "../../node_modules/.bin/esbuild")}"`)
       .replace(" examples/", " node_modules/juno-bft/examples/")
       .replace(/juno (up|recover)(?!.*--base-port)/, "$& --base-port 0")
       .replace("npx juno", `node "${juno}"`)
@@ -398,7 +399,10 @@ test.serial("runs its own state machine from an empty folder to a verified recei
   const [change = "", check = ""] = blocksOf(page, "js");
   writeFileSync(at("change.mjs"), change);
   writeFileSync(at("check.mjs"), check);
+  const next = `${readFileSync(join(own, "examples/key-value/store.mjs"))}\nexport const version = 2;`;
+  for (const file of ["store.ts", "store2.mjs"]) writeFileSync(at(file), next);
   await follow(t, author, blocksOf(page, "console"), () => clusterIsUp(at("juno-data/gateway/config.toml")));
+  t.is(readFileSync(at("next/application.mjs"), "utf8"), next);
 });
 
 /** The files that the gateway's page names and that browsers may keep. */

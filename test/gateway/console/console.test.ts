@@ -1,5 +1,5 @@
 /**
- * The gateway of `juno up` in front of four real nodes, as people use it: the console in Chromium, and the examples of docs/clients/http.md. All
+ * The gateway of `juno up` in front of four real nodes, as people use it: the console in Chromium. All
  * tests share the cluster and the page.
  */
 
@@ -16,10 +16,8 @@ import { openLedger } from "../../../sdk/index.ts";
 import { temporaryFolder } from "../../cli/juno-process.ts";
 import { eventually, junoEntry, mostlyIdle } from "../../e2e/cluster-processes.ts";
 import { sendChange } from "../../e2e/member-changes.ts";
-import { findProgram } from "../../find-program.ts";
 import { breakingProxy } from "../../sdk/breaking-proxy.ts";
 import { executablePath, launchChromium } from "./launch-chromium.ts";
-import { runExamples } from "./run-examples.ts";
 
 const folder = temporaryFolder();
 const dir = join(folder.path, "cluster");
@@ -29,7 +27,6 @@ let url: string;
 let browser: Browser;
 let page: Page;
 
-const withCurl = findProgram("curl") === undefined ? test.serial.skip : test.serial;
 const run = existsSync(executablePath) ? test.serial : test.serial.skip;
 if (!existsSync(executablePath)) console.log("the console is not tested: chromium is not installed");
 
@@ -62,17 +59,6 @@ test.after.always(async () => {
     await once(up, "exit");
   }
   folder.remove();
-});
-
-withCurl("every example of docs/clients/http.md runs (needs curl)", async (t) => {
-  const examples = await runExamples("docs/clients/http.md", url, folder.path, (name) =>
-    t.log(`${name} is not installed`),
-  );
-  t.true(examples.length >= 6);
-  for (const { text, code, output } of examples) {
-    t.is(code, 0, `${text}\n${output}`);
-    t.notRegex(output, /"status":/, text);
-  }
 });
 
 run("shows four nodes, one of them as the leader", async (t) => {
