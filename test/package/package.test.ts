@@ -380,7 +380,9 @@ test.serial("runs the README's contract, application and books", async (t) => {
   writeFileSync(join(person.folder, "pay.mjs"), pay);
   writeFileSync(join(person.folder, "counter.mjs"), counter);
   await follow(t, person, blocksOf(page, "console"));
-  t.like(await checkApplication(join(person.folder, "counter.mjs"), ["increment", "", "increment"], [""]), { ok: true });
+  t.like(await checkApplication(join(person.folder, "counter.mjs"), ["increment", "", "increment"], [""]), {
+    ok: true,
+  });
 });
 
 test.serial("keeps books from an empty folder to a verified receipt, and starts without a warning", async (t) => {
@@ -389,7 +391,11 @@ test.serial("keeps books from an empty folder to a verified receipt, and starts 
   await follow(t, accountant, [start]);
   const logs = ["up.log", "gateway/gateway.log", ...[0, 1, 2, 3].map((n) => `node${n}/node.log`)];
   for (const log of logs)
-    t.notRegex(readFileSync(join(accountant.folder, "juno-data", log), "utf8"), /"level":[4-6]0|warning|no leader/i, log);
+    t.notRegex(
+      readFileSync(join(accountant.folder, "juno-data", log), "utf8"),
+      /"level":[4-6]0|warning|no leader/i,
+      log,
+    );
   await follow(t, accountant, rest);
 });
 

@@ -174,7 +174,7 @@ test.serial("changes the shop's contract", async (t) => {
   appendFileSync(join(reader.folder, "shop.hop"), "\ntable stock : Text => Nat\n");
   await follow(t, reader, blocks("clients/build-an-application", "Change the contract"));
   t.regex(read(reader, "shop.ts"), /\bstock\b/);
-  t.regex(await ask(reader, "contract", "query", "shop", 'get stock["Tea"] or 7'), /^7$/m);
+  t.regex(await ask(reader, "contract", "query", "shop", 'get stock["Tea"] or 7'), /^7 for \d+ gas$/m);
 });
 
 /** The book's balances as CSV. The gateway's own command makes it wait for all earlier ones. */

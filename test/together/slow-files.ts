@@ -43,6 +43,7 @@ const withTools = [
   "hopper/tools/editor",
   "ledger/faults/{disk-faults,power-cuts}",
   "package/package",
+  "pages/clients",
   "transport/{nngcat,tls}",
   "upgrades/{data-of-0.3,going-back,mixed-cluster}",
 ];
