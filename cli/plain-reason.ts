@@ -1,4 +1,4 @@
-/** Explains those results of the demo's accounts that look like the error values of the original Juno, and a full quota. */
+/** Explains those results of the demo's accounts that look like the error values of the original Juno, and refusals by the admins' limits. */
 import { commandLine } from "../config/juno-command.ts";
 
 const reasons: readonly (readonly [RegExp, string])[] = [
@@ -10,6 +10,8 @@ const reasons: readonly (readonly [RegExp, string])[] = [
 export function plainReason(text: string): string | undefined {
   if (/^Fault QuotaExceeded(,|$)/.test(text))
     return `Nothing has changed: this client may add no more bytes to the state. See: ${commandLine("quota")}`;
+  if (/^Fault NotPublisher(,|$)/.test(text))
+    return `Only the cluster's publishers may publish a new path. Ask one of them, or see: ${commandLine("publishers", "--help")}`;
   if (!text.startsWith("Execution issue ")) return undefined;
   const reason = reasons.find(([pattern]) => pattern.test(text))?.[1];
   return reason === undefined ? undefined : `Nothing was transferred: ${reason}.`;
