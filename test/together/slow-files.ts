@@ -44,6 +44,7 @@ const withTools = [
   "ledger/faults/{disk-faults,power-cuts}",
   "package/package",
   "pages/clients",
+  "pages/operating-ledger",
   "transport/{nngcat,tls}",
   "upgrades/{data-of-0.3,going-back,mixed-cluster}",
 ];
