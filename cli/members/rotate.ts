@@ -26,7 +26,7 @@ export type RotateFlags = ChangeFlags & { readonly stolen: boolean };
 export async function keysRotate(this: Context, flags: RotateFlags, given: string): Promise<void> {
   const folders = readMemberFolders(flags.dir, this.process.env);
   if (!folders.ok) return fail(this, exitCodes.usage, folders.reason);
-  if (given.endsWith(".card")) return rotateByCard(this, flags, given);
+  if (given.endsWith(".card")) return rotateByCard(this, flags, folders.value, given);
   const found = keysIn(folders.value).find((one) => one.name === given);
   if (found === undefined) return fail(this, exitCodes.usage, whyUnknown(folders.value, given, flags));
   return rotateHere(this, flags, folders.value, found);
@@ -66,7 +66,7 @@ async function rotateHere(
   adoptNextKey(found.key);
   writeKnownConfiguration(configurationIn(dirname(found.key)), folders.clusterId, next);
   context.process.stderr.write(`${found.key} has the new key; the old one is gone\n`);
-  if (flags.stolen && found.role !== "node") sayReclaim(context, found.name);
+  if (flags.stolen && found.role !== "node") sayReclaim(context, folders, found.name);
   warnOfChain(context, next.configuration, found.role, found.id, found.name);
   if (found.role === "node")
     context.process.stderr.write(`If ${found.name} is running, it restarts with the new key automatically\n`);
@@ -95,9 +95,9 @@ function passOn(context: Context, flags: RotateFlags, { clusterId }: MemberFolde
   fail(context, exitCodes.pending, `no admin's key is here: copy the card to an admin. Next, there: ${next}\n${last}`);
 }
 
-async function rotateByCard(context: Context, flags: RotateFlags, file: string): Promise<void> {
+async function rotateByCard(context: Context, flags: RotateFlags, folders: MemberFolders, file: string): Promise<void> {
   let put: Put | undefined;
-  const next = await runChange(context, flags, ({ folders, survey }) => {
+  const next = await runChange(context, flags, ({ survey }) => {
     const card = readCard(file, folders.clusterId);
     if (!card.ok) return card;
     put = flags.stolen ? { ...card.value, consent: new Uint8Array() } : card.value;
@@ -107,7 +107,7 @@ async function rotateByCard(context: Context, flags: RotateFlags, file: string):
   if (next === undefined || put?.member === undefined) return;
   const { role, member, consent } = put;
   context.process.stderr.write(`On the machine of ${member.name}, its key.next.pem now replaces key.pem\n`);
-  if (consent.length === 0 && (role === "client" || role === "admin")) sayReclaim(context, member.name);
+  if (consent.length === 0 && (role === "client" || role === "admin")) sayReclaim(context, folders, member.name);
   warnOfChain(context, next.configuration, role, member.id, member.name);
 }
 
@@ -131,7 +131,8 @@ function warnOfChain(
   );
 }
 
-function sayReclaim({ process: { stderr } }: Context, name: string): void {
+function sayReclaim({ process: { stderr } }: Context, { genesis }: MemberFolders, name: string): void {
+  if (genesis.application !== undefined) return;
   stderr.write(`To get back what the old key owns in contracts: ${commandLine("keys", "reclaim", name)}\n`);
 }
 

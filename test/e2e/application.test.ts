@@ -106,6 +106,8 @@ test.serial("clients, verbs and the gateway pass commands on unparsed, and contr
     t.regex(await juno(t, 2, dir, ...verb.split(" ")), off);
   t.regex(await juno(t, 1, dir, "quota"), off);
   t.regex(await juno(t, 2, dir, "keys", "reclaim", "client0"), off);
+  for (const verb of ["client add shop", "keys rotate shop --stolen", "client remove shop"])
+    t.notRegex(await juno(t, 0, dir, ...verb.split(" ")), /reclaim|revoke|policies/);
 
   const backup = join(dir, "backup.sqlite");
   await juno(t, 0, dir, "backup", "node0", backup);

@@ -129,7 +129,7 @@ async function reportRemoved(
   const holders = removed.flatMap(({ role, id }) =>
     role === "client" || role === "admin" ? holderOf(next, role, id) : [],
   );
-  if (holders.length === 0) return;
+  if (holders.length === 0 || opened.folders.genesis.application !== undefined) return;
   // The key that has asked the nodes so far may be the removed one.
   const reported = await withOperator(context, { ...opened.folders, timeout: seconds }, (cluster) =>
     reportOpenGrants(context, cluster, next, holders, seconds),
