@@ -146,10 +146,10 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
       docs: {
         brief: "Call a command of a published module, signed by this client",
         customUsage: [
-          { input: 'std/money \'issue(Unit(key("..."), "USD"), main(key("...")), 100)\'', brief: "one call" },
-          { input: "std/money transfer --args pay.json", brief: "with values from a program" },
+          { input: `std/money 'issue(Unit(@client0, "USD"), main(@client1), 100)'`, brief: "one call" },
+          { input: "std/money transfer --args transfer.json", brief: "with values from a program" },
           {
-            input: "FILE 'COMMAND(...)' --keys HEX,HEX --until 5000 --out pay.json",
+            input: "std/money transfer --args transfer.json --keys HEX,HEX --until 5000 --out pay.json",
             brief: "for two keys to sign; then: contract sign, contract submit",
           },
         ],
@@ -176,14 +176,14 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
         brief: "Change who signs for a key, or grant or revoke a role",
         customUsage: [
           {
-            input: '\'key("...")\' \'atLeast(2, [key("..."), key("...")])\'',
+            input: "@client0 'atLeast(2, [@client1, @client2])'",
             brief: "from now on two keys must sign for this key",
           },
           {
-            input: '\'role(key("..."), "teller")\' \'key("...")\'',
+            input: `'role(@client0, "teller")' @client1`,
             brief: "grants a role, signed by its organisation",
           },
-          { input: "'role(key(\"...\"), \"teller\")' 'atLeast(1, [])'", brief: "revokes the role from everyone" },
+          { input: `'role(@client0, "teller")' 'atLeast(1, [])'`, brief: "revokes the role from everyone" },
         ],
       },
     }),
@@ -276,11 +276,11 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
         brief: "Read the state of contracts, without an entry in the log",
         customUsage: [
           {
-            input: 'std/money \'get purse[Unit(key("..."), "USD"), main(key("..."))].amount\'',
+            input: `std/money 'get purse[Unit(@client0, "USD"), main(@client1)].amount'`,
             brief: "a balance that f+1 validators agree on",
           },
           {
-            input: "--ledger copy.sqlite --at 120 demo/escrow 'now'",
+            input: "--ledger copy.sqlite --at 120 std/money 'now'",
             brief: "the time that contracts saw at that index",
           },
         ],

@@ -138,7 +138,7 @@ const runCommand: Command<Context> = buildCommand<HopperRunFlags, [string, strin
       },
       {
         input:
-          'coin.hop \'transfer(usd, main(key("a")), main(key("b")), 5)\' --as a --first \'let usd = Unit(key("b"), "X")\'',
+          `coin.hop 'issue(usd, main(key("alice")), 5)' --as bank --first 'let usd = Unit(key("bank"), "USD")'`,
         brief: "a whole call, with a name that --first defines",
       },
     ],

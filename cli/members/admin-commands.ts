@@ -1,6 +1,7 @@
 /** The verbs for admins, keys, read-only mode and shared changes. Each verb's code is loaded when it is called. */
 
 import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { authorityDays, certificateDays } from "../../cluster/tls/limits.ts";
 import { adminsMax } from "../../wire/limits.ts";
 import type { Context } from "../context.ts";
@@ -15,7 +16,7 @@ import type { RulesFlags } from "./rules.ts";
 
 export const adminRoutes: RouteMap<Context> = buildRouteMap<"card" | "add" | "remove" | "threshold", Context>({
   routes: {
-    card: cardCommand(async () => (await import("./card.ts")).adminCard, "admin"),
+    card: cardCommand(async () => (await import("./card.ts")).adminCard, "admin", "ben"),
     add: changing(
       async () => (await import("./member.ts")).adminAdd,
       ["A card, or the name of a new admin whose folder is created here", "name"],
@@ -23,7 +24,7 @@ export const adminRoutes: RouteMap<Context> = buildRouteMap<"card" | "add" | "re
     ),
     remove: changing(async () => (await import("./member.ts")).adminRemove, ["The admin", "name"], {
       brief: "Remove an admin",
-      example: "admin1",
+      example: "ben",
       does: "at least as many as the threshold must remain",
     }),
     threshold: buildCommand<ChangeFlags, [number], Context>({
@@ -88,8 +89,8 @@ export const rulesCommand: Command<Context> = buildCommand<RulesFlags, [number?]
     brief: briefs.rules,
     customUsage: [
       { input: "", brief: "shows them" },
-      { input: "4 --check", brief: "lists the modules that rules 4 refuse" },
-      { input: "3", brief: "from the next entry on; this cannot be undone" },
+      { input: `${newestRules} --check`, brief: `lists the modules that rules ${newestRules} refuse` },
+      { input: `${newestRules}`, brief: "from the next entry on; this cannot be undone" },
     ],
     fullDescription: approvals,
   },
@@ -106,7 +107,7 @@ export const changeRoutes: RouteMap<Context> = buildRouteMap<"show" | "sign" | "
       },
       docs: {
         brief: "Show what a change does, and who has signed it",
-        customUsage: [{ input: "change-0.json", brief: "" }],
+        customUsage: [{ input: "change-0.json", brief: "before you sign it" }],
       },
     }),
     sign: buildCommand<Pick<ChangeFlags, "dir" | "signer">, [string], Context>({

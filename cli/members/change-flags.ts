@@ -105,13 +105,14 @@ export const cardFlags: {
 export function cardCommand(
   load: () => Promise<(this: Context, flags: CardFlags) => Promise<void>>,
   kind: string,
+  example: string,
 ): Command<Context> {
   return buildCommand<Omit<CardFlags, "signer">, [], Context>({
     loader: load,
     parameters: { flags: { ...cardFlags, ...(kind === "admin" && { signer: signerFlag }) } },
     docs: {
       brief: `Make the key and the folder of a new ${kind}, and its card for an admin`,
-      customUsage: [{ input: "--name shop", brief: "writes juno-data/shop and juno-data/shop.card" }],
+      customUsage: [{ input: `--name ${example}`, brief: `writes juno-data/${example} and juno-data/${example}.card` }],
     },
   });
 }

@@ -59,7 +59,7 @@ export const keysRoutes: RouteMap<Context> = buildRouteMap<
       },
       docs: {
         brief: "Make a private key file, and print its public key",
-        customUsage: [{ input: "--owner node0 node0/key.pem", brief: "an Ed25519 key, mode 600" }],
+        customUsage: [{ input: "--owner ann ann.pem", brief: "an Ed25519 key, mode 600" }],
       },
     }),
     show: buildCommand<object, [string], Context>({

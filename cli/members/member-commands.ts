@@ -166,7 +166,7 @@ export const memberRoutes: RouteMap<Context> = buildRouteMap<
 
 export const clientRoutes: RouteMap<Context> = buildRouteMap<"card" | "add" | "remove", Context>({
   routes: {
-    card: cardCommand(async () => (await import("./card.ts")).clientCard, "client"),
+    card: cardCommand(async () => (await import("./card.ts")).clientCard, "client", "shop"),
     add: changing(
       async () => (await import("./member.ts")).clientAdd,
       ["A card, or the name of a new client whose folder is created here", "name"],
