@@ -1,6 +1,6 @@
 /** `juno bench`: all its verbs, and the flags of those that compare. Each benchmark is loaded when its verb runs. */
 
-import { buildApplication, buildCommand, buildRouteMap, type Command, run } from "@stricli/core";
+import { buildApplication, buildCommand, buildRouteMap, type Command, type RouteMap, run } from "@stricli/core";
 import type { RunBench } from "../cli/bench/bench.ts";
 import type { Context } from "../cli/context.ts";
 import { exitCodes } from "../cli/exit-codes.ts";
@@ -238,7 +238,7 @@ type Verb =
   | "peers"
   | "all";
 
-const routes = buildRouteMap<Verb, Context>({
+export const benchRoutes: RouteMap<Context> = buildRouteMap<Verb, Context>({
   routes: {
     first: firstCommand,
     throughput: throughputCommand,
@@ -272,7 +272,7 @@ const routes = buildRouteMap<Verb, Context>({
 });
 
 export const runBench: RunBench = async (context, args) => {
-  const application = buildApplication(routes, {
+  const application = buildApplication(benchRoutes, {
     name: "juno bench",
     versionInfo: { currentVersion: junoVersion() },
     scanner: { caseStyle: "allow-kebab-for-camel", allowArgumentEscapeSequence: true },

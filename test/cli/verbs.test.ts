@@ -53,28 +53,15 @@ test("the process ends with the verb's exit code", async (t) => {
 });
 
 test("help shows an example first, and every verb", async (t) => {
-  const [all, ...verbs] = await Promise.all(
-    [["--help"], ["help", "up"], ["send", "--help"], ["audit", "--help"], ["config", "check", "--help"]].map((words) =>
-      runJunoHere(words),
-    ),
-  );
-  t.is(all?.code, 0);
-  t.regex(all?.stdout ?? "", /Example: {2}juno up -n 4/);
-  const listed = all?.stdout.match(/(?<=^ {2})[a-z]+/gm) ?? [];
+  const all = await runJunoHere(["--help"]);
+  t.is(all.code, 0);
+  t.regex(all.stdout, /Example: {2}juno up -n 4/);
+  const listed = all.stdout.match(/(?<=^ {2})[a-z]+/gm) ?? [];
   t.deepEqual(listed.toSorted(), Object.keys(briefs).sort());
   t.deepEqual(listed.slice(0, 5), ["up", "repl", "send", "status", "down"]);
-  t.regex(all?.stdout ?? "", /^Get started\n {2}up /m);
-  for (const words of [[], ["-h"], ["help"]]) t.like(await runJunoHere(words), { code: 0, stdout: all?.stdout });
-  for (const verb of listed) t.regex((await runJunoHere([verb, "--help"])).stdout, new RegExp(`juno ${verb}\\b`));
-  t.deepEqual(
-    verbs.map(({ stdout }) => stdout.split("\n")[1]),
-    [
-      "  juno up -n 4",
-      '  juno send "CreateAccount Acct1" "AdjustAccount Acct1 100%1"',
-      "  juno audit juno-data/node0/data",
-      "  juno config check juno-data/node0/config.toml",
-    ],
-  );
+  t.regex(all.stdout, /^Get started\n {2}up /m);
+  for (const words of [[], ["-h"], ["help"]]) t.like(await runJunoHere(words), { code: 0, stdout: all.stdout });
+  t.regex((await runJunoHere(["help", "up"])).stdout, /^USAGE\n {2}juno up -n 4\n/);
 });
 
 test("version tells the package's, in every form", async (t) => {

@@ -24,6 +24,7 @@ const long = [
   "package/*",
   "pages/operating-*",
   "pages/benchmarking",
+  "pages/help/*",
   "pools/{simd,wasm-build}",
   "sim/{beside-a-flood,hand-overs,honest-leaders,markers,runner,simulator,worst-leader}",
   "state-machine/total/{bounds,log-alone,prices}",
