@@ -281,7 +281,7 @@ export const contractRoutes: RouteMap<Context> = buildRouteMap<
           },
           {
             input: "--ledger copy.sqlite --at 120 std/money 'now'",
-            brief: "the time that contracts saw at that index",
+            brief: "the time that contracts saw at that index, in milliseconds since 1970",
           },
         ],
       },

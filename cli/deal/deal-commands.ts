@@ -67,7 +67,9 @@ const card = buildCommand<CardFlags, [], Context>({
   },
   docs: {
     brief: "Turn deals on, and write the card that partners need",
-    customUsage: [{ input: "--name north --listen north.example:10400", brief: "writes north.partner, which contains no secret" }],
+    customUsage: [
+      { input: "--name north --listen north.example:10400", brief: "writes north.partner, which contains no secret" },
+    ],
   },
 });
 

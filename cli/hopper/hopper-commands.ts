@@ -137,8 +137,7 @@ const runCommand: Command<Context> = buildCommand<HopperRunFlags, [string, strin
         brief: "prints the value, rows before (-) and after (+), events (!) and gas",
       },
       {
-        input:
-          `coin.hop 'issue(usd, main(key("alice")), 5)' --as bank --first 'let usd = Unit(key("bank"), "USD")'`,
+        input: `coin.hop 'issue(usd, main(key("alice")), 5)' --as bank --first 'let usd = Unit(key("bank"), "USD")'`,
         brief: "a whole call, with a name that --first defines",
       },
     ],

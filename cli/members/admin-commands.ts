@@ -1,8 +1,8 @@
 /** The verbs for admins, keys, read-only mode and shared changes. Each verb's code is loaded when it is called. */
 
 import { buildCommand, buildRouteMap, type Command, type RouteMap } from "@stricli/core";
-import { newestRules } from "../../hopper/ir/rules.ts";
 import { authorityDays, certificateDays } from "../../cluster/tls/limits.ts";
+import { newestRules } from "../../hopper/ir/rules.ts";
 import { adminsMax } from "../../wire/limits.ts";
 import type { Context } from "../context.ts";
 import { oneArgument, outputFlag, wholeNumberIn } from "../flags.ts";
@@ -107,7 +107,7 @@ export const changeRoutes: RouteMap<Context> = buildRouteMap<"show" | "sign" | "
       },
       docs: {
         brief: "Show what a change does, and who has signed it",
-        customUsage: [{ input: "change-0.json", brief: "before you sign it" }],
+        customUsage: [{ input: "change-1.json", brief: "before you sign it" }],
       },
     }),
     sign: buildCommand<Pick<ChangeFlags, "dir" | "signer">, [string], Context>({
@@ -118,12 +118,12 @@ export const changeRoutes: RouteMap<Context> = buildRouteMap<"show" | "sign" | "
       },
       docs: {
         brief: "Approve a change with the keys in --dir",
-        customUsage: [{ input: "change-0.json", brief: "adds the signatures to the file" }],
+        customUsage: [{ input: "change-1.json", brief: "adds the signatures to the file" }],
       },
     }),
     submit: changing(async () => (await import("./change.ts")).changeSubmit, ["The change", "file"], {
       brief: "Send a change that enough members have signed",
-      example: "change-0.json",
+      example: "change-1.json",
       does: "and wait until it is in force",
     }),
   },
