@@ -15,9 +15,9 @@ given(
   () => run("juno admin threshold 1", 4),
   "mv admin1 juno-data",
 );
-example("juno change show change-0.json", /admin0/);
-example("juno change sign change-0.json", /admin1/, { effect: "juno change show change-0.json" });
-example("juno change submit change-0.json", /1 of 2 admins/, members);
+example("juno change show change-1.json", /admin0/);
+example("juno change sign change-1.json", /admin1/, { effect: "juno change show change-1.json" });
+example("juno change submit change-1.json", /1 of 2 admins/, members);
 
 example(`juno rules ${newestRules} --check`, /all modules check/);
 example("juno rules", new RegExp(`rules ${newestRules - 1} are in force`));
@@ -67,6 +67,9 @@ example("juno keys certify juno-data/node0/tls/cert.pem", /valid for \d+ days/);
 example("juno keys renew-authority", /ca\.pem/);
 given("a passphrase command", () => {
   const file = "juno-data/node0/config.toml";
-  writeFileSync(file, readFileSync(file, "utf8").replace("[node]\n", '$&passphraseCommand = "echo a long passphrase"\n'));
+  writeFileSync(
+    file,
+    readFileSync(file, "utf8").replace("[node]\n", '$&passphraseCommand = "echo a long passphrase"\n'),
+  );
 });
 example("juno keys encrypt juno-data/node0/key.pem", /BEGIN ENCRYPTED/, { effect: "cat juno-data/node0/key.pem" });

@@ -6,7 +6,8 @@ import { argumentsOf, examplesOf } from "./examples.ts";
 import { copyFromCheckout, cover, example, given } from "./terminal.ts";
 
 /** These keep all processors busy, for ten seconds up to an hour. test/e2e and test/bench have small runs instead. */
-const measuring = /^juno bench (first|throughput|cores|flood|latency|recovery|history|hosts|cluster|micro|gas|hopper|books|scaling|check|against|peers|all) /;
+const measuring =
+  /^juno bench (first|throughput|cores|flood|latency|recovery|history|hosts|cluster|micro|gas|hopper|books|scaling|check|against|peers|all) /;
 const exceptions = (await examplesOf(["bench"])).filter((line) => measuring.test(line));
 
 cover("bench", exceptions);
@@ -26,7 +27,11 @@ for (const line of exceptions) {
     const parseOnly = { ...target, loader: async () => () => undefined };
     const { stdin, stdout, stderr } = process;
     const context: Context = { process: { stdin, stdout, stderr, env: {} } };
-    await run(buildApplication<Context>(parseOnly, { name: verb, scanner: { caseStyle: "allow-kebab-for-camel" } }), args, context);
+    await run(
+      buildApplication<Context>(parseOnly, { name: verb, scanner: { caseStyle: "allow-kebab-for-camel" } }),
+      args,
+      context,
+    );
     return t.is(context.process.exitCode, 0);
   });
 }

@@ -4,7 +4,9 @@ import type { Verb } from "../../../cli/verb-list.ts";
 import { runJunoHere } from "../../cli/juno-here.ts";
 
 /** Each topic has a test file of its name in this folder. */
-export const topics = {
+export type Topic = "admins" | "bench" | "clusters" | "contracts" | "hopper" | "nodes" | "storage";
+
+export const topics: Readonly<Record<Topic, readonly Verb[]>> = {
   admins: ["client", "admin", "keys", "change", "rules", "publishers", "quota", "demo", "readonly"],
   bench: ["bench"],
   clusters: ["up", "down", "status", "repl", "send", "init", "found", "config", "export", "version"],
@@ -12,9 +14,7 @@ export const topics = {
   hopper: ["hopper"],
   nodes: ["member"],
   storage: ["start", "gateway", "audit", "backup", "restore", "rejoin", "recover"],
-} as const satisfies Record<string, readonly Verb[]>;
-
-export type Topic = keyof typeof topics;
+};
 
 /** Includes the examples that `juno --help` shows for these verbs. Throws if a verb or sub-verb has none. */
 export async function examplesOf(verbs: readonly string[]): Promise<string[]> {
@@ -43,5 +43,7 @@ export function labelledExamples(help: string): string[] {
 
 /** The arguments that a shell passes to `juno`. */
 export function argumentsOf(line: string): string[] {
-  return execFileSync("sh", ["-c", `printf '%s\\0' ${line}`], { encoding: "utf8" }).split("\0").slice(1, -1);
+  return execFileSync("sh", ["-c", `printf '%s\\0' ${line}`], { encoding: "utf8" })
+    .split("\0")
+    .slice(1, -1);
 }

@@ -14,7 +14,13 @@ example(`juno gateway run ${config}`, /listening/, { keepsRunning: true });
 given("a command in the log", () => untilGateway(reader), "juno send 'CreateAccount Acct1'");
 
 example("juno backup /srv/juno/node3 monday.sqlite", /entries 1 to \d/, { fill: () => ({ "/srv/juno": "juno-data" }) });
-given("copies of the ledger and the genesis", "mv monday.sqlite copy.sqlite", "mkdir archives", "cp copy.sqlite archives", "cp juno-data/genesis.json .");
+given(
+  "copies of the ledger and the genesis",
+  "mv monday.sqlite copy.sqlite",
+  "mkdir archives",
+  "cp copy.sqlite archives",
+  "cp juno-data/genesis.json .",
+);
 example("juno backup node0 monday.sqlite", /entries 1 to \d/);
 example("juno backup gateway keys.sqlite", /keys\.sqlite: the gateway's idempotency keys/);
 example("juno audit juno-data/node0/data", audited);
@@ -29,10 +35,15 @@ example(`juno gateway revoke shop ${config}`, /revoked/i);
 
 given("a stopped cluster", () => stopAll(reader));
 example(`juno gateway downgrade ${config}`, /Version 0\.3 can use/);
-example("juno gateway offline archives monday.sqlite --genesis genesis.json", /Serving the ledger as of entry [1-9]/, { keepsRunning: true });
+example("juno gateway offline archives monday.sqlite --genesis genesis.json", /Serving the ledger as of entry [1-9]/, {
+  keepsRunning: true,
+});
 example("juno restore monday.sqlite --host e.example", /^juno-data\/node4\.card$/m);
-example("juno recover juno-data/node1 juno-data/node3 --dir successor", /: ok/, { effect: "juno config check successor/node0/config.toml" });
+example("juno recover juno-data/node1 juno-data/node3 --dir successor", /: ok/, {
+  effect: "juno config check successor/node0/config.toml",
+});
 given("a node whose state has diverged twice", () => {
-  for (const index of [1, 2]) noteDifference("juno-data/node0/data", { index, ownHash: "01", agreedHash: "02", dump: "" });
+  for (const index of [1, 2])
+    noteDifference("juno-data/node0/data", { index, ownHash: "01", agreedHash: "02", dump: "" });
 });
 example("juno rejoin --config juno-data/node0/config.toml", /node0 rebuilds its state/);

@@ -72,12 +72,12 @@ export function given(what: string, ...steps: readonly (string | (() => unknown)
 
 /** Returns stdout and stderr; throws at another exit code. */
 export async function run(line: string, expected = 0, input = ""): Promise<string> {
-  const { code, output } = await (needsProcess.test(line) ? runInShell(line, input) : runHere(line));
+  const { code, output } = await (needsProcess.test(line) ? runInShell(line, input) : runInProcess(line));
   if (code !== expected) throw new Error(`${line} exited with ${code}:\n${output}`);
   return output;
 }
 
-async function runHere(line: string) {
+async function runInProcess(line: string) {
   const { code, stdout, stderr } = await runJunoHere(argumentsOf(reader.adapt(line)));
   return { code, output: stdout + stderr };
 }
