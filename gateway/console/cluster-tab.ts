@@ -25,7 +25,12 @@ type Props = { readonly api: Api; readonly history: History; readonly gateway: O
 export function ClusterTab({ api, history, gateway }: Props): ComponentChild {
   const { last: view } = history;
   const askDemo = useCallback(() => api.demo(gateway.client), [api, gateway.client]);
-  const { value: demo, error, refresh } = usePolling(askDemo, 1_000);
+  const { value: demo, error, refresh: refreshDemo } = usePolling(askDemo, 1_000);
+  const newest = useEntries(api, {}, newestMax);
+  const refresh = (): void => {
+    refreshDemo();
+    newest.refresh();
+  };
   const hasOthers = view?.nodes.some(({ role }) => role === "up") === true;
   const { value: reports } = usePolling(
     useMemo(() => reportReader(api, hasOthers), [api, hasOthers]),
@@ -35,8 +40,10 @@ export function ClusterTab({ api, history, gateway }: Props): ComponentChild {
   const isDemoOn = demo?.isDemoOn === true;
   const hasAccounts = isDemoOn && (gateway.demo || demo.accounts.length > 0);
   const floods = isDemoOn && gateway.floods;
+  // Statuses are cached, so under load the entries below are usually newer.
+  const commitIndex = Math.max(view.commitIndex, newest.value?.entries[0]?.index ?? 0);
   return [
-    h(Overview, { view, rate: history.rates.at(-1) ?? null }),
+    h(Overview, { view: { ...view, commitIndex }, rate: history.rates.at(-1) ?? null }),
     h(NodeCards, { view, reports, downAt: history.downAt, now: history.times.at(-1) ?? 0 }),
     h(
       "div",
@@ -57,16 +64,11 @@ export function ClusterTab({ api, history, gateway }: Props): ComponentChild {
         { class: "panel view", "aria-label": "Ledger" },
         isDemoOn && gateway.demo && h(CommandLine, { api, onSent: refresh }),
         h("h2", null, "Newest entries"),
-        h(Newest, { api }),
+        h(EntryList, { page: newest.value, error: newest.error }),
       ),
       hasAccounts && h(Accounts, { accounts: demo.accounts, error }),
     ),
   ];
-}
-
-function Newest({ api }: Pick<Props, "api">): ComponentChild {
-  const { value: page, error } = useEntries(api, {}, newestMax);
-  return h(EntryList, { page, error });
 }
 
 /** The index of each validator's newest entry that this page has seen. Of another organisation's node, the log shows no more than that. */

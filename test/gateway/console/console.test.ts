@@ -77,6 +77,20 @@ run("sends a typed command, and a flood, which draws the curve", async (t) => {
   t.regex(await page.getByText("Success at index").innerText(), /nodes \d and \d agree/);
 });
 
+run("the commit index reaches that of a result, although the nodes' statuses are late", async (t) => {
+  const [asked, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  t.teardown(() => released.resolve());
+  await page.route("**/v1/cluster", (route) => {
+    asked.resolve();
+    return released.promise.then(() => route.continue());
+  });
+  await asked.promise;
+  await page.getByLabel("Command", { exact: true }).fill("ObserveAccount Acct1");
+  await page.keyboard.press("Enter");
+  const [, index] = /at index (\S+)/.exec(await page.getByText(/^Just .* at index/).innerText()) ?? [];
+  await t.notThrowsAsync(page.locator(".figure", { hasText: `Commit index${index}` }).waitFor());
+});
+
 test.serial("a program that follows the log gets each entry once, although its connections break", async (t) => {
   await openLedger(url).batch(Array.from({ length: 300 }, () => "ObserveAccount Acct1"));
   const proxy = await breakingProxy(url, (answer, to) => {
