@@ -47,7 +47,7 @@ const withTools = [
   "pages/clients",
   "pages/operating-ledger",
   "transport/{nngcat,tls}",
-  "upgrades/{data-of-0.3,going-back,mixed-cluster}",
+  "upgrades/{data-of-0.3,going-back,mixed-cluster,under-load}",
 ];
 
 /** The quick tier runs these too, with fewer cases. */
