@@ -6,7 +6,7 @@
  *     await ledger.send(postingCall(book, { ref: "17", day: "2016-03-01", memo: "Tea", legs }));
  */
 import type { JsonValue } from "../hopper/json/interface.ts";
-import { checkOptions, kinds, knownPart, warned } from "./check-options.ts";
+import { checkOptions, kinds, knownPart, readChecked, type Warned, warned } from "./check-options.ts";
 import { readAmount } from "./decimals.ts";
 import type { Gateway } from "./http.ts";
 import { searchOf } from "./rows.ts";
@@ -70,7 +70,7 @@ export type Books = {
   /** All lines, as of one log index. Rejects with `gone` if the gateway lacks entries that the period needs. */
   readonly statement: (book: string, account: string, options?: StatementOptions) => Promise<Statement>;
   /** All postings by day, as of one log index, fetched page by page. Rejects as `statement` does. */
-  readonly journal: (book: string, options?: JournalOptions) => AsyncIterable<JournalPosting>;
+  readonly journal: (book: string, options?: JournalOptions) => AsyncIterable<JournalPosting & Warned>;
   readonly posting: (book: string, ref: string, options?: BookOptions) => Promise<FoundPosting>;
 };
 
@@ -107,11 +107,10 @@ export function booksOf(gateway: Gateway): Books {
         if (last === undefined) throw new Error("assert: a statement has a page");
         return { ...last, lines: pages.flatMap(({ lines }) => lines) };
       }),
-    async *journal(book, options = {}) {
-      const known = { ...ofPeriod, search: text, timed: kinds.switch };
-      checkOptions(options, namesOf(known));
-      for await (const page of journalPages(gateway, book, knownPart(options, { known }))) yield* page.postings;
-    },
+    journal: (book, options) =>
+      readChecked(options, namesOf({ ...ofPeriod, search: text, timed: kinds.switch }), async function* (own) {
+        for await (const page of journalPages(gateway, book, own)) yield* page.postings;
+      }),
     posting: (book, ref, options = {}) =>
       checked(options, ofBook, (own) => gateway.json<FoundPosting>(pathOf(book, "posting", { ...own, ref }))),
   };

@@ -76,11 +76,13 @@ export function withWarnings(answer: Answer, warnings: readonly string[], isFile
   const { type, content } = answer;
   const field = `"warnings":${JSON.stringify(warnings)}`;
   const headed = { ...answer, headers: { ...answer.headers, "Juno-Warnings": headerOf(warnings) } };
-  if (type.startsWith("text/csv")) return headed;
-  // A comment, since readers of events take each `data` for an entry.
-  if (!isWhole(content))
-    return { ...headed, content: after(type === "text/event-stream" ? `: {${field}}\n\n` : `{${field}}\n`, content) };
-  if (isFile || !/^application\/(problem\+)?json/.test(type)) return headed;
+  if (isFile) return headed;
+  if (!isWhole(content)) {
+    // A comment, since readers of events take each `data` for an entry.
+    if (type === "text/event-stream") return { ...headed, content: after(`: {${field}}\n\n`, content) };
+    return type === "application/x-ndjson" ? { ...headed, content: after(`{${field}}\n`, content) } : headed;
+  }
+  if (!/^application\/(problem\+)?json/.test(type)) return headed;
   const [first = Buffer.from("{}"), ...rest] = typeof content === "string" ? [Buffer.from(content)] : [content].flat();
   const comma = first[1] === "}".charCodeAt(0) ? "" : ",";
   return { ...headed, content: [Buffer.from(`{${field}${comma}`), first.subarray(1), ...rest] };

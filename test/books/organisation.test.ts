@@ -146,10 +146,15 @@ test.serial("a long posting is listed in full, and its memo cannot control a ter
   t.is(shown, csv.replace("\u001b", "\\u{1b}"));
 });
 
-test.serial("a warning does not get into a statement's CSV", async (t) => {
-  const answer = await fetch(`${gateway.url}/v1/books/trade/statement?account=Bank&format=csv&utm_source=mail`);
-  t.regex(answer.headers.get("Juno-Warnings") ?? "", /utm_source/);
-  t.regex(await answer.text(), /^day,reference,/);
+test.serial("a warning does not get into a downloaded file", async (t) => {
+  const files = ["statement?account=Bank&format=csv", "journal?format=csv", "journal?format=hledger"];
+  for (const file of files) {
+    const url = `${gateway.url}/v1/books/trade/${file}`;
+    const answer = await fetch(`${url}&utm_source=mail`);
+    t.is(answer.status, 200);
+    t.regex(answer.headers.get("Juno-Warnings") ?? "", /utm_source/);
+    t.regex(await answer.text(), file.endsWith("csv") ? /^(day,reference|reference,date),/ : /^[^{]/, file);
+  }
 });
 
 test.serial("after a key is replaced, a name finds its book, and reads that may miss rows say so", async (t) => {

@@ -147,6 +147,11 @@ test.serial("balances come in the order of a tree, add up by depth, and are foun
   await t.throwsAsync(books().balances("trade", { At: "1970-01-01" } as object), { instanceOf: TypeError });
 });
 
+test.serial("a journal's postings name an option that was ignored", async (t) => {
+  for await (const { warnings } of books().journal("trade", { colour: "red" } as object))
+    t.regex(String(warnings), /colour/);
+});
+
 test.serial("all pages of a statement are of one index, while earlier days get new postings", async (t) => {
   const before = expected("Assets:Bank");
   const lines = [];
