@@ -69,6 +69,7 @@ export async function writeCluster(
     writeMember(folder, member, keys, config);
   const commandOf = ({ publicKey }: Member): string | undefined =>
     keys.find((one) => sameBytes(one.publicKey, publicKey))?.passphraseCommand;
+  const timeoutScale = options.timeoutScale ?? options.settingsOf?.(0).consensus?.timeoutScale;
   try {
     mkdirSync(dir, { recursive: true });
     if (options.application !== undefined) copyApplication(options.application, dir);
@@ -82,7 +83,7 @@ export async function writeCluster(
         layout.clients[i]?.dir,
         member,
         renderClientConfig({
-          ...clientConfig(addresses, member, commandOf(member), options.timeoutScale),
+          ...clientConfig(addresses, member, commandOf(member), timeoutScale),
           ...sectionWith(tls),
         }),
       );
@@ -156,14 +157,13 @@ export function nodeConfig(
   { id, name }: Member,
 ): NodeConfig {
   const { engine, threads, timeoutScale } = options;
-  const defaults = nodeDefaults(id, name);
+  const defaults = { ...nodeDefaults(id, name), ...options.settingsOf?.(id) };
   const own = addresses.find((one) => one.id === id);
   if (own === undefined) throw new Error(`${name} has no address`);
   return {
     ...defaults,
     node: { ...defaults.node, ...applicationSetting(options) },
     ...(timeoutScale && { consensus: { ...defaults.consensus, timeoutScale } }),
-    ...options.settingsOf?.(id),
     ...sectionWith(options.tls),
     listen: {
       ...defaults.listen,

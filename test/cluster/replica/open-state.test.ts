@@ -133,3 +133,15 @@ test.serial("a log that was pruned between two changes answers like the whole on
     /at index 50/,
   );
 });
+
+test.serial("a successor's nodes and clients get the timeout scale of the flag, or else the old one", async (t) => {
+  const { at, juno, recover } = setUp(t);
+  const configOf = (...folder: string[]) => readFileSync(at(...folder, "config.toml"), "utf8");
+  writeFileSync(at("node0/config.toml"), configOf("node0").replace("[consensus]", "[consensus]\ntimeoutScale = 3"));
+  await recover(true, "kept", "node0");
+  await juno(true, "recover", at("node0"), "--dir", at("given"), "--base-port", "0", "--timeout-scale", "5");
+  for (const member of ["node0", "client0"]) {
+    t.regex(configOf("kept", member), /^timeoutScale = 3\b/m, member);
+    t.regex(configOf("given", member), /^timeoutScale = 5\b/m, member);
+  }
+});
