@@ -1,7 +1,7 @@
 /** `juno hopper cost`: shows the gas that each command used in its module's tests. */
 
 import { juno } from "../../config/juno-command.ts";
-import { costTableHash } from "../../hopper/ir/rules.ts";
+import { costTableHash, defaultRules } from "../../hopper/ir/rules.ts";
 import { type CommandCost, costsOf } from "../../hopper/tools/costs.ts";
 import { testModule } from "../../hopper/tools/test-module.ts";
 import { sha256 } from "../../pools/sha256.ts";
@@ -64,5 +64,5 @@ function asTable(costs: readonly CommandCost[]): string {
     "worst in test",
   ];
   const table = showTable([head, ...rows], [1, 2, 3, 4], Infinity);
-  return `${table}cost table ${Buffer.from(costTableHash(sha256)).toString("hex")}`;
+  return `${table}cost table ${Buffer.from(costTableHash(sha256, defaultRules)).toString("hex")}`;
 }

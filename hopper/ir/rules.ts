@@ -57,7 +57,7 @@ export function costTableText({ number, costs, bounds }: Rules = rules1): string
 }
 
 /** The hash that identifies the rules in every state. */
-export function costTableHash(sha256: (bytes: Uint8Array) => Uint8Array, rules: Rules = rules1): Uint8Array {
+export function costTableHash(sha256: (bytes: Uint8Array) => Uint8Array, rules: Rules): Uint8Array {
   const text = costTableText(rules);
   const bytes = new Uint8Array(text.length);
   for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);

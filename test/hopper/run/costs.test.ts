@@ -18,7 +18,7 @@ import { signatures } from "../../state-machine/step-contracts.ts";
 const pinned = "082cccf000e6aeb65a270940826dea6f51ce5bc481a6b1e88ffd5a6a412cf6a0";
 
 test("the cost table has the recorded hash", (t) => {
-  t.is(Buffer.from(costTableHash(sha256)).toString("hex"), pinned);
+  t.is(Buffer.from(costTableHash(sha256, rules1)).toString("hex"), pinned);
 });
 
 test("the hash covers the names and numbers of all costs and limits", (t) => {
