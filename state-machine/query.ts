@@ -134,9 +134,9 @@ function partsOf(queried: QueriedModule, expression: string): Parts {
   return { ...queried, name, head: `command ${name} () =\n  `, expression };
 }
 
-/** True for a module that goes on running in its form of rules 3 (recheck.ts). Its queries may use the forms of the rules in force. */
-function keepsRules3({ module, rules }: QueriedModule): boolean {
-  return module.rules === 3 && rules.number > 3;
+/** True for a module that goes on running in its form of older rules (recheck.ts). Its queries may use the forms of the rules in force. */
+function keepsOlderRules({ module, rules }: QueriedModule): boolean {
+  return module.rules >= 3 && rules.number > module.rules;
 }
 
 function compileWithModule(parts: Parts): CompiledQuery {
@@ -145,11 +145,11 @@ function compileWithModule(parts: Parts): CompiledQuery {
   const text = `${before}${expression}\n`;
   const checkUnder = (number: number): Checked => checkModule(text, parts.ir.path, importsOf(parts), number);
   const present = checkUnder(rules.number);
-  const older = !present.ok && keepsRules3(parts) ? checkUnder(3) : undefined;
+  const older = !present.ok && keepsOlderRules(parts) ? checkUnder(parts.module.rules) : undefined;
   const result = older?.ok === true ? older : present;
   if (!result.ok) {
     // Such modules have errors of their own.
-    const isOutdated = isStopped || keepsRules3(parts);
+    const isOutdated = isStopped || keepsOlderRules(parts);
     const first = result.diagnostics.find(({ span }) => !isOutdated || span.start >= before.length);
     if (first === undefined)
       return { refused: `Error: a query of ${isStopped ? "a stopped" : "this"} module is one short expression` };
@@ -172,7 +172,7 @@ function compileAlone(parts: Parts, { check, constants }: Learning): CompiledQue
   const { module, rules, isStopped, head, expression } = parts;
   // All that checks under rules 1 means the same under rules 2. The rows of a stopped module are read by the rules that accepted it.
   const { number } = rules;
-  const hasItsChecker = module.rules === number || number === 2 || isStopped || keepsRules3(parts);
+  const hasItsChecker = module.rules === number || number === 2 || isStopped || keepsOlderRules(parts);
   if (!hasItsChecker) return undefined;
   const text = `${head}${expression}\n`;
   const checked = check(addedCommandOffset + head.length, () => checkAddedCommand(module, text, number));

@@ -1,7 +1,7 @@
 /**
  * Checks published modules again, in the order of their publication: at a restore, at a change of the rules, and in tools that predict one.
  *
- * A module that rules 3 accept goes on running under later rules. If these refuse it or give it another hash, it keeps its form of rules 3.
+ * A module that rules 3 or 4 accept goes on running under later rules. If these refuse it or give it another hash, it keeps its older form.
  * Any other module that these rules refuse is *stopped*. It keeps its form of rules 2, which describes its rows and lets a later version
  * follow it. Both follow from the sources alone, so the state has no mark for them.
  */
@@ -9,7 +9,7 @@ import type { CheckedModule } from "../hopper/check/checked-module.ts";
 import { checkModule, type Imports } from "../hopper/check/module.ts";
 import type { Diagnostic } from "../hopper/check/report.ts";
 import { checkUpgrade } from "../hopper/check/upgrade.ts";
-import { type Rules, rules2, rules3 } from "../hopper/ir/rules.ts";
+import { type Rules, rules2, rulesOf } from "../hopper/ir/rules.ts";
 import { lowerWithinBudget } from "../hopper/lower/lower-module.ts";
 import type { Machine } from "../hopper/run/machine.ts";
 import { placeOf } from "./show-outcome.ts";
@@ -63,7 +63,9 @@ export function startRecheck(rules: Rules, sources: readonly PublishedSource[] =
 export function recheck(state: Recheck, published: PublishedSource): CheckedModule {
   const { hash, path } = published;
   const present = verdictOn(state, published, state.rules);
-  const verdict = typeof present === "string" && state.rules.number > 3 ? verdictOn(state, published, rules3) : present;
+  let verdict = present;
+  for (let older = state.rules.number - 1; older >= 3 && typeof verdict === "string"; older--)
+    verdict = verdictOn(state, published, rulesOf(older));
   const module = typeof verdict === "string" ? underOlderRules(state, published) : verdict;
   if (typeof verdict === "string") state.stopped.set(hash, verdict);
   else if (typeof present === "string" && present !== otherHash) state.outdated.set(hash, present);

@@ -22,7 +22,7 @@ export type LoadedModule = Source & {
 
 export type BrokenModule = Source & {
   readonly diagnostics: readonly Diagnostic[];
-  /** Set if rules 3 accept it. Such a module may be published, and then goes on running. */
+  /** Set if rules 3 or 4 accept it. Such a module may be published, and then goes on running. */
   readonly outdated?: LoadedModule;
 };
 
@@ -89,7 +89,7 @@ function load(
   return undefined;
 }
 
-const refusedSinceRules4: ReadonlySet<string> = new Set(["constructor-name", "never-reached", "too-long"]);
+const acceptedEarlier: ReadonlySet<string> = new Set(["after-rest", "constructor-name", "never-reached", "too-long"]);
 
 /** Undefined if only the imports have errors. */
 function readModule(
@@ -121,7 +121,9 @@ function readModule(
   const loadedAs = (module: CheckedModule): LoadedModule => ({ ...source, module, uses: [...uses.values()] });
   const checked = checkUnder(newestRules);
   if (checked.ok) return loadedAs(checked.module);
-  const older = checked.diagnostics.every(({ code }) => refusedSinceRules4.has(code)) ? checkUnder(3) : checked;
+  let older: Checked = checked;
+  for (let rules = newestRules - 1; rules >= 3; rules--)
+    if (!older.ok && older.diagnostics.every(({ code }) => acceptedEarlier.has(code))) older = checkUnder(rules);
   const hintOf = (found: Diagnostic): Diagnostic => {
     if (found.code !== "unknown-module" || found.hint !== undefined) return found;
     const isRing = [...inRing].some((path) => found.message.includes(path));

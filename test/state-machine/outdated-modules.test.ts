@@ -1,6 +1,6 @@
-/** A module of rules 3 that rules 4 would refuse keeps its hash and goes on running. */
+/** A published module that newer rules would refuse keeps its hash and goes on running. */
 import test from "ava";
-import { rules4 } from "../../hopper/ir/rules.ts";
+import { rules4, rules5 } from "../../hopper/ir/rules.ts";
 import { publishedSources, startRecheck } from "../../state-machine/recheck.ts";
 import { call, keyedLedger, publish } from "./keyed-ledger.ts";
 
@@ -47,3 +47,31 @@ test("queries of one form get the new forms exactly when rules 4 come into force
   t.regex(asked(1), /^\(1798761601000, \[3\]\) for/);
   t.regex(asked(0), /^\(1798761600000, \[\]\) for/);
 });
+
+const ends = (pattern: string) => `module status upgrade by @bank
+table seen : (row : Nat, column : Nat) => Nat
+pub fn twice (n : Nat) -> Nat = match [2 * n, 0] { ${pattern} => x, _ => 1 }
+`;
+
+for (const rules of [1, 3, 4]) {
+  test(`a module of rules ${rules} with an item after \`..\` keeps its meaning until it is upgraded`, (t) => {
+    const first = keyedLedger(rules);
+    t.like(first.send("bank", publish(ends("[..rest, x]"))), { ok: true });
+    first.machine.changeRules(rules5);
+    t.like(first.send("bank", publish(user)), { ok: true });
+    const { outdated, stopped } = startRecheck(rules5, publishedSources(first.machine.contracts.machine));
+    t.is(stopped.size, 0);
+    t.regex([...outdated.values()].join(), /^3:61: nothing may follow/);
+    const hashes = [first, first.restored()].map(({ send, ask, restored }) => {
+      t.regex(send("eve", through).text, /^4 for/);
+      t.regex(ask("status\nfor x in [1, 2], n = 0 while x < 2 { twice(x) }"), /^2 for/);
+      t.regex(ask("status\nthrice(1)\nfn thrice (n : Nat) -> Nat = 3 * n"), /^3 for/);
+      for (const pattern of ["[.._, x]", "[_, ..rest, x]", "[x, ..a, ..b]"])
+        t.regex(send("bank", publish(ends(pattern))).text, /nothing may follow `..`/);
+      t.like(send("bank", publish(ends("[_, x, ..rest,]"))), { ok: true });
+      t.regex(ask("status\ntwice(2)"), /^0 for/);
+      return restored().machine.stateHash();
+    });
+    t.deepEqual(hashes[0], hashes[1]);
+  });
+}

@@ -19,6 +19,17 @@ export function readPattern(cursor: Cursor, readLiteral: ReadLiteral): Pattern {
   return { kind: "either", alternatives, span: { start: first.span.start, end: endOf(cursor) } };
 }
 
+/** Older rules read `[..rest, last]` as `[last, ..rest]`. */
+function reportAfterRest(cursor: Cursor): void {
+  cursor.found.push({
+    code: "after-rest",
+    message: "nothing may follow `..` in a list pattern",
+    span: peek(cursor).span,
+    hint: "patterns match a list from its start, as in `[first, ..rest]`",
+    related: [],
+  });
+}
+
 function readAlternative(cursor: Cursor, readLiteral: ReadLiteral): Pattern {
   return nested(cursor, () => {
     const token = peek(cursor);
@@ -30,6 +41,7 @@ function readAlternative(cursor: Cursor, readLiteral: ReadLiteral): Pattern {
     if (take(cursor, "[")) {
       let rest: Pattern | null = null;
       const items = readList(cursor, "]", () => {
+        if (rest !== null && checkerRules() >= 5) reportAfterRest(cursor);
         if (!take(cursor, "..")) return readPattern(cursor, readLiteral);
         rest = is(cursor, "]") ? { kind: "any", span: token.span } : readPattern(cursor, readLiteral);
         return null;
