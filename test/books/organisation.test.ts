@@ -153,7 +153,9 @@ test.serial("a warning does not get into a downloaded file", async (t) => {
     const answer = await fetch(`${url}&utm_source=mail`);
     t.is(answer.status, 200);
     t.regex(answer.headers.get("Juno-Warnings") ?? "", /utm_source/);
-    t.regex(await answer.text(), file.endsWith("csv") ? /^(day,reference|reference,date),/ : /^[^{]/, file);
+    const text = await answer.text();
+    t.is(text, await (await fetch(url)).text(), file);
+    if (file.startsWith("statement")) t.regex(text, /^day,reference,/);
   }
 });
 
