@@ -58,6 +58,11 @@ export function refuseLater(cursor: Cursor, what: string, hint: string): never {
   return stop(cursor, { code: "later", message: `${what} come later`, span, hint, related: [] });
 }
 
+/** Reports a mistake that does not interrupt reading. */
+export function reportMistake(cursor: Cursor, found: Diagnostic): void {
+  if (cursor.found.length < mistakesMax) cursor.found.push(found);
+}
+
 function stop(cursor: Cursor, found: Diagnostic): never {
   cursor.found.push(found);
   if (cursor.found.length >= mistakesMax) cursor.at = cursor.tokens.length - 1;

@@ -1,7 +1,7 @@
 /** Parses patterns. */
 import { checkerRules } from "../../core/checker-rules.ts";
 import type { Expr, Pattern } from "../../syntax/tree.ts";
-import { type Cursor, endOf, is, link, nested, next, peek, readList, readName, take } from "./cursor.ts";
+import { type Cursor, endOf, is, link, nested, next, peek, readList, readName, reportMistake, take } from "./cursor.ts";
 
 /** Reads the expression of a literal. It is passed in, since expressions contain patterns. */
 type ReadLiteral = (cursor: Cursor) => Expr;
@@ -21,7 +21,7 @@ export function readPattern(cursor: Cursor, readLiteral: ReadLiteral): Pattern {
 
 /** Older rules read `[..rest, last]` as `[last, ..rest]`. */
 function reportAfterRest(cursor: Cursor): void {
-  cursor.found.push({
+  reportMistake(cursor, {
     code: "after-rest",
     message: "nothing may follow `..` in a list pattern",
     span: peek(cursor).span,

@@ -1,5 +1,6 @@
 /** Loops that stop early. */
 import test from "ava";
+import { checkModule } from "../../../hopper/check/module.ts";
 import { lowerModule } from "../../../hopper/lower/lower-module.ts";
 import { createMachine, type Evaluator, execute } from "../../../hopper/run/machine.ts";
 import { install } from "../../../hopper/run/run-tests.ts";
@@ -101,4 +102,11 @@ test("one fill of an order book pays for the keys that it visits, whatever the l
   t.true(20 * fill.gasUsed < list.gasUsed);
   for (let gas = 100; gas < fill.gasUsed + 50; gas += 47)
     t.deepEqual(onBook("compiled", "buy", 100, gas), onBook("reference", "buy", 100, gas));
+});
+
+test("items after `..` count against the limit of reported mistakes", (t) => {
+  const pattern = `[..rest${", _".repeat(1000)}]`;
+  const source = `module many\npub fn f (l : List(Nat)) -> Nat = match l { ${pattern} => 1, _ => 0 }\n`;
+  const checked = checkModule(source, "many", () => undefined);
+  t.deepEqual(checked.ok ? [] : checked.diagnostics.map(({ code }) => code), Array(100).fill("after-rest"));
 });
