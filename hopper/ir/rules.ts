@@ -50,7 +50,7 @@ export function rulesOf(number: number): Rules {
 }
 
 /** The costs and the limits, one on each line, in ASCII. From rules 2 on, the first line is the number of the rules. */
-export function costTableText({ number, costs, bounds }: Rules = rules1): string {
+export function costTableText({ number, costs, bounds }: Rules): string {
   const tables = number >= 3 ? [costs, limits, bounds, guardCosts, number >= 5 ? surcharges : {}] : [costs, limits];
   const lines = tables.flatMap((table) => Object.entries(table)).map(([name, value]) => `${name} ${value}\n`);
   return `${number === 1 ? "" : `rules ${number}\n`}${lines.join("")}`;

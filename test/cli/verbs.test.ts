@@ -2,6 +2,8 @@ import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { briefs } from "../../cli/verb-list.ts";
+import { costTableHash, defaultRules } from "../../hopper/ir/rules.ts";
+import { sha256 } from "../../pools/sha256.ts";
 import { type Manner, startTestCluster } from "../client/test-cluster.ts";
 import { runJunoHere } from "./juno-here.ts";
 import { runJuno, temporaryFolder, writeClientFiles } from "./juno-process.ts";
@@ -71,6 +73,7 @@ test("version tells the package's, in every form", async (t) => {
   );
   t.true(text?.stdout.startsWith(`juno ${version} (Node v`));
   t.is(JSON.parse(json?.stdout ?? "").juno, version);
+  t.is(JSON.parse(json?.stdout ?? "").costTable, Buffer.from(costTableHash(sha256, defaultRules)).toString("hex"));
   t.is(flag?.stdout, `${version}\n`);
 });
 

@@ -22,7 +22,7 @@ test("the cost table has the recorded hash", (t) => {
 });
 
 test("the hash covers the names and numbers of all costs and limits", (t) => {
-  const lines = costTableText().trimEnd().split("\n");
+  const lines = costTableText(rules1).trimEnd().split("\n");
   t.true(lines.every((line) => /^[a-zA-Z0-9]+ \d+$/.test(line)));
   t.is(new Set(lines.map((line) => line.split(" ")[0])).size, lines.length);
   t.true(lines.includes("gas 10000000"));
