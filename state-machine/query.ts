@@ -146,7 +146,9 @@ function compileWithModule(parts: Parts): CompiledQuery {
   const checkUnder = (number: number): Checked => checkModule(text, parts.ir.path, importsOf(parts), number);
   const present = checkUnder(rules.number);
   const older = !present.ok && keepsOlderRules(parts) ? checkUnder(parts.module.rules) : undefined;
-  const result = older?.ok === true ? older : present;
+  // An error of the parser in the module's own text hides the query's errors of names and types.
+  const isUnparsed = !present.ok && present.diagnostics.every(({ code }) => code === "after-rest");
+  const result = older !== undefined && (older.ok || isUnparsed) ? older : present;
   if (!result.ok) {
     // Such modules have errors of their own.
     const isOutdated = isStopped || keepsOlderRules(parts);

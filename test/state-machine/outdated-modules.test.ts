@@ -66,6 +66,7 @@ for (const rules of [1, 3, 4]) {
       t.regex(send("eve", through).text, /^4 for/);
       t.regex(ask("status\nfor x in [1, 2], n = 0 while x < 2 { twice(x) }"), /^2 for/);
       t.regex(ask("status\nthrice(1)\nfn thrice (n : Nat) -> Nat = 3 * n"), /^3 for/);
+      t.regex(ask("status\ntwice(nope)"), /at 1:7: there is no `nope` here/);
       for (const pattern of ["[.._, x]", "[_, ..rest, x]", "[x, ..a, ..b]"])
         t.regex(send("bank", publish(ends(pattern))).text, /nothing may follow `..`/);
       t.like(send("bank", publish(ends("[_, x, ..rest,]"))), { ok: true });
