@@ -195,7 +195,7 @@ function elections({ summary }: RunFile): string {
 function latencyByWay({ summary }: RunFile): string {
   if (ofMetric(summary, "answered by the gateway").length === 0) return "";
   const intro =
-    "The next table shows the same load through the gateway, without and with idempotency keys, next to the client library.";
+    "The next table shows the same transfers through the gateway, which signs them with one key, without and with idempotency keys, next to the client library.";
   return `${intro}\n\n${metricTable(ofMetric(summary, "latency by way"))}`;
 }
 
